@@ -51,12 +51,14 @@ static const struct option_row save_selection_option = {
     .name = "save-selection",
     .kind = OPTION_FILE,
     .metavar = "FILE",
+    .sets = LILYQ_OPTION_SAVE_SELECTION,
     .help = "with --dry-run, save the messages' digests and destinations, and "
             "the options"};
 static const struct option_row selection_option = {
     .name = "selection",
     .kind = OPTION_FILE,
     .metavar = "FILE",
+    .sets = LILYQ_OPTION_SELECTION,
     .help = "act on exactly the messages of this saved selection, once"};
 static const struct option_row audit_option = {
     .name = "audit",
@@ -530,7 +532,7 @@ static enum exit_code act(struct invocation *invocation,
                          &question.watch.hooks, &report);
     watch_end(&question.watch);
     if (status == LILYQ_NOMEM || status == LILYQ_INVALID) {
-        return letters_failure(invocation, status);
+        return input_outcome(invocation, status);
     }
     input_show_problems(invocation);
     /* without a run there is nothing to report: a journal cannot be read */
@@ -556,16 +558,15 @@ enum exit_code acting_run(struct invocation *invocation,
                           const struct acting *acting,
                           struct lilyq_dlq_options *options)
 {
-    /* a run that goes on has its messages and its journal */
-    static const struct option_pair pairs[] = {
-        {&resume_option, &expect_option}, {&resume_option, &journal_option}};
     struct lilyq_letters meant = {0};
     size_t expected = 0;
     enum exit_code code = EXIT_DONE;
 
+    /* a run that goes on has its messages and its journal */
     if ((!options->source &&
          !letters_have_target(invocation, options->queue)) ||
-        !option_pairs_agree(invocation, pairs, 2) ||
+        !options_agree(invocation, &resume_option, &expect_option) ||
+        !options_agree(invocation, &resume_option, &journal_option) ||
         !letters_exclude(invocation, &resume_option) ||
         !letters_exclude(invocation, &selection_option) ||
         !read_options(invocation, &meant, &expected, options)) {
@@ -576,12 +577,6 @@ enum exit_code acting_run(struct invocation *invocation,
                    !option_text(invocation, &option_dlq)
                ? input_optional(invocation)
                : input_dlq(invocation);
-    if (code == EXIT_DONE &&
-        !(option_pass(invocation, &selection_option, LILYQ_OPTION_SELECTION) &&
-          option_pass(invocation, &save_selection_option,
-                      LILYQ_OPTION_SAVE_SELECTION))) {
-        code = command_out_of_memory(invocation);
-    }
     if (code == EXIT_DONE && acting->configure) {
         code = acting->configure(invocation);
     }

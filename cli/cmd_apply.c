@@ -44,16 +44,18 @@ static const struct option_row fail_option = {
 static const struct option_row confirm_option = {
     .name = "confirm",
     .help = "ask at the terminal before anything is written"};
-static const struct option_row no_confirm_option = {
+const struct option_row option_no_confirm = {
     .name = "no-confirm",
     .help = "do not ask, even if [broker] confirm wants it"};
 
 static const struct option_row update_option = {
     .name = "update",
+    .sets = LILYQ_OPTION_UPDATE,
     .help = "with --whole-file, change vhosts, users, permissions and "
             "parameters that differ"};
 const struct option_row option_update_passwords = {
     .name = "update-passwords",
+    .sets = LILYQ_OPTION_UPDATE_PASSWORDS,
     .help = "with --whole-file, set the file's passwords where the broker has "
             "others"};
 
@@ -70,7 +72,7 @@ static const struct option_row *const options[] = {&format_option,
 static const struct option_row *const apply_options[] = {
     &dry_run_option,    &no_preflight_option,   &max_in_flight_option,
     &pause_option,      &fail_option,           &confirm_option,
-    &no_confirm_option, &option_expect_dropped, NULL};
+    &option_no_confirm, &option_expect_dropped, NULL};
 
 /* "3 exchanges, 5 queues, 5 bindings", counted in one way */
 static const char *counted(struct lq_arena *arena,
@@ -381,13 +383,10 @@ static enum exit_code apply_plan(struct invocation *invocation,
         status = lilyq_apply(invocation->run, &target.connection, &wanted,
                              &watch.hooks, &report);
         watch_end(&watch);
+        if (status == LILYQ_NOMEM || status == LILYQ_INVALID) {
+            return input_outcome(invocation, status);
+        }
         input_show_problems(invocation);
-        if (status == LILYQ_NOMEM) {
-            return command_out_of_memory(invocation);
-        }
-        if (status == LILYQ_INVALID) {
-            return EXIT_INVALID;
-        }
         name = where(invocation, &target, &report);
         if (!asks || report.ending != LILYQ_ENDED_DRY ||
             all_fresh(invocation, &report) + report.bindings.unverified == 0) {
@@ -411,12 +410,9 @@ static enum exit_code apply_plan(struct invocation *invocation,
  */
 static enum exit_code find_consent(struct invocation *invocation, bool *asks)
 {
-    enum exit_code code = EXIT_DONE;
+    const enum exit_code code = input_switch(
+        invocation, &confirm_option, &option_no_confirm, "confirm", asks);
 
-    *asks = option_text(invocation, &confirm_option) != NULL;
-    if (!*asks && !option_text(invocation, &no_confirm_option)) {
-        code = input_answer(invocation, "confirm", asks);
-    }
     *asks = *asks && !invocation->saved_plan &&
             mode_of(invocation) != LILYQ_DRY_RUN;
     if (code != EXIT_DONE || !*asks || report_can_ask(&invocation->reporter)) {
@@ -471,7 +467,7 @@ static bool is_consistent(const struct invocation *invocation)
         {&option_management_url, &no_preflight_option},
         {&option_policies, &no_preflight_option},
         {&pause_option, &fail_option},
-        {&confirm_option, &no_confirm_option},
+        {&confirm_option, &option_no_confirm},
         {&option_whole_file, &no_preflight_option},
     };
     static const struct option_row *const updates[] = {
@@ -506,13 +502,6 @@ static enum exit_code run_command(struct invocation *invocation)
             invocation,
             "'--no-preflight' needs '--no-policies', as the file has "
             "[broker] policies");
-    }
-    if (!option_pass(invocation, &option_expect_dropped,
-                     LILYQ_OPTION_EXPECT_DROPPED) ||
-        !option_pass(invocation, &update_option, LILYQ_OPTION_UPDATE) ||
-        !option_pass(invocation, &option_update_passwords,
-                     LILYQ_OPTION_UPDATE_PASSWORDS)) {
-        return command_out_of_memory(invocation);
     }
     code = find_consent(invocation, &asks);
     if (code == EXIT_DONE) {

@@ -32,7 +32,7 @@ static enum exit_code save(struct invocation *invocation, const char *path)
         lilyq_export_letters(invocation->run, path, &exported);
 
     if (status != LILYQ_OK) {
-        return letters_failure(invocation, status);
+        return input_outcome(invocation, status);
     }
     input_show_problems(invocation);
     report_note(&invocation->reporter, "%s added to '%s'%s",

@@ -72,19 +72,16 @@ static enum exit_code count(struct invocation *invocation,
     if (code == EXIT_DONE) {
         code = letters_configure(invocation);
     }
-    if (code != EXIT_DONE) {
-        return code;
+    if (code == EXIT_DONE) {
+        code = option_set(invocation, LILYQ_OPTION_PARTIAL_SCAN, 1);
     }
-    status =
-        lilyq_set_option_number(invocation->run, LILYQ_OPTION_PARTIAL_SCAN, 1);
-    if (status == LILYQ_OK && !has_entries(invocation) &&
+    if (code == EXIT_DONE && !has_entries(invocation) &&
         invocation->options.operand_count == 0 &&
         target.connection.read_management_url) {
-        status = lilyq_set_option_number(invocation->run,
-                                         LILYQ_OPTION_ALL_QUEUES, 1);
+        code = option_set(invocation, LILYQ_OPTION_ALL_QUEUES, 1);
     }
-    if (status != LILYQ_OK) {
-        return command_out_of_memory(invocation);
+    if (code != EXIT_DONE) {
+        return code;
     }
     if (asked.scan > 0) {
         interrupt_catch_read(&invocation->reporter);
@@ -187,14 +184,12 @@ static enum exit_code judge_scans(const struct invocation *invocation)
 /* Without an entry file, a named broker is listed as a whole. */
 static enum exit_code read_input(struct invocation *invocation)
 {
-    static const struct option_row *const only[] = {&option_only, NULL};
-
     if (!option_text(invocation, &all_option) &&
         (input_is_given(invocation) || !connection_is_named(invocation))) {
         return input_plan(invocation);
     }
-    return options_absent(invocation, only,
-                          "needs an entry file, without '--all-queues'")
+    return option_absent(invocation, &option_only,
+                         "needs an entry file, without '--all-queues'")
                ? input_all_queues(invocation)
                : EXIT_INVALID;
 }

@@ -58,6 +58,7 @@ static const struct option_row to_queue_option = {
     .name = "to-queue",
     .kind = OPTION_TEXT,
     .metavar = "NAME",
+    .sets = LILYQ_OPTION_TO_QUEUE,
     .help =
         "with --dlq, send every message to this queue, whatever its origin"};
 static const struct option_row canary_wait_option = {
@@ -68,13 +69,16 @@ static const struct option_row canary_wait_option = {
             "known retries take)"};
 static const struct option_row allow_refused_option = {
     .name = "allow-refused",
+    .sets = LILYQ_OPTION_ALLOW_REFUSED,
     .help = "replay messages that Lily would refuse, for a consumer that does "
             "not use Lily"};
 static const struct option_row unroutable_option = {
     .name = "allow-unroutable",
+    .sets = LILYQ_OPTION_ALLOW_UNROUTABLE,
     .help = "replay even if a message that fails again would reach no queue"};
 static const struct option_row no_copy_option = {
     .name = "no-copy",
+    .sets = LILYQ_OPTION_NO_COPY,
     .help = "keep no copy of the messages for 'lilyq dlq restore'"};
 
 static const struct option_row *const options[] = {
@@ -100,31 +104,17 @@ static bool read_rate(const struct invocation *invocation,
 
 static enum exit_code configure(struct invocation *invocation)
 {
-    static const struct option_pair pairs[] = {
-        {&allow_refused_option, &skip_refused_option},
-        {&option_dlq, &fan_out_option}};
-    static const struct option_row *const of_canary[] = {&canary_wait_option,
-                                                         NULL};
     uint64_t millis = 0;
-    bool passed = false;
 
-    if (!option_pairs_agree(invocation, pairs,
-                            sizeof(pairs) / sizeof(pairs[0])) ||
+    if (!options_agree(invocation, &allow_refused_option,
+                       &skip_refused_option) ||
+        !options_agree(invocation, &option_dlq, &fan_out_option) ||
         !option_duration(invocation, &canary_wait_option, 1, &millis) ||
         (!option_text(invocation, &canary_option) &&
-         !options_absent(invocation, of_canary, "needs '--canary'"))) {
+         !option_absent(invocation, &canary_wait_option, "needs '--canary'"))) {
         return EXIT_INVALID;
     }
-    passed =
-        option_pass(invocation, &to_queue_option, LILYQ_OPTION_TO_QUEUE) &&
-        option_pass(invocation, &allow_refused_option,
-                    LILYQ_OPTION_ALLOW_REFUSED) &&
-        option_pass(invocation, &no_copy_option, LILYQ_OPTION_NO_COPY) &&
-        option_pass(invocation, &unroutable_option,
-                    LILYQ_OPTION_ALLOW_UNROUTABLE) &&
-        lilyq_set_option_number(invocation->run, LILYQ_OPTION_CANARY_MILLIS,
-                                (int64_t)millis) == LILYQ_OK;
-    return passed ? EXIT_DONE : command_out_of_memory(invocation);
+    return option_set(invocation, LILYQ_OPTION_CANARY_MILLIS, (int64_t)millis);
 }
 
 static enum exit_code run_command(struct invocation *invocation)

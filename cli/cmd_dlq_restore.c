@@ -16,12 +16,11 @@ static enum exit_code run_command(struct invocation *invocation)
 {
     static const struct acting restore = {"restore", "restored",
                                           lilyq_dlq_restore, NULL};
-    static const struct option_pair pair = {&option_dlq, &queue_option};
     struct options *const given = &invocation->options;
     struct lilyq_dlq_options wanted = {
         .queue = option_text(invocation, &queue_option)};
 
-    if (!option_pairs_agree(invocation, &pair, 1)) {
+    if (!options_agree(invocation, &option_dlq, &queue_option)) {
         return EXIT_INVALID;
     }
     if (given->operand_count == 0) {

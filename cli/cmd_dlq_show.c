@@ -21,8 +21,6 @@ static const struct option_row *const options[] = {
 
 static enum exit_code run_command(struct invocation *invocation)
 {
-    static const struct option_pair pairs[] = {
-        {&option_group_by, &body_option}, {&option_group_by, &option_max_body}};
     const enum lilyq_letters_format format =
         (enum lilyq_letters_format)option_number(invocation, &format_option);
     const bool grouped = option_text(invocation, &option_group_by) != NULL;
@@ -35,7 +33,9 @@ static enum exit_code run_command(struct invocation *invocation)
     struct lilyq_look look;
     enum exit_code code = EXIT_INVALID;
 
-    if (asked.queue && option_pairs_agree(invocation, pairs, 2)) {
+    if (asked.queue &&
+        options_agree(invocation, &option_group_by, &body_option) &&
+        options_agree(invocation, &option_group_by, &option_max_body)) {
         code = letters_look(invocation, &asked, "shown", &look);
     }
     if (code == EXIT_DONE) {

@@ -1,6 +1,6 @@
 #include "base/text.h"
 #include "command.h"
-#include "letters.h"
+#include "input.h"
 #include "output.h"
 
 /* Where runs keep it unless they are told otherwise. */
@@ -68,7 +68,7 @@ static enum exit_code run_command(struct invocation *invocation)
         invocation->run, lq_str_equal(file, "-") ? "/dev/stdin" : file,
         option_text(invocation, &known_hash_option), &audit);
     if (status != LILYQ_OK) {
-        return letters_failure(invocation, status);
+        return input_outcome(invocation, status);
     }
     status = lilyq_render_dlq_verify(
         invocation->run,

@@ -15,20 +15,18 @@ static const struct option_row *const options[] = {&whole_option, &option_env,
 
 static enum exit_code run_command(struct invocation *invocation)
 {
-    static const struct option_pair pair = {&whole_option, &option_vhost};
     struct target target;
     struct watch watch;
     enum lilyq_status status = LILYQ_OK;
     const bool whole = option_text(invocation, &whole_option) != NULL;
     /* lilyq.ini, if there is one, may name the broker */
-    enum exit_code code = option_pairs_agree(invocation, &pair, 1)
-                              ? input_optional(invocation)
-                              : EXIT_INVALID;
+    enum exit_code code =
+        options_agree(invocation, &whole_option, &option_vhost)
+            ? input_optional(invocation)
+            : EXIT_INVALID;
 
     if (code == EXIT_DONE) {
-        code = input_conclude(
-            invocation, lilyq_set_option_number(
-                            invocation->run, LILYQ_OPTION_WHOLE_FILE, whole));
+        code = option_set(invocation, LILYQ_OPTION_WHOLE_FILE, whole);
     }
     if (code == EXIT_DONE) {
         code = connection_find_view(invocation, &target);

@@ -64,15 +64,14 @@ static enum exit_code conclude(const struct invocation *invocation,
 
 static enum exit_code run_command(struct invocation *invocation)
 {
-    static const struct option_pair pair = {&option_definitions,
-                                            &option_management_url};
     struct lilyq_import_options wanted = {.queues = NULL};
     struct lilyq_imported imported;
     struct input_source live;
     struct watch watch;
     enum exit_code code = EXIT_DONE;
 
-    if (!option_pairs_agree(invocation, &pair, 1) ||
+    if (!options_agree(invocation, &option_definitions,
+                       &option_management_url) ||
         !option_excludes(invocation, &option_definitions,
                          connection_only_options)) {
         return EXIT_INVALID;

@@ -49,6 +49,7 @@ static const struct option_row ignore_option = {
     .name = "ignore",
     .kind = OPTION_LINES,
     .metavar = "CODE[:QUEUE]",
+    .sets = LILYQ_OPTION_LINT_IGNORE,
     .help = "with --all-queues, accept these findings, '*' being any text; may "
             "be given several times"};
 
@@ -83,11 +84,9 @@ static bool asks_broker(const struct invocation *invocation)
 
 static bool is_consistent(const struct invocation *invocation)
 {
-    static const struct option_pair pair = {&option_definitions,
-                                            &option_management_url};
-
     if (asks_broker(invocation)) {
-        return option_pairs_agree(invocation, &pair, 1);
+        return options_agree(invocation, &option_definitions,
+                             &option_management_url);
     }
     return options_absent(invocation, connection_only_options,
                           "needs '--management-url'");
@@ -128,10 +127,7 @@ static enum exit_code lint(struct invocation *invocation,
         .columns = invocation->reporter.output_columns,
     };
     struct lilyq_findings found;
-    enum exit_code code = input_conclude(
-        invocation,
-        lilyq_set_option_text(invocation->run, LILYQ_OPTION_LINT_IGNORE,
-                              option_text(invocation, &ignore_option)));
+    enum exit_code code = options_pass(invocation);
 
     if (code == EXIT_DONE) {
         code = check_all(invocation, *wanted, &found);
@@ -186,14 +182,11 @@ static enum exit_code lint_all_queues(struct invocation *invocation,
 /* Refuses the options that entries alone give no meaning. */
 static bool fits_entries(const struct invocation *invocation)
 {
-    static const struct option_row *const ignore[] = {&ignore_option, NULL};
-    static const struct option_row *const vhost[] = {&option_vhost, NULL};
-
-    return options_absent(invocation, ignore, "needs '--all-queues'") &&
+    return option_absent(invocation, &ignore_option, "needs '--all-queues'") &&
            (asks_broker(invocation) ||
             option_text(invocation, &option_definitions) ||
-            options_absent(invocation, vhost,
-                           "needs '--management-url' or '--definitions'"));
+            option_absent(invocation, &option_vhost,
+                          "needs '--management-url' or '--definitions'"));
 }
 
 /* Whether an option asks for a broker, an export or a form of input. */
@@ -250,9 +243,7 @@ static enum exit_code run_command(struct invocation *invocation)
         code = policy_options_settle(invocation, &policies, &wanted.policies);
     }
     if (code == EXIT_DONE && has_only_broker(invocation)) {
-        code = input_conclude(
-            invocation, lilyq_set_option_number(invocation->run,
-                                                LILYQ_OPTION_ALL_QUEUES, 1));
+        code = option_set(invocation, LILYQ_OPTION_ALL_QUEUES, 1);
     }
     if (wanted.policies) {
         wanted.broker_version = wanted.policies->broker_version;

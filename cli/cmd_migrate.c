@@ -10,17 +10,16 @@
 
 static const struct option_row confirm_option = {
     .name = "confirm", .help = "show the steps, and ask before taking them"};
-static const struct option_row no_confirm_option = {
-    .name = "no-confirm",
-    .help = "do not ask, even if [broker] confirm wants it"};
 const struct option_row option_publishers_stopped = {
     .name = "publishers-stopped",
+    .sets = LILYQ_OPTION_PUBLISHERS_STOPPED,
     .help = "say that nothing is published to the replaced exchanges, nor by "
             "name to the replaced queues"};
 const struct option_row option_rename = {
     .name = "rename",
     .kind = OPTION_LINES,
     .metavar = "OLD=NEW",
+    .sets = LILYQ_OPTION_RENAMES,
     .help = "move the bindings and messages of queue OLD to the file's queue "
             "NEW, and delete OLD; may be given several times"};
 
@@ -30,7 +29,7 @@ static const struct option_row *const options[] = {&option_only,
                                                    &option_expect_dropped,
                                                    &steps_no_lock_option,
                                                    &confirm_option,
-                                                   &no_confirm_option,
+                                                   &option_no_confirm,
                                                    &option_policies,
                                                    &option_no_policies,
                                                    NULL};
@@ -53,11 +52,9 @@ static bool ask(struct invocation *invocation,
 static enum exit_code settle_confirmation(struct invocation *invocation,
                                           struct stepping *stepping)
 {
-    bool asks = option_text(invocation, &confirm_option) != NULL;
-    const enum exit_code code =
-        asks || option_text(invocation, &no_confirm_option)
-            ? EXIT_DONE
-            : input_answer(invocation, "confirm", &asks);
+    bool asks = false;
+    const enum exit_code code = input_switch(
+        invocation, &confirm_option, &option_no_confirm, "confirm", &asks);
 
     if (code != EXIT_DONE || !asks || steps_dry(invocation) ||
         steps_reviewed(invocation)) {
@@ -86,32 +83,13 @@ enum exit_code migrate_pass_options(struct invocation *invocation)
 {
     const struct lilyq_policy_options *policies = NULL;
     struct lilyq_policy_options given;
-    enum lilyq_status status = LILYQ_OK;
 
     if (policy_options_read(invocation, &given) != EXIT_DONE ||
         policy_options_settle(invocation, &given, &policies) != EXIT_DONE) {
         return EXIT_INVALID;
     }
-    status = lilyq_set_migrate_policies(invocation->run, policies);
-    if (status == LILYQ_OK) {
-        status = lilyq_set_option_number(
-            invocation->run, LILYQ_OPTION_PUBLISHERS_STOPPED,
-            option_text(invocation, &option_publishers_stopped) != NULL);
-    }
-    if (status == LILYQ_OK) {
-        status = lilyq_set_option_text(
-            invocation->run, LILYQ_OPTION_EXPECT_DROPPED,
-            option_text(invocation, &option_expect_dropped));
-    }
-    if (status == LILYQ_OK) {
-        status = lilyq_set_option_text(invocation->run, LILYQ_OPTION_RENAMES,
-                                       option_text(invocation, &option_rename));
-    }
-    input_show_problems(invocation);
-    if (status == LILYQ_NOMEM) {
-        return command_out_of_memory(invocation);
-    }
-    return status == LILYQ_OK ? EXIT_DONE : EXIT_INVALID;
+    return input_outcome(invocation,
+                         lilyq_set_migrate_policies(invocation->run, policies));
 }
 
 static enum exit_code prepare(struct invocation *invocation,
@@ -126,12 +104,10 @@ static enum exit_code run_command(struct invocation *invocation)
 {
     static const struct stepping migrate = {"migrate", "migrated", NULL,
                                             lilyq_migrate};
-    static const struct option_pair pair = {&confirm_option,
-                                            &no_confirm_option};
     struct lilyq_steps_options wanted = {
         .no_lock = option_text(invocation, &steps_no_lock_option) != NULL};
 
-    if (!option_pairs_agree(invocation, &pair, 1)) {
+    if (!options_agree(invocation, &confirm_option, &option_no_confirm)) {
         return EXIT_INVALID;
     }
     if (!option_names(invocation, &option_only, &wanted.queues)) {

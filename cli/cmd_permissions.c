@@ -44,7 +44,6 @@ static const struct option_row *const options[] = {
 
 static enum exit_code run_command(struct invocation *invocation)
 {
-    static const struct option_row *const user[] = {&user_option, NULL};
     const struct lilyq_account account = {
         (enum lilyq_role)option_number(invocation, &role_option),
         option_text(invocation, &user_option)};
@@ -53,7 +52,7 @@ static enum exit_code run_command(struct invocation *invocation)
     enum exit_code code = EXIT_DONE;
 
     if (!option_text(invocation, &role_option) &&
-        !options_absent(invocation, user, "needs '--role'")) {
+        !option_absent(invocation, &user_option, "needs '--role'")) {
         return EXIT_INVALID;
     }
     code = input_plan(invocation);

@@ -48,9 +48,11 @@ static const struct option_row deletion_option = {
     .metavar = "POLICY",
     .choices = deletion_policies,
     .preset = "left out",
+    .sets = LILYQ_OPTION_DELETION_POLICY,
     .help = "what deleting a Queue resource of kubernetes does to the queue"};
 static const struct option_row boot_option = {
     .name = "at-boot",
+    .sets = LILYQ_OPTION_AT_BOOT,
     .help = "definitions that a node loads at boot: with the virtual host"};
 
 static const struct option_row *const options[] = {&format_option,
@@ -94,11 +96,6 @@ static enum exit_code print_plan(struct invocation *invocation,
             "this file resets the vhost's description, tags and default queue "
             "type: see lilyq-plan(1)");
     }
-    if (!option_pass(invocation, &boot_option, LILYQ_OPTION_AT_BOOT) ||
-        !option_pass(invocation, &deletion_option,
-                     LILYQ_OPTION_DELETION_POLICY)) {
-        return command_out_of_memory(invocation);
-    }
     code = output_rendered(invocation,
                            lilyq_render(invocation->run, format_of(invocation),
                                         &wanted, &invocation->sink));
@@ -120,23 +117,20 @@ static enum exit_code print_plan(struct invocation *invocation,
 /* Some options are for some formats only, and one format needs an option. */
 static bool is_consistent(const struct invocation *invocation)
 {
-    static const struct option_row *const about_declarations[] = {
-        &option_policies, NULL};
     static const struct option_row *const about_kubernetes[] = {
         &cluster_option, &deletion_option, NULL};
-    static const struct option_row *const about_boot[] = {&boot_option, NULL};
 
     if (format_of(invocation) != LILYQ_FORMAT_DEFINITIONS &&
-        !options_absent(invocation, about_boot,
-                        "needs '--output definitions'")) {
+        !option_absent(invocation, &boot_option,
+                       "needs '--output definitions'")) {
         return false;
     }
     if (format_of(invocation) != LILYQ_FORMAT_KUBERNETES) {
         return options_absent(invocation, about_kubernetes,
                               "needs '--output kubernetes'") &&
                (declarations[format_of(invocation)] ||
-                options_absent(invocation, about_declarations,
-                               NEEDS_DECLARATIONS));
+                option_absent(invocation, &option_policies,
+                              NEEDS_DECLARATIONS));
     }
     if (!option_text(invocation, &cluster_option)) {
         command_refuse(invocation,
@@ -149,7 +143,6 @@ static bool is_consistent(const struct invocation *invocation)
 
 static enum exit_code run_command(struct invocation *invocation)
 {
-    static const struct option_row *const vhost[] = {&vhost_option, NULL};
     struct lilyq_policy_options policies;
     enum exit_code code = EXIT_DONE;
 
@@ -161,7 +154,7 @@ static enum exit_code run_command(struct invocation *invocation)
     /* entries are the same in every virtual host */
     if (code == EXIT_DONE && !declarations[format_of(invocation)] &&
         !definitions_file(invocation) &&
-        !options_absent(invocation, vhost, NEEDS_DECLARATIONS)) {
+        !option_absent(invocation, &vhost_option, NEEDS_DECLARATIONS)) {
         return EXIT_INVALID;
     }
     if (code == EXIT_DONE && option_text(invocation, &option_policies)) {

@@ -137,28 +137,24 @@ static bool can_agree(const struct invocation *invocation)
 /* Only definitions files can own a virtual host here. */
 enum exit_code prune_pass_options(struct invocation *invocation)
 {
-    static const struct option_row *const owning[] = {&option_owns_vhost, NULL};
-    bool owns = option_text(invocation, &option_owns_vhost) != NULL;
-    enum exit_code code = EXIT_DONE;
+    bool owns = false;
+    enum exit_code code = option_set(invocation, LILYQ_OPTION_PRUNE_ONLY, 1);
 
-    if (lilyq_set_option_number(invocation->run, LILYQ_OPTION_PRUNE_ONLY, 1) !=
-        LILYQ_OK) {
-        return command_out_of_memory(invocation);
+    if (code != EXIT_DONE) {
+        return code;
     }
     if (!definitions_file(invocation)) {
-        return options_absent(invocation, owning,
-                              "needs a definitions file; for entries, use "
-                              "'--against'")
+        return option_absent(invocation, &option_owns_vhost,
+                             "needs a definitions file; for entries, use "
+                             "'--against'")
                    ? EXIT_DONE
                    : EXIT_INVALID;
     }
-    if (!owns && !option_text(invocation, &option_no_owns_vhost)) {
-        code = input_answer(invocation, "owns_vhost", &owns);
-    }
-    return lilyq_set_option_number(invocation->run, LILYQ_OPTION_OWNS_VHOST,
-                                   owns) == LILYQ_OK
-               ? code
-               : command_out_of_memory(invocation);
+    code = input_switch(invocation, &option_owns_vhost, &option_no_owns_vhost,
+                        "owns_vhost", &owns);
+    return code == EXIT_DONE
+               ? option_set(invocation, LILYQ_OPTION_OWNS_VHOST, owns)
+               : code;
 }
 
 enum exit_code prune_run_prepared(struct invocation *invocation,
@@ -166,15 +162,13 @@ enum exit_code prune_run_prepared(struct invocation *invocation,
                                   const struct option_row *only,
                                   steps_prepare_fn *prepare)
 {
-    static const struct option_pair owning = {&option_owns_vhost,
-                                              &option_no_owns_vhost};
     struct lilyq_steps_options wanted = {
         .no_lock = option_text(invocation, &steps_no_lock_option) != NULL,
         .move_letters = option_text(invocation, &option_move_letters) != NULL};
     struct lilyq_earlier earlier = {NULL, NULL, 0};
     struct input_file file;
 
-    if (!option_pairs_agree(invocation, &owning, 1)) {
+    if (!options_agree(invocation, &option_owns_vhost, &option_no_owns_vhost)) {
         return EXIT_INVALID;
     }
     if (!option_names(invocation, only, &wanted.queues)) {

@@ -79,10 +79,6 @@ static enum exit_code prepare(struct invocation *invocation,
     if (code == EXIT_DONE) {
         code = prune_pass_options(invocation);
     }
-    if (code == EXIT_DONE && !option_pass(invocation, &option_update_passwords,
-                                          LILYQ_OPTION_UPDATE_PASSWORDS)) {
-        return command_out_of_memory(invocation);
-    }
     /* the library compares saved steps by itself */
     if (!steps_reviewed(invocation) ||
         option_text(invocation, &max_deletions_option)) {
@@ -94,13 +90,12 @@ static enum exit_code prepare(struct invocation *invocation,
 static enum exit_code run_command(struct invocation *invocation)
 {
     static const struct stepping sync = {"sync", "synced", NULL, lilyq_sync};
-    static const struct option_row *const of_records[] = {
-        &option_update_passwords, NULL};
     size_t most = 0;
 
     if (!acting_count(invocation, &max_deletions_option, 0, &most) ||
         !(option_text(invocation, &option_whole_file) ||
-          options_absent(invocation, of_records, "needs '--whole-file'"))) {
+          option_absent(invocation, &option_update_passwords,
+                        "needs '--whole-file'"))) {
         return EXIT_INVALID;
     }
     if (!option_text(invocation, &yes_option) && !steps_reviewed(invocation) &&

@@ -220,11 +220,7 @@ static enum exit_code find_parts(struct search *search)
             rows[i].variable && variable(rows[i].variable) ? part : 0;
         parts[SOURCE_SECTION] |= rows[i].setting->place ? part : 0;
     }
-    search->environment = option_text(invocation, &option_env);
-    if (!search->environment &&
-        option_applies(invocation->command, &option_env)) {
-        search->environment = variable("LILYQ_ENV");
-    }
+    search->environment = input_environment(invocation);
     search->sources.names_environment = search->environment != NULL;
     return code;
 }

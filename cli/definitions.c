@@ -10,6 +10,7 @@ static const struct option_row from_vhost_option = {
     .name = "from-vhost",
     .kind = OPTION_VHOST,
     .metavar = "VHOST",
+    .sets = LILYQ_OPTION_FROM_VHOST,
     .help = "deploy this vhost of a definitions file to the one in use"};
 
 const struct option_row *const from_vhost_options[] = {&from_vhost_option,
@@ -17,6 +18,7 @@ const struct option_row *const from_vhost_options[] = {&from_vhost_option,
 
 const struct option_row option_whole_file = {
     .name = "whole-file",
+    .sets = LILYQ_OPTION_WHOLE_FILE,
     .help = "cover every vhost of a definitions file, with users, permissions "
             "and parameters"};
 
@@ -37,14 +39,6 @@ bool definitions_only(const struct invocation *invocation)
            !lilyq_name_at(invocation->run, LILYQ_NAME_QUEUE, 0);
 }
 
-static bool takes_definitions(const struct command *command)
-{
-    return command == &cmd_plan || command == &cmd_apply ||
-           command == &cmd_diff || command == &cmd_lint ||
-           command == &cmd_migrate || command == &cmd_prune ||
-           command == &cmd_sync;
-}
-
 size_t definitions_count(const struct invocation *invocation,
                          enum lilyq_info info)
 {
@@ -54,7 +48,7 @@ size_t definitions_count(const struct invocation *invocation,
     return count > 0 ? (size_t)count : 0;
 }
 
-/* Tells the run whether to cover all vhosts, or the whole file. */
+/* Tells the run whether to cover all vhosts, and passes the options to it. */
 static enum exit_code set_scope(struct invocation *invocation)
 {
     static const char *const narrowing[] = {"vhost", "from-vhost", "only",
@@ -77,13 +71,10 @@ static enum exit_code set_scope(struct invocation *invocation)
     if (whole) {
         lilyq_set_variables(invocation->run, environ);
     }
-    return option_pass(invocation, &option_whole_file,
-                       LILYQ_OPTION_WHOLE_FILE) &&
-                   lilyq_set_option_number(invocation->run,
-                                           LILYQ_OPTION_ALL_VHOSTS,
-                                           offline && !narrowed) == LILYQ_OK
-               ? EXIT_DONE
-               : command_out_of_memory(invocation);
+    return option_set(invocation, LILYQ_OPTION_ALL_VHOSTS,
+                      offline && !narrowed) == EXIT_DONE
+               ? options_pass(invocation)
+               : EXIT_FAILED;
 }
 
 enum exit_code definitions_prepare(struct invocation *invocation)
@@ -105,7 +96,7 @@ enum exit_code definitions_prepare(struct invocation *invocation)
                    ? EXIT_DONE
                    : EXIT_INVALID;
     }
-    if (!takes_definitions(invocation->command)) {
+    if (!option_applies(invocation->command, &from_vhost_option)) {
         return command_refuse(
             invocation,
             "%s is a definitions file, but '%s' needs queue entries; "
@@ -129,13 +120,12 @@ enum exit_code definitions_prepare(struct invocation *invocation)
                        "every vhost that the file names",
                        lq_shown(invocation->arena, vhost));
     }
-    if (code == EXIT_DONE &&
-        (lilyq_set_option_text(run, LILYQ_OPTION_VHOST, vhost) != LILYQ_OK ||
-         !option_pass(invocation, &from_vhost_option,
-                      LILYQ_OPTION_FROM_VHOST) ||
-         !option_pass(invocation, &option_no_policies,
-                      LILYQ_OPTION_SKIP_POLICIES))) {
-        return command_out_of_memory(invocation);
+    if (code != EXIT_DONE) {
+        return code;
     }
-    return code;
+    return lilyq_set_option_text(run, LILYQ_OPTION_VHOST, vhost) == LILYQ_OK
+               ? option_set(invocation, LILYQ_OPTION_SKIP_POLICIES,
+                            option_text(invocation, &option_no_policies) !=
+                                NULL)
+               : command_out_of_memory(invocation);
 }

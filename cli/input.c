@@ -49,6 +49,7 @@ const struct option_row option_dlq = {
     .name = "dlq",
     .kind = OPTION_TEXT,
     .metavar = "NAME",
+    .sets = LILYQ_OPTION_DLQ,
     .help = "any dead-letter queue, by its name, in place of an entry"};
 const struct option_row option_definitions = {
     .name = "definitions",
@@ -421,8 +422,7 @@ enum exit_code input_conclude(struct invocation *invocation,
     return status == LILYQ_OK ? EXIT_DONE : EXIT_INVALID;
 }
 
-/* What '--env' or else the variable names; NULL: there is no environment. */
-static const char *environment_name(const struct invocation *invocation)
+const char *input_environment(const struct invocation *invocation)
 {
     const char *name = option_text(invocation, &option_env);
 
@@ -434,7 +434,7 @@ static const char *environment_name(const struct invocation *invocation)
 
 enum exit_code input_set_environment(struct invocation *invocation)
 {
-    const char *const name = environment_name(invocation);
+    const char *const name = input_environment(invocation);
     const char *const source =
         option_text(invocation, &option_env) ? "--env" : ENVIRONMENT_VARIABLE;
 
@@ -465,6 +465,17 @@ enum exit_code input_answer(struct invocation *invocation, const char *key,
                lq_str_equal(setting.text, "true");
     }
     return code;
+}
+
+enum exit_code input_switch(struct invocation *invocation,
+                            const struct option_row *yes,
+                            const struct option_row *no, const char *key,
+                            bool *out)
+{
+    *out = option_text(invocation, yes) != NULL;
+    return *out || option_text(invocation, no)
+               ? EXIT_DONE
+               : input_answer(invocation, key, out);
 }
 
 void input_tell_left_out(const struct invocation *invocation, const char *done)
@@ -534,7 +545,7 @@ static struct loading load_all(const struct invocation *invocation,
     }
     if (files == defaults) {
         add_framework_file(invocation, needs_entries, &loading);
-    } else if (environment_name(invocation)) {
+    } else if (input_environment(invocation)) {
         add_environments(invocation, files[0], &loading);
     }
     return loading;
@@ -572,15 +583,17 @@ static enum exit_code plan(struct invocation *invocation,
                : EXIT_DONE;
 }
 
-/* Shows the problems of a call about the input files; returns the exit code. */
-static enum exit_code show_outcome(struct invocation *invocation,
-                                   enum lilyq_status status)
+enum exit_code input_outcome(struct invocation *invocation,
+                             enum lilyq_status status)
 {
+    input_show_problems(invocation);
     if (status == LILYQ_NOMEM) {
         return command_out_of_memory(invocation);
     }
-    input_show_problems(invocation);
-    return status == LILYQ_OK ? EXIT_DONE : EXIT_INVALID;
+    if (status == LILYQ_INVALID) {
+        return EXIT_INVALID;
+    }
+    return status == LILYQ_OK ? EXIT_DONE : EXIT_FAILED;
 }
 
 /* Says what was planned, and warns of suspect names where they matter. */
@@ -604,7 +617,7 @@ static enum exit_code report_plan(struct invocation *invocation)
                   lq_counted(arena, planned.bindings, "binding"));
     return command == &cmd_plan || command == &cmd_apply ||
                    command == &cmd_diff || command == &cmd_migrate
-               ? show_outcome(invocation, lilyq_check_names(invocation->run))
+               ? input_outcome(invocation, lilyq_check_names(invocation->run))
                : EXIT_DONE;
 }
 
@@ -659,7 +672,7 @@ static enum exit_code load_and_plan(struct invocation *invocation,
         code = plan(invocation, &loading);
     }
     if (code == EXIT_DONE && only) {
-        code = show_outcome(invocation, lilyq_choose(invocation->run, only));
+        code = input_outcome(invocation, lilyq_choose(invocation->run, only));
     }
     if (code == EXIT_DONE && option_text(invocation, &option_env)) {
         code = input_set_environment(invocation);
@@ -711,21 +724,12 @@ enum exit_code input_all_queues(struct invocation *invocation)
     const enum exit_code code = input_optional(invocation);
 
     return code == EXIT_DONE
-               ? input_conclude(invocation, lilyq_set_option_number(
-                                                invocation->run,
-                                                LILYQ_OPTION_ALL_QUEUES, 1))
+               ? option_set(invocation, LILYQ_OPTION_ALL_QUEUES, 1)
                : code;
 }
 
 enum exit_code input_dlq(struct invocation *invocation)
 {
-    const char *const name = option_text(invocation, &option_dlq);
-    const enum exit_code code =
-        name ? input_optional(invocation) : input_plan(invocation);
-
-    return code == EXIT_DONE && name
-               ? input_conclude(invocation,
-                                lilyq_set_option_text(invocation->run,
-                                                      LILYQ_OPTION_DLQ, name))
-               : code;
+    return option_text(invocation, &option_dlq) ? input_optional(invocation)
+                                                : input_plan(invocation);
 }

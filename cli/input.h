@@ -29,8 +29,8 @@ extern const struct option_row option_dlq;
 /*
  * Loads the invocation's files, or else lilyq.ini, lily.toml or
  * definitions.json, into its run and plans them, and chooses the entries that
- * '--only' names. Shows all problems and warnings, and if it fails, a closing
- * line.
+ * '--only' names. Calls options_pass(). Shows all problems and warnings, and if
+ * it fails, a closing line.
  */
 enum exit_code input_plan(struct invocation *invocation);
 
@@ -56,7 +56,7 @@ bool input_is_given(const struct invocation *invocation);
  */
 enum exit_code input_all_queues(struct invocation *invocation);
 
-/* The same with LILYQ_OPTION_DLQ if '--dlq' is given; else input_plan(). */
+/* input_optional() if '--dlq' is given; else input_plan(). */
 enum exit_code input_dlq(struct invocation *invocation);
 
 /*
@@ -117,6 +117,9 @@ void input_tell_left_out(const struct invocation *invocation, const char *done);
 enum exit_code input_conclude(struct invocation *invocation,
                               enum lilyq_status status);
 
+/* What '--env' or else LILYQ_ENV names; NULL: there is no environment. */
+const char *input_environment(const struct invocation *invocation);
+
 /* Chooses the environment of '--env' or LILYQ_ENV. Reports what is wrong. */
 enum exit_code input_set_environment(struct invocation *invocation);
 
@@ -131,8 +134,18 @@ enum exit_code input_setting(struct invocation *invocation, const char *key,
 enum exit_code input_answer(struct invocation *invocation, const char *key,
                             bool *out);
 
+/* The same, unless the option `yes` or `no` decides; false if nothing does. */
+enum exit_code input_switch(struct invocation *invocation,
+                            const struct option_row *yes,
+                            const struct option_row *no, const char *key,
+                            bool *out);
+
 /* Shows the problems of the run that the user has not seen yet. */
 void input_show_problems(struct invocation *invocation);
+
+/* The same after a call that returned `status`; returns its exit code. */
+enum exit_code input_outcome(struct invocation *invocation,
+                             enum lilyq_status status);
 
 /*
  * If no file is named and definitions.json is here, names it in place of the

@@ -15,21 +15,25 @@ static const struct option_row message_id_option = {
     .name = "message-id",
     .kind = OPTION_LIST,
     .metavar = "ID",
+    .sets = LILYQ_OPTION_MESSAGE_IDS,
     .help = "only messages with one of these message ids"};
 static const struct option_row digest_option = {
     .name = "digest",
     .kind = OPTION_LIST,
     .metavar = "HEX",
+    .sets = LILYQ_OPTION_DIGESTS,
     .help = "only messages with one of these digests, as in JSON and exports"};
 static const struct option_row from_queue_option = {
     .name = "from-queue",
     .kind = OPTION_LIST,
     .metavar = "NAME",
+    .sets = LILYQ_OPTION_FROM_QUEUES,
     .help = "only messages that failed in one of these queues"};
 static const struct option_row header_option = {
     .name = "header",
     .kind = OPTION_LINES,
     .metavar = "HEADER",
+    .sets = LILYQ_OPTION_HEADERS,
     .help = "only messages with this header, given as NAME or NAME=VALUE"};
 static const struct option_row code_option = {
     .name = "code",
@@ -93,6 +97,7 @@ static const struct option_row origin_header_option = {
     .name = "origin-header",
     .kind = OPTION_TEXT,
     .metavar = "NAME",
+    .sets = LILYQ_OPTION_ORIGIN_HEADER,
     .help = "a header that names the queue in which a message failed, such as "
             "rbs2-source-queue"};
 
@@ -100,6 +105,7 @@ const struct option_row option_read_audit = {
     .name = "audit",
     .kind = OPTION_FILE,
     .metavar = "FILE",
+    .sets = LILYQ_OPTION_READ_AUDIT,
     .help = "record in this file who read which message bodies"};
 
 const struct option_row option_max_body = {
@@ -107,6 +113,7 @@ const struct option_row option_max_body = {
     .kind = OPTION_COUNT,
     .metavar = "BYTES",
     .least = 1,
+    .sets = LILYQ_OPTION_MAX_BODY,
     .help = "show the bodies, but at most this many bytes of each"};
 
 static const char *const group_keys[] = {"reason", "origin", NULL};
@@ -116,6 +123,7 @@ const struct option_row option_group_by = {
     .kind = OPTION_CHOICE,
     .metavar = "KEY",
     .choices = group_keys,
+    .sets = LILYQ_OPTION_GROUP_BY,
     .help = "count all messages by this key instead of listing them"};
 
 const struct option_row *const letters_options[] = {
@@ -130,17 +138,6 @@ enum exit_code letters_configure(struct invocation *invocation)
 {
     struct lilyq *const run = invocation->run;
     const bool passed =
-        option_pass(invocation, &from_queue_option, LILYQ_OPTION_FROM_QUEUES) &&
-        option_pass(invocation, &message_id_option, LILYQ_OPTION_MESSAGE_IDS) &&
-        option_pass(invocation, &digest_option, LILYQ_OPTION_DIGESTS) &&
-        option_pass(invocation, &header_option, LILYQ_OPTION_HEADERS) &&
-        option_pass(invocation, &origin_header_option,
-                    LILYQ_OPTION_ORIGIN_HEADER) &&
-        option_pass(invocation, &option_group_by, LILYQ_OPTION_GROUP_BY) &&
-        option_pass(invocation, &option_read_audit, LILYQ_OPTION_READ_AUDIT) &&
-        lilyq_set_option_number(run, LILYQ_OPTION_MAX_BODY,
-                                option_number(invocation, &option_max_body)) ==
-            LILYQ_OK &&
         lilyq_set_option_number(run, LILYQ_OPTION_COLUMNS,
                                 invocation->reporter.output_columns) ==
             LILYQ_OK &&
@@ -148,17 +145,8 @@ enum exit_code letters_configure(struct invocation *invocation)
          lilyq_set_option_text(run, LILYQ_OPTION_CHECK_DLQ, "first") ==
              LILYQ_OK);
 
-    return passed ? EXIT_DONE : command_out_of_memory(invocation);
-}
-
-enum exit_code letters_failure(struct invocation *invocation,
-                               enum lilyq_status status)
-{
-    input_show_problems(invocation);
-    if (status == LILYQ_NOMEM) {
-        return command_out_of_memory(invocation);
-    }
-    return status == LILYQ_INVALID ? EXIT_INVALID : EXIT_FAILED;
+    return passed ? options_pass(invocation)
+                  : command_out_of_memory(invocation);
 }
 
 size_t letters_info(const struct invocation *invocation, enum lilyq_info info)
@@ -254,9 +242,7 @@ bool letters_exclude(const struct invocation *invocation,
 {
     /* that one is the last */
     for (size_t i = 0; letters_options[i] != &option_spend_delivery; ++i) {
-        const struct option_pair pair = {row, letters_options[i]};
-
-        if (!option_pairs_agree(invocation, &pair, 1)) {
+        if (!options_agree(invocation, row, letters_options[i])) {
             return false;
         }
     }

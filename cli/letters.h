@@ -16,10 +16,6 @@ extern const struct option_row option_max_body;
 /* Passes those that are options of the run on, and the width of the screen. */
 enum exit_code letters_configure(struct invocation *invocation);
 
-/* Shows the problems of a call that has failed, and returns its exit code. */
-enum exit_code letters_failure(struct invocation *invocation,
-                               enum lilyq_status status);
-
 /* A number of lilyq_get_info_number(); 0 if the run has none. */
 size_t letters_info(const struct invocation *invocation, enum lilyq_info info);
 

@@ -14,8 +14,6 @@
 static enum exit_code read_options(struct invocation *invocation, int argc,
                                    char **argv)
 {
-    static const struct option_pair pairs[] = {
-        {&option_quiet, &option_verbose}, {&option_color, &option_no_color}};
     struct reporter *const reporter = &invocation->reporter;
     const enum exit_code code = options_read(invocation, argc, argv);
 
@@ -28,8 +26,8 @@ static enum exit_code read_options(struct invocation *invocation, int argc,
                               ? COLOUR_NEVER
                               : (enum colour_choice)option_number(
                                     invocation, &option_color));
-    return option_pairs_agree(invocation, pairs,
-                              sizeof(pairs) / sizeof(pairs[0]))
+    return options_agree(invocation, &option_quiet, &option_verbose) &&
+                   options_agree(invocation, &option_color, &option_no_color)
                ? EXIT_DONE
                : EXIT_INVALID;
 }

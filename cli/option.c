@@ -120,15 +120,36 @@ unsigned option_number(const struct invocation *invocation,
     return value ? value->number : 0;
 }
 
-bool option_pass(const struct invocation *invocation,
-                 const struct option_row *row, enum lilyq_option option)
+enum exit_code option_set(const struct invocation *invocation,
+                          enum lilyq_option option, int64_t number)
 {
-    const char *const text = option_text(invocation, row);
+    return lilyq_set_option_number(invocation->run, option, number) == LILYQ_OK
+               ? EXIT_DONE
+               : command_out_of_memory(invocation);
+}
 
-    return (row->kind == OPTION_FLAG
-                ? lilyq_set_option_number(invocation->run, option, text != NULL)
-                : lilyq_set_option_text(invocation->run, option, text)) ==
-           LILYQ_OK;
+enum exit_code options_pass(const struct invocation *invocation)
+{
+    enum exit_code code = EXIT_DONE;
+
+    for (size_t i = 0; code == EXIT_DONE && i < invocation->options.count;
+         ++i) {
+        const struct option_value *const given = &invocation->options.values[i];
+        const struct option_row *const row = given->row;
+
+        if (!row->sets) {
+            continue;
+        }
+        if (row->kind == OPTION_FLAG) {
+            code = option_set(invocation, row->sets, 1);
+        } else if (row->kind == OPTION_COUNT) {
+            code = option_set(invocation, row->sets, given->number);
+        } else if (lilyq_set_option_text(invocation->run, row->sets,
+                                         given->text) != LILYQ_OK) {
+            code = command_out_of_memory(invocation);
+        }
+    }
+    return code;
 }
 
 static bool read_choice(const struct invocation *invocation,
@@ -506,15 +527,22 @@ enum exit_code options_read(struct invocation *invocation, int argc,
     return code;
 }
 
+bool options_agree(const struct invocation *invocation,
+                   const struct option_row *one, const struct option_row *other)
+{
+    if (option_text(invocation, one) && option_text(invocation, other)) {
+        command_refuse(invocation, "'--%s' and '--%s' cannot be used together",
+                       one->name, other->name);
+        return false;
+    }
+    return true;
+}
+
 bool option_pairs_agree(const struct invocation *invocation,
                         const struct option_pair *pairs, size_t count)
 {
     for (size_t i = 0; i < count; ++i) {
-        if (option_text(invocation, pairs[i].one) &&
-            option_text(invocation, pairs[i].other)) {
-            command_refuse(invocation,
-                           "'--%s' and '--%s' cannot be used together",
-                           pairs[i].one->name, pairs[i].other->name);
+        if (!options_agree(invocation, pairs[i].one, pairs[i].other)) {
             return false;
         }
     }
@@ -525,12 +553,18 @@ bool option_excludes(const struct invocation *invocation,
                      const struct option_row *row,
                      const struct option_row *const *table)
 {
-    for (; *table; ++table) {
-        const struct option_pair pair = {row, *table};
+    while (*table && options_agree(invocation, row, *table)) {
+        ++table;
+    }
+    return !*table;
+}
 
-        if (!option_pairs_agree(invocation, &pair, 1)) {
-            return false;
-        }
+bool option_absent(const struct invocation *invocation,
+                   const struct option_row *row, const char *why)
+{
+    if (option_text(invocation, row)) {
+        command_refuse(invocation, "'--%s' %s", row->name, why);
+        return false;
     }
     return true;
 }
@@ -538,13 +572,10 @@ bool option_excludes(const struct invocation *invocation,
 bool options_absent(const struct invocation *invocation,
                     const struct option_row *const *table, const char *why)
 {
-    for (; *table; ++table) {
-        if (option_text(invocation, *table)) {
-            command_refuse(invocation, "'--%s' %s", (*table)->name, why);
-            return false;
-        }
+    while (*table && option_absent(invocation, *table, why)) {
+        ++table;
     }
-    return true;
+    return !*table;
 }
 
 bool option_refuse(const struct invocation *invocation,

@@ -45,6 +45,8 @@ struct option_row {
     const char *preset;         /* shown as the default, or NULL */
     const char *help;           /* one sentence, no full stop */
     enum option_kind kind;
+    /* What options_pass() sets. 0: nothing, so not LILYQ_OPTION_OWNS_VHOST. */
+    enum lilyq_option sets;
     unsigned least; /* OPTION_SECONDS, OPTION_NUMBER, OPTION_COUNT */
     char letter;    /* short form, or 0 */
 };
@@ -130,12 +132,12 @@ const char *option_named(const struct invocation *invocation, const char *name);
 unsigned option_number(const struct invocation *invocation,
                        const struct option_row *row);
 
-/*
- * Sets an option of the run: to 0 or 1 for a flag, else to the text or NULL.
- * False if the library refuses that, or is out of memory.
- */
-bool option_pass(const struct invocation *invocation,
-                 const struct option_row *row, enum lilyq_option option);
+/* Gives the run each given option that `sets` one. Reports a lack of memory. */
+enum exit_code options_pass(const struct invocation *invocation);
+
+/* Sets an option of the run to a valid number. Reports a lack of memory. */
+enum exit_code option_set(const struct invocation *invocation,
+                          enum lilyq_option option, int64_t number);
 
 /* Two options that exclude each other. */
 struct option_pair {
@@ -143,7 +145,12 @@ struct option_pair {
     const struct option_row *other;
 };
 
-/* Reports a pair of which both are given, and returns false. */
+/* Reports that both options are given, and returns false. */
+bool options_agree(const struct invocation *invocation,
+                   const struct option_row *one,
+                   const struct option_row *other);
+
+/* The same for each of several pairs. */
 bool option_pairs_agree(const struct invocation *invocation,
                         const struct option_pair *pairs, size_t count);
 
@@ -153,9 +160,13 @@ bool option_excludes(const struct invocation *invocation,
                      const struct option_row *const *table);
 
 /*
- * Reports an option of the table that is given, as "'--NAME' WHY", such as
- * "needs '--rate'", and returns false.
+ * Reports an option that is given, as "'--NAME' WHY", such as "needs '--rate'",
+ * and returns false.
  */
+bool option_absent(const struct invocation *invocation,
+                   const struct option_row *row, const char *why);
+
+/* The same for each of a table. */
 bool options_absent(const struct invocation *invocation,
                     const struct option_row *const *table, const char *why);
 

@@ -16,6 +16,7 @@ const struct option_row option_expect_dropped = {
     .name = "expect",
     .kind = OPTION_TEXT,
     .metavar = "COUNT",
+    .sets = LILYQ_OPTION_EXPECT_DROPPED,
     .help = "agree that the changes drop so many messages, or a range such as "
             "0-500"};
 const struct option_row option_no_policies = {
@@ -78,11 +79,8 @@ static bool is_unrefined(const struct invocation *invocation)
 /* The same for commands whose options alone decide whether there are any. */
 static bool is_asked_for(const struct invocation *invocation)
 {
-    static const struct option_pair pair = {&option_policies,
-                                            &option_no_policies};
-
     if (option_applies(invocation->command, &option_no_policies)) {
-        return option_pairs_agree(invocation, &pair, 1);
+        return options_agree(invocation, &option_policies, &option_no_policies);
     }
     return option_text(invocation, &option_policies) ||
            !option_applies(invocation->command, &option_policies) ||
@@ -217,10 +215,8 @@ enum exit_code policy_options_complete(struct invocation *invocation,
 
 static enum exit_code find_wanted(struct invocation *invocation, bool *out)
 {
-    *out = option_text(invocation, &option_policies) != NULL;
-    return *out || option_text(invocation, &option_no_policies)
-               ? EXIT_DONE
-               : input_answer(invocation, "policies", out);
+    return input_switch(invocation, &option_policies, &option_no_policies,
+                        "policies", out);
 }
 
 bool policy_is_wanted(struct invocation *invocation)

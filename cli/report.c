@@ -114,12 +114,9 @@ format_wrapped(const struct reporter *reporter, size_t taken,
     va_end(copy);
 }
 
-static void say(const struct reporter *reporter, const char *colour,
-                const char *kind, const char *format, va_list args)
-    __attribute__((format(printf, 4, 0)));
-
-static void say(const struct reporter *reporter, const char *colour,
-                const char *kind, const char *format, va_list args)
+__attribute__((format(printf, 4, 0))) static void
+say(const struct reporter *reporter, const char *colour, const char *kind,
+    const char *format, va_list args)
 {
     const char *const start = reporter->colour ? colour : "";
     const char *const end = reporter->colour ? PLAIN : "";

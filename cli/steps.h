@@ -19,6 +19,9 @@ extern const struct option_row option_no_owns_vhost;
 extern const struct option_row option_move_letters;
 extern const struct option_row option_update_passwords;
 
+/* An option of apply that migrate has too. */
+extern const struct option_row option_no_confirm;
+
 /* A command that takes steps. */
 struct stepping {
     const char *verb; /* "migrate" */

@@ -96,24 +96,17 @@ void watch_end(struct watch *watch)
 enum exit_code watch_outcome(struct invocation *invocation, struct watch *watch,
                              enum lilyq_status status, const char *done)
 {
+    enum exit_code code = EXIT_DONE;
+
     watch_end(watch);
-    input_show_problems(invocation);
-    switch (status) {
-    case LILYQ_OK:
-        return EXIT_DONE;
-    case LILYQ_NOMEM:
-        return command_out_of_memory(invocation);
-    case LILYQ_INVALID:
-        report_error(&invocation->reporter, "nothing %s", done);
-        return EXIT_INVALID;
-    case LILYQ_IO:
-    case LILYQ_REFUSED:
-    case LILYQ_LOST:
-        break;
+    code = input_outcome(invocation, status);
+    if (code != EXIT_DONE && status != LILYQ_NOMEM) {
+        report_error(&invocation->reporter, "%snothing %s",
+                     code == EXIT_FAILED && interrupt_came() ? "interrupted, "
+                                                             : "",
+                     done);
     }
-    report_error(&invocation->reporter, "%snothing %s",
-                 interrupt_came() ? "interrupted, " : "", done);
-    return EXIT_FAILED;
+    return code;
 }
 
 static volatile sig_atomic_t came;
