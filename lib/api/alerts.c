@@ -25,11 +25,10 @@ enum lilyq_status lilyq_render_alerts(struct lilyq *run,
                                       const char *vhost,
                                       const struct lilyq_sink *sink)
 {
-    const size_t first = run->diags.items.count;
     const enum lq_status status =
         lq_session_entries(run)
             ? render(run, format, vhost, sink)
             : lq_error(&run->diags, NULL, "there is no plan to render");
 
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }

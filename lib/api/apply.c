@@ -107,7 +107,6 @@ enum lilyq_status lilyq_apply(struct lilyq *run,
                               struct lilyq_report *out)
 {
     static const struct lilyq_apply_options no_options;
-    const size_t first = run->diags.items.count;
     const struct lq_apply_request request = lq_session_apply_request(
         run, connection, options ? options : &no_options, hooks);
     const enum lq_status status =
@@ -122,14 +121,13 @@ enum lilyq_status lilyq_apply(struct lilyq *run,
         summarise(run, request.options->policies != NULL, out);
     }
     lq_session_write_commands(run);
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }
 
 enum lilyq_status lilyq_render_report(struct lilyq *run,
                                       enum lilyq_report_format format,
                                       const struct lilyq_sink *sink)
 {
-    const size_t first = run->diags.items.count;
     enum lq_status status = LQ_OK;
 
     if (run->stage != LQ_STAGE_APPLIED) {
@@ -145,5 +143,5 @@ enum lilyq_status lilyq_render_report(struct lilyq *run,
                                       format == LILYQ_REPORT_WHOLE,
                                       lq_session_sink(run, sink));
     }
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }

@@ -160,18 +160,14 @@ static enum lq_status set_environment(struct lilyq *run, const char *name,
 enum lilyq_status lilyq_set_environment(struct lilyq *run, const char *name,
                                         const char *source)
 {
-    const size_t first = run->diags.items.count;
-
-    return lq_session_end(run, first, set_environment(run, name, source));
+    return lq_session_end(run, set_environment(run, name, source));
 }
 
 enum lilyq_status lilyq_broker_setting(struct lilyq *run, const char *key,
                                        struct lilyq_setting *out)
 {
-    const size_t first = run->diags.items.count;
-
     *out = (struct lilyq_setting){.kind = LILYQ_SETTING_ABSENT};
-    return lq_session_end(run, first, find_setting(run, key, out));
+    return lq_session_end(run, find_setting(run, key, out));
 }
 
 bool lilyq_consumer_setting(struct lilyq *run, size_t index, const char *key,
@@ -202,9 +198,7 @@ enum lilyq_status lilyq_read_url(struct lilyq *run, const char *url,
                                  const char *source,
                                  const struct lilyq_url **out)
 {
-    const size_t first = run->diags.items.count;
-
-    return lq_session_end(run, first,
+    return lq_session_end(run,
                           lq_read_broker_url(url, source, &run->diags, out));
 }
 
@@ -212,20 +206,16 @@ enum lilyq_status lilyq_read_management_url(struct lilyq *run, const char *url,
                                             const char *source,
                                             const struct lilyq_url **out)
 {
-    const size_t first = run->diags.items.count;
-
     return lq_session_end(
-        run, first, lq_read_management_url(url, source, &run->diags, out));
+        run, lq_read_management_url(url, source, &run->diags, out));
 }
 
 enum lilyq_status lilyq_read_proxy_url(struct lilyq *run, const char *url,
                                        const char *source,
                                        const struct lilyq_url **management)
 {
-    const size_t first = run->diags.items.count;
-
     return lq_session_end(
-        run, first, lq_read_proxy_url(url, source, &run->diags, management));
+        run, lq_read_proxy_url(url, source, &run->diags, management));
 }
 
 enum lilyq_status lilyq_set_broker_check(struct lilyq *run,
@@ -233,11 +223,8 @@ enum lilyq_status lilyq_set_broker_check(struct lilyq *run,
                                          bool writes,
                                          const struct lilyq_url **management)
 {
-    const size_t first = run->diags.items.count;
-
     return lq_session_end(
-        run, first,
-        lq_set_broker_check(check, writes, &run->diags, management));
+        run, lq_set_broker_check(check, writes, &run->diags, management));
 }
 
 /* "[::1]:5672", or several with commas between them */
@@ -258,7 +245,6 @@ enum lilyq_status lilyq_resolve(struct lilyq *run,
                                 const struct lilyq_connection *connection,
                                 struct lilyq_target *out)
 {
-    const size_t first = run->diags.items.count;
     struct lq_client *client = NULL;
     const enum lq_status status =
         lq_client_resolve(connection, NULL, true, &run->diags, &client);
@@ -274,5 +260,5 @@ enum lilyq_status lilyq_resolve(struct lilyq *run,
                 ? lq_management_addresses(&run->arena, &client->api)
                 : NULL;
     }
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }

@@ -52,7 +52,6 @@ enum lilyq_status lilyq_diff(struct lilyq *run,
                              const struct lilyq_hooks *hooks,
                              struct lilyq_drift *out)
 {
-    const size_t first = run->diags.items.count;
     struct lq_earlier earlier;
     const struct lq_diff_request request = {
         .wanted = &run->wanted,
@@ -80,7 +79,7 @@ enum lilyq_status lilyq_diff(struct lilyq *run,
         status = lq_session_diff(run, &request, out);
     }
     lq_session_write_commands(run);
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }
 
 static enum lq_status render(struct lilyq *run, enum lilyq_diff_format format,
@@ -116,10 +115,9 @@ enum lilyq_status lilyq_render_diff(struct lilyq *run,
         .colour = style && style->colour,
         .columns = style ? style->columns : 0,
     };
-    const size_t first = run->diags.items.count;
     const enum lq_status status =
         run->compared ? render(run, format, &wanted, lq_session_sink(run, sink))
                       : lq_error(&run->diags, NULL, "nothing was compared yet");
 
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }

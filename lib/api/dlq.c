@@ -16,7 +16,6 @@ enum lilyq_status lilyq_dlq_list(struct lilyq *run,
                                  const struct lilyq_hooks *hooks,
                                  struct lilyq_dlq_stock *out)
 {
-    const size_t first = run->diags.items.count;
     const struct lq_list_job job = {
         .all_queues = lq_option_number(run, LILYQ_OPTION_ALL_QUEUES),
         .plan = lq_session_chosen(run),
@@ -35,14 +34,13 @@ enum lilyq_status lilyq_dlq_list(struct lilyq *run,
         status = lq_dlq_list(client, &job, &run->dlq, out);
     }
     lq_client_close(client);
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }
 
 enum lilyq_status lilyq_render_dlq_list(struct lilyq *run,
                                         enum lilyq_dlq_list_format format,
                                         const struct lilyq_sink *sink)
 {
-    const size_t first = run->diags.items.count;
     const enum lq_status status =
         run->dlq.list
             ? lq_stock_render(
@@ -51,7 +49,7 @@ enum lilyq_status lilyq_render_dlq_list(struct lilyq *run,
                   &run->diags, lq_session_sink(run, sink))
             : lq_error(&run->diags, NULL, "there is no list to render");
 
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }
 
 /* Describes the queue `dlq`, or if that is NULL finds `entry` in the plan. */
@@ -88,7 +86,6 @@ enum lilyq_status lilyq_dlq_look(struct lilyq *run,
                                  const struct lilyq_hooks *hooks,
                                  struct lilyq_look *out)
 {
-    const size_t first = run->diags.items.count;
     struct lq_look_job job = {
         .options = options,
         .filters = filters_of(run),
@@ -111,7 +108,7 @@ enum lilyq_status lilyq_dlq_look(struct lilyq *run,
         status = lq_dlq_look(client, &job, &run->dlq, out);
     }
     lq_client_close(client);
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }
 
 enum lilyq_status lilyq_render_letters(struct lilyq *run,
@@ -119,7 +116,6 @@ enum lilyq_status lilyq_render_letters(struct lilyq *run,
                                        bool bodies,
                                        const struct lilyq_sink *sink)
 {
-    const size_t first = run->diags.items.count;
     const char *const audit = lq_option_text(run, LILYQ_OPTION_READ_AUDIT);
     const struct lq_letters letters = {
         .look = run->dlq.look,
@@ -133,8 +129,7 @@ enum lilyq_status lilyq_render_letters(struct lilyq *run,
     sink = lq_session_sink(run, sink);
     if (format == LILYQ_LETTERS_LINES) {
         return lq_session_end(
-            run, first,
-            lq_export_print(letters.look, audit, sink, &run->diags));
+            run, lq_export_print(letters.look, audit, sink, &run->diags));
     }
     status = lq_look_check(letters.look,
                            !letters.group_by &&
@@ -146,19 +141,16 @@ enum lilyq_status lilyq_render_letters(struct lilyq *run,
     if (status == LQ_OK) {
         status = lq_letters_render(&letters, format, sink);
     }
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }
 
 enum lilyq_status lilyq_export_letters(struct lilyq *run, const char *path,
                                        struct lilyq_exported *out)
 {
-    const size_t first = run->diags.items.count;
-
     return lq_session_end(
-        run, first,
-        lq_export_save(run->dlq.look,
-                       lq_option_text(run, LILYQ_OPTION_READ_AUDIT), path,
-                       &run->diags, out));
+        run, lq_export_save(run->dlq.look,
+                            lq_option_text(run, LILYQ_OPTION_READ_AUDIT), path,
+                            &run->diags, out));
 }
 
 /* Makes problems of the diagnostics so far, so that a prompt can show them. */
@@ -166,7 +158,7 @@ static enum lq_status publish_warnings(void *data)
 {
     struct lilyq *const run = data;
 
-    return (enum lq_status)lq_session_end(run, run->problems.count, LQ_OK);
+    return (enum lq_status)lq_session_end(run, LQ_OK);
 }
 
 static enum lilyq_status act(struct lilyq *run, enum lq_verb verb,
@@ -220,7 +212,7 @@ static enum lilyq_status act(struct lilyq *run, enum lq_verb verb,
     lq_client_close(client);
     run->dlq.remedy = lq_session_remedy(&job.session);
     *out = run->dlq.job.report;
-    return lq_session_end(run, run->problems.count, status);
+    return lq_session_end(run, status);
 }
 
 enum lilyq_status lilyq_dlq_replay(struct lilyq *run,
@@ -253,37 +245,34 @@ enum lilyq_status lilyq_dlq_restore(struct lilyq *run,
 enum lilyq_status lilyq_render_dlq_report(struct lilyq *run,
                                           const struct lilyq_sink *sink)
 {
-    const size_t first = run->diags.items.count;
     const enum lq_status status =
         run->dlq.job.report.run
             ? lq_dlq_report_render(&run->dlq.job, lq_session_sink(run, sink))
             : lq_error(&run->diags, NULL, "there was no run on dead letters");
 
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }
 
 enum lilyq_status lilyq_dlq_verify(struct lilyq *run, const char *path,
                                    const char *known_hash,
                                    struct lilyq_dlq_audit *out)
 {
-    const size_t first = run->diags.items.count;
     const enum lq_status status =
         lq_verify(path, known_hash, &run->diags, &run->dlq.verdict);
 
     *out = run->dlq.verdict.audit;
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }
 
 enum lilyq_status lilyq_render_dlq_verify(struct lilyq *run,
                                           enum lilyq_dlq_verify_format format,
                                           const struct lilyq_sink *sink)
 {
-    const size_t first = run->diags.items.count;
     const enum lq_status status =
         run->dlq.verdict.audit.file
             ? lq_verdict_render(&run->dlq.verdict, format,
                                 lq_session_sink(run, sink))
             : lq_error(&run->diags, NULL, "there is no verdict to render");
 
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }

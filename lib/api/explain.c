@@ -132,12 +132,11 @@ enum lilyq_status lilyq_explain(struct lilyq *run, const char *queue,
                                 const struct lilyq_sink *sink)
 {
     static const struct lilyq_explain_options no_options;
-    const size_t first = run->diags.items.count;
     const enum lq_status status =
         lq_session_entries(run)
             ? explain(run, queue, options ? options : &no_options, format,
                       lq_session_sink(run, sink))
             : lq_error(&run->diags, NULL, "there is no plan to explain");
 
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }

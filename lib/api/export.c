@@ -7,7 +7,6 @@ enum lilyq_status lilyq_export(struct lilyq *run,
                                const struct lilyq_hooks *hooks,
                                const struct lilyq_sink *sink)
 {
-    const size_t first = run->diags.items.count;
     struct lq_client *client = NULL;
     enum lq_status status =
         connection && lq_has_management(connection)
@@ -22,5 +21,5 @@ enum lilyq_status lilyq_export(struct lilyq *run,
                       lq_session_sink(run, sink));
     }
     lq_client_close(client);
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }

@@ -52,7 +52,6 @@ enum lilyq_status lilyq_import(struct lilyq *run,
                                const struct lilyq_hooks *hooks,
                                struct lilyq_imported *out)
 {
-    const size_t first = run->diags.items.count;
     const char *const *const queues = options ? options->queues : NULL;
     const char *text = NULL;
     struct lq_live live = {0};
@@ -95,13 +94,12 @@ enum lilyq_status lilyq_import(struct lilyq *run,
         out->impossible = import.obstacles;
     }
     run->imported = status == LQ_OK ? text : NULL;
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }
 
 enum lilyq_status lilyq_render_import(struct lilyq *run,
                                       const struct lilyq_sink *sink)
 {
-    const size_t first = run->diags.items.count;
     enum lq_status status = LQ_OK;
 
     if (!run->imported) {
@@ -109,5 +107,5 @@ enum lilyq_status lilyq_render_import(struct lilyq *run,
     } else if (sink->write(sink->data, run->imported, strlen(run->imported))) {
         status = LQ_IO;
     }
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }

@@ -72,7 +72,5 @@ static enum lq_status check_names(struct lilyq *run)
 
 enum lilyq_status lilyq_check_names(struct lilyq *run)
 {
-    const size_t first = run->diags.items.count;
-
-    return lq_session_end(run, first, check_names(run));
+    return lq_session_end(run, check_names(run));
 }

@@ -9,7 +9,6 @@ enum lilyq_status lilyq_lint(struct lilyq *run,
                              struct lilyq_findings *out)
 {
     static const struct lilyq_lint_options no_options;
-    const size_t first = run->diags.items.count;
     const struct lq_lint_request request = {
         .wanted = &run->wanted,
         .options = options ? options : &no_options,
@@ -27,7 +26,7 @@ enum lilyq_status lilyq_lint(struct lilyq *run,
         out->notes = run->lint.counts[LILYQ_SEVERITY_NOTE];
         out->ignored = run->lint.ignored;
     }
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }
 
 static enum lq_status render_suite(struct lilyq *run,
@@ -72,11 +71,10 @@ enum lilyq_status lilyq_render_lint(struct lilyq *run,
                                     const struct lilyq_sink *sink)
 {
     static const struct lilyq_lint_style usual;
-    const size_t first = run->diags.items.count;
     const enum lq_status status =
         run->linted ? render(run, format, style ? style : &usual,
                              lq_session_sink(run, sink))
                     : lq_error(&run->diags, NULL, "nothing was judged yet");
 
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }

@@ -128,7 +128,6 @@ static enum lilyq_status set(struct lilyq *run, enum lilyq_option option,
                              enum option_type type,
                              struct lq_option_value value)
 {
-    const size_t first = run->diags.items.count;
     const size_t errors = run->diags.error_count;
     enum lq_status status = check(option, type, value, &run->diags);
 
@@ -137,7 +136,7 @@ static enum lilyq_status set(struct lilyq *run, enum lilyq_option option,
     if (status == LQ_OK) {
         status = store(run, option, value);
     }
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }
 
 enum lilyq_status lilyq_set_option_text(struct lilyq *run,

@@ -87,7 +87,6 @@ enum lilyq_status lilyq_render_permissions(
     const struct lilyq_accounts *accounts, const struct lilyq_sink *sink)
 {
     static const struct lilyq_accounts no_accounts;
-    const size_t first = run->diags.items.count;
     struct lq_accounts found;
     enum lq_status status = LQ_OK;
 
@@ -99,5 +98,5 @@ enum lilyq_status lilyq_render_permissions(
     if (status == LQ_OK) {
         status = render(run, format, &found, lq_session_sink(run, sink));
     }
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }

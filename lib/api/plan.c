@@ -6,10 +6,9 @@
 #include "vhosts/choose.h"
 
 /* A run that ran out of memory once may lack input, so it never plans. */
-static enum lilyq_status end_load(struct lilyq *run, size_t first,
-                                  enum lq_status status)
+static enum lilyq_status end_load(struct lilyq *run, enum lq_status status)
 {
-    const enum lilyq_status ended = lq_session_end(run, first, status);
+    const enum lilyq_status ended = lq_session_end(run, status);
 
     if (ended == LILYQ_NOMEM) {
         run->stage = LQ_STAGE_PLANNED;
@@ -33,13 +32,12 @@ static enum lq_status may_load(struct lilyq *run)
 enum lilyq_status lilyq_load_file(struct lilyq *run, const char *path,
                                   enum lilyq_input input)
 {
-    const size_t first = run->diags.items.count;
     enum lq_status status = may_load(run);
 
     if (status == LQ_OK) {
         status = lq_load_file(&run->config, path, input, &run->diags);
     }
-    return end_load(run, first, status);
+    return end_load(run, status);
 }
 
 enum lilyq_status lilyq_load_text(struct lilyq *run, const char *name,
@@ -47,13 +45,12 @@ enum lilyq_status lilyq_load_text(struct lilyq *run, const char *name,
                                   enum lilyq_input input)
 {
     const struct lq_document document = {name, text, length, input};
-    const size_t first = run->diags.items.count;
     enum lq_status status = may_load(run);
 
     if (status == LQ_OK) {
         status = lq_load_text(&run->config, &document, &run->diags);
     }
-    return end_load(run, first, status);
+    return end_load(run, status);
 }
 
 enum lilyq_status lilyq_plan(struct lilyq *run)
@@ -77,7 +74,7 @@ enum lilyq_status lilyq_plan(struct lilyq *run)
         status = LQ_INVALID;
     }
     run->stage = LQ_STAGE_PLANNED;
-    run->outcome = (enum lq_status)lq_session_end(run, 0, status);
+    run->outcome = (enum lq_status)lq_session_end_from(run, 0, status);
     run->chosen_warnings = run->diags;
     if (run->outcome != LQ_OK) {
         run->wanted.first = (struct lq_vhost){.plan = NULL};
@@ -87,7 +84,6 @@ enum lilyq_status lilyq_plan(struct lilyq *run)
 
 enum lilyq_status lilyq_choose(struct lilyq *run, const char *const *queues)
 {
-    const size_t first = run->diags.items.count;
     struct lq_vhost *const vhost = &run->wanted.first;
     const enum lq_status status =
         vhost->all
@@ -102,7 +98,7 @@ enum lilyq_status lilyq_choose(struct lilyq *run, const char *const *queues)
                                 &run->chosen_warnings);
         lq_diags_sort(&run->chosen_warnings);
     }
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }
 
 enum lq_status lq_session_earlier(struct lilyq *run,

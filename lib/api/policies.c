@@ -56,12 +56,11 @@ enum lilyq_status lilyq_render_policies(
     struct lilyq *run, enum lilyq_policies_format format, const char *vhost,
     const struct lilyq_policy_options *options, const struct lilyq_sink *sink)
 {
-    const size_t first = run->diags.items.count;
     struct lq_policy_set set;
     enum lq_status status = find(run, vhost, options, &set);
 
     if (status == LQ_OK) {
         status = render(run, format, &set, lq_session_sink(run, sink));
     }
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }

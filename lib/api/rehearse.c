@@ -116,7 +116,6 @@ enum lilyq_status lilyq_rehearse(struct lilyq *run,
                                  struct lilyq_rehearsal *out)
 {
     static const struct lilyq_rehearse_options no_options;
-    const size_t first = run->diags.items.count;
     struct lq_rehearsal *const rehearsal = &run->rehearsal;
     enum lq_status status = LQ_OK;
 
@@ -131,7 +130,7 @@ enum lilyq_status lilyq_rehearse(struct lilyq *run,
                                     .millis = rehearsal->millis,
                                     .broker = rehearsal->broker};
     run->rehearsed = status == LQ_OK;
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }
 
 static enum lq_status render(struct lilyq *run,
@@ -154,11 +153,10 @@ enum lilyq_status lilyq_render_rehearsal(struct lilyq *run,
                                          enum lilyq_rehearsal_format format,
                                          const struct lilyq_sink *sink)
 {
-    const size_t first = run->diags.items.count;
     const enum lq_status status =
         run->rehearsed
             ? render(run, format, lq_session_sink(run, sink))
             : lq_error(&run->diags, NULL, "nothing was rehearsed yet");
 
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }

@@ -121,14 +121,13 @@ enum lilyq_status lilyq_render(struct lilyq *run, enum lilyq_format format,
                                const struct lilyq_sink *sink)
 {
     static const struct lilyq_render_options defaults;
-    const size_t first = run->diags.items.count;
     const enum lq_status status =
         lq_session_entries(run)
             ? render(run, format, options ? options : &defaults,
                      lq_session_sink(run, sink))
             : lq_error(&run->diags, NULL, "there is no plan to render");
 
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }
 
 enum lilyq_status lilyq_render_input_schema(const struct lilyq_sink *sink)

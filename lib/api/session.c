@@ -71,11 +71,16 @@ static void publish(struct lilyq *run, size_t first)
     }
 }
 
-enum lilyq_status lq_session_end(struct lilyq *run, size_t first,
-                                 enum lq_status status)
+enum lilyq_status lq_session_end_from(struct lilyq *run, size_t first,
+                                      enum lq_status status)
 {
     publish(run, first);
     return (enum lilyq_status)lq_arena_status(&run->arena, status);
+}
+
+enum lilyq_status lq_session_end(struct lilyq *run, enum lq_status status)
+{
+    return lq_session_end_from(run, run->problems.count, status);
 }
 
 static int write_guarded(void *data, const char *bytes, size_t length)

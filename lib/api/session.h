@@ -75,12 +75,15 @@ lq_session_chosen(const struct lilyq *run)
 }
 
 /*
- * Ends a public function: orders the diags from `first` on by place and makes
- * problems of them. Returns the status, or LILYQ_NOMEM when memory ran out at
- * any time.
+ * Ends a public function: orders its diags by place and makes problems of them.
+ * Returns the status, or LILYQ_NOMEM when memory ran out at any time.
  */
-enum lilyq_status lq_session_end(struct lilyq *run, size_t first,
+enum lilyq_status lq_session_end(struct lilyq *run,
                                  enum lq_status status) LQ_CHECK;
+
+/* The same for the diags from `first` on, whose problems are made anew. */
+enum lilyq_status lq_session_end_from(struct lilyq *run, size_t first,
+                                      enum lq_status status) LQ_CHECK;
 
 /*
  * The sink to render into: once memory has run out, nothing more reaches the

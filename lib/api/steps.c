@@ -5,7 +5,7 @@
 
 static enum lilyq_status publish(void *run, size_t first_unseen)
 {
-    return lq_session_end(run, first_unseen, LQ_OK);
+    return lq_session_end_from(run, first_unseen, LQ_OK);
 }
 
 /* Begins a job; LQ_INVALID with an error if there is no plan. */
@@ -40,14 +40,13 @@ static enum lilyq_status end(struct lilyq *run, const struct lq_steps_job *job,
     run->steps.deleted = job->document.deleted;
     run->steps.copies = job->document.copies;
     run->steps.report = *out = job->document.report;
-    return lq_session_end(run, job->first_unseen, status);
+    return lq_session_end_from(run, job->first_unseen, status);
 }
 
 enum lilyq_status
 lilyq_set_migrate_policies(struct lilyq *run,
                            const struct lilyq_policy_options *options)
 {
-    const size_t first = run->diags.items.count;
     struct lq_policy_wants *const wants =
         options ? lq_alloc(&run->arena, sizeof(*wants)) : NULL;
     enum lq_status status = LQ_OK;
@@ -64,7 +63,7 @@ lilyq_set_migrate_policies(struct lilyq *run,
         run->migrate_policy_options.broker_version = NULL; /* it is asked */
     }
     run->migrate_policies = status == LQ_OK ? wants : NULL;
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }
 
 static enum lq_status read_migrate_request(struct lilyq *run,
@@ -188,11 +187,10 @@ enum lilyq_status lilyq_render_steps(struct lilyq *run,
                                      enum lilyq_steps_format format,
                                      const struct lilyq_sink *sink)
 {
-    const size_t first = run->diags.items.count;
     const enum lq_status status =
         run->steps.command
             ? render(run, format, lq_session_sink(run, sink))
             : lq_error(&run->diags, NULL, "no steps were found yet");
 
-    return lq_session_end(run, first, status);
+    return lq_session_end(run, status);
 }

@@ -409,7 +409,7 @@ static void counts_only_the_problems_that_memory_allowed(void **state)
     assert_int_equal(lq_error(&run->diags, NULL, "no room for its problem"),
                      LQ_INVALID);
     limit_memory(&run->arena, 0);
-    assert_int_equal(lq_session_end(run, 0, LQ_INVALID), LILYQ_NOMEM);
+    assert_int_equal(lq_session_end(run, LQ_INVALID), LILYQ_NOMEM);
     assert_int_equal(lilyq_render_report(run, LILYQ_REPORT_JSON, &sink),
                      LILYQ_NOMEM);
     assert_int_equal(lilyq_problem_count(run), 0);

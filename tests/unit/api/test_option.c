@@ -65,7 +65,7 @@ static void test_info(void **state)
 
     (void)state;
     lq_warning(&run->diags, NULL, "odd");
-    assert_int_equal(lq_session_end(run, 0, LQ_OK), LILYQ_OK);
+    assert_int_equal(lq_session_end(run, LQ_OK), LILYQ_OK);
     assert_int_equal(lilyq_get_info_text(run, LILYQ_INFO_FIRST_ERROR, &text),
                      LILYQ_OK);
     assert_null(text);
