@@ -274,7 +274,6 @@ const struct command cmd_lint = {
     .examples = "  lilyq lint --fail-on warning\n"
                 "  lilyq lint definitions.json\n",
     .common = {"output", "fail-on", "all-queues", "management-url"},
-    .heading = "Check",
     .operands = OPERAND_FILES,
     .options = {options, from_vhost_options, policy_name_options,
                 broker_version_options, policy_dlq_options, connection_options},

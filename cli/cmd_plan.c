@@ -174,7 +174,7 @@ const struct command cmd_plan = {
     .examples = "  lilyq plan -o tree\n"
                 "  lilyq plan > plan.json\n",
     .common = {"output", "only"},
-    .heading = "Plan and deploy",
+    .heading = "Plan, deploy and check",
     .operands = OPERAND_FILES,
     .options = {options, from_vhost_options, policy_name_options,
                 broker_version_options, policy_dlq_options},

@@ -15,7 +15,7 @@ is "$out" "lilyq $(sed -n 's/^#define LILYQ_VERSION "\(.*\)"/\1/p' \
 run "$lilyq"
 exits 2 'needs a command'
 is "$out" '' 'prints nothing then'
-is "$err" "lilyq: no command given: plan, apply, diff, lint, explain, rehearse, migrate, prune, dlq, mcp, policies, permissions, alerts, init, import, export, keys, completion or help; see 'lilyq help'" \
+is "$err" "lilyq: no command given: plan, apply, diff, sync, lint, explain, rehearse, migrate, prune, dlq, mcp, policies, permissions, alerts, init, import, export, keys, completion or help; see 'lilyq help'" \
     'and lists them'
 
 run "$lilyq" help
