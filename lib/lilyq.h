@@ -242,7 +242,7 @@ enum lilyq_info {
     /* number: those that conflict, or that the broker would refuse */
     LILYQ_INFO_RECORD_CONFLICT_COUNT,
     /*
-     * Text: the program's commands that end the drift, or what they can, after a
+     * Text: the program's commands that end the drift, or part of it, after a
      * diff or an apply with conflicts, in order. Each is a line with tabs
      * between its purpose, its name, further options, and those that agree.
      */

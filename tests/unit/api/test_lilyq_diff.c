@@ -296,7 +296,8 @@ static void refuses_what_it_does_not_know(void **state)
 static void gives_its_advice_as_vectors_and_as_text(void **state)
 {
     static const char wanted[] =
-        "{\"queues\":[{\"name\":\"bob's queue\"},{\"name\":\"log\"}]}";
+        "{\"exchanges\":[],"
+        "\"queues\":[{\"name\":\"bob's queue\"},{\"name\":\"log\"}]}";
     static const char exported[] =
         "{\"exchanges\":[],\"queues\":[{\"name\":\"log\",\"durable\":true,"
         "\"auto_delete\":false,\"arguments\":{\"x-queue-type\":\"stream\"}}]}";
