@@ -25,7 +25,7 @@ overview=$out
 for command in "${commands[@]}"; do
     like "$overview" $'\n'"  $command +[a-z]" "the overview lists $command"
 done
-has "$overview" $'Plan and deploy:\n  plan ' 'in groups'
+has "$overview" $'Plan, deploy and check:\n  plan ' 'in groups'
 run "$lilyq" --help
 is "$out" "$overview" '--help alone prints the overview'
 run "$lilyq" apply --help
