@@ -85,8 +85,9 @@ class Reader:
                                              if screen.endswith(question)), b"\n"))
         except OSError:  # the script has closed the terminal
             pass
+        status = process.wait()  # first, or the hangup kills a program that is just exiting
         os.close(terminal)
-        return process.wait(), screen.decode()
+        return status, screen.decode()
 
     def in_workflow(self, script, variables):
         """Run a step without a terminal, and with no variable of lilyq but its own."""
