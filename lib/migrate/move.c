@@ -330,12 +330,14 @@ static bool may_have_reordered(const struct move *move)
 
     /*
      * A target that is bound gets new messages during the move. A queue that a
-     * killed run has half emptied has the newer half.
+     * killed run has half emptied has the newer half. The new queue of a rename
+     * may have got messages by its name.
      */
     return move->reordered || move->doubtful > 0 ||
            (move->moved > 0 &&
             (step->overlaps ||
-             (move->moved_through && move->target_before.ready > 0) ||
+             ((move->moved_through || lq_step_renames(step)) &&
+              move->target_before.ready > 0) ||
              (step->reorders && (!step->is_fed || step->both_bound ||
                                  lq_stats_are_proven(&move->target_before)))));
 }

@@ -386,7 +386,18 @@ def keeps_both_names_while_dead_letters_may_need_them(test):
     assert steps[-1] == ("delete-queue", "jobs"), steps
 
 
+def warns_that_messages_sent_by_name_are_ahead(test):
+    run(test, definitions(queue("jobs")), "apply")
+    test.fill(range(3))
+    test.vhost.channel.queue_declare("work", durable=True)
+    test.fill([3], "", "work")
+    result = run(test, renamed(), "migrate", *RENAME)
+    assert "queue 'work' may be in another order" in result.stderr, result
+    assert test.take("work") == [3, 0, 1, 2]
+
+
 CASES = [
+    (warns_that_messages_sent_by_name_are_ahead,),
     (refuses_a_limit_that_the_headers_exceed,),
     (keeps_both_names_while_dead_letters_may_need_them,),
     (keeps_the_order_under_a_publisher, "classic", "quorum"),
