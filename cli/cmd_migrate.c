@@ -103,17 +103,11 @@ static enum exit_code prepare(struct invocation *invocation,
 static enum exit_code run_command(struct invocation *invocation)
 {
     static const struct stepping migrate = {"migrate", "migrated", NULL,
-                                            lilyq_migrate};
-    struct lilyq_steps_options wanted = {
-        .no_lock = option_text(invocation, &steps_no_lock_option) != NULL};
+                                            lilyq_migrate, prepare};
 
-    if (!options_agree(invocation, &confirm_option, &option_no_confirm)) {
-        return EXIT_INVALID;
-    }
-    if (!option_names(invocation, &option_only, &wanted.queues)) {
-        return command_out_of_memory(invocation);
-    }
-    return steps_run_prepared(invocation, migrate, &wanted, prepare);
+    return options_agree(invocation, &confirm_option, &option_no_confirm)
+               ? steps_run(invocation, migrate)
+               : EXIT_INVALID;
 }
 
 const struct command cmd_migrate = {

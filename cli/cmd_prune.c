@@ -157,36 +157,6 @@ enum exit_code prune_pass_options(struct invocation *invocation)
                : code;
 }
 
-enum exit_code prune_run_prepared(struct invocation *invocation,
-                                  struct stepping stepping,
-                                  const struct option_row *only,
-                                  steps_prepare_fn *prepare)
-{
-    struct lilyq_steps_options wanted = {
-        .no_lock = option_text(invocation, &steps_no_lock_option) != NULL,
-        .move_letters = option_text(invocation, &option_move_letters) != NULL};
-    struct lilyq_earlier earlier = {NULL, NULL, 0};
-    struct input_file file;
-
-    if (!options_agree(invocation, &option_owns_vhost, &option_no_owns_vhost)) {
-        return EXIT_INVALID;
-    }
-    if (!option_names(invocation, only, &wanted.queues)) {
-        return command_out_of_memory(invocation);
-    }
-    if (option_text(invocation, &option_against)) {
-        const enum exit_code code =
-            input_file(invocation, &option_against, &file);
-
-        if (code != EXIT_DONE) {
-            return code;
-        }
-        earlier = (struct lilyq_earlier){file.name, file.text, file.length};
-        wanted.against = &earlier;
-    }
-    return steps_run_prepared(invocation, stepping, &wanted, prepare);
-}
-
 static enum exit_code prepare(struct invocation *invocation,
                               struct stepping *stepping)
 {
@@ -196,12 +166,10 @@ static enum exit_code prepare(struct invocation *invocation,
 
 static enum exit_code run_command(struct invocation *invocation)
 {
-    static const struct stepping prune = {"prune", "pruned", agree,
-                                          lilyq_prune};
+    static const struct stepping prune = {"prune", "pruned", agree, lilyq_prune,
+                                          prepare};
 
-    return can_agree(invocation)
-               ? prune_run_prepared(invocation, prune, &only_option, prepare)
-               : EXIT_INVALID;
+    return can_agree(invocation) ? steps_run(invocation, prune) : EXIT_INVALID;
 }
 
 const struct command cmd_prune = {

@@ -89,7 +89,8 @@ static enum exit_code prepare(struct invocation *invocation,
 
 static enum exit_code run_command(struct invocation *invocation)
 {
-    static const struct stepping sync = {"sync", "synced", NULL, lilyq_sync};
+    static const struct stepping sync = {"sync", "synced", NULL, lilyq_sync,
+                                         prepare};
     size_t most = 0;
 
     if (!acting_count(invocation, &max_deletions_option, 0, &most) ||
@@ -106,7 +107,7 @@ static enum exit_code run_command(struct invocation *invocation)
             "-o json', review the file, and pass it with '--steps'; or use "
             "'--yes'");
     }
-    return prune_run_prepared(invocation, sync, &only_option, prepare);
+    return steps_run(invocation, sync);
 }
 
 const struct command cmd_sync = {

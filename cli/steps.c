@@ -330,32 +330,58 @@ static enum exit_code act(struct invocation *invocation,
     return code == EXIT_DONE ? printed : code;
 }
 
-enum exit_code steps_run_prepared(struct invocation *invocation,
-                                  struct stepping stepping,
-                                  const struct lilyq_steps_options *options,
-                                  steps_prepare_fn *prepare)
+/* Sets `*out` to the file that an option names, if the option is given. */
+static enum exit_code read_earlier(const struct invocation *invocation,
+                                   const struct option_row *option,
+                                   const struct lilyq_earlier **out)
 {
-    struct lilyq_steps_options wanted = *options;
-    struct lilyq_earlier earlier = {NULL, NULL, 0};
+    struct lilyq_earlier *const earlier =
+        lq_alloc(invocation->arena, sizeof(*earlier));
     struct input_file file;
     enum exit_code code = EXIT_DONE;
 
-    wanted.dry_run = steps_dry(invocation);
-    wanted.actor = words_actor(invocation->arena);
+    if (!earlier) {
+        return command_out_of_memory(invocation);
+    }
+    if (option_text(invocation, option)) {
+        code = input_file(invocation, option, &file);
+        *earlier = (struct lilyq_earlier){file.name, file.text, file.length};
+        *out = earlier;
+    }
+    return code;
+}
+
+enum exit_code steps_run(struct invocation *invocation,
+                         struct stepping stepping)
+{
+    struct lilyq_steps_options wanted = {
+        .dry_run = steps_dry(invocation),
+        .actor = words_actor(invocation->arena),
+        .no_lock = option_text(invocation, &steps_no_lock_option) != NULL,
+        .move_letters = option_text(invocation, &option_move_letters) != NULL};
+    enum exit_code code = EXIT_DONE;
+
+    if (!options_agree(invocation, &option_owns_vhost, &option_no_owns_vhost)) {
+        return EXIT_INVALID;
+    }
+    if (!option_names(invocation, option_find(invocation->command, "only"),
+                      &wanted.queues)) {
+        return command_out_of_memory(invocation);
+    }
+    code = read_earlier(invocation, &option_against, &wanted.against);
+    if (code != EXIT_DONE) {
+        return code;
+    }
     if (!option_duration(invocation, &drain_option, MOST_DAYS,
                          &wanted.wait_millis)) {
         return EXIT_INVALID;
     }
-    if (option_text(invocation, &steps_option)) {
-        code = input_file(invocation, &steps_option, &file);
-        earlier = (struct lilyq_earlier){file.name, file.text, file.length};
-        wanted.steps = &earlier;
-    }
+    code = read_earlier(invocation, &steps_option, &wanted.steps);
     if (code == EXIT_DONE) {
         code = input_plan(invocation);
     }
     if (code == EXIT_DONE) {
-        code = prepare(invocation, &stepping);
+        code = stepping.prepare(invocation, &stepping);
     }
     return code == EXIT_DONE ? act(invocation, &stepping, wanted) : code;
 }

@@ -37,26 +37,14 @@ struct stepping {
                              const struct lilyq_steps_options *options,
                              const struct lilyq_hooks *hooks,
                              struct lilyq_steps_report *out);
+    /* Settles what the files decide, such as `agree`; reports what is wrong. */
+    enum exit_code (*prepare)(struct invocation *invocation,
+                              struct stepping *stepping);
 };
 
-/* Settles what depends on the files, such as `agree`; reports what is wrong. */
-typedef enum exit_code steps_prepare_fn(struct invocation *invocation,
-                                        struct stepping *stepping);
-
-/*
- * Runs one, with the files that the invocation names. `options` have what is
- * the command's own; those of the table above come on top.
- */
-enum exit_code steps_run_prepared(struct invocation *invocation,
-                                  struct stepping stepping,
-                                  const struct lilyq_steps_options *options,
-                                  steps_prepare_fn *prepare);
-
-/* cmd_prune.c: the same with prune's options, and `only` as its '--only'. */
-enum exit_code prune_run_prepared(struct invocation *invocation,
-                                  struct stepping stepping,
-                                  const struct option_row *only,
-                                  steps_prepare_fn *prepare);
+/* Runs one, with the files and options that the invocation names. */
+enum exit_code steps_run(struct invocation *invocation,
+                         struct stepping stepping);
 
 /* For a `prepare`: give the run the other options of migrate, and of prune. */
 enum exit_code migrate_pass_options(struct invocation *invocation);
