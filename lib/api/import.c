@@ -52,6 +52,7 @@ enum lilyq_status lilyq_import(struct lilyq *run,
                                const struct lilyq_hooks *hooks,
                                struct lilyq_imported *out)
 {
+    const size_t first = run->diags.items.count;
     const char *const *const queues = options ? options->queues : NULL;
     const char *text = NULL;
     struct lq_live live = {0};
@@ -94,7 +95,7 @@ enum lilyq_status lilyq_import(struct lilyq *run,
         out->impossible = import.obstacles;
     }
     run->imported = status == LQ_OK ? text : NULL;
-    return lq_session_end(run, status);
+    return lq_session_end_from(run, first, status);
 }
 
 enum lilyq_status lilyq_render_import(struct lilyq *run,
