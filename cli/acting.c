@@ -21,7 +21,6 @@ static const struct option_row format_option =
     OPTION_FORM("report", formats, "text");
 static const struct option_row expect_option = {
     .name = "expect",
-    .kind = OPTION_TEXT,
     .metavar = "COUNT",
     .help =
         "how many messages you expect; if the number differs, nothing is done"};
@@ -32,7 +31,6 @@ static const struct option_row dry_run_option = {
             "messages to act on"};
 static const struct option_row window_option = {
     .name = "window",
-    .kind = OPTION_TEXT,
     .metavar = "NUMBER",
     .preset = "1024",
     .help = "how many messages may be in doubt if the run is killed"};
@@ -79,14 +77,6 @@ const struct option_row *const acting_options[] = {
     &resume_option,         &audit_option,
     &no_lock_option,        NULL};
 
-/* Somebody at a terminal who is asked. */
-struct prompt {
-    struct watch watch; /* first: its hooks have the data of both */
-    struct invocation *invocation;
-    const char *verb;
-    bool asked;
-};
-
 bool acting_count(const struct invocation *invocation,
                   const struct option_row *row, size_t least, size_t *out)
 {
@@ -117,9 +107,8 @@ static const char *letters(struct lq_arena *arena, size_t count)
 /* Lists the queues that a replay publishes to. */
 static void list_destinations(const struct invocation *invocation)
 {
-    const char *lines = NULL;
+    const char *lines = info_text(invocation, LILYQ_INFO_DESTINATIONS);
 
-    (void)lilyq_get_info_text(invocation->run, LILYQ_INFO_DESTINATIONS, &lines);
     while (lines && *lines) {
         const size_t length = strcspn(lines, "\n");
 
@@ -136,9 +125,8 @@ static void list_destinations(const struct invocation *invocation)
 /* "; copy FILE" for the last line of a replay that kept one, else "". */
 static const char *copy_clause(const struct invocation *invocation)
 {
-    const char *path = NULL;
+    const char *const path = info_text(invocation, LILYQ_INFO_COPY);
 
-    (void)lilyq_get_info_text(invocation->run, LILYQ_INFO_COPY, &path);
     return path ? lq_format(invocation->arena, "; copy %s", path) : "";
 }
 
@@ -170,20 +158,20 @@ static void describe_move(const struct invocation *invocation,
 }
 
 /* Puts the question, with all that it takes to answer it. */
-static void put(const struct prompt *question,
+static void put(struct invocation *invocation,
                 const struct lilyq_intent *intent)
 {
-    const struct reporter *const reporter = &question->invocation->reporter;
-    struct lq_arena *const arena = question->invocation->arena;
+    const struct reporter *const reporter = &invocation->reporter;
+    struct lq_arena *const arena = invocation->arena;
 
     report_transient(reporter, "");
-    input_show_problems(question->invocation);
+    input_show_problems(invocation);
     if (intent->refused > 0) {
         report_paragraph(reporter, "%s would be refused again and will stay.",
                          letters(arena, intent->refused));
     }
     if (intent->to) {
-        describe_move(question->invocation, intent);
+        describe_move(invocation, intent);
     } else {
         report_paragraph(reporter,
                          "This deletes %s from %s. The journal keeps a copy "
@@ -197,21 +185,21 @@ static void put(const struct prompt *question,
     }
     fprintf(stderr,
             "To %s, type the number of messages; to cancel, press Enter: ",
-            question->verb);
+            command_verb(invocation->command, &cmd_dlq));
     (void)fflush(stderr); /* the line has no end */
 }
 
 /* Looks whether an answer has been typed; called until there is one. */
 static enum lilyq_consent ask(void *data, const struct lilyq_intent *intent)
 {
-    struct prompt *const question = data;
+    struct invocation *const invocation = data;
     struct pollfd input = {.fd = fileno(report_keyboard()), .events = POLLIN};
     char line[32] = "";
     uint64_t number = 0;
 
-    if (!question->asked) {
-        put(question, intent);
-        question->asked = true;
+    if (!invocation->watch.asked) {
+        put(invocation, intent);
+        invocation->watch.asked = true;
     }
     if (poll(&input, 1, 0) <= 0) {
         return LILYQ_UNDECIDED;
@@ -339,7 +327,7 @@ static void report_rest(const struct invocation *invocation,
     const struct reporter *const reporter = &invocation->reporter;
     struct lq_arena *const arena = invocation->arena;
     const size_t not_returned =
-        letters_info(invocation, LILYQ_INFO_NOT_RETURNED_COUNT);
+        info_count(invocation, LILYQ_INFO_NOT_RETURNED_COUNT);
 
     if (report->refused > 0) {
         report_note(reporter,
@@ -365,11 +353,10 @@ static enum exit_code conclude_empty(const struct invocation *invocation,
     const struct reporter *const reporter = &invocation->reporter;
     const char *const other =
         report->refused > 0 ||
-                letters_info(invocation, LILYQ_INFO_NOT_RETURNED_COUNT) > 0
+                info_count(invocation, LILYQ_INFO_NOT_RETURNED_COUNT) > 0
             ? "other "
             : "";
-    const size_t before =
-        letters_info(invocation, LILYQ_INFO_DONE_BEFORE_COUNT);
+    const size_t before = info_count(invocation, LILYQ_INFO_DONE_BEFORE_COUNT);
 
     if (before > 0) {
         report_note(
@@ -402,7 +389,7 @@ static const char *next_step(const struct invocation *invocation, size_t count)
         return "leave out '--dry-run'";
     }
     return lq_format(arena, "use '--expect %zu'%s", count,
-                     letters_info(invocation, LILYQ_INFO_NO_CONSUMER_COUNT) > 0
+                     info_count(invocation, LILYQ_INFO_NO_CONSUMER_COUNT) > 0
                          ? " with '--allow-no-consumer'"
                          : "");
 }
@@ -481,7 +468,7 @@ static enum exit_code conclude(const struct invocation *invocation,
         return EXIT_DONE;
     case LILYQ_DLQ_REFUSED:
         report_error(reporter, "nothing %s%s", acting->done,
-                     letters_info(invocation, LILYQ_INFO_RESCUE_COUNT) > 0
+                     info_count(invocation, LILYQ_INFO_RESCUE_COUNT) > 0
                          ? ""
                          : "; all messages are where they were");
         return EXIT_CONFLICT;
@@ -507,7 +494,6 @@ static enum exit_code act(struct invocation *invocation,
                           const struct acting *acting,
                           struct lilyq_dlq_options *options)
 {
-    struct prompt question = {.invocation = invocation, .verb = acting->verb};
     struct lilyq_dlq_report report;
     struct target target;
     enum lilyq_status status = LILYQ_OK;
@@ -526,11 +512,10 @@ static enum exit_code act(struct invocation *invocation,
     } else {
         interrupt_catch(&invocation->reporter);
     }
-    watch_begin(&question.watch, invocation);
-    question.watch.rated = true;
+    invocation->watch.rated = true;
     status = acting->act(invocation->run, &target.connection, options,
-                         &question.watch.hooks, &report);
-    watch_end(&question.watch);
+                         watch_begin(invocation), &report);
+    watch_end(invocation);
     if (status == LILYQ_NOMEM || status == LILYQ_INVALID) {
         return input_outcome(invocation, status);
     }
@@ -543,7 +528,7 @@ static enum exit_code act(struct invocation *invocation,
             lilyq_render_dlq_report(invocation->run, &invocation->sink));
     }
     code = conclude(invocation, acting, &report);
-    if (letters_info(invocation, LILYQ_INFO_RESCUE_COUNT) > 0 ||
+    if (info_count(invocation, LILYQ_INFO_RESCUE_COUNT) > 0 ||
         (status == LILYQ_REFUSED &&
          (code == EXIT_DONE || code == EXIT_DRIFT))) {
         code =

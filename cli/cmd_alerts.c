@@ -21,7 +21,6 @@ static const struct option_row *const options[] = {
 
 static enum exit_code run_command(struct invocation *invocation)
 {
-
     const char *vhost = NULL;
 
     enum exit_code code = input_plan(invocation);

@@ -100,7 +100,7 @@ static size_t fresh(const struct lilyq_counts *counts)
 static size_t all_fresh(const struct invocation *invocation,
                         const struct lilyq_report *report)
 {
-    return definitions_count(invocation, LILYQ_INFO_SET_RECORD_COUNT) +
+    return info_count(invocation, LILYQ_INFO_SET_RECORD_COUNT) +
            fresh(&report->exchanges) + fresh(&report->queues) +
            fresh(&report->bindings) + fresh(&report->policies);
 }
@@ -145,8 +145,7 @@ static const char *achieved(const struct invocation *invocation,
                             enum lilyq_apply_mode mode)
 {
     struct lq_arena *const arena = invocation->arena;
-    const size_t records =
-        definitions_count(invocation, LILYQ_INFO_SET_RECORD_COUNT);
+    const size_t records = info_count(invocation, LILYQ_INFO_SET_RECORD_COUNT);
     return lq_format(arena, "%s %s%s%s%s",
                      mode == LILYQ_DRY_RUN        ? "would create"
                      : mode == LILYQ_NO_PREFLIGHT ? "declared"
@@ -200,7 +199,7 @@ static const char *obstacles(const struct invocation *invocation,
     const size_t conflicts =
         report->exchanges.conflicts + report->queues.conflicts +
         report->bindings.conflicts + report->policies.conflicts +
-        definitions_count(invocation, LILYQ_INFO_RECORD_CONFLICT_COUNT);
+        info_count(invocation, LILYQ_INFO_RECORD_CONFLICT_COUNT);
     const size_t failed = report->exchanges.failed + report->queues.failed;
 
     return conflicts + failed > 0
@@ -291,7 +290,7 @@ static const char *where(const struct invocation *invocation,
                          const struct lilyq_report *report)
 {
     struct lq_arena *const arena = invocation->arena;
-    const size_t vhosts = definitions_count(invocation, LILYQ_INFO_VHOST_COUNT);
+    const size_t vhosts = info_count(invocation, LILYQ_INFO_VHOST_COUNT);
 
     if (vhosts > 0) {
         return lq_format(arena, "%s (%s)",
@@ -375,14 +374,12 @@ static enum exit_code apply_plan(struct invocation *invocation,
     interrupt_catch(&invocation->reporter);
     for (;; asks = false) {
         struct lilyq_report report;
-        struct watch watch;
         enum lilyq_status status = LILYQ_OK;
 
         wanted.mode = asks ? LILYQ_DRY_RUN : mode_of(invocation);
-        watch_begin(&watch, invocation);
         status = lilyq_apply(invocation->run, &target.connection, &wanted,
-                             &watch.hooks, &report);
-        watch_end(&watch);
+                             watch_begin(invocation), &report);
+        watch_end(invocation);
         if (status == LILYQ_NOMEM || status == LILYQ_INVALID) {
             return input_outcome(invocation, status);
         }
@@ -430,17 +427,16 @@ static enum exit_code check_saved_plan(struct invocation *invocation)
     const struct lilyq_earlier earlier = {invocation->saved_plan, NULL, 0};
     const struct lilyq_source source = {.earlier = &earlier};
     struct lilyq_drift drift;
-    struct watch watch;
     enum exit_code code = EXIT_DONE;
     size_t changes = 0;
 
     if (!earlier.name) {
         return EXIT_DONE;
     }
-    watch_begin(&watch, invocation);
     code = watch_outcome(
-        invocation, &watch,
-        lilyq_diff(invocation->run, &source, &watch.hooks, &drift), "written");
+        invocation,
+        lilyq_diff(invocation->run, &source, watch_begin(invocation), &drift),
+        "written");
     for (size_t i = 0; code == EXIT_DONE && i < LILYQ_UNVERIFIED; ++i) {
         changes += drift.counts[i];
     }

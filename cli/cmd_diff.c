@@ -8,6 +8,7 @@
 #include "watch.h"
 
 #include "base/text.h"
+#include "steps.h"
 
 static const char *const formats[] = {
     [LILYQ_DIFF_TEXT] = "text",
@@ -48,16 +49,13 @@ static const struct option_row owns_vhost_option = {
     .name = "owns-vhost",
     .help = "no other topology shares the virtual host: entries that the files "
             "lack are drift, and other strays are reported"};
-static const struct option_row no_owns_vhost_option = {
-    .name = "no-owns-vhost",
-    .help = "allow other topologies, even if [broker] owns_vhost is set"};
 
 static const struct option_row *const options[] = {
     &format_option,       &option_input,
     &option_env,          &option_only,
     &option_definitions,  &against_option,
     &passive_only_option, &fail_on_option,
-    &owns_vhost_option,   &no_owns_vhost_option,
+    &owns_vhost_option,   &option_no_owns_vhost,
     &option_policies,     &option_no_policies,
     &option_whole_file,   NULL};
 
@@ -124,7 +122,7 @@ static void summarize(const struct invocation *invocation,
     struct lq_arena *const arena = invocation->arena;
     const bool is_amqp = drift->kind == LILYQ_SOURCE_AMQP;
     const size_t neighbours =
-        definitions_count(invocation, LILYQ_INFO_NEIGHBOUR_COUNT);
+        info_count(invocation, LILYQ_INFO_NEIGHBOUR_COUNT);
     const char *const word = result(drift, chosen);
     const char *const counts = counted(arena, drift);
     const char *const where =
@@ -198,14 +196,11 @@ static enum exit_code compare(struct invocation *invocation,
                               struct lilyq_drift *out)
 {
     struct input_source live;
-    struct input_file file;
     struct lilyq_earlier earlier;
-    struct watch watch;
     enum exit_code code = EXIT_DONE;
 
     if (option_text(invocation, &against_option)) {
-        code = input_file(invocation, &against_option, &file);
-        earlier = (struct lilyq_earlier){file.name, file.text, file.length};
+        code = input_file(invocation, &against_option, &earlier);
         live.source = (struct lilyq_source){.earlier = &earlier};
     } else {
         code = input_source(invocation, &live);
@@ -216,15 +211,14 @@ static enum exit_code compare(struct invocation *invocation,
     live.source.policies = policies;
     live.source.passive_only =
         option_text(invocation, &passive_only_option) != NULL;
-    watch_begin(&watch, invocation);
     return watch_outcome(
-        invocation, &watch,
-        lilyq_diff(invocation->run, &live.source, &watch.hooks, out),
+        invocation,
+        lilyq_diff(invocation->run, &live.source, watch_begin(invocation), out),
         "compared");
 }
 
 static enum exit_code diff_plan(struct invocation *invocation,
-                                const struct lilyq_policy_options *read)
+                                struct lilyq_policy_options *read)
 {
     const struct lilyq_policy_options *policies = NULL;
     const struct lilyq_diff_style style = {
@@ -234,21 +228,19 @@ static enum exit_code diff_plan(struct invocation *invocation,
         .columns = invocation->reporter.output_columns,
     };
     struct lilyq_drift drift;
-    bool owns = option_text(invocation, &owns_vhost_option) != NULL;
+    bool owns = false;
     enum exit_code code = policy_options_settle(invocation, read, &policies);
 
-    if (code == EXIT_DONE && !owns &&
-        !option_text(invocation, &no_owns_vhost_option)) {
-        code = input_answer(invocation, "owns_vhost", &owns);
+    if (code == EXIT_DONE) {
+        code = input_switch(invocation, &owns_vhost_option,
+                            &option_no_owns_vhost, "owns_vhost", &owns);
     }
-    if (code != EXIT_DONE) {
-        return code;
+    if (code == EXIT_DONE) {
+        code = option_set(invocation, LILYQ_OPTION_OWNS_VHOST, owns);
     }
-    if (lilyq_set_option_number(invocation->run, LILYQ_OPTION_OWNS_VHOST,
-                                owns) != LILYQ_OK) {
-        return command_out_of_memory(invocation);
+    if (code == EXIT_DONE) {
+        code = compare(invocation, policies, &drift);
     }
-    code = compare(invocation, policies, &drift);
     if (code == EXIT_DONE) {
         code = input_check_compared(invocation, &drift);
     }
@@ -270,7 +262,7 @@ static bool is_consistent(const struct invocation *invocation)
         {&option_definitions, &against_option},
         {&against_option, &option_management_url},
         {&against_option, &passive_only_option},
-        {&owns_vhost_option, &no_owns_vhost_option},
+        {&owns_vhost_option, &option_no_owns_vhost},
         {&option_management_url, &passive_only_option},
         {&option_whole_file, &passive_only_option},
     };
@@ -285,8 +277,6 @@ static bool is_consistent(const struct invocation *invocation)
 
 static enum exit_code run_command(struct invocation *invocation)
 {
-    static const struct option_pair for_entries = {&against_option,
-                                                   &option_vhost};
     struct lilyq_policy_options policies;
     enum exit_code code = EXIT_DONE;
 
@@ -296,7 +286,7 @@ static enum exit_code run_command(struct invocation *invocation)
     }
     code = input_plan(invocation);
     if (code == EXIT_DONE && !definitions_file(invocation) &&
-        !option_pairs_agree(invocation, &for_entries, 1)) {
+        !options_agree(invocation, &against_option, &option_vhost)) {
         return EXIT_INVALID;
     }
     return code == EXIT_DONE ? diff_plan(invocation, &policies) : code;

@@ -31,12 +31,10 @@ static const struct option_row scan_option = {
             "and reasons"};
 static const struct option_row fail_older_option = {
     .name = "fail-older",
-    .kind = OPTION_TEXT,
     .metavar = "DURATION",
     .help = "exit with 3 when one of these messages is older than this"};
 static const struct option_row all_option = {
     .name = "all-queues",
-    .kind = OPTION_FLAG,
     .help = "find every dead-letter queue of the vhost; needs no file"};
 
 static const struct option_row *const options[] = {
@@ -63,7 +61,6 @@ static enum exit_code count(struct invocation *invocation,
         .spend_delivery =
             option_text(invocation, &option_spend_delivery) != NULL};
     struct target target;
-    struct watch watch;
     enum lilyq_status status = LILYQ_OK;
     enum exit_code code = asked.scan > 0
                               ? connection_find(invocation, &target)
@@ -88,10 +85,9 @@ static enum exit_code count(struct invocation *invocation,
     } else {
         interrupt_catch(&invocation->reporter);
     }
-    watch_begin(&watch, invocation);
     status = lilyq_dlq_list(invocation->run, &target.connection, &asked,
-                            &watch.hooks, out);
-    code = letters_outcome(invocation, &watch, status, out->declined, "listed");
+                            watch_begin(invocation), out);
+    code = letters_outcome(invocation, status, out->declined, "listed");
     if (code != EXIT_DONE) {
         remedy_report(invocation, NULL);
     }
@@ -150,9 +146,9 @@ static bool is_alarming(const struct invocation *invocation,
 /* Says which scans lack messages, and returns what that means for the run. */
 static enum exit_code judge_scans(const struct invocation *invocation)
 {
-    const size_t refused = letters_info(invocation, LILYQ_INFO_UNSCANNED_COUNT);
+    const size_t refused = info_count(invocation, LILYQ_INFO_UNSCANNED_COUNT);
     const size_t incomplete =
-        letters_info(invocation, LILYQ_INFO_INCOMPLETE_SCAN_COUNT);
+        info_count(invocation, LILYQ_INFO_INCOMPLETE_SCAN_COUNT);
     const bool needed =
         refused > 0 && option_text(invocation, &fail_older_option);
 

@@ -10,23 +10,19 @@
 
 static const struct option_row rate_option = {
     .name = "rate",
-    .kind = OPTION_TEXT,
     .metavar = "RATE",
     .help = "how fast: 50/s, 30/m or max; required for more than 100 messages"};
 static const struct option_row canary_option = {
     .name = "canary",
-    .kind = OPTION_TEXT,
     .metavar = "NUMBER",
     .help = "replay this many first, then wait to see whether any come back"};
 static const struct option_row max_bounces_option = {
     .name = "max-bounces",
-    .kind = OPTION_TEXT,
     .metavar = "NUMBER",
     .preset = "1",
     .help = "stop when this many messages have come back"};
 static const struct option_row max_replays_option = {
     .name = "max-replays",
-    .kind = OPTION_TEXT,
     .metavar = "NUMBER",
     .preset = "3",
     .help = "refuse messages that were already replayed this many times"};
@@ -56,14 +52,12 @@ static const struct option_row set_header_option = {
 
 static const struct option_row to_queue_option = {
     .name = "to-queue",
-    .kind = OPTION_TEXT,
     .metavar = "NAME",
     .sets = LILYQ_OPTION_TO_QUEUE,
     .help =
         "with --dlq, send every message to this queue, whatever its origin"};
 static const struct option_row canary_wait_option = {
     .name = "canary-wait",
-    .kind = OPTION_TEXT,
     .metavar = "DURATION",
     .help = "how long to wait after the canary (by default, as long as the "
             "known retries take)"};

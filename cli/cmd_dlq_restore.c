@@ -5,7 +5,6 @@
 
 static const struct option_row queue_option = {
     .name = "queue",
-    .kind = OPTION_TEXT,
     .metavar = "QUEUE",
     .help = "the entry whose messages these are (by default, the one that the "
             "file names)"};

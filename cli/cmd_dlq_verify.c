@@ -13,7 +13,6 @@ static const struct option_row format_option =
     OPTION_FORM("verdict", formats, "text");
 static const struct option_row known_hash_option = {
     .name = "known-hash",
-    .kind = OPTION_TEXT,
     .metavar = "HASH",
     .help = "hash that an earlier run printed; a line must still have it"};
 

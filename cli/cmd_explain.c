@@ -15,29 +15,24 @@ static const struct option_row format_option =
     OPTION_FORM("explanation", formats, "text");
 static const struct option_row event_id_option = {
     .name = "event-id",
-    .kind = OPTION_TEXT,
     .metavar = "UUID",
     .help = "show the exact buckets that this event takes"};
 static const struct option_row rate_option = {
     .name = "rate",
-    .kind = OPTION_TEXT,
     .metavar = "RATE",
     .help = "also show how full the queues get at this rate of messages, such "
             "as 50/s or 3000/m"};
 static const struct option_row failure_ratio_option = {
     .name = "failure-ratio",
-    .kind = OPTION_TEXT,
     .metavar = "RATIO",
     .preset = "0",
     .help = "share of deliveries that fail outside an outage, 0 to 1"};
 static const struct option_row outage_option = {
     .name = "outage",
-    .kind = OPTION_TEXT,
     .metavar = "DURATION",
     .help = "how long every delivery fails, such as 90s, 15m or 2h"};
 static const struct option_row message_size_option = {
     .name = "message-size",
-    .kind = OPTION_TEXT,
     .metavar = "BYTES",
     .help = "size of a message, besides the largest that the entry allows"};
 

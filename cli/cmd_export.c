@@ -16,7 +16,6 @@ static const struct option_row *const options[] = {&whole_option, &option_env,
 static enum exit_code run_command(struct invocation *invocation)
 {
     struct target target;
-    struct watch watch;
     enum lilyq_status status = LILYQ_OK;
     const bool whole = option_text(invocation, &whole_option) != NULL;
     /* lilyq.ini, if there is one, may name the broker */
@@ -35,13 +34,11 @@ static enum exit_code run_command(struct invocation *invocation)
         return code;
     }
     interrupt_catch(&invocation->reporter);
-    watch_begin(&watch, invocation);
-    status = lilyq_export(invocation->run, &target.connection, &watch.hooks,
-                          &invocation->sink);
+    status = lilyq_export(invocation->run, &target.connection,
+                          watch_begin(invocation), &invocation->sink);
     /* output_rendered() says why the output failed */
-    code =
-        watch_outcome(invocation, &watch,
-                      invocation->output.error ? LILYQ_OK : status, "exported");
+    code = watch_outcome(
+        invocation, invocation->output.error ? LILYQ_OK : status, "exported");
     if (code == EXIT_DONE) {
         code = output_rendered(invocation, status);
     }

@@ -67,7 +67,6 @@ static enum exit_code run_command(struct invocation *invocation)
     struct lilyq_import_options wanted = {.queues = NULL};
     struct lilyq_imported imported;
     struct input_source live;
-    struct watch watch;
     enum exit_code code = EXIT_DONE;
 
     if (!options_agree(invocation, &option_definitions,
@@ -85,10 +84,9 @@ static enum exit_code run_command(struct invocation *invocation)
     if (code != EXIT_DONE) {
         return code;
     }
-    watch_begin(&watch, invocation);
-    code = watch_outcome(invocation, &watch,
+    code = watch_outcome(invocation,
                          lilyq_import(invocation->run, &live.source, &wanted,
-                                      &watch.hooks, &imported),
+                                      watch_begin(invocation), &imported),
                          "imported");
     if (code == EXIT_DONE) {
         code =

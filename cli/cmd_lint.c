@@ -31,18 +31,15 @@ static const struct option_row fail_on_option = {
     .help = "exit with 3 when a finding is at least this severe"};
 static const struct option_row window_option = {
     .name = "max-retry-window",
-    .kind = OPTION_TEXT,
     .metavar = "DURATION",
     .help =
         "longest that all retries of a message together may wait, such as 15m"};
 static const struct option_row disk_option = {
     .name = "disk",
-    .kind = OPTION_TEXT,
     .metavar = "BYTES",
     .help = "disk space that all queues together may fill, such as 50GiB"};
 static const struct option_row all_option = {
     .name = "all-queues",
-    .kind = OPTION_FLAG,
     .help =
         "check every queue of the vhost, whoever declared it; needs no file"};
 static const struct option_row ignore_option = {
@@ -98,7 +95,6 @@ static enum exit_code check_all(struct invocation *invocation,
                                 struct lilyq_findings *out)
 {
     struct input_source live;
-    struct watch watch;
 
     if (option_text(invocation, &option_definitions) ||
         (definitions_file(invocation)
@@ -111,10 +107,10 @@ static enum exit_code check_all(struct invocation *invocation,
         }
         wanted.source = &live.source;
     }
-    watch_begin(&watch, invocation);
     return watch_outcome(
-        invocation, &watch,
-        lilyq_lint(invocation->run, &wanted, &watch.hooks, out), "checked");
+        invocation,
+        lilyq_lint(invocation->run, &wanted, watch_begin(invocation), out),
+        "checked");
 }
 
 static enum exit_code lint(struct invocation *invocation,

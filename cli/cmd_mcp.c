@@ -24,7 +24,6 @@ static const struct option_row directory_option = {
     .help = "where previews, journals and the audit are kept"};
 static const struct option_row rate_option = {
     .name = "rate",
-    .kind = OPTION_TEXT,
     .metavar = "RATE",
     .preset = "100/s",
     .help = "how fast to retry: 50/s, 30/m or max"};

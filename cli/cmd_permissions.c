@@ -33,7 +33,6 @@ static const struct option_row role_option = {.name = "role",
                                               .help = "this role only"};
 static const struct option_row user_option = {
     .name = "user",
-    .kind = OPTION_TEXT,
     .metavar = "USER",
     .preset = "lilyq-ROLE",
     .help = "name of the user with this role"};

@@ -38,7 +38,6 @@ static const struct option_row vhost_option = {
     .help = "virtual host of definitions, kubernetes and terraform"};
 static const struct option_row cluster_option = {
     .name = "cluster",
-    .kind = OPTION_TEXT,
     .metavar = "NAME",
     .help = "the RabbitmqCluster of kubernetes, or NAMESPACE/NAME"};
 static const char *const deletion_policies[] = {"retain", "delete", NULL};

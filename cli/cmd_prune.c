@@ -13,14 +13,12 @@
 
 static const struct option_row expect_option = {
     .name = "expect",
-    .kind = OPTION_TEXT,
     .metavar = "COUNT",
     .help =
         "how many queues you expect to delete; if the number differs, nothing "
         "is done"};
 static const struct option_row max_steps_option = {
     .name = "max-steps",
-    .kind = OPTION_TEXT,
     .metavar = "COUNT",
     .help = "do nothing if there are more steps; unlike '--expect', this also "
             "counts bindings, exchanges, policies and records"};

@@ -19,21 +19,18 @@ static const struct option_row format_option =
     OPTION_FORM("report", formats, "text");
 static const struct option_row scale_option = {
     .name = "scale",
-    .kind = OPTION_TEXT,
     .metavar = "NUMBER",
     .preset = "1",
     .help = "shorten delays: multiply what is over a second of each by this "
             "number, such as 0.01"};
 static const struct option_row tolerance_option = {
     .name = "tolerance",
-    .kind = OPTION_TEXT,
     .metavar = "DURATION",
     .preset = "2s",
     .help = "how late a retry may be"};
 
 static const struct option_row scratch_option = {
     .name = "scratch-vhost",
-    .kind = OPTION_TEXT,
     .metavar = "VHOST",
     .help = "use this virtual host, which must be empty and is left so, "
             "instead of making one"};
@@ -64,7 +61,6 @@ static enum exit_code rehearse(struct invocation *invocation,
 {
     struct lilyq_rehearsal rehearsal;
     struct target target;
-    struct watch watch;
     const char *cases = NULL;
     const char *time = NULL;
     enum exit_code code = connection_find(invocation, &target);
@@ -73,10 +69,10 @@ static enum exit_code rehearse(struct invocation *invocation,
         return code;
     }
     interrupt_hold(&invocation->reporter);
-    watch_begin(&watch, invocation);
-    code = watch_outcome(invocation, &watch,
+    code = watch_outcome(invocation,
                          lilyq_rehearse(invocation->run, &target.connection,
-                                        wanted, &watch.hooks, &rehearsal),
+                                        wanted, watch_begin(invocation),
+                                        &rehearsal),
                          "rehearsed");
     if (code == EXIT_DONE) {
         code = output_rendered(

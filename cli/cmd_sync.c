@@ -12,7 +12,6 @@ static const struct option_row yes_option = {
     .name = "yes", .letter = 'y', .help = "take the steps without asking"};
 static const struct option_row max_deletions_option = {
     .name = "max-deletions",
-    .kind = OPTION_TEXT,
     .metavar = "COUNT",
     .help = "do nothing if more queues, exchanges, bindings, policies and "
             "records are left over to delete"};
@@ -52,7 +51,7 @@ static bool agree(struct invocation *invocation,
         !(reporter->quiet && option_text(invocation, &yes_option))) {
         steps_show(invocation);
     }
-    if (definitions_count(invocation, LILYQ_INFO_DELETION_COUNT) > most) {
+    if (info_count(invocation, LILYQ_INFO_DELETION_COUNT) > most) {
         report_error(reporter,
                      "found %s to delete, more than '--max-deletions %zu'; "
                      "nothing was changed",

@@ -128,3 +128,19 @@ enum exit_code command_out_of_memory(const struct invocation *invocation)
     report_error(&invocation->reporter, "out of memory");
     return EXIT_FAILED;
 }
+
+size_t info_count(const struct invocation *invocation, enum lilyq_info info)
+{
+    int64_t count = 0;
+
+    (void)lilyq_get_info_number(invocation->run, info, &count);
+    return count > 0 ? (size_t)count : 0;
+}
+
+const char *info_text(const struct invocation *invocation, enum lilyq_info info)
+{
+    const char *text = NULL;
+
+    (void)lilyq_get_info_text(invocation->run, info, &text);
+    return text;
+}

@@ -7,12 +7,26 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 struct lq_key;
 
 /* Standard output, with its first failure. */
 struct output {
     int error; /* an errno; 0: none so far */
+};
+
+/* The call of the library that watch_begin() watches. */
+struct watch {
+    bool rated;          /* set it to show how many a second are done, too */
+    bool shows_problems; /* set it to show them as progress is made */
+    bool asked;          /* its question for consent has been put */
+    uint64_t start;      /* millis */
+    unsigned percent;    /* shown; 101: nothing yet */
+    size_t total;        /* of what is being done now */
+    size_t first;        /* done when that began */
+    uint64_t since;      /* millis */
+    struct lilyq_hooks hooks;
 };
 
 /* One run of the program. */
@@ -22,6 +36,7 @@ struct invocation {
     struct options options;
     struct reporter reporter;
     struct output output;
+    struct watch watch;
     struct lilyq_sink sink; /* what the library writes to `output` with */
     struct lilyq *run;      /* what input_plan() planned; NULL before */
     const char *saved_plan; /* the file of an OPERAND_PLAN, or NULL */
@@ -106,6 +121,13 @@ enum exit_code command_refuse(const struct invocation *invocation,
 
 /* Reports that memory ran out. */
 enum exit_code command_out_of_memory(const struct invocation *invocation);
+
+/* A number about the run, such as LILYQ_INFO_VHOST_COUNT; 0 if it has none. */
+size_t info_count(const struct invocation *invocation, enum lilyq_info info);
+
+/* A text about the run, which owns it; NULL if it has none. */
+const char *info_text(const struct invocation *invocation,
+                      enum lilyq_info info);
 
 /* Each in its cmd_NAME.c. */
 extern const struct command cmd_plan;

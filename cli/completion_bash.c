@@ -211,7 +211,7 @@ void completion_bash(struct output *output)
     print_groups(output);
     for (size_t c = 0; c < COMMAND_COUNT; ++c) {
         for (size_t i = 0; (row = option_at(commands[c], i)); ++i) {
-            if (row->kind != OPTION_FLAG) {
+            if (row->metavar) {
                 print_value_case(output, commands[c]->name, row);
             }
         }

@@ -73,7 +73,7 @@ static void print_option(struct output *output, const char *command,
     output_format(output, " -l %s", row->name);
     if (option_is_file(row)) {
         output_text(output, " -r -F");
-    } else if (row->kind != OPTION_FLAG) {
+    } else if (row->metavar) {
         output_text(output, " -x");
     }
     if (row->kind == OPTION_QUEUES) {

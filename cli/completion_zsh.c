@@ -45,8 +45,8 @@ static void print_quoted(struct output *output, const char *text)
 /* '(-o --output)'{-o+,--output=}'[help]:FORMAT:(json tree)' */
 static void print_option(struct output *output, const struct option_row *row)
 {
-    const char *const joined = row->kind == OPTION_FLAG ? "" : "+";
-    const char *const equals = row->kind == OPTION_FLAG ? "" : "=";
+    const char *const joined = row->metavar ? "+" : "";
+    const char *const equals = row->metavar ? "=" : "";
 
     output_text(output, "            ");
     if (row->letter) {
@@ -58,7 +58,7 @@ static void print_option(struct output *output, const struct option_row *row)
     }
     print_quoted(output, row->help);
     output_text(output, "]");
-    if (row->kind != OPTION_FLAG) {
+    if (row->metavar) {
         output_format(output, ":%s:", row->metavar);
     }
     if (option_is_file(row)) {
@@ -71,7 +71,7 @@ static void print_option(struct output *output, const struct option_row *row)
         completion_words(output, "_values -s , value ", row->choices, "");
     } else if (row->choices) {
         completion_words(output, "(", row->choices, ")");
-    } else if (row->kind != OPTION_FLAG) {
+    } else if (row->metavar) {
         output_text(output, " ");
     }
     output_text(output, "' \\\n");

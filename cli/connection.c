@@ -47,7 +47,6 @@ const struct option_row option_vhost = {.name = "vhost",
                                                 "URL's"};
 static const struct option_row username_option = {
     .name = "username",
-    .kind = OPTION_TEXT,
     .metavar = "USER",
     .help = "user to log in as, instead of the URL's"};
 static const struct option_row password_file_option = {
@@ -57,13 +56,11 @@ static const struct option_row password_file_option = {
     .help = "file that holds the password; '-' is standard input"};
 const struct option_row option_management_url = {
     .name = "management-url",
-    .kind = OPTION_TEXT,
     .metavar = "URL",
     .help = "check the broker through its management API, as "
             "http[s]://host:port; commas separate several nodes to try"};
 static const struct option_row proxy_option = {
     .name = "proxy",
-    .kind = OPTION_TEXT,
     .metavar = "URL",
     .help = "HTTP proxy to the management API, as http[s]://host:port"};
 static const struct option_row tls_ca_option = {
@@ -754,16 +751,6 @@ static enum exit_code find_tls(struct search *search)
     return code;
 }
 
-/* The virtual host that a definitions file among the input names, or NULL. */
-static const char *definitions_vhost(const struct invocation *invocation)
-{
-    const char *vhost = NULL;
-
-    (void)lilyq_get_info_text(invocation->run, LILYQ_INFO_DEFINITIONS_VHOST,
-                              &vhost);
-    return vhost;
-}
-
 /* Takes from lily.toml, and then from definitions, what nothing else has set.
  */
 static enum exit_code find_in_consumer(struct search *search)
@@ -775,7 +762,8 @@ static enum exit_code find_in_consumer(struct search *search)
             : consumer_vhost(search->invocation, search->url, &found->vhost);
 
     if (!found->vhost && !address_names_vhost(search->url)) {
-        found->vhost = definitions_vhost(search->invocation);
+        found->vhost =
+            info_text(search->invocation, LILYQ_INFO_DEFINITIONS_VHOST);
     }
     return code == EXIT_DONE && search->choice.url == SOURCE_LILY
                ? consumer_login(search->invocation, found)
@@ -792,8 +780,7 @@ static enum target_use use_of(const struct search *search)
     }
     if (command == &cmd_apply) {
         /* those of a definitions file are set without '--policies' too */
-        return definitions_count(invocation, LILYQ_INFO_DEFINED_POLICY_COUNT) >
-                           0 ||
+        return info_count(invocation, LILYQ_INFO_DEFINED_POLICY_COUNT) > 0 ||
                        policy_is_wanted(invocation)
                    ? USE_POLICIES
                    : USE_DECLARE;
@@ -1024,7 +1011,6 @@ static enum exit_code find_named_vhost(struct search *search, bool *assumed,
 enum exit_code connection_named_vhost(struct invocation *invocation,
                                       const char **out)
 {
-
     const bool quiet = invocation->reporter.quiet;
     struct search search = {.invocation = invocation, .before_plan = true};
     bool assumed = false;
@@ -1053,7 +1039,7 @@ enum exit_code connection_vhost(struct invocation *invocation,
         return code;
     }
     if (!*out) {
-        *out = definitions_vhost(invocation);
+        *out = info_text(invocation, LILYQ_INFO_DEFINITIONS_VHOST);
     }
     if (!*out) {
         *out = "/";

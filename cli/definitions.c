@@ -26,26 +26,13 @@ extern char **environ;
 
 const char *definitions_file(const struct invocation *invocation)
 {
-    const char *file = NULL;
-
-    (void)lilyq_get_info_text(invocation->run, LILYQ_INFO_DEFINITIONS_FILE,
-                              &file);
-    return file;
+    return info_text(invocation, LILYQ_INFO_DEFINITIONS_FILE);
 }
 
 bool definitions_only(const struct invocation *invocation)
 {
     return definitions_file(invocation) &&
            !lilyq_name_at(invocation->run, LILYQ_NAME_QUEUE, 0);
-}
-
-size_t definitions_count(const struct invocation *invocation,
-                         enum lilyq_info info)
-{
-    int64_t count = 0;
-
-    (void)lilyq_get_info_number(invocation->run, info, &count);
-    return count > 0 ? (size_t)count : 0;
 }
 
 /* Tells the run whether to cover all vhosts, and passes the options to it. */

@@ -11,10 +11,6 @@ extern const struct option_row *const from_vhost_options[];
 /* An option of plan, diff, apply and export. */
 extern const struct option_row option_whole_file;
 
-/* A number about the run, such as LILYQ_INFO_VHOST_COUNT; 0 if it has none. */
-size_t definitions_count(const struct invocation *invocation,
-                         enum lilyq_info info);
-
 /* The first one that was loaded, printable; NULL: there is none. */
 const char *definitions_file(const struct invocation *invocation);
 

@@ -29,17 +29,13 @@ static void write_errors(struct lq_json *json, const struct lilyq *run)
 
 void failure_print(struct invocation *invocation, enum exit_code code)
 {
-
-    const char *first = NULL;
     struct lq_json json;
 
     if ((code != EXIT_CONFLICT && code != EXIT_FAILED) ||
         invocation->rendered || !invocation->run ||
         !command_verb(invocation->command, &cmd_dlq) ||
         !wants_json(&invocation->options) ||
-        lilyq_get_info_text(invocation->run, LILYQ_INFO_FIRST_ERROR, &first) !=
-            LILYQ_OK ||
-        !first) {
+        !info_text(invocation, LILYQ_INFO_FIRST_ERROR)) {
         return;
     }
     lq_json_begin_format(&json, &invocation->sink, "lilyq-dlq-error");

@@ -47,7 +47,6 @@ const struct option_row option_only = {
             "definitions file, with what it needs; may be given several times"};
 const struct option_row option_dlq = {
     .name = "dlq",
-    .kind = OPTION_TEXT,
     .metavar = "NAME",
     .sets = LILYQ_OPTION_DLQ,
     .help = "any dead-letter queue, by its name, in place of an entry"};
@@ -126,10 +125,10 @@ void input_show_problems(struct invocation *invocation)
 
 enum exit_code input_file(const struct invocation *invocation,
                           const struct option_row *option,
-                          struct input_file *out)
+                          struct lilyq_earlier *out)
 {
-    *out = (struct input_file){.name = option_text(invocation, option)};
-    if (!is_stdin(out->name)) {
+    *out = (struct lilyq_earlier){.name = option_text(invocation, option)};
+    if (!out->name || !is_stdin(out->name)) {
         return EXIT_DONE;
     }
     out->name = STDIN_NAME;
@@ -154,7 +153,7 @@ enum exit_code input_file(const struct invocation *invocation,
 enum exit_code input_definitions(const struct invocation *invocation,
                                  struct lilyq_definitions *out)
 {
-    struct input_file file;
+    struct lilyq_earlier file;
     const enum exit_code code =
         input_file(invocation, &option_definitions, &file);
 
@@ -504,9 +503,8 @@ static void add_environments(const struct invocation *invocation,
     const char *const beside =
         lq_format(invocation->arena, "%.*s" DEFAULT_FILE,
                   slash ? (int)(slash + 1 - file) : 0, file);
-    const char *others = NULL;
+    const char *const others = info_text(invocation, LILYQ_INFO_ENTRY_FILES);
 
-    (void)lilyq_get_info_text(invocation->run, LILYQ_INFO_ENTRY_FILES, &others);
     if (loading->status == LILYQ_OK && !*others && exists(beside)) {
         load_file(invocation->run, beside, LILYQ_INPUT_BROKERS, loading);
     }

@@ -72,18 +72,13 @@ bool input_load_default(struct invocation *invocation);
  */
 const char *input_queue(struct invocation *invocation, const char *does);
 
-/* A file that the library reads, unless it is standard input. */
-struct input_file {
-    const char *name;
-    const char *text;
-    size_t length;
-};
-
-/* The file that an option names. Fails if it is standard input and cannot be
- * read, and reports that. */
+/*
+ * The file that an option names; its name is NULL if the option is not given.
+ * Only standard input is read here; reports why that fails.
+ */
 enum exit_code input_file(const struct invocation *invocation,
                           const struct option_row *option,
-                          struct input_file *out);
+                          struct lilyq_earlier *out);
 
 /* The same for the file and virtual host of --definitions. */
 enum exit_code input_definitions(const struct invocation *invocation,

@@ -58,14 +58,12 @@ static const struct option_row schema_version_option = {
     .help = "only messages of these schema versions"};
 static const struct option_row before_option = {
     .name = "before",
-    .kind = OPTION_TEXT,
     .metavar = "TIME",
     .help =
         "only messages that failed before a time, such as 2026-12-01T07:00:00Z "
         "or 90m, which is 90 minutes ago"};
 static const struct option_row after_option = {
     .name = "after",
-    .kind = OPTION_TEXT,
     .metavar = "TIME",
     .help = "only messages that failed at that time or later"};
 static const struct option_row undated_option = {
@@ -79,7 +77,6 @@ static const struct option_row min_attempt_option = {
     .help = "only messages that failed at least this many times"};
 static const struct option_row match_option = {
     .name = "match",
-    .kind = OPTION_TEXT,
     .metavar = "CONDITION",
     .help =
         "only messages whose JSON body has this value at this JSON pointer, "
@@ -95,7 +92,6 @@ const struct option_row option_spend_delivery = {
             "deletes some"};
 static const struct option_row origin_header_option = {
     .name = "origin-header",
-    .kind = OPTION_TEXT,
     .metavar = "NAME",
     .sets = LILYQ_OPTION_ORIGIN_HEADER,
     .help = "a header that names the queue in which a message failed, such as "
@@ -147,14 +143,6 @@ enum exit_code letters_configure(struct invocation *invocation)
 
     return passed ? options_pass(invocation)
                   : command_out_of_memory(invocation);
-}
-
-size_t letters_info(const struct invocation *invocation, enum lilyq_info info)
-{
-    int64_t count = 0;
-
-    (void)lilyq_get_info_number(invocation->run, info, &count);
-    return count > 0 ? (size_t)count : 0;
 }
 
 /* Whether the operand can only be the name of a queue: there are no entries. */
@@ -250,13 +238,13 @@ bool letters_exclude(const struct invocation *invocation,
 }
 
 enum exit_code letters_outcome(struct invocation *invocation,
-                               struct watch *watch, enum lilyq_status status,
-                               bool declined, const char *done)
+                               enum lilyq_status status, bool declined,
+                               const char *done)
 {
     if (status != LILYQ_REFUSED || !declined) {
-        return watch_outcome(invocation, watch, status, done);
+        return watch_outcome(invocation, status, done);
     }
-    watch_end(watch);
+    watch_end(invocation);
     input_show_problems(invocation);
     return EXIT_CONFLICT;
 }
@@ -266,7 +254,6 @@ enum exit_code letters_look(struct invocation *invocation,
                             struct lilyq_look *out)
 {
     struct target target;
-    struct watch watch;
     enum lilyq_status status = LILYQ_OK;
     enum exit_code code = names_queue(invocation, asked->queue)
                               ? use_operand(invocation, asked->queue, "first")
@@ -285,10 +272,9 @@ enum exit_code letters_look(struct invocation *invocation,
     asked->spend_delivery =
         option_text(invocation, &option_spend_delivery) != NULL;
     interrupt_catch_read(&invocation->reporter);
-    watch_begin(&watch, invocation);
     status = lilyq_dlq_look(invocation->run, &target.connection, asked,
-                            &watch.hooks, out);
-    code = letters_outcome(invocation, &watch, status, out->declined, done);
+                            watch_begin(invocation), out);
+    code = letters_outcome(invocation, status, out->declined, done);
     remedy_report(invocation, asked->queue);
     return code;
 }

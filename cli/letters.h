@@ -16,9 +16,6 @@ extern const struct option_row option_max_body;
 /* Passes those that are options of the run on, and the width of the screen. */
 enum exit_code letters_configure(struct invocation *invocation);
 
-/* A number of lilyq_get_info_number(); 0 if the run has none. */
-size_t letters_info(const struct invocation *invocation, enum lilyq_info info);
-
 /*
  * With a URL and no entry file, a command that changes a queue does not take
  * its operand `queue` for a dead-letter queue: asks for --dlq, and returns
@@ -40,8 +37,8 @@ bool letters_exclude(const struct invocation *invocation,
  * library refused to look, and has said why.
  */
 enum exit_code letters_outcome(struct invocation *invocation,
-                               struct watch *watch, enum lilyq_status status,
-                               bool declined, const char *done);
+                               enum lilyq_status status, bool declined,
+                               const char *done);
 
 /*
  * Loads the input, reads the selected messages and puts them back. `asked` has

@@ -140,7 +140,7 @@ enum exit_code options_pass(const struct invocation *invocation)
         if (!row->sets) {
             continue;
         }
-        if (row->kind == OPTION_FLAG) {
+        if (!row->metavar) {
             code = option_set(invocation, row->sets, 1);
         } else if (row->kind == OPTION_COUNT) {
             code = option_set(invocation, row->sets, given->number);
@@ -184,8 +184,6 @@ static bool check_value(const struct invocation *invocation,
     uint64_t number = 0;
 
     switch (row->kind) {
-    case OPTION_FLAG:
-        return true;
     case OPTION_VHOST:
         if (strlen(text) <= VHOST_MAX_BYTES &&
             lq_utf8_valid(text, strlen(text))) {
@@ -195,14 +193,14 @@ static bool check_value(const struct invocation *invocation,
                        "'--%s' must be at most %u bytes of UTF-8, not '%s'",
                        row->name, VHOST_MAX_BYTES, text);
         break;
-    case OPTION_TEXT:
+    case OPTION_PLAIN:
     case OPTION_FILE:
     case OPTION_INPUT_FILE:
     case OPTION_LIST:
     case OPTION_LINES:
     case OPTION_QUEUES:
     case OPTION_ENVIRONMENT:
-        if (*text) {
+        if (*text || !row->metavar) {
             return true;
         }
         command_refuse(invocation, "'--%s' must not be empty", row->name);
@@ -321,7 +319,7 @@ static bool make_grammar(struct invocation *invocation, struct grammar *out)
                     !command || command->operands == OPERAND_VERB ? "+:" : ":");
     next = out->longs + count;
     for (size_t i = 0; (row = option_at(command, i)); ++i) {
-        const bool is_flag = row->kind == OPTION_FLAG;
+        const bool is_flag = !row->metavar;
 
         out->names[i] = row->name;
         out->longs[i] = (struct option){.name = row->name,

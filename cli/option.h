@@ -12,12 +12,11 @@ struct command;
 struct invocation;
 
 enum option_kind {
-    OPTION_FLAG,
-    OPTION_TEXT,
-    OPTION_VHOST,       /* may be empty */
-    OPTION_LIST,        /* may be repeated: commas then join the values */
-    OPTION_LINES,       /* the same with line breaks, for values with commas */
-    OPTION_QUEUES,      /* names of entries, likewise */
+    OPTION_PLAIN,  /* a text that is not empty; without a metavar, a flag */
+    OPTION_VHOST,  /* may be empty */
+    OPTION_LIST,   /* may be repeated: commas then join the values */
+    OPTION_LINES,  /* the same with line breaks, for values with commas */
+    OPTION_QUEUES, /* names of entries, likewise */
     OPTION_ENVIRONMENT, /* the name of one */
     OPTION_FILE,
     OPTION_INPUT_FILE, /* like an operand: '-' is standard input */

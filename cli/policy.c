@@ -14,7 +14,6 @@ const struct option_row option_policies = {
     .help = "include the policies that 'lilyq policies' prints"};
 const struct option_row option_expect_dropped = {
     .name = "expect",
-    .kind = OPTION_TEXT,
     .metavar = "COUNT",
     .sets = LILYQ_OPTION_EXPECT_DROPPED,
     .help = "agree that the changes drop so many messages, or a range such as "
@@ -24,7 +23,6 @@ const struct option_row option_no_policies = {
     .help = "include no policies, even if [broker] policies asks for them"};
 static const struct option_row name_option = {
     .name = "policy-name",
-    .kind = OPTION_TEXT,
     .metavar = "NAME",
     .help = "name the policies lilyq-NAME-..., to distinguish them from those "
             "of other topologies"};
@@ -36,7 +34,6 @@ static const struct option_row priority_option = {
     .help = "priority of the policies"};
 const struct option_row option_broker_version = {
     .name = "broker-version",
-    .kind = OPTION_TEXT,
     .metavar = "VERSION",
     .help = "version of the broker, such as 4.0"};
 const struct option_row option_dlq_delivery_limit = {
@@ -49,7 +46,6 @@ const struct option_row option_dlq_delivery_limit = {
             "message before dropping it"};
 const struct option_row option_dlq_retention = {
     .name = "dlq-retention",
-    .kind = OPTION_TEXT,
     .metavar = "DURATION",
     .preset = "for ever",
     .help =
@@ -227,10 +223,9 @@ bool policy_is_wanted(struct invocation *invocation)
 }
 
 enum exit_code policy_options_settle(struct invocation *invocation,
-                                     const struct lilyq_policy_options *read,
+                                     struct lilyq_policy_options *read,
                                      const struct lilyq_policy_options **out)
 {
-    struct lilyq_policy_options *copy = NULL;
     bool wanted = false;
     const enum exit_code code = find_wanted(invocation, &wanted);
 
@@ -241,13 +236,8 @@ enum exit_code policy_options_settle(struct invocation *invocation,
     if (!wanted) {
         return is_unrefined(invocation) ? EXIT_DONE : EXIT_INVALID;
     }
-    copy = lq_alloc(invocation->arena, sizeof(*copy));
-    if (!copy) {
-        return command_out_of_memory(invocation);
-    }
-    *copy = *read;
-    *out = copy;
-    return policy_options_complete(invocation, copy);
+    *out = read;
+    return policy_options_complete(invocation, read);
 }
 
 /* Whether an option or its key is given. */

@@ -35,12 +35,12 @@ enum exit_code policy_options_complete(struct invocation *invocation,
                                        struct lilyq_policy_options *options);
 
 /*
- * Sets `*out` to a completed copy of `read` if an option or [broker] of the
- * loaded files asks for policies, else to NULL. EXIT_INVALID after reporting an
- * option that needs policies.
+ * Completes `read` and sets `*out` to it if an option or [broker] of the loaded
+ * files asks for policies, else to NULL. EXIT_INVALID after reporting an option
+ * that needs policies.
  */
 enum exit_code policy_options_settle(struct invocation *invocation,
-                                     const struct lilyq_policy_options *read,
+                                     struct lilyq_policy_options *read,
                                      const struct lilyq_policy_options **out);
 
 /*

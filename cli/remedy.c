@@ -107,7 +107,7 @@ static void add_option(struct line *line, const struct option_value *value)
         add_word(line, lq_format(arena, "--%s", row->name));
         if (row->kind == OPTION_INPUT_FILE) {
             add_input(line, word, row->name);
-        } else if (row->kind != OPTION_FLAG) {
+        } else if (row->metavar) {
             add_word(line, word);
         }
         line->lacks_password |= strlen(word) < length;
@@ -179,9 +179,8 @@ static void suggest_restore(const struct invocation *invocation,
 {
     const struct options *const given = &invocation->options;
     struct line line = begin(
-        invocation,
-        lq_format(invocation->arena, "dlq restore --expect %zu",
-                  definitions_count(invocation, LILYQ_INFO_RESCUE_COUNT)));
+        invocation, lq_format(invocation->arena, "dlq restore --expect %zu",
+                              info_count(invocation, LILYQ_INFO_RESCUE_COUNT)));
 
     for (size_t i = 0; i < given->count; ++i) {
         if (selects_broker(given->values[i].row)) {
@@ -197,15 +196,6 @@ static void suggest_restore(const struct invocation *invocation,
                         "to restore the messages, as a user who may publish to "
                         "the queue",
                         true));
-}
-
-static const char *info_text(const struct invocation *invocation,
-                             enum lilyq_info info)
-{
-    const char *text = NULL;
-
-    (void)lilyq_get_info_text(invocation->run, info, &text);
-    return text;
 }
 
 static bool has_option(const char *const *words, const struct option_row *row)
@@ -288,8 +278,7 @@ void remedy_report_commands(const struct invocation *invocation, bool lacks_api)
 
 void remedy_report_duplicates(const struct invocation *invocation)
 {
-    const size_t count =
-        definitions_count(invocation, LILYQ_INFO_DUPLICATE_COUNT);
+    const size_t count = info_count(invocation, LILYQ_INFO_DUPLICATE_COUNT);
 
     if (count > 0 && invocation->reporter.quiet) {
         report_error(&invocation->reporter,

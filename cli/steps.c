@@ -30,7 +30,6 @@ static const struct option_row steps_option = {
             "dry run with '--output json' printed"};
 static const struct option_row drain_option = {
     .name = "drain-timeout",
-    .kind = OPTION_TEXT,
     .metavar = "DURATION",
     .help = "how long to wait for buckets and held dead letters, such as 20m "
             "(by default, the delay and seven minutes more)"};
@@ -86,17 +85,15 @@ static const char *account(const struct invocation *invocation,
 
 const char *steps_deletions(const struct invocation *invocation)
 {
-    const char *text = NULL;
+    const char *const text = info_text(invocation, LILYQ_INFO_DELETIONS);
 
-    (void)lilyq_get_info_text(invocation->run, LILYQ_INFO_DELETIONS, &text);
     return text ? text : "nothing";
 }
 
 static void report_deleted(const struct invocation *invocation)
 {
-    const char *line = NULL;
+    const char *line = info_text(invocation, LILYQ_INFO_DELETED);
 
-    (void)lilyq_get_info_text(invocation->run, LILYQ_INFO_DELETED, &line);
     for (; *line; line += strcspn(line, "\n") + 1) {
         report_note(&invocation->reporter, "%.*s", (int)strcspn(line, "\n"),
                     line);
@@ -126,9 +123,8 @@ static void report_rest(const struct invocation *invocation,
 static const char *aftermath(const struct invocation *invocation)
 {
     const char *const command = invocation->command->name;
-    const char *rollback = NULL;
+    const char *const rollback = info_text(invocation, LILYQ_INFO_ROLLBACK);
 
-    (void)lilyq_get_info_text(invocation->run, LILYQ_INFO_ROLLBACK, &rollback);
     if (!rollback) {
         return interrupt_came()
                    ? "run the command again to resume"
@@ -250,14 +246,12 @@ static enum exit_code call(struct invocation *invocation,
                            const struct lilyq_steps_options *options,
                            struct lilyq_steps_report *out)
 {
-    struct watch watch;
     enum lilyq_status status = LILYQ_OK;
 
-    watch_begin(&watch, invocation);
-    watch.problems = invocation;
-    status =
-        stepping->act(invocation->run, connection, options, &watch.hooks, out);
-    watch_end(&watch);
+    invocation->watch.shows_problems = true;
+    status = stepping->act(invocation->run, connection, options,
+                           watch_begin(invocation), out);
+    watch_end(invocation);
     input_show_problems(invocation);
     if (status == LILYQ_NOMEM) {
         return command_out_of_memory(invocation);
@@ -330,27 +324,6 @@ static enum exit_code act(struct invocation *invocation,
     return code == EXIT_DONE ? printed : code;
 }
 
-/* Sets `*out` to the file that an option names, if the option is given. */
-static enum exit_code read_earlier(const struct invocation *invocation,
-                                   const struct option_row *option,
-                                   const struct lilyq_earlier **out)
-{
-    struct lilyq_earlier *const earlier =
-        lq_alloc(invocation->arena, sizeof(*earlier));
-    struct input_file file;
-    enum exit_code code = EXIT_DONE;
-
-    if (!earlier) {
-        return command_out_of_memory(invocation);
-    }
-    if (option_text(invocation, option)) {
-        code = input_file(invocation, option, &file);
-        *earlier = (struct lilyq_earlier){file.name, file.text, file.length};
-        *out = earlier;
-    }
-    return code;
-}
-
 enum exit_code steps_run(struct invocation *invocation,
                          struct stepping stepping)
 {
@@ -359,6 +332,8 @@ enum exit_code steps_run(struct invocation *invocation,
         .actor = words_actor(invocation->arena),
         .no_lock = option_text(invocation, &steps_no_lock_option) != NULL,
         .move_letters = option_text(invocation, &option_move_letters) != NULL};
+    struct lilyq_earlier against;
+    struct lilyq_earlier steps;
     enum exit_code code = EXIT_DONE;
 
     if (!options_agree(invocation, &option_owns_vhost, &option_no_owns_vhost)) {
@@ -368,7 +343,8 @@ enum exit_code steps_run(struct invocation *invocation,
                       &wanted.queues)) {
         return command_out_of_memory(invocation);
     }
-    code = read_earlier(invocation, &option_against, &wanted.against);
+    code = input_file(invocation, &option_against, &against);
+    wanted.against = against.name ? &against : NULL;
     if (code != EXIT_DONE) {
         return code;
     }
@@ -376,7 +352,8 @@ enum exit_code steps_run(struct invocation *invocation,
                          &wanted.wait_millis)) {
         return EXIT_INVALID;
     }
-    code = read_earlier(invocation, &steps_option, &wanted.steps);
+    code = input_file(invocation, &steps_option, &steps);
+    wanted.steps = steps.name ? &steps : NULL;
     if (code == EXIT_DONE) {
         code = input_plan(invocation);
     }

@@ -34,15 +34,16 @@ static uint64_t rate_of(struct watch *watch, size_t done, size_t total)
 
 static void show_progress(void *data, size_t done, size_t total)
 {
-    struct watch *const watch = data;
+    struct invocation *const invocation = data;
+    struct watch *const watch = &invocation->watch;
     const unsigned percent = total ? (unsigned)(done * 100 / total) : 100;
     const uint64_t rate = watch->rated ? rate_of(watch, done, total) : 0;
     char bar[BAR_WIDTH + 1] = {0};
     char pace[32] = "";
     char line[BAR_WIDTH + 96];
 
-    if (watch->problems) {
-        input_show_problems(watch->problems);
+    if (watch->shows_problems) {
+        input_show_problems(invocation);
     }
     if (percent == watch->percent ||
         lq_now_millis() - watch->start < PATIENCE_MILLIS) {
@@ -55,16 +56,16 @@ static void show_progress(void *data, size_t done, size_t total)
     }
     (void)snprintf(line, sizeof(line), "[%s] %3u %% of %zu%s", bar, percent,
                    total, pace);
-    report_transient(watch->reporter, line);
+    report_transient(&invocation->reporter, line);
     watch->percent = percent;
 }
 
 static void show_notice(void *data, const char *text)
 {
-    struct watch *const watch = data;
+    const struct invocation *const invocation = data;
 
-    watch_end(watch);
-    report_caveat(watch->reporter, "%s", text);
+    watch_end(invocation);
+    report_caveat(&invocation->reporter, "%s", text);
 }
 
 static bool is_stopped(void *data)
@@ -73,32 +74,32 @@ static bool is_stopped(void *data)
     return interrupt_came();
 }
 
-void watch_begin(struct watch *watch, const struct invocation *invocation)
+const struct lilyq_hooks *watch_begin(struct invocation *invocation)
 {
-    *watch = (struct watch){
-        .reporter = &invocation->reporter,
-        .start = lq_now_millis(),
-        .percent = NOTHING_SHOWN,
-        .hooks = {.progress = show_progress,
-                  .stop = is_stopped,
-                  .notice = show_notice,
-                  .data = watch},
-    };
+    struct watch *const watch = &invocation->watch;
+
+    watch->start = lq_now_millis();
+    watch->percent = NOTHING_SHOWN;
+    watch->hooks = (struct lilyq_hooks){.progress = show_progress,
+                                        .stop = is_stopped,
+                                        .notice = show_notice,
+                                        .data = invocation};
+    return &watch->hooks;
 }
 
-void watch_end(struct watch *watch)
+void watch_end(const struct invocation *invocation)
 {
-    if (watch->percent != NOTHING_SHOWN) {
-        report_transient(watch->reporter, "");
+    if (invocation->watch.percent != NOTHING_SHOWN) {
+        report_transient(&invocation->reporter, "");
     }
 }
 
-enum exit_code watch_outcome(struct invocation *invocation, struct watch *watch,
+enum exit_code watch_outcome(struct invocation *invocation,
                              enum lilyq_status status, const char *done)
 {
     enum exit_code code = EXIT_DONE;
 
-    watch_end(watch);
+    watch_end(invocation);
     code = input_outcome(invocation, status);
     if (code != EXIT_DONE && status != LILYQ_NOMEM) {
         report_error(&invocation->reporter, "%snothing %s",

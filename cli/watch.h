@@ -8,32 +8,20 @@
 #include <stdint.h>
 
 /*
- * Watches a call that may take long: shows a bar on a terminal after a second,
- * shows notices, and stops the call on a signal that interrupt_catch() catches.
+ * Returns the hooks for a call that may take long, whose data is the
+ * invocation. They show a bar on a terminal after a second, show notices, and
+ * stop the call on a signal that interrupt_catch() catches.
  */
-struct watch {
-    const struct reporter *reporter;
-    struct invocation *problems; /* set it to show them as progress is made */
-    uint64_t start;   /* millis */
-    unsigned percent; /* shown; 101: nothing yet */
-    bool rated;       /* set it to show how many a second are done, too */
-    size_t total;     /* of what is being done now */
-    size_t first;     /* done when that began */
-    uint64_t since;   /* millis */
-    struct lilyq_hooks hooks;
-};
+const struct lilyq_hooks *watch_begin(struct invocation *invocation);
 
-/* `watch` must not move afterwards. */
-void watch_begin(struct watch *watch, const struct invocation *invocation);
-
-void watch_end(struct watch *watch);
+void watch_end(const struct invocation *invocation);
 
 /*
  * Ends the watch of a call that returned `status`, shows new problems of the
  * run, and returns the exit code. Unless the call succeeded, reports "nothing
  * `done`", such as "nothing compared".
  */
-enum exit_code watch_outcome(struct invocation *invocation, struct watch *watch,
+enum exit_code watch_outcome(struct invocation *invocation,
                              enum lilyq_status status, const char *done);
 
 /*

@@ -34,7 +34,7 @@ static void add_server_options(struct mcp_call *call)
         if (!option_applies(&cmd_dlq_list, row) || option_applies(NULL, row)) {
             continue; /* it is the server's own, or about its messages */
         }
-        if (row->kind == OPTION_FLAG) {
+        if (!row->metavar) {
             add_word(call, lq_format(call->arena, "--%s", row->name));
         } else {
             add_option(call, row->name, given->values[i].text);
