@@ -113,10 +113,9 @@ static void list_destinations(const struct invocation *invocation)
         const size_t length = strcspn(lines, "\n");
 
         if (invocation->reporter.agent) {
-            report_note(&invocation->reporter, "%.*s", (int)length, lines);
+            report_note(invocation, "%.*s", (int)length, lines);
         } else {
-            report_paragraph(&invocation->reporter, "  %.*s", (int)length,
-                             lines);
+            report_paragraph(invocation, "  %.*s", (int)length, lines);
         }
         lines += length + 1;
     }
@@ -133,24 +132,23 @@ static const char *copy_clause(const struct invocation *invocation)
 static void describe_move(const struct invocation *invocation,
                           const struct lilyq_intent *intent)
 {
-    const struct reporter *const reporter = &invocation->reporter;
     struct lq_arena *const arena = invocation->arena;
     const char *const pace = intent->millis > 0
                                  ? lq_format(arena, " in about %s",
                                              words_time(arena, intent->millis))
                                  : "";
 
-    report_paragraph(reporter, "This moves %s from %s to %s%s.",
+    report_paragraph(invocation, "This moves %s from %s to %s%s.",
                      letters(arena, intent->letters), intent->from, intent->to,
                      pace);
     list_destinations(invocation);
     report_paragraph(
-        reporter,
+        invocation,
         "If lilyq is killed, up to %zu of them may be delivered twice.",
         intent->letters < intent->window ? intent->letters : intent->window);
     if (intent->unproven > CANARY) {
         report_paragraph(
-            reporter,
+            invocation,
             "If the consumer still fails, %s will have been replayed before "
             "the first is back; '--canary %d' tries a few first.",
             letters(arena, intent->unproven), CANARY);
@@ -161,25 +159,24 @@ static void describe_move(const struct invocation *invocation,
 static void put(struct invocation *invocation,
                 const struct lilyq_intent *intent)
 {
-    const struct reporter *const reporter = &invocation->reporter;
     struct lq_arena *const arena = invocation->arena;
 
-    report_transient(reporter, "");
+    report_transient(invocation, "");
     input_show_problems(invocation);
     if (intent->refused > 0) {
-        report_paragraph(reporter, "%s would be refused again and will stay.",
+        report_paragraph(invocation, "%s would be refused again and will stay.",
                          letters(arena, intent->refused));
     }
     if (intent->to) {
         describe_move(invocation, intent);
     } else {
-        report_paragraph(reporter,
+        report_paragraph(invocation,
                          "This deletes %s from %s. The journal keeps a copy "
                          "for 'lilyq dlq restore'.",
                          letters(arena, intent->letters), intent->from);
     }
     if (intent->others > intent->refused) {
-        report_paragraph(reporter, "%s will stay.",
+        report_paragraph(invocation, "%s will stay.",
                          lq_counted(arena, intent->others - intent->refused,
                                     "other message"));
     }
@@ -230,7 +227,7 @@ static bool read_options(const struct invocation *invocation,
     out->spend_delivery =
         option_text(invocation, &option_spend_delivery) != NULL;
     /* the question, or the dry run before it, names queues without one */
-    out->allow_no_consumer |= asks && report_can_ask(&invocation->reporter);
+    out->allow_no_consumer |= asks && report_can_ask(invocation);
     letters_read(invocation, meant);
     if (!acting_count(invocation, &expect_option, 0, expected) ||
         !acting_count(invocation, &window_option, 1, &out->window)) {
@@ -238,8 +235,8 @@ static bool read_options(const struct invocation *invocation,
     }
     if (asks && !out->dry_run &&
         !option_text(invocation, &save_selection_option) &&
-        !report_can_ask(&invocation->reporter)) {
-        report_error(&invocation->reporter,
+        !report_can_ask(invocation)) {
+        report_error(invocation,
                      "'--expect COUNT' is required without a terminal; "
                      "'--dry-run' counts the messages");
         return false;
@@ -288,17 +285,16 @@ static const char *reason_of(const struct invocation *invocation,
 static void report_doubts(const struct invocation *invocation,
                           const struct lilyq_dlq_report *report)
 {
-    const struct reporter *const reporter = &invocation->reporter;
     struct lq_arena *const arena = invocation->arena;
 
     if (report->doubtful > 0) {
-        report_error(reporter,
+        report_error(invocation,
                      "%s in doubt: those that the journal calls intended or "
                      "doubtful may be in both queues",
                      letters(arena, report->doubtful));
     }
     if (report->doubled > 0) {
-        report_error(reporter, "%s confirmed in %s but also still in %s",
+        report_error(invocation, "%s confirmed in %s but also still in %s",
                      letters(arena, report->doubled), report->to, report->from);
     }
 }
@@ -324,24 +320,23 @@ static const char *account(const struct invocation *invocation,
 static void report_rest(const struct invocation *invocation,
                         const struct lilyq_dlq_report *report)
 {
-    const struct reporter *const reporter = &invocation->reporter;
     struct lq_arena *const arena = invocation->arena;
     const size_t not_returned =
         info_count(invocation, LILYQ_INFO_NOT_RETURNED_COUNT);
 
     if (report->refused > 0) {
-        report_note(reporter,
+        report_note(invocation,
                     "left %s in %s that the consumer would refuse again",
                     letters(arena, report->refused), report->from);
     }
     if (not_returned > 0) {
-        report_note(reporter,
+        report_note(invocation,
                     "left %s in %s; '--to-queue' names a destination, "
                     "'--origin-header' a header that does",
                     letters(arena, not_returned), report->from);
     }
     if (report->bounces > 0 && report->stop != LILYQ_DLQ_BOUNCED) {
-        report_warning(reporter, "%s came back already",
+        report_warning(invocation, "%s came back already",
                        letters(arena, report->bounces));
     }
 }
@@ -350,7 +345,6 @@ static enum exit_code conclude_empty(const struct invocation *invocation,
                                      const struct acting *acting,
                                      const struct lilyq_dlq_report *report)
 {
-    const struct reporter *const reporter = &invocation->reporter;
     const char *const other =
         report->refused > 0 ||
                 info_count(invocation, LILYQ_INFO_NOT_RETURNED_COUNT) > 0
@@ -360,16 +354,16 @@ static enum exit_code conclude_empty(const struct invocation *invocation,
 
     if (before > 0) {
         report_note(
-            reporter,
+            invocation,
             "nothing to %s: already %s %s of the selection%s; journal %s",
             acting->verb, acting->done, letters(invocation->arena, before),
             copy_clause(invocation), report->journal);
     } else if (option_text(invocation, &resume_option)) {
-        report_note(reporter,
+        report_note(invocation,
                     "nothing to %s: no %smessages of that run are left",
                     acting->verb, other);
     } else {
-        report_note(reporter, "nothing to %s: %s has no %smatching messages",
+        report_note(invocation, "nothing to %s: %s has no %smatching messages",
                     acting->verb, report->from, other);
     }
     return EXIT_DONE;
@@ -402,9 +396,9 @@ static enum exit_code conclude_dry(const struct invocation *invocation,
     if (invocation->reporter.agent) {
         return EXIT_DRIFT; /* the server says how to go on */
     }
-    report_note(&invocation->reporter, "would %s %s from %s; to do it, %s",
-                acting->verb, letters(invocation->arena, report->chosen),
-                report->from, next_step(invocation, report->chosen));
+    report_note(invocation, "would %s %s from %s; to do it, %s", acting->verb,
+                letters(invocation->arena, report->chosen), report->from,
+                next_step(invocation, report->chosen));
     return EXIT_DRIFT;
 }
 
@@ -441,8 +435,6 @@ static enum exit_code conclude(const struct invocation *invocation,
                                const struct acting *acting,
                                const struct lilyq_dlq_report *report)
 {
-    const struct reporter *const reporter = &invocation->reporter;
-
     letters_report_undated(invocation, report->undated);
     report_rest(invocation, report);
     switch (report->ending) {
@@ -454,36 +446,36 @@ static enum exit_code conclude(const struct invocation *invocation,
         if (report->ending == LILYQ_DLQ_DRY) {
             return conclude_dry(invocation, acting, report);
         }
-        if (acting->act == lilyq_dlq_replay && !reporter->agent &&
+        if (acting->act == lilyq_dlq_replay && !invocation->reporter.agent &&
             !option_text(invocation, &option_dlq)) {
             report_note(
-                reporter,
+                invocation,
                 "a message that fails again is back in %s after about %s",
                 report->from,
                 words_time(invocation->arena, report->retry_millis));
         }
-        report_note(reporter, "%s%s; journal %s",
+        report_note(invocation, "%s%s; journal %s",
                     account(invocation, acting, report),
                     copy_clause(invocation), report->journal);
         return EXIT_DONE;
     case LILYQ_DLQ_REFUSED:
-        report_error(reporter, "nothing %s%s", acting->done,
+        report_error(invocation, "nothing %s%s", acting->done,
                      info_count(invocation, LILYQ_INFO_RESCUE_COUNT) > 0
                          ? ""
                          : "; all messages are where they were");
         return EXIT_CONFLICT;
     case LILYQ_DLQ_DECLINED:
-        report_error(reporter, "cancelled; nothing %s", acting->done);
+        report_error(invocation, "cancelled; nothing %s", acting->done);
         return EXIT_CONFLICT;
     case LILYQ_DLQ_UNTOUCHED:
-        report_error(reporter, "%snothing %s",
+        report_error(invocation, "%snothing %s",
                      interrupt_came() ? "interrupted; " : "", acting->done);
         return EXIT_FAILED;
     case LILYQ_DLQ_PARTLY:
         break;
     }
     report_doubts(invocation, report);
-    report_error(reporter, "%s, then stopped: %s%s; %s",
+    report_error(invocation, "%s, then stopped: %s%s; %s",
                  account(invocation, acting, report),
                  reason_of(invocation, report), copy_clause(invocation),
                  advice(invocation, report));
@@ -508,9 +500,9 @@ static enum exit_code act(struct invocation *invocation,
     }
     options->consent = ask;
     if (options->dry_run) {
-        interrupt_catch_read(&invocation->reporter);
+        interrupt_catch_read(invocation);
     } else {
-        interrupt_catch(&invocation->reporter);
+        interrupt_catch(invocation);
     }
     invocation->watch.rated = true;
     status = acting->act(invocation->run, &target.connection, options,

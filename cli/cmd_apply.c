@@ -160,18 +160,17 @@ static void report_success(const struct invocation *invocation,
                            const struct lilyq_report *report,
                            enum lilyq_apply_mode mode, const char *target)
 {
-    const struct reporter *const reporter = &invocation->reporter;
     struct lq_arena *const arena = invocation->arena;
     const bool dry = mode == LILYQ_DRY_RUN;
     const size_t unverified =
         report->management ? 0 : report->bindings.unverified;
 
     if (all_fresh(invocation, report) > 0) {
-        report_note(reporter, "%s on %s", achieved(invocation, report, mode),
+        report_note(invocation, "%s on %s", achieved(invocation, report, mode),
                     target);
     } else if (report->bindings.ensured > 0 || (dry && unverified > 0)) {
         /* AMQP does not tell whether a binding is new, so all are declared */
-        report_note(reporter, "%s: %s, %s in place on %s",
+        report_note(invocation, "%s: %s, %s in place on %s",
                     dry ? "would declare any missing binding"
                         : lq_format(arena, "declared %s, new or not",
                                     lq_counted(arena, report->bindings.ensured,
@@ -180,13 +179,13 @@ static void report_success(const struct invocation *invocation,
                     lq_counted(arena, in_place(&report->queues), "queue"),
                     target);
     } else {
-        report_note(reporter, "nothing to do: %s%s in place on %s",
+        report_note(invocation, "nothing to do: %s%s in place on %s",
                     counted(arena, report, in_place),
                     counted_policies(arena, "", in_place(&report->policies)),
                     target);
     }
     if (unverified > 0) {
-        report_note(reporter, "AMQP cannot verify %s%s",
+        report_note(invocation, "AMQP cannot verify %s%s",
                     lq_counted(arena, unverified, "binding"),
                     dry ? "" : " of external entries");
     }
@@ -213,7 +212,6 @@ static enum exit_code conclude(const struct invocation *invocation,
                                const struct lilyq_report *report,
                                enum lilyq_apply_mode mode, const char *target)
 {
-    const struct reporter *const reporter = &invocation->reporter;
     const char *const why = interrupt_came() ? "interrupted, " : "";
 
     switch (report->ending) {
@@ -224,14 +222,14 @@ static enum exit_code conclude(const struct invocation *invocation,
         report_success(invocation, report, mode, target);
         return all_fresh(invocation, report) > 0 ? EXIT_DRIFT : EXIT_DONE;
     case LILYQ_ENDED_CONFLICT:
-        report_error(reporter, "%s, nothing written to %s",
+        report_error(invocation, "%s, nothing written to %s",
                      obstacles(invocation, report), target);
         return EXIT_CONFLICT;
     case LILYQ_ENDED_UNTOUCHED:
-        report_error(reporter, "%snothing written to %s", why, target);
+        report_error(invocation, "%snothing written to %s", why, target);
         return EXIT_FAILED;
     case LILYQ_ENDED_PARTLY:
-        report_error(reporter, "%spartly applied: %s on %s; %s", why,
+        report_error(invocation, "%spartly applied: %s on %s; %s", why,
                      achieved(invocation, report, mode), target, rest(report));
         return EXIT_PARTLY;
     }
@@ -316,7 +314,7 @@ static void report_limits(const struct invocation *invocation,
         text = "permissions and "
                "the effects of other policies are not checked";
     }
-    report_detail(&invocation->reporter, "%s", text);
+    report_detail(invocation, "%s", text);
 }
 
 /* Shows how an apply ended, and returns the exit code. */
@@ -371,7 +369,7 @@ static enum exit_code apply_plan(struct invocation *invocation,
         return code;
     }
     report_limits(invocation, &target);
-    interrupt_catch(&invocation->reporter);
+    interrupt_catch(invocation);
     for (;; asks = false) {
         struct lilyq_report report;
         enum lilyq_status status = LILYQ_OK;
@@ -389,13 +387,13 @@ static enum exit_code apply_plan(struct invocation *invocation,
             all_fresh(invocation, &report) + report.bindings.unverified == 0) {
             return finish(invocation, policies, wanted.mode, name, &report);
         }
-        report_paragraph(&invocation->reporter, "This %s on %s.",
+        report_paragraph(invocation, "This %s on %s.",
                          all_fresh(invocation, &report) > 0
                              ? achieved(invocation, &report, LILYQ_DRY_RUN)
                              : "would only bind again what AMQP does not show",
                          name);
         if (!interrupt_or_yes("continue")) {
-            report_error(&invocation->reporter, "cancelled, nothing written");
+            report_error(invocation, "cancelled, nothing written");
             return EXIT_CONFLICT;
         }
     }
@@ -412,7 +410,7 @@ static enum exit_code find_consent(struct invocation *invocation, bool *asks)
 
     *asks = *asks && !invocation->saved_plan &&
             mode_of(invocation) != LILYQ_DRY_RUN;
-    if (code != EXIT_DONE || !*asks || report_can_ask(&invocation->reporter)) {
+    if (code != EXIT_DONE || !*asks || report_can_ask(invocation)) {
         return code;
     }
     return command_refuse(
@@ -449,7 +447,7 @@ static enum exit_code check_saved_plan(struct invocation *invocation)
         return command_out_of_memory(invocation);
     }
     report_error(
-        &invocation->reporter,
+        invocation,
         "the entries have changed since %s was saved, nothing written: "
         "save the plan again, and review it",
         drift.source);

@@ -118,7 +118,6 @@ static const char *result(const struct lilyq_drift *drift, unsigned chosen)
 static void summarize(const struct invocation *invocation,
                       const struct lilyq_drift *drift, unsigned chosen)
 {
-    const struct reporter *const reporter = &invocation->reporter;
     struct lq_arena *const arena = invocation->arena;
     const bool is_amqp = drift->kind == LILYQ_SOURCE_AMQP;
     const size_t neighbours =
@@ -138,37 +137,37 @@ static void summarize(const struct invocation *invocation,
 
     if (drift->kind == LILYQ_SOURCE_EARLIER) {
         if (*counts) {
-            report_note(reporter, "%s: %s, compared with %s%s", word, counts,
+            report_note(invocation, "%s: %s, compared with %s%s", word, counts,
                         drift->source, left_out);
         } else {
-            report_note(reporter, "no change: %s plans the same",
+            report_note(invocation, "no change: %s plans the same",
                         drift->source);
         }
         return;
     }
     if (is_amqp && !fails(drift, chosen | ~(1U << LILYQ_UNVERIFIED))) {
-        report_note(reporter, "%s: %s", word, where);
+        report_note(invocation, "%s: %s", word, where);
     } else if (*counts) {
-        report_note(reporter, "%s: %s; compared with %s%s", word, counts, where,
-                    left_out);
+        report_note(invocation, "%s: %s; compared with %s%s", word, counts,
+                    where, left_out);
     } else {
-        report_note(reporter, "%s: %s holds what is planned%s", word, where,
+        report_note(invocation, "%s: %s holds what is planned%s", word, where,
                     left_out);
     }
     if (is_amqp && option_text(invocation, &passive_only_option)) {
         report_note(
-            reporter,
+            invocation,
             "only existence was checked, not arguments, bindings or policies");
     } else if (is_amqp) {
-        report_note(reporter, "AMQP shows no bindings or policies; "
-                              "'--management-url' checks them too");
+        report_note(invocation, "AMQP shows no bindings or policies; "
+                                "'--management-url' checks them too");
         if (drift->counts[LILYQ_DIFFERENT] > 0) {
-            report_note(reporter,
+            report_note(invocation,
                         "AMQP shows only the first difference of a resource");
         }
     }
     if (neighbours > 0) {
-        report_note(reporter,
+        report_note(invocation,
                     "%s may belong to another topology; see '--owns-vhost'",
                     lq_counted(arena, neighbours, "resource"));
     }

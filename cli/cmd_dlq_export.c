@@ -35,7 +35,7 @@ static enum exit_code save(struct invocation *invocation, const char *path)
         return input_outcome(invocation, status);
     }
     input_show_problems(invocation);
-    report_note(&invocation->reporter, "%s added to '%s'%s",
+    report_note(invocation, "%s added to '%s'%s",
                 lq_counted(arena, exported.added, "message"),
                 lq_shown(arena, path),
                 exported.known > 0

@@ -81,9 +81,9 @@ static enum exit_code count(struct invocation *invocation,
         return code;
     }
     if (asked.scan > 0) {
-        interrupt_catch_read(&invocation->reporter);
+        interrupt_catch_read(invocation);
     } else {
-        interrupt_catch(&invocation->reporter);
+        interrupt_catch(invocation);
     }
     status = lilyq_dlq_list(invocation->run, &target.connection, &asked,
                             watch_begin(invocation), out);
@@ -102,7 +102,7 @@ static bool is_complete(const struct invocation *invocation,
         return true;
     }
     report_error(
-        &invocation->reporter, "%s does not say how many messages are in %s",
+        invocation, "%s does not say how many messages are in %s",
         stock->source,
         lq_counted(invocation->arena, stock->uncounted, "dead-letter queue"));
     return false;
@@ -115,19 +115,19 @@ static void report_total(const struct invocation *invocation,
     struct lq_arena *const arena = invocation->arena;
 
     report_note(
-        &invocation->reporter, "%s in %s of %s vhost '%s'%s",
+        invocation, "%s in %s of %s vhost '%s'%s",
         lq_counted(arena, stock->letters, "message"),
         lq_counted(arena, stock->queues - stock->missing, "dead-letter queue"),
         stock->source, stock->vhost,
         stock->missing > 0 ? lq_format(arena, "; %zu missing", stock->missing)
                            : "");
     if (stock->ready_only) {
-        report_note(&invocation->reporter,
+        report_note(invocation,
                     "AMQP shows only ready messages and consumers; for the "
                     "rest, use '--management-url'");
     }
     if (has_entries(invocation) && !option_text(invocation, &all_option)) {
-        report_caveat(&invocation->reporter,
+        report_caveat(invocation,
                       "this list covers entries only; '--all-queues' finds "
                       "every dead-letter queue");
     }
@@ -154,14 +154,14 @@ static enum exit_code judge_scans(const struct invocation *invocation)
 
     if (incomplete > 0) {
         report_error(
-            &invocation->reporter,
+            invocation,
             "the scan could not see all messages of %s: others hold some, or "
             "the read failed",
             lq_counted(invocation->arena, incomplete, "dead-letter queue"));
     }
     if (needed) {
         report_error(
-            &invocation->reporter,
+            invocation,
             "'--fail-older' could not check %s, as reading was refused%s",
             lq_counted(invocation->arena, refused, "dead-letter queue"),
             invocation->reporter.quiet ? "; without '-q', lilyq says why" : "");

@@ -27,21 +27,20 @@ static enum exit_code conclude(const struct invocation *invocation,
         lq_counted(invocation->arena, (size_t)audit->lines, "line");
 
     if (option_text(invocation, &known_hash_option) && audit->known_line == 0) {
-        report_error(&invocation->reporter,
+        report_error(invocation,
                      "no line of '%s' has the known hash: the line was changed "
                      "or removed, or the whole file was rewritten",
                      audit->file);
         return EXIT_DRIFT;
     }
     if (audit->breaks > 0) {
-        report_error(&invocation->reporter,
-                     "'%s' is not as it was written: %s in %s", audit->file,
-                     lq_counted(invocation->arena, audit->breaks, "break"),
-                     lines);
+        report_error(
+            invocation, "'%s' is not as it was written: %s in %s", audit->file,
+            lq_counted(invocation->arena, audit->breaks, "break"), lines);
         return EXIT_DRIFT;
     }
-    report_note(&invocation->reporter, "'%s' is as it was written: %s",
-                audit->file, lines);
+    report_note(invocation, "'%s' is as it was written: %s", audit->file,
+                lines);
     return EXIT_DONE;
 }
 

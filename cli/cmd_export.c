@@ -33,7 +33,7 @@ static enum exit_code run_command(struct invocation *invocation)
     if (code != EXIT_DONE) {
         return code;
     }
-    interrupt_catch(&invocation->reporter);
+    interrupt_catch(invocation);
     status = lilyq_export(invocation->run, &target.connection,
                           watch_begin(invocation), &invocation->sink);
     /* output_rendered() says why the output failed */
@@ -43,7 +43,7 @@ static enum exit_code run_command(struct invocation *invocation)
         code = output_rendered(invocation, status);
     }
     if (code == EXIT_DONE && whole) {
-        report_warning(&invocation->reporter,
+        report_warning(invocation,
                        "passwords and the credentials of URIs are left out; "
                        "lilyq-whole-file(7) shows how to give them as "
                        "${env:NAME}. 'lilyq apply' keeps those of a broker, "

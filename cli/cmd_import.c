@@ -22,7 +22,6 @@ static const struct option_row *const options[] = {&option_definitions,
 static enum exit_code conclude(const struct invocation *invocation,
                                const struct lilyq_imported *imported)
 {
-    const struct reporter *const reporter = &invocation->reporter;
     struct lq_arena *const arena = invocation->arena;
     const char *const file = option_text(invocation, &option_definitions);
     const char *const source = lq_format(
@@ -30,7 +29,7 @@ static enum exit_code conclude(const struct invocation *invocation,
 
     if (imported->adopted == imported->entries && imported->impossible == 0) {
         report_note(
-            reporter, "adopted: %s holds what %s", source,
+            invocation, "adopted: %s holds what %s", source,
             imported->entries == 1
                 ? "the entry plans"
                 : lq_format(arena, "the %zu entries plan", imported->entries));
@@ -40,23 +39,23 @@ static enum exit_code conclude(const struct invocation *invocation,
         return command_out_of_memory(invocation);
     }
     report_note(
-        reporter, "adopted %zu of %s from %s", imported->adopted,
+        invocation, "adopted %zu of %s from %s", imported->adopted,
         lq_counted(arena, imported->entries + imported->impossible, "entry"),
         source);
     if (imported->impossible > 0) {
-        report_note(reporter,
+        report_note(invocation,
                     "v2 cannot express %s; these work on any topology:",
                     lq_counted(arena, imported->impossible, "queue"));
         if (!file) {
-            report_note(reporter, "  lilyq export > definitions.json");
+            report_note(invocation, "  lilyq export > definitions.json");
         }
-        report_note(reporter, "  lilyq plan|diff|apply %s",
+        report_note(invocation, "  lilyq plan|diff|apply %s",
                     file && !lq_str_equal(file, "-")
                         ? lq_shell_quoted(arena, file)
                         : "definitions.json");
-        report_note(reporter, "  lilyq lint --all-queues");
-        report_note(reporter, "  lilyq dlq list --all-queues");
-        report_note(reporter,
+        report_note(invocation, "  lilyq lint --all-queues");
+        report_note(invocation, "  lilyq dlq list --all-queues");
+        report_note(invocation,
                     "  lilyq dlq show|export|replay|discard --dlq NAME");
     }
     return EXIT_DRIFT;

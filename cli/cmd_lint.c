@@ -138,12 +138,11 @@ static enum exit_code lint(struct invocation *invocation,
     if (code != EXIT_DONE) {
         return code;
     }
-    report_note(&invocation->reporter, "%s, %s, %s%s",
-                lq_counted(arena, found.errors, "error"),
-                lq_counted(arena, found.warnings, "warning"),
-                lq_counted(arena, found.notes, "note"),
-                found.ignored ? lq_format(arena, "; %zu ignored", found.ignored)
-                              : "");
+    report_note(
+        invocation, "%s, %s, %s%s", lq_counted(arena, found.errors, "error"),
+        lq_counted(arena, found.warnings, "warning"),
+        lq_counted(arena, found.notes, "note"),
+        found.ignored ? lq_format(arena, "; %zu ignored", found.ignored) : "");
     input_tell_left_out(invocation, "checked");
     return found.errors > 0 ||
                    (found.warnings > 0 &&
@@ -226,7 +225,7 @@ static enum exit_code run_command(struct invocation *invocation)
     if (!input_is_given(invocation) &&
         (asks_broker(invocation) ||
          option_text(invocation, &option_definitions))) {
-        report_warning(&invocation->reporter,
+        report_warning(invocation,
                        "no lilyq.ini here: assuming '--all-queues'");
         return lint_all_queues(invocation, &wanted);
     }

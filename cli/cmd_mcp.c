@@ -49,7 +49,7 @@ static bool is_rereadable(const struct invocation *invocation, const char *path)
          S_ISDIR(info.st_mode))) {
         return true;
     }
-    report_error(&invocation->reporter,
+    report_error(invocation,
                  "'%s' must be a regular file: 'mcp' reads it for each call",
                  lq_shown(invocation->arena, path));
     return false;
@@ -87,7 +87,7 @@ static const char *find_directory(const struct invocation *invocation)
     if (home && *home == '/') {
         return lq_format(invocation->arena, "%s/.local/state/lilyq", home);
     }
-    report_error(&invocation->reporter,
+    report_error(invocation,
                  "neither XDG_STATE_HOME nor HOME is set: use '--state-dir'");
     return NULL;
 }
@@ -109,7 +109,7 @@ static bool make_directory(const struct invocation *invocation,
         setenv(RESCUE_VARIABLE, path, 1) == 0) {
         return true;
     }
-    report_error(&invocation->reporter, "cannot use the directory '%s': %s",
+    report_error(invocation, "cannot use the directory '%s': %s",
                  lq_shown(arena, path), strerror(errno));
     return false;
 }

@@ -38,13 +38,13 @@ static bool ask(struct invocation *invocation,
                 const struct lilyq_steps_report *found)
 {
     steps_show(invocation);
-    report_paragraph(&invocation->reporter, "This takes %s on %s vhost '%s'.",
+    report_paragraph(invocation, "This takes %s on %s vhost '%s'.",
                      lq_counted(invocation->arena, found->steps, "step"),
                      found->broker, found->vhost);
     if (interrupt_or_yes("migrate")) {
         return true;
     }
-    report_error(&invocation->reporter, "cancelled; nothing was changed");
+    report_error(invocation, "cancelled; nothing was changed");
     return false;
 }
 
@@ -60,20 +60,20 @@ static enum exit_code settle_confirmation(struct invocation *invocation,
         steps_reviewed(invocation)) {
         return code;
     }
-    if (report_can_ask(&invocation->reporter)) {
+    if (report_can_ask(invocation)) {
         stepping->agree = ask;
         return EXIT_DONE;
     }
     if (option_text(invocation, &confirm_option)) {
         report_error(
-            &invocation->reporter,
+            invocation,
             "nobody can confirm without a terminal: save 'lilyq migrate "
             "--dry-run -o json', review the file, and pass it with "
             "'--steps'; or use '--no-confirm'");
         return EXIT_INVALID;
     }
     /* scripts for release 44a0f29 have this key for apply, and must work */
-    report_warning(&invocation->reporter,
+    report_warning(invocation,
                    "'confirm = yes' is ignored without a terminal; '--steps' "
                    "limits a migration to steps that were reviewed");
     return EXIT_DONE;

@@ -89,7 +89,7 @@ static enum exit_code print_plan(struct invocation *invocation,
     }
     if (option_text(invocation, &boot_option)) {
         report_note(
-            &invocation->reporter,
+            invocation,
             "a node that loads definitions at boot creates no default user, "
             "and "
             "this file resets the vhost's description, tags and default queue "
@@ -102,8 +102,7 @@ static enum exit_code print_plan(struct invocation *invocation,
     /* whoever loads the plan must not declare external entries either */
     if (code == EXIT_DONE && declares && planned.external > 0) {
         report_warning(
-            &invocation->reporter,
-            "%s not in the %s: others declare external entries",
+            invocation, "%s not in the %s: others declare external entries",
             lq_counted(invocation->arena, planned.external, "external entry"),
             declares);
     }

@@ -57,7 +57,7 @@ static enum exit_code run_command(struct invocation *invocation)
     }
     if (code == EXIT_DONE && wanted.native_retry) {
         report_note(
-            &invocation->reporter,
+            invocation,
             "native retry needs RabbitMQ 4.3 or later, and queues of its "
             "own: it cannot share a queue with v2");
     } else if (code == EXIT_DONE) {

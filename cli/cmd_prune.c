@@ -75,12 +75,12 @@ static bool ask_for_count(size_t queues)
 static bool ask(const struct invocation *invocation, size_t queues)
 {
     steps_show(invocation);
-    report_paragraph(&invocation->reporter, "This deletes %s.",
+    report_paragraph(invocation, "This deletes %s.",
                      steps_deletions(invocation));
     if (queues > 0 ? ask_for_count(queues) : interrupt_or_yes("prune")) {
         return true;
     }
-    report_error(&invocation->reporter, "cancelled; nothing was changed");
+    report_error(invocation, "cancelled; nothing was changed");
     return false;
 }
 
@@ -92,7 +92,7 @@ static bool agree(struct invocation *invocation,
 
     (void)acting_count(invocation, &max_steps_option, 0, &max_steps);
     if (found->steps > max_steps) {
-        report_error(&invocation->reporter,
+        report_error(invocation,
                      "found %s instead of at most %zu, which '--dry-run' "
                      "shows; nothing was changed",
                      lq_counted(invocation->arena, found->steps, "step"),
@@ -106,10 +106,9 @@ static bool agree(struct invocation *invocation,
     if (expected == found->queues) {
         return true;
     }
-    report_error(&invocation->reporter,
-                 "found %s to delete instead of %zu; nothing was changed",
-                 lq_counted(invocation->arena, found->queues, "queue"),
-                 expected);
+    report_error(
+        invocation, "found %s to delete instead of %zu; nothing was changed",
+        lq_counted(invocation->arena, found->queues, "queue"), expected);
     return false;
 }
 
@@ -123,10 +122,10 @@ static bool can_agree(const struct invocation *invocation)
         return false;
     }
     if (option_text(invocation, &expect_option) || steps_reviewed(invocation) ||
-        steps_dry(invocation) || report_can_ask(&invocation->reporter)) {
+        steps_dry(invocation) || report_can_ask(invocation)) {
         return true;
     }
-    report_error(&invocation->reporter,
+    report_error(invocation,
                  "'--expect COUNT' is required without a terminal; '--dry-run' "
                  "counts the queues, and the steps for '--max-steps'");
     return false;

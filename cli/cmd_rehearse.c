@@ -68,7 +68,7 @@ static enum exit_code rehearse(struct invocation *invocation,
     if (code != EXIT_DONE) {
         return code;
     }
-    interrupt_hold(&invocation->reporter);
+    interrupt_hold(invocation);
     code = watch_outcome(invocation,
                          lilyq_rehearse(invocation->run, &target.connection,
                                         wanted, watch_begin(invocation),
@@ -88,12 +88,12 @@ static enum exit_code rehearse(struct invocation *invocation,
     cases = lq_counted(invocation->arena, rehearsal.cases, "case");
     time = words_time(invocation->arena, rehearsal.millis);
     if (rehearsal.failed == 0) {
-        report_note(&invocation->reporter, "%s passed on %s in %s", cases,
+        report_note(invocation, "%s passed on %s in %s", cases,
                     rehearsal.broker, time);
         return EXIT_DONE;
     }
-    report_error(&invocation->reporter, "%zu of %s failed on %s in %s",
-                 rehearsal.failed, cases, rehearsal.broker, time);
+    report_error(invocation, "%zu of %s failed on %s in %s", rehearsal.failed,
+                 cases, rehearsal.broker, time);
     return EXIT_DRIFT;
 }
 

@@ -43,16 +43,15 @@ static const struct option_row *const options[] = {&yes_option,
 static bool agree(struct invocation *invocation,
                   const struct lilyq_steps_report *found)
 {
-    const struct reporter *const reporter = &invocation->reporter;
     size_t most = SIZE_MAX;
 
     (void)acting_count(invocation, &max_deletions_option, 0, &most);
     if (!steps_reviewed(invocation) &&
-        !(reporter->quiet && option_text(invocation, &yes_option))) {
+        !(invocation->reporter.quiet && option_text(invocation, &yes_option))) {
         steps_show(invocation);
     }
     if (info_count(invocation, LILYQ_INFO_DELETION_COUNT) > most) {
-        report_error(reporter,
+        report_error(invocation,
                      "found %s to delete, more than '--max-deletions %zu'; "
                      "nothing was changed",
                      steps_deletions(invocation), most);
@@ -61,12 +60,12 @@ static bool agree(struct invocation *invocation,
     if (steps_reviewed(invocation) || option_text(invocation, &yes_option)) {
         return true;
     }
-    report_paragraph(reporter, "This changes %s.",
+    report_paragraph(invocation, "This changes %s.",
                      steps_place(invocation->arena, found));
     if (interrupt_or_yes("sync")) {
         return true;
     }
-    report_error(reporter, "cancelled; nothing was changed");
+    report_error(invocation, "cancelled; nothing was changed");
     return false;
 }
 
@@ -99,7 +98,7 @@ static enum exit_code run_command(struct invocation *invocation)
         return EXIT_INVALID;
     }
     if (!option_text(invocation, &yes_option) && !steps_reviewed(invocation) &&
-        !steps_dry(invocation) && !report_can_ask(&invocation->reporter)) {
+        !steps_dry(invocation) && !report_can_ask(invocation)) {
         return command_refuse(
             invocation,
             "nobody can confirm without a terminal: save 'lilyq sync --dry-run "

@@ -118,14 +118,14 @@ enum exit_code command_refuse(const struct invocation *invocation,
     text = lq_shown(arena, lq_vformat(arena, format, args));
     va_end(args);
     if (!arena->failed) { /* or command_line_run() reports that */
-        report_error(&invocation->reporter, "%s", text);
+        report_error(invocation, "%s", text);
     }
     return EXIT_INVALID;
 }
 
 enum exit_code command_out_of_memory(const struct invocation *invocation)
 {
-    report_error(&invocation->reporter, "out of memory");
+    report_error(invocation, "out of memory");
     return EXIT_FAILED;
 }
 

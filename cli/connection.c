@@ -455,8 +455,8 @@ static enum exit_code find_url_text(struct search *search)
             search->choice.url == SOURCE_OPTION ? "--url" : URL_VARIABLE;
         if (environment_place(search)) {
             report_note(
-                &search->invocation->reporter,
-                "%s overrides environment '%s' (%s)", search->source,
+                search->invocation, "%s overrides environment '%s' (%s)",
+                search->source,
                 lq_shown(search->invocation->arena, search->environment),
                 environment_place(search));
         }
@@ -486,8 +486,7 @@ static void note_problems(struct invocation *invocation)
         const struct lilyq_problem *const problem =
             lilyq_problem_at(invocation->run, invocation->shown++);
 
-        report_note(&invocation->reporter, "%s%s%s",
-                    problem->file ? problem->file : "",
+        report_note(invocation, "%s%s%s", problem->file ? problem->file : "",
                     problem->file ? ": " : "", problem->text);
     }
 }
@@ -509,7 +508,7 @@ static enum exit_code find_url(struct search *search)
     note_problems(invocation);
     if (search->choice.url == SOURCE_OPTION &&
         search->found->read_url->has_password) {
-        report_warning(&invocation->reporter,
+        report_warning(invocation,
                        "other users of this machine can see the password in "
                        "'--url': use '--password-file' or " PASSWORD_VARIABLE);
     }
@@ -526,7 +525,7 @@ static enum exit_code take(const struct search *search,
     *out = option_text(search->invocation, option);
     if (source == SOURCE_NONE && search->choice.section_counts &&
         setting->withheld) {
-        report_note(&search->invocation->reporter,
+        report_note(search->invocation,
                     "%s does not apply: the environment has a URL of its own",
                     setting->withheld);
     }
@@ -592,7 +591,6 @@ static enum exit_code find_password(struct search *search)
 /* Says so if LILYQ_MANAGEMENT_URL is left out, or replaces another URL. */
 static void note_management_variable(const struct search *search)
 {
-    const struct reporter *const reporter = &search->invocation->reporter;
     const struct lilyq_setting *const setting = &search->file_management;
     const struct target_choice *const choice = &search->choice;
 
@@ -603,21 +601,20 @@ static void note_management_variable(const struct search *search)
     }
     if (choice->url == SOURCE_OPTION) {
         report_note(
-            reporter, MANAGEMENT_VARIABLE
+            search->invocation, MANAGEMENT_VARIABLE
             " does not apply to the URL of --url; '--management-url' does");
     } else if (choice->management == SOURCE_SECTION) {
-        report_note(reporter,
+        report_note(search->invocation,
                     MANAGEMENT_VARIABLE " does not apply to environment '%s'",
                     lq_shown(search->invocation->arena, search->environment));
     } else if (choice->section_matches && setting->place) {
-        report_note(reporter, MANAGEMENT_VARIABLE " overrides %s",
+        report_note(search->invocation, MANAGEMENT_VARIABLE " overrides %s",
                     setting->place);
     }
 }
 
 static enum exit_code find_management(struct search *search)
 {
-    const struct reporter *const reporter = &search->invocation->reporter;
     const struct lilyq_url *url = NULL;
     const enum target_source source = search->choice.management;
     const char *text = variable(MANAGEMENT_VARIABLE);
@@ -644,13 +641,13 @@ static enum exit_code find_management(struct search *search)
     search->found->read_management_url = url;
     if (url->has_password &&
         option_text(search->invocation, &option_management_url)) {
-        report_warning(reporter,
+        report_warning(search->invocation,
                        "other users of this machine can see the password in "
                        "'--management-url': leave it out if it is the same as "
                        "the broker's");
     }
     if (search->found->read_url->tls && !url->tls && url->is_remote) {
-        report_warning(reporter,
+        report_warning(search->invocation,
                        "%s: whoever is between here and the management API "
                        "can read the password: use https://",
                        search->management_source);
@@ -673,7 +670,7 @@ static enum exit_code find_proxy(struct search *search)
     enum exit_code code = EXIT_DONE;
 
     if (url && strchr(url, '@')) {
-        report_warning(&invocation->reporter,
+        report_warning(invocation,
                        "other users of this machine can see the password in "
                        "'--proxy': use [broker] 'proxy = ${env:NAME}'");
     }
@@ -716,7 +713,7 @@ static enum exit_code note_unused(struct search *search)
         code = input_setting(search->invocation, keys[i].key, &setting);
         if (code == EXIT_DONE && setting.kind != LILYQ_SETTING_ABSENT &&
             !keys[i].replaced) {
-            report_note(&search->invocation->reporter,
+            report_note(search->invocation,
                         "%s does not apply to the URL of %s; '--%s' does",
                         setting.place, search->source, keys[i].option->name);
         }
@@ -810,7 +807,6 @@ static enum exit_code settle(const struct search *search, struct target *out)
 {
     struct invocation *const invocation = search->invocation;
     struct lq_arena *const arena = invocation->arena;
-    const struct reporter *const reporter = &invocation->reporter;
     struct lilyq_connection *const found = search->found;
     const char *others = " or " PASSWORD_VARIABLE;
     struct lilyq_target target;
@@ -826,16 +822,16 @@ static enum exit_code settle(const struct search *search, struct target *out)
                   target.username ? lq_shown(arena, target.username)
                                   : "the certificate's user");
     if (!*target.vhost && !found->vhost) {
-        report_warning(reporter,
+        report_warning(invocation,
                        "%s: the URL ends in '/', which means vhost '': leave "
                        "the '/' out for vhost '/'",
                        search->source);
     }
     consumer_compare_vhost(invocation, target.vhost);
-    report_detail(reporter, "broker from %s: %s %s", search->source,
+    report_detail(invocation, "broker from %s: %s %s", search->source,
                   out->addresses, out->login);
     if (target.management) {
-        report_detail(reporter, "management API from %s: %s",
+        report_detail(invocation, "management API from %s: %s",
                       search->management_source, target.management);
     }
     if (search->choice.section_counts) {
@@ -867,7 +863,6 @@ static enum exit_code find(struct invocation *invocation, bool only_looks,
     struct search search = {.invocation = invocation,
                             .found = &out->connection,
                             .only_looks = only_looks};
-    struct reporter loud = invocation->reporter;
     enum exit_code code = EXIT_DONE;
 
     *out = (struct target){
@@ -887,7 +882,9 @@ static enum exit_code find(struct invocation *invocation, bool only_looks,
         return code;
     }
     if (out->connection.insecure) {
-        loud.quiet = false;
+        struct invocation loud = *invocation;
+
+        loud.reporter.quiet = false;
         report_warning(
             &loud, "'--insecure'%s",
             names_tls(&search)
@@ -918,7 +915,7 @@ enum exit_code connection_find_view(struct invocation *invocation,
 static void note_vhost(const struct search *search, const char *vhost,
                        const char *source)
 {
-    report_note(&search->invocation->reporter, "vhost '%s', from %s",
+    report_note(search->invocation, "vhost '%s', from %s",
                 lq_shown(search->invocation->arena, vhost), source);
 }
 
@@ -936,8 +933,8 @@ static void find_valid_application(struct search *search, bool *assumed)
 
         if (url && environment_place(search)) {
             report_note(
-                &search->invocation->reporter,
-                "%s does not apply to environment '%s'", *name,
+                search->invocation, "%s does not apply to environment '%s'",
+                *name,
                 lq_shown(search->invocation->arena, search->environment));
         } else if (url && address_vhost(search->invocation->arena, url)) {
             search->application = *name;
@@ -957,7 +954,7 @@ static bool is_available(const struct search *search,
     if (!secret_is_missing(setting)) {
         return setting->kind != LILYQ_SETTING_ABSENT;
     }
-    report_note(&search->invocation->reporter, "%s: '%s' %s", setting->place,
+    report_note(search->invocation, "%s: '%s' %s", setting->place,
                 lq_shown(search->invocation->arena, setting->text),
                 setting->kind == LILYQ_SETTING_FILE
                     ? "is empty or cannot be read"
@@ -1049,8 +1046,7 @@ enum exit_code connection_vhost(struct invocation *invocation,
     }
     consumer_compare_vhost(invocation, *out);
     if (assumed) {
-        report_warning(&invocation->reporter,
-                       "assuming vhost '%s'; '--%s' names another",
+        report_warning(invocation, "assuming vhost '%s'; '--%s' names another",
                        lq_shown(invocation->arena, *out), option->name);
     }
     return EXIT_DONE;

@@ -172,8 +172,7 @@ enum exit_code consumer_login(const struct invocation *invocation,
     /* a password that is not available is left to be asked for */
     if (code == EXIT_DONE &&
         (is_secret(&password) || secret_is_missing(&password))) {
-        report_note(&invocation->reporter, "%s %s: use " PASSWORD_OPTIONS,
-                    password.place,
+        report_note(invocation, "%s %s: use " PASSWORD_OPTIONS, password.place,
                     is_secret(&password)
                         ? "is a ${secret:...} of the application"
                         : "refers to a missing file or variable");
@@ -247,7 +246,7 @@ enum exit_code consumer_vhost(const struct invocation *invocation,
             "host is unknown: use '--vhost'",
             found.place);
     }
-    report_note(&invocation->reporter, "vhost '%s', from %s",
+    report_note(invocation, "vhost '%s', from %s",
                 lq_shown(invocation->arena, found.text), found.place);
     *out = found.text;
     return EXIT_DONE;
@@ -264,14 +263,13 @@ void consumer_compare_vhost(const struct invocation *invocation,
             continue;
         }
         if (vhost.withheld) {
-            report_warning(&invocation->reporter,
+            report_warning(invocation,
                            "%s names vhost '%s', but this run uses '%s'; for "
                            "JSON, only '--vhost' or the URL chooses it",
                            vhost.place, lq_shown(arena, vhost.text),
                            lq_shown(arena, used));
         } else {
-            report_note(&invocation->reporter,
-                        "vhost '%s' overrides '%s' of %s",
+            report_note(invocation, "vhost '%s' overrides '%s' of %s",
                         lq_shown(arena, used), lq_shown(arena, vhost.text),
                         vhost.place);
         }

@@ -102,7 +102,7 @@ enum exit_code definitions_prepare(struct invocation *invocation)
         option_text(invocation, &option_whole_file) &&
         input_setting(invocation, "vhost", &key) == EXIT_DONE &&
         (key.text || option_named(invocation, "env"))) {
-        report_warning(&invocation->reporter,
+        report_warning(invocation,
                        "vhost '%s' does not limit '--whole-file', which covers "
                        "every vhost that the file names",
                        lq_shown(invocation->arena, vhost));

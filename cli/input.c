@@ -118,7 +118,7 @@ void input_show_problems(struct invocation *invocation)
     const size_t count = lilyq_problem_count(invocation->run);
 
     for (; invocation->shown < count; ++invocation->shown) {
-        report_problem(&invocation->reporter,
+        report_problem(invocation,
                        lilyq_problem_at(invocation->run, invocation->shown));
     }
 }
@@ -145,8 +145,7 @@ enum exit_code input_file(const struct invocation *invocation,
     if (errno == ENOMEM) {
         return command_out_of_memory(invocation);
     }
-    report_error(&invocation->reporter, "cannot read standard input: %s",
-                 strerror(errno));
+    report_error(invocation, "cannot read standard input: %s", strerror(errno));
     return EXIT_FAILED;
 }
 
@@ -176,7 +175,7 @@ enum exit_code input_source(struct invocation *invocation,
     out->source = (struct lilyq_source){.connection = &out->target.connection};
     code = connection_find_view(invocation, &out->target);
     if (code == EXIT_DONE) {
-        interrupt_catch(&invocation->reporter);
+        interrupt_catch(invocation);
     }
     return code;
 }
@@ -216,7 +215,7 @@ static enum exit_code close_problems(const struct invocation *invocation,
             return command_out_of_memory(invocation);
         }
     }
-    report_error(&invocation->reporter, "%s%s%s, nothing done",
+    report_error(invocation, "%s%s%s, nothing done",
                  lq_counted(arena, errors, "problem"),
                  files.count ? " in " : "",
                  files.count ? lq_counted(arena, files.count, "file") : "");
@@ -312,7 +311,7 @@ static void add_framework_file(const struct invocation *invocation,
                       loading);
         }
     } else if (needs_entries && framework_has_entries()) {
-        report_warning(&invocation->reporter,
+        report_warning(invocation,
                        "the entries of %s are not read, since " DEFAULT_FILE
                        " has some: name one file or both",
                        lq_shown(invocation->arena, framework_file()));
@@ -396,12 +395,10 @@ void input_default_to_definitions(struct invocation *invocation)
         return;
     }
     if (has_other_subject()) {
-        report_warning(&invocation->reporter,
-                       DEFINITIONS_FILE " is not checked: name it");
+        report_warning(invocation, DEFINITIONS_FILE " is not checked: name it");
         return;
     }
-    report_note(&invocation->reporter,
-                "no entries here: checking " DEFINITIONS_FILE);
+    report_note(invocation, "no entries here: checking " DEFINITIONS_FILE);
     name_definitions(given);
 }
 
@@ -415,7 +412,7 @@ enum exit_code input_conclude(struct invocation *invocation,
     }
     for (; invocation->shown < count; ++invocation->shown) {
         report_error(
-            &invocation->reporter, "%s",
+            invocation, "%s",
             lilyq_problem_at(invocation->run, invocation->shown)->message);
     }
     return status == LILYQ_OK ? EXIT_DONE : EXIT_INVALID;
@@ -483,11 +480,10 @@ void input_tell_left_out(const struct invocation *invocation, const char *done)
 
     lilyq_count_planned(invocation->run, &planned);
     if (definitions_file(invocation) && option_text(invocation, &option_only)) {
-        report_note(&invocation->reporter, "not %s: what '--only' leaves out",
-                    done);
+        report_note(invocation, "not %s: what '--only' leaves out", done);
     } else if (planned.left_out > 0) {
         report_note(
-            &invocation->reporter, "not %s: %s", done,
+            invocation, "not %s: %s", done,
             lq_counted(invocation->arena, planned.left_out, "other entry"));
     }
 }
@@ -569,11 +565,11 @@ static enum exit_code plan(struct invocation *invocation,
             lilyq_problem_at(invocation->run, invocation->shown++);
 
         if (!has_findings || !problem->warning || problem->line == 0) {
-            report_problem(&invocation->reporter, problem);
+            report_problem(invocation, problem);
         }
     }
     if (loading->stdin_fault) {
-        report_error(&invocation->reporter, "cannot read standard input: %s",
+        report_error(invocation, "cannot read standard input: %s",
                      loading->stdin_fault);
     }
     return status != LILYQ_OK || loading->stdin_fault
@@ -603,12 +599,12 @@ static enum exit_code report_plan(struct invocation *invocation)
 
     lilyq_count_planned(invocation->run, &planned);
     if (planned.logical_queues == 0 && !definitions_file(invocation)) {
-        report_warning(&invocation->reporter, "the input has no queue entry%s",
+        report_warning(invocation, "the input has no queue entry%s",
                        can_take_definitions(invocation)
                            ? "; to use " DEFINITIONS_FILE ", name it"
                            : "");
     }
-    report_detail(&invocation->reporter, "planned %s: %s, %s, %s",
+    report_detail(invocation, "planned %s: %s, %s, %s",
                   lq_counted(arena, planned.logical_queues, "entry"),
                   lq_counted(arena, planned.exchanges, "exchange"),
                   lq_counted(arena, planned.queues, "queue"),

@@ -271,7 +271,7 @@ enum exit_code letters_look(struct invocation *invocation,
     letters_read(invocation, &asked->letters);
     asked->spend_delivery =
         option_text(invocation, &option_spend_delivery) != NULL;
-    interrupt_catch_read(&invocation->reporter);
+    interrupt_catch_read(invocation);
     status = lilyq_dlq_look(invocation->run, &target.connection, asked,
                             watch_begin(invocation), out);
     code = letters_outcome(invocation, status, out->declined, done);
@@ -282,7 +282,7 @@ enum exit_code letters_look(struct invocation *invocation,
 void letters_report_undated(const struct invocation *invocation, size_t count)
 {
     if (count > 0) {
-        report_caveat(&invocation->reporter,
+        report_caveat(invocation,
                       "left out %s of unknown age; '--include-undated' "
                       "includes them",
                       lq_counted(invocation->arena, count, "message"));
@@ -299,7 +299,7 @@ void letters_conclude(const struct invocation *invocation,
                         : "no messages";
 
     report_note(
-        &invocation->reporter, "%s in queue '%s' of %s vhost '%s'%s", chosen,
+        invocation, "%s in queue '%s' of %s vhost '%s'%s", chosen,
         look->dead_letter_queue, look->source, look->vhost,
         look->refused > 0
             ? lq_format(arena, "; %zu would be refused again", look->refused)

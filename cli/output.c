@@ -82,7 +82,7 @@ struct lilyq_sink output_sink(struct output *output)
     return (struct lilyq_sink){write_output, output};
 }
 
-bool output_close(struct output *output, const struct reporter *reporter)
+bool output_close(struct output *output, const struct invocation *invocation)
 {
     errno = 0;
     if (fflush(stdout) || ferror(stdout)) {
@@ -93,7 +93,7 @@ bool output_close(struct output *output, const struct reporter *reporter)
         note_failure(output);
     }
     if (output->error && output->error != EPIPE) {
-        report_error(reporter, "cannot write to standard output: %s",
+        report_error(invocation, "cannot write to standard output: %s",
                      strerror(output->error));
     }
     return output->error == 0;
@@ -101,9 +101,8 @@ bool output_close(struct output *output, const struct reporter *reporter)
 
 enum exit_code output_finish(struct invocation *invocation)
 {
-    return output_close(&invocation->output, &invocation->reporter)
-               ? EXIT_DONE
-               : EXIT_FAILED;
+    return output_close(&invocation->output, invocation) ? EXIT_DONE
+                                                         : EXIT_FAILED;
 }
 
 enum exit_code output_rendered(struct invocation *invocation,

@@ -34,7 +34,7 @@ struct lilyq_sink output_sink(struct output *output);
  * Flushes and closes standard output. False if a write has failed, after
  * reporting why.
  */
-bool output_close(struct output *output, const struct reporter *reporter);
+bool output_close(struct output *output, const struct invocation *invocation);
 
 /* The same for the invocation's output: EXIT_DONE or EXIT_FAILED. */
 enum exit_code output_finish(struct invocation *invocation);

@@ -172,7 +172,7 @@ static enum exit_code take_key(struct invocation *invocation,
         if (invocation->command == &cmd_apply &&
             input_answer(invocation, "policies", &in_file) == EXIT_DONE &&
             in_file) {
-            report_note(&invocation->reporter,
+            report_note(invocation,
                         "'--%s' holds until the next apply without it; '%s' in "
                         "[broker] keeps it",
                         key->option->name, key->name);
@@ -262,7 +262,7 @@ void policy_options_tell(const struct invocation *invocation,
         /* a retention makes a policy for classic DLQs */
         if (planned.external == planned.logical_queues ||
             !is_given(invocation, &option_dlq_retention, "dlq_retention")) {
-            report_warning(&invocation->reporter,
+            report_warning(invocation,
                            "no queue is both quorum and framework_managed, so "
                            "there are no policies");
         }
@@ -270,7 +270,7 @@ void policy_options_tell(const struct invocation *invocation,
     }
     if (!broker.known) {
         report_warning(
-            &invocation->reporter,
+            invocation,
             "no delivery-limit for quorum DLQs: RabbitMQ 4.0 and "
             "later drop a message that was delivered more than 20 times "
             "without being acknowledged; '--broker-version' names the version");
@@ -278,12 +278,12 @@ void policy_options_tell(const struct invocation *invocation,
                         "dlq_delivery_limit") &&
                !lq_broker_may(broker, LQ_DOES_NEGATIVE_LIMIT_IS_NONE)) {
         report_warning(
-            &invocation->reporter,
+            invocation,
             "no delivery-limit for quorum DLQs: RabbitMQ %u.%u has none by "
             "default, and would drop messages that were delivered that often",
             broker.major, broker.minor);
     }
-    report_note(&invocation->reporter,
+    report_note(invocation,
                 "a message whose dead-letter target is full is offered again "
                 "within two rounds of about three minutes each; the broker's "
                 "setting rabbit.dead_letter_worker_publisher_confirm_timeout "

@@ -160,8 +160,7 @@ void remedy_suggest(const struct invocation *invocation, const char *purpose,
         }
     }
     lq_buffer_add(&line.text, lq_format(arena, " %s", added));
-    report_error(&invocation->reporter, "%s",
-                 finish(&line, given, queue, purpose, true));
+    report_error(invocation, "%s", finish(&line, given, queue, purpose, true));
 }
 
 static bool selects_broker(const struct option_row *row)
@@ -191,7 +190,7 @@ static void suggest_restore(const struct invocation *invocation,
         add_word(&line, "--queue");
         add_word(&line, queue);
     }
-    report_error(&invocation->reporter, "%s",
+    report_error(invocation, "%s",
                  finish(&line, given, file,
                         "to restore the messages, as a user who may publish to "
                         "the queue",
@@ -247,9 +246,8 @@ static void add_words(struct line *line, const char *const *words)
 
 void remedy_report_commands(const struct invocation *invocation, bool lacks_api)
 {
-    const struct reporter *const reporter = &invocation->reporter;
     const struct options *const given = &invocation->options;
-    const bool can_ask = report_can_ask(reporter);
+    const bool can_ask = report_can_ask(invocation);
     const struct lilyq_command *advised = NULL;
 
     for (size_t at = 0; (advised = lilyq_command_at(invocation->run, at));
@@ -270,9 +268,9 @@ void remedy_report_commands(const struct invocation *invocation, bool lacks_api)
         if (lacks_api && !lq_str_equal(advised->name, "apply")) {
             lq_buffer_add(&line.text, " --management-url URL");
         }
-        report_note(
-            reporter, "%s",
-            finish(&line, given, "", advised->purpose, reporter->terminal));
+        report_note(invocation, "%s",
+                    finish(&line, given, "", advised->purpose,
+                           invocation->reporter.terminal));
     }
 }
 
@@ -281,15 +279,13 @@ void remedy_report_duplicates(const struct invocation *invocation)
     const size_t count = info_count(invocation, LILYQ_INFO_DUPLICATE_COUNT);
 
     if (count > 0 && invocation->reporter.quiet) {
-        report_error(&invocation->reporter,
-                     "copying may have duplicated up to %s",
+        report_error(invocation, "copying may have duplicated up to %s",
                      lq_counted(invocation->arena, count, "message"));
     }
 }
 
 void remedy_report(const struct invocation *invocation, const char *queue)
 {
-    const struct reporter *const reporter = &invocation->reporter;
     const char *const file = info_text(invocation, LILYQ_INFO_RESCUE_FILE);
     const char *const policy = info_text(invocation, LILYQ_INFO_REMEDY_POLICY);
     const char *const added = info_text(invocation, LILYQ_INFO_REMEDY_OPTIONS);
@@ -297,7 +293,7 @@ void remedy_report(const struct invocation *invocation, const char *queue)
 
     remedy_report_duplicates(invocation);
     if (policy) {
-        report_error(reporter,
+        report_error(invocation,
                      "an administrator can lift the delivery limit:\n  %s",
                      policy);
     }

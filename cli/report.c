@@ -1,6 +1,7 @@
 #include "report.h"
 
 #include "base/text.h"
+#include "command.h"
 
 #include <pwd.h>
 #include <stdarg.h>
@@ -62,9 +63,9 @@ FILE *report_keyboard(void)
     return keyboard ? keyboard : stdin;
 }
 
-bool report_can_ask(const struct reporter *reporter)
+bool report_can_ask(const struct invocation *invocation)
 {
-    return reporter->terminal && isatty(fileno(report_keyboard()));
+    return invocation->reporter.terminal && isatty(fileno(report_keyboard()));
 }
 
 /*
@@ -115,73 +116,78 @@ format_wrapped(const struct reporter *reporter, size_t taken,
 }
 
 __attribute__((format(printf, 4, 0))) static void
-say(const struct reporter *reporter, const char *colour, const char *kind,
+say(const struct invocation *invocation, const char *colour, const char *kind,
     const char *format, va_list args)
 {
-    const char *const start = reporter->colour ? colour : "";
-    const char *const end = reporter->colour ? PLAIN : "";
+    const char *const start = invocation->reporter.colour ? colour : "";
+    const char *const end = invocation->reporter.colour ? PLAIN : "";
 
     (void)fprintf(stderr, "%slilyq: %s%s", start, kind, end);
-    format_wrapped(reporter, strlen("lilyq: ") + strlen(kind), format, args);
+    format_wrapped(&invocation->reporter, strlen("lilyq: ") + strlen(kind),
+                   format, args);
     (void)fputc('\n', stderr);
 }
 
-void report_error(const struct reporter *reporter, const char *format, ...)
+void report_error(const struct invocation *invocation, const char *format, ...)
 {
     va_list args;
 
     va_start(args, format);
-    say(reporter, RED, "", format, args);
+    say(invocation, RED, "", format, args);
     va_end(args);
 }
 
-void report_warning(const struct reporter *reporter, const char *format, ...)
+void report_warning(const struct invocation *invocation, const char *format,
+                    ...)
 {
     va_list args;
 
-    if (!reporter->quiet) {
+    if (!invocation->reporter.quiet) {
         va_start(args, format);
-        say(reporter, YELLOW, "warning: ", format, args);
+        say(invocation, YELLOW, "warning: ", format, args);
         va_end(args);
     }
 }
 
-void report_note(const struct reporter *reporter, const char *format, ...)
+void report_note(const struct invocation *invocation, const char *format, ...)
 {
     va_list args;
 
-    if (!reporter->quiet) {
+    if (!invocation->reporter.quiet) {
         va_start(args, format);
-        say(reporter, BOLD, reporter->agent ? "note: " : "", format, args);
+        say(invocation, BOLD, invocation->reporter.agent ? "note: " : "",
+            format, args);
         va_end(args);
     }
 }
 
-void report_caveat(const struct reporter *reporter, const char *format, ...)
+void report_caveat(const struct invocation *invocation, const char *format, ...)
 {
     va_list args;
 
-    if (!reporter->quiet) {
+    if (!invocation->reporter.quiet) {
         va_start(args, format);
-        say(reporter, BOLD, reporter->agent ? "warning: " : "", format, args);
+        say(invocation, BOLD, invocation->reporter.agent ? "warning: " : "",
+            format, args);
         va_end(args);
     }
 }
 
-void report_detail(const struct reporter *reporter, const char *format, ...)
+void report_detail(const struct invocation *invocation, const char *format, ...)
 {
     va_list args;
 
-    if (reporter->verbose) {
+    if (invocation->reporter.verbose) {
         va_start(args, format);
-        say(reporter, BOLD, "", format, args);
+        say(invocation, BOLD, "", format, args);
         va_end(args);
     }
 }
 
-void report_problem(const struct reporter *reporter,
+void report_problem(const struct invocation *invocation,
                     const struct lilyq_problem *problem)
 {
+    const struct reporter *const reporter = &invocation->reporter;
     const char *const colour = problem->warning ? YELLOW : RED;
     const char *const owner = problem->file ? "" : "lilyq: ";
     const int lead = (int)(strlen(problem->message) - strlen(problem->text));
@@ -197,18 +203,21 @@ void report_problem(const struct reporter *reporter,
     (void)fputc('\n', stderr);
 }
 
-void report_paragraph(const struct reporter *reporter, const char *format, ...)
+void report_paragraph(const struct invocation *invocation, const char *format,
+                      ...)
 {
     va_list args;
 
     va_start(args, format);
-    format_wrapped(reporter, 0, format, args);
+    format_wrapped(&invocation->reporter, 0, format, args);
     va_end(args);
     (void)fputc('\n', stderr);
 }
 
-void report_transient(const struct reporter *reporter, const char *text)
+void report_transient(const struct invocation *invocation, const char *text)
 {
+    const struct reporter *const reporter = &invocation->reporter;
+
     if (reporter->terminal && !reporter->quiet) {
         /* only the last row of a line that wraps could be overwritten */
         const size_t length = reporter->columns > 0

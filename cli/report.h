@@ -9,6 +9,8 @@
 #include <stdint.h>
 #include <stdio.h>
 
+struct invocation;
+
 /* The program's exit codes; lilyq(1) explains them. */
 enum exit_code {
     EXIT_DONE = 0,
@@ -57,36 +59,36 @@ void report_open_keyboard(void);
 FILE *report_keyboard(void);
 
 /* Whether somebody at a terminal can read a question and answer it. */
-bool report_can_ask(const struct reporter *reporter);
+bool report_can_ask(const struct invocation *invocation);
 
 /* Each prints one line, "lilyq: ..."; user text must be printable. */
-void report_error(const struct reporter *reporter, const char *format, ...)
+void report_error(const struct invocation *invocation, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-void report_warning(const struct reporter *reporter, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+void report_warning(const struct invocation *invocation, const char *format,
+                    ...) __attribute__((format(printf, 2, 3)));
 
 /* What was done; silent when quiet. */
-void report_note(const struct reporter *reporter, const char *format, ...)
+void report_note(const struct invocation *invocation, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* A note on what a result leaves out; for an agent, a warning. */
-void report_caveat(const struct reporter *reporter, const char *format, ...)
+void report_caveat(const struct invocation *invocation, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* Details; only when verbose. */
-void report_detail(const struct reporter *reporter, const char *format, ...)
+void report_detail(const struct invocation *invocation, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* One problem of the input or the broker; no warnings when quiet. */
-void report_problem(const struct reporter *reporter,
+void report_problem(const struct invocation *invocation,
                     const struct lilyq_problem *problem);
 
 /* Text before a question: without "lilyq: ", and also when quiet. */
-void report_paragraph(const struct reporter *reporter, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+void report_paragraph(const struct invocation *invocation, const char *format,
+                      ...) __attribute__((format(printf, 2, 3)));
 
 /* A line that the next one overwrites; "" removes it. Terminals only. */
-void report_transient(const struct reporter *reporter, const char *text);
+void report_transient(const struct invocation *invocation, const char *text);
 
 /* Pieces of messages, in the arena. */
 

@@ -46,7 +46,7 @@ enum exit_code secret_read(const struct invocation *invocation,
         (void)fclose(file);
     }
     if (bytes && reason) {
-        report_error(&invocation->reporter, "%s: cannot read '%s': %s", source,
+        report_error(invocation, "%s: cannot read '%s': %s", source,
                      lq_shown(arena, path), strerror(reason));
         return EXIT_FAILED;
     }
@@ -70,9 +70,8 @@ enum exit_code secret_read(const struct invocation *invocation,
                                   : "contains a NUL byte");
     }
     if (find_addition(text)) {
-        report_warning(&invocation->reporter,
-                       "%s: '%s' %s, which is sent as part of it", source,
-                       lq_shown(arena, path), find_addition(text));
+        report_warning(invocation, "%s: '%s' %s, which is sent as part of it",
+                       source, lq_shown(arena, path), find_addition(text));
     }
     *out = text;
     return EXIT_DONE;

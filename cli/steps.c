@@ -95,8 +95,7 @@ static void report_deleted(const struct invocation *invocation)
     const char *line = info_text(invocation, LILYQ_INFO_DELETED);
 
     for (; *line; line += strcspn(line, "\n") + 1) {
-        report_note(&invocation->reporter, "%.*s", (int)strcspn(line, "\n"),
-                    line);
+        report_note(invocation, "%.*s", (int)strcspn(line, "\n"), line);
     }
 }
 
@@ -104,15 +103,13 @@ static void report_deleted(const struct invocation *invocation)
 static void report_rest(const struct invocation *invocation,
                         const struct lilyq_steps_report *report)
 {
-    const struct reporter *const reporter = &invocation->reporter;
-
     if (report->doubled > 0) {
         report_warning(
-            reporter, "up to %s may be duplicated",
+            invocation, "up to %s may be duplicated",
             lq_counted(invocation->arena, (size_t)report->doubled, "message"));
     }
     if (report->extras > 0) {
-        report_note(reporter,
+        report_note(invocation,
                     "%s left by former plans: 'lilyq prune' deletes them, "
                     "bindings of main queues only with '--against'",
                     lq_counted(invocation->arena, report->extras, "resource"));
@@ -153,7 +150,7 @@ static enum exit_code report_drift(struct invocation *invocation)
                                 &drift);
     if (drift <= 0) {
         if (drift == 0) {
-            report_note(&invocation->reporter, "in sync%s",
+            report_note(invocation, "in sync%s",
                         option_named(invocation, "only")
                             ? ", in what '--only' chooses"
                             : "");
@@ -163,7 +160,7 @@ static enum exit_code report_drift(struct invocation *invocation)
     if (!output_findings(invocation)) {
         return command_out_of_memory(invocation);
     }
-    report_error(&invocation->reporter, "not in sync: %s that sync cannot end",
+    report_error(invocation, "not in sync: %s that sync cannot end",
                  lq_counted(invocation->arena, (size_t)drift, "difference"));
     return EXIT_DRIFT;
 }
@@ -172,45 +169,45 @@ static enum exit_code conclude(struct invocation *invocation,
                                const struct stepping *stepping,
                                const struct lilyq_steps_report *report)
 {
-    const struct reporter *const reporter = &invocation->reporter;
     struct lq_arena *const arena = invocation->arena;
 
     switch (report->ending) {
     case LILYQ_STEPS_DRY:
     case LILYQ_STEPS_DONE:
         if (report->steps == 0) {
-            report_note(reporter, "nothing to %s on %s",
+            report_note(invocation, "nothing to %s on %s",
                         stepping->act == lilyq_sync ? "do" : stepping->verb,
                         steps_place(arena, report));
         } else if (report->ending == LILYQ_STEPS_DRY) {
-            report_note(reporter, "would take %s on %s",
+            report_note(invocation, "would take %s on %s",
                         lq_counted(arena, report->steps, "step"),
                         steps_place(arena, report));
             if (stepping->act == lilyq_prune) {
-                report_note(reporter,
+                report_note(invocation,
                             "to delete %s, use '--expect %zu --max-steps %zu'",
                             steps_deletions(invocation), report->queues,
                             report->steps);
             }
         } else {
-            report_note(reporter, "%s", account(invocation, stepping, report));
+            report_note(invocation, "%s",
+                        account(invocation, stepping, report));
         }
         report_rest(invocation, report);
         return report->ending == LILYQ_STEPS_DRY && report->steps > 0
                    ? EXIT_DRIFT
                    : report_drift(invocation);
     case LILYQ_STEPS_REFUSED:
-        report_error(reporter, "nothing was changed");
+        report_error(invocation, "nothing was changed");
         return EXIT_CONFLICT;
     case LILYQ_STEPS_UNTOUCHED:
-        report_error(reporter, "%snothing was changed",
+        report_error(invocation, "%snothing was changed",
                      interrupt_came() ? "interrupted; " : "");
         return EXIT_FAILED;
     case LILYQ_STEPS_PARTLY:
         break;
     }
     report_rest(invocation, report);
-    report_error(reporter, "%s%s; %s",
+    report_error(invocation, "%s%s; %s",
                  interrupt_came() ? "interrupted, partly " : "partly ",
                  account(invocation, stepping, report), aftermath(invocation));
     return EXIT_PARTLY;
@@ -257,7 +254,7 @@ static enum exit_code call(struct invocation *invocation,
         return command_out_of_memory(invocation);
     }
     if (status == LILYQ_INVALID) {
-        report_error(&invocation->reporter, "nothing was changed");
+        report_error(invocation, "nothing was changed");
         return EXIT_INVALID;
     }
     return EXIT_DONE;
@@ -301,7 +298,7 @@ static enum exit_code act(struct invocation *invocation,
     if (code != EXIT_DONE) {
         return code;
     }
-    interrupt_catch(&invocation->reporter);
+    interrupt_catch(invocation);
     wanted.dry_run |= asks;
     code = call(invocation, stepping, &target.connection, &wanted, &report);
     if (code == EXIT_DONE && asks && report.ending == LILYQ_STEPS_DRY &&

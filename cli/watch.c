@@ -56,7 +56,7 @@ static void show_progress(void *data, size_t done, size_t total)
     }
     (void)snprintf(line, sizeof(line), "[%s] %3u %% of %zu%s", bar, percent,
                    total, pace);
-    report_transient(&invocation->reporter, line);
+    report_transient(invocation, line);
     watch->percent = percent;
 }
 
@@ -65,7 +65,7 @@ static void show_notice(void *data, const char *text)
     const struct invocation *const invocation = data;
 
     watch_end(invocation);
-    report_caveat(&invocation->reporter, "%s", text);
+    report_caveat(invocation, "%s", text);
 }
 
 static bool is_stopped(void *data)
@@ -90,7 +90,7 @@ const struct lilyq_hooks *watch_begin(struct invocation *invocation)
 void watch_end(const struct invocation *invocation)
 {
     if (invocation->watch.percent != NOTHING_SHOWN) {
-        report_transient(&invocation->reporter, "");
+        report_transient(invocation, "");
     }
 }
 
@@ -102,7 +102,7 @@ enum exit_code watch_outcome(struct invocation *invocation,
     watch_end(invocation);
     code = input_outcome(invocation, status);
     if (code != EXIT_DONE && status != LILYQ_NOMEM) {
-        report_error(&invocation->reporter, "%snothing %s",
+        report_error(invocation, "%snothing %s",
                      code == EXIT_FAILED && interrupt_came() ? "interrupted, "
                                                              : "",
                      done);
@@ -162,30 +162,30 @@ static void catch_by(int number, int flags, void (*handler)(int))
 }
 
 /* `handler` and `flags` are for SIGINT and SIGTERM. */
-static void catch_signals(const struct reporter *reporter, int flags,
+static void catch_signals(const struct invocation *invocation, int flags,
                           void (*handler)(int))
 {
-    on_terminal = reporter->terminal;
-    quiet = reporter->quiet || reporter->agent;
+    on_terminal = invocation->reporter.terminal;
+    quiet = invocation->reporter.quiet || invocation->reporter.agent;
     catch_by(SIGINT, flags, handler);
     catch_by(SIGTERM, flags, handler);
     catch_by(SIGHUP, 0, remember); /* a closed terminal may send it twice */
 }
 
-void interrupt_catch(const struct reporter *reporter)
+void interrupt_catch(const struct invocation *invocation)
 {
-    catch_signals(reporter, (int)SA_RESETHAND, remember);
+    catch_signals(invocation, (int)SA_RESETHAND, remember);
 }
 
-void interrupt_catch_read(const struct reporter *reporter)
+void interrupt_catch_read(const struct invocation *invocation)
 {
-    catch_signals(reporter, 0, remember_or_end);
+    catch_signals(invocation, 0, remember_or_end);
 }
 
-void interrupt_hold(const struct reporter *reporter)
+void interrupt_hold(const struct invocation *invocation)
 {
     holds = 1;
-    catch_signals(reporter, 0, remember);
+    catch_signals(invocation, 0, remember);
 }
 
 bool interrupt_came(void)

@@ -30,16 +30,16 @@ enum exit_code watch_outcome(struct invocation *invocation,
  * wait for a broker and poll interrupt_came(): those that only compute should
  * end at once. SIGHUP is always remembered.
  */
-void interrupt_catch(const struct reporter *reporter);
+void interrupt_catch(const struct invocation *invocation);
 
 /* The same for a read: the second signal warns of duplicates, even if quiet. */
-void interrupt_catch_read(const struct reporter *reporter);
+void interrupt_catch_read(const struct invocation *invocation);
 
 /*
  * The same, but no later signal ends the program either, nor does the end of
  * its terminal: for commands that must take something away at their end.
  */
-void interrupt_hold(const struct reporter *reporter);
+void interrupt_hold(const struct invocation *invocation);
 
 /* Whether such a signal has arrived. */
 bool interrupt_came(void);

@@ -324,6 +324,5 @@ enum exit_code mcp_serve(const struct mcp_settings *settings)
     if (server->out_of_memory) {
         return command_out_of_memory(invocation);
     }
-    return output_close(&server->output, &invocation->reporter) ? EXIT_DONE
-                                                                : EXIT_FAILED;
+    return output_close(&server->output, invocation) ? EXIT_DONE : EXIT_FAILED;
 }
