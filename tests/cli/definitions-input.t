@@ -113,14 +113,14 @@ like "$status $err" "^2 .*also defined at entries.ini:[0-9]+, with another 'type
     'a file may repeat the objects of entries, but not contradict them'
 run "$lilyq" alerts entries.ini d.json
 is "$status $err" "2 lilyq: d.json is a definitions file, but 'alerts' needs queue entries;\
- plan, apply, diff, lint, migrate and prune take it" 'other commands refuse in one line'
+ plan, apply, diff, sync, lint, migrate and prune take it" 'other commands refuse in one line'
 
 mkdir bare
 cp d.json bare/definitions.json
 cd bare || bail_out 'no folder'
 run "$lilyq" plan -o tree
 like "$status $out" '^0 exchange in' 'without entry files, definitions.json is the input'
-for command in apply diff migrate 'prune --dry-run'; do
+for command in apply diff migrate 'sync --dry-run' 'prune --dry-run'; do
     read -ra words <<<"$command"
     run "$lilyq" "${words[@]}" --url "amqp://$closed" --management-url "http://$closed"
     like "$status $err" '^1 definitions.json:' "$command reads it"

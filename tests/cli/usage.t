@@ -4,7 +4,7 @@
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
 
-commands=(plan apply diff lint explain rehearse migrate prune dlq policies permissions alerts
+commands=(plan apply diff sync lint explain rehearse migrate prune dlq policies permissions alerts
     init import export keys completion help)
 
 run "$lilyq" --version
