@@ -11,22 +11,22 @@
 #include <sys/stat.h>
 
 /* A command line while it is written. */
-struct line {
+struct command_line {
     struct lq_buffer text;
     bool lacks_password; /* that the user gave in a URL or through a pipe */
     bool lacks_input;    /* it names a file in place of a pipe */
 };
 
-static void add_word(struct line *line, const char *word)
+static void add_word(struct command_line *line, const char *word)
 {
     lq_buffer_add(&line->text, " ");
     lq_buffer_add(&line->text, lq_shell_quoted(line->text.arena, word));
 }
 
-static struct line begin(const struct invocation *invocation,
-                         const char *command)
+static struct command_line begin(const struct invocation *invocation,
+                                 const char *command)
 {
-    struct line line = {.text.arena = invocation->arena};
+    struct command_line line = {.text.arena = invocation->arena};
 
     lq_buffer_add(&line.text,
                   lq_format(invocation->arena, "lilyq %s", command));
@@ -47,7 +47,8 @@ static bool is_piped(const char *path)
  * Names a file "piped-ROLE" in place of a pipe. Until that file exists, the
  * command fails, rather than wait for input or take none for an empty file.
  */
-static void add_input(struct line *line, const char *path, const char *role)
+static void add_input(struct command_line *line, const char *path,
+                      const char *role)
 {
     const bool piped = is_piped(path);
 
@@ -87,7 +88,8 @@ static const char *without_passwords(struct lq_arena *arena, const char *text)
 }
 
 /* Appends an option, once for each value, without the passwords of URLs. */
-static void add_option(struct line *line, const struct option_value *value)
+static void add_option(struct command_line *line,
+                       const struct option_value *value)
 {
     struct lq_arena *const arena = line->text.arena;
     const struct option_row *const row = value->row;
@@ -120,8 +122,9 @@ static void add_option(struct line *line, const struct option_value *value)
  * after `purpose` and what the line needs, `apart` from them by a line break,
  * which also keeps a terminal's width from wrapping it.
  */
-static const char *finish(struct line *line, const struct options *given,
-                          const char *first, const char *purpose, bool apart)
+static const char *finish(struct command_line *line,
+                          const struct options *given, const char *first,
+                          const char *purpose, bool apart)
 {
     struct lq_arena *const arena = line->text.arena;
     bool has_dash = *first == '-';
@@ -151,7 +154,7 @@ void remedy_suggest(const struct invocation *invocation, const char *purpose,
     struct lq_arena *const arena = invocation->arena;
     const struct options *const given = &invocation->options;
     const char *const words = lq_format(arena, " %s ", added);
-    struct line line = begin(invocation, invocation->command->name);
+    struct command_line line = begin(invocation, invocation->command->name);
 
     for (size_t i = 0; i < given->count; ++i) {
         if (!strstr(words,
@@ -177,7 +180,7 @@ static void suggest_restore(const struct invocation *invocation,
                             const char *file, const char *queue)
 {
     const struct options *const given = &invocation->options;
-    struct line line = begin(
+    struct command_line line = begin(
         invocation, lq_format(invocation->arena, "dlq restore --expect %zu",
                               info_count(invocation, LILYQ_INFO_RESCUE_COUNT)));
 
@@ -237,7 +240,7 @@ static bool is_passed_on(const struct invocation *invocation,
            (option_applies(command, row) || row == &option_only);
 }
 
-static void add_words(struct line *line, const char *const *words)
+static void add_words(struct command_line *line, const char *const *words)
 {
     for (; words && *words; ++words) {
         add_word(line, *words);
@@ -252,7 +255,7 @@ void remedy_report_commands(const struct invocation *invocation, bool lacks_api)
 
     for (size_t at = 0; (advised = lilyq_command_at(invocation->run, at));
          ++at) {
-        struct line line = begin(invocation, advised->name);
+        struct command_line line = begin(invocation, advised->name);
 
         /* the sync after it does the same, and shows what it deletes */
         if (can_ask && lq_str_equal(advised->name, "prune")) {

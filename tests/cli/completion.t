@@ -154,6 +154,6 @@ done
 ok 'the bash script passes shellcheck' shellcheck -s bash script.bash
 complete=bash_way
 completes 'all commands and options' 'lilyq ' \
-    '--color --help --no-color --quiet --verbose --version alerts apply completion diff dlq explain export help import init keys lint mcp migrate permissions plan policies prune rehearse'
+    '--color --help --no-color --quiet --verbose --version alerts apply completion diff dlq explain export help import init keys lint mcp migrate permissions plan policies prune rehearse sync'
 
 done_testing
