@@ -610,7 +610,8 @@ static enum exit_code report_plan(struct invocation *invocation)
                   lq_counted(arena, planned.queues, "queue"),
                   lq_counted(arena, planned.bindings, "binding"));
     return command == &cmd_plan || command == &cmd_apply ||
-                   command == &cmd_diff || command == &cmd_migrate
+                   command == &cmd_diff || command == &cmd_migrate ||
+                   command == &cmd_sync
                ? input_outcome(invocation, lilyq_check_names(invocation->run))
                : EXIT_DONE;
 }
