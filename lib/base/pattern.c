@@ -132,13 +132,11 @@ struct branch {
 
 /*
  * How names become a pattern. `add_heads` adds the pattern of a branch's heads,
- * of which there are at least two; `grouped` asks for one without a bar outside
- * parentheses.
+ * of which there are at least two, with bars between alternatives.
  */
 struct alternation {
     enum lq_grain grain;
-    void (*add_heads)(struct lq_buffer *buffer, const struct branch *branch,
-                      bool grouped);
+    void (*add_heads)(struct lq_buffer *buffer, const struct branch *branch);
 };
 
 /* A position where names that share their first `at` bytes diverge. */
@@ -224,15 +222,72 @@ static enum lq_status add_way(struct builder *builder, size_t to,
                : LQ_NOMEM;
 }
 
-static void add_branch(const struct builder *builder, struct lq_buffer *buffer,
-                       const struct branch *branch, bool grouped)
+/* Whether it is plain inside "[...]" too, and may begin or end a range. */
+static bool is_alphanumeric(char c)
+{
+    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') ||
+           (c >= 'A' && c <= 'Z');
+}
+
+static const char *head_at(const struct branch *branch, size_t index)
 {
     const char *const *const heads = branch->heads.items;
 
-    if (branch->heads.count > 1) {
-        builder->how->add_heads(buffer, branch, grouped || *branch->tail);
+    return heads[index];
+}
+
+static bool are_single(const struct branch *branch)
+{
+    for (size_t i = 0; i < branch->heads.count; ++i) {
+        const char *const head = head_at(branch, i);
+
+        if (!is_alphanumeric(head[0]) || head[1]) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The last head of the run of consecutive characters that starts at `first`. */
+static size_t end_of_run(const struct branch *branch, size_t first)
+{
+    size_t last = first;
+
+    while (last + 1 < branch->heads.count &&
+           *head_at(branch, last + 1) == *head_at(branch, last) + 1) {
+        ++last;
+    }
+    return last;
+}
+
+/* Adds heads such as 1, 2, 3 and 5 as "[1-35]". */
+static void add_class(struct lq_buffer *buffer, const struct branch *branch)
+{
+    size_t last = 0;
+
+    lq_buffer_add(buffer, "[");
+    for (size_t i = 0; i < branch->heads.count; i = last + 1) {
+        last = end_of_run(branch, i);
+        lq_buffer_add(buffer, head_at(branch, i));
+        lq_buffer_add(buffer, last > i + 1 ? "-" : "");
+        lq_buffer_add(buffer, last > i ? head_at(branch, last) : "");
+    }
+    lq_buffer_add(buffer, "]");
+}
+
+static void add_branch(const struct builder *builder, struct lq_buffer *buffer,
+                       const struct branch *branch, bool grouped)
+{
+    const bool wraps = grouped || *branch->tail;
+
+    if (branch->heads.count == 1) {
+        lq_token_escape(buffer, head_at(branch, 0), strlen(head_at(branch, 0)));
+    } else if (are_single(branch)) {
+        add_class(buffer, branch);
     } else {
-        lq_token_escape(buffer, heads[0], strlen(heads[0]));
+        lq_buffer_add(buffer, wraps ? "(" : "");
+        builder->how->add_heads(buffer, branch);
+        lq_buffer_add(buffer, wraps ? ")" : "");
     }
     lq_buffer_add(buffer, branch->tail);
 }
@@ -341,59 +396,6 @@ static void add_alternation(struct lq_buffer *buffer, const char **names,
 #define CLASS_BYTES 33
 #define LITERAL_BYTES 2 /* for each byte */
 
-/* Whether it is plain inside "[...]" too, and may begin or end a range. */
-static bool is_alphanumeric(char c)
-{
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') ||
-           (c >= 'A' && c <= 'Z');
-}
-
-static const char *head_at(const struct branch *branch, size_t index)
-{
-    const char *const *const heads = branch->heads.items;
-
-    return heads[index];
-}
-
-static bool are_single(const struct branch *branch)
-{
-    for (size_t i = 0; i < branch->heads.count; ++i) {
-        const char *const head = head_at(branch, i);
-
-        if (!is_alphanumeric(head[0]) || head[1]) {
-            return false;
-        }
-    }
-    return true;
-}
-
-/* The last head of the run of consecutive characters that starts at `first`. */
-static size_t end_of_run(const struct branch *branch, size_t first)
-{
-    size_t last = first;
-
-    while (last + 1 < branch->heads.count &&
-           *head_at(branch, last + 1) == *head_at(branch, last) + 1) {
-        ++last;
-    }
-    return last;
-}
-
-/* Adds heads such as 1, 2, 3 and 5 as "[1-35]". */
-static void add_class(struct lq_buffer *buffer, const struct branch *branch)
-{
-    size_t last = 0;
-
-    lq_buffer_add(buffer, "[");
-    for (size_t i = 0; i < branch->heads.count; i = last + 1) {
-        last = end_of_run(branch, i);
-        lq_buffer_add(buffer, head_at(branch, i));
-        lq_buffer_add(buffer, last > i + 1 ? "-" : "");
-        lq_buffer_add(buffer, last > i ? head_at(branch, last) : "");
-    }
-    lq_buffer_add(buffer, "]");
-}
-
 static void add_list(struct lq_buffer *buffer, const struct branch *branch)
 {
     for (size_t i = 0; i < branch->heads.count; ++i) {
@@ -404,33 +406,14 @@ static void add_list(struct lq_buffer *buffer, const struct branch *branch)
     }
 }
 
-static void add_plain(struct lq_buffer *buffer, const struct branch *branch,
-                      bool grouped)
-{
-    if (are_single(branch)) {
-        add_class(buffer, branch);
-        return;
-    }
-    lq_buffer_add(buffer, grouped ? "(" : "");
-    add_list(buffer, branch);
-    lq_buffer_add(buffer, grouped ? ")" : "");
-}
-
 /* Splits the heads again, character by character. */
-static void add_short(struct lq_buffer *buffer, const struct branch *branch,
-                      bool grouped)
+static void add_split(struct lq_buffer *buffer, const struct branch *branch)
 {
     static const struct alternation characters = {LQ_GRAIN_CHARACTERS,
-                                                  add_plain};
+                                                  add_list};
 
-    if (are_single(branch)) {
-        add_class(buffer, branch);
-        return;
-    }
-    lq_buffer_add(buffer, grouped ? "(" : "");
     add_alternation(buffer, branch->heads.items, branch->heads.count,
                     &characters);
-    lq_buffer_add(buffer, grouped ? ")" : "");
 }
 
 /*
@@ -479,7 +462,7 @@ struct lq_pattern lq_pattern_of(const char **names, size_t count,
                                 struct lq_arena *arena)
 {
     const struct alternation words = {
-        LQ_GRAIN_WORDS, style == LQ_PATTERN_PLAIN ? add_plain : add_short};
+        LQ_GRAIN_WORDS, style == LQ_PATTERN_PLAIN ? add_list : add_split};
     struct lq_buffer buffer;
 
     if (count == 0) {

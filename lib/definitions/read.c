@@ -160,14 +160,10 @@ static void read_policy(struct file_reader *reader, json_t *value,
     if (lq_check_expect(check, found.scope != LQ_LIVE_OTHERS, value, "apply-to",
                         "all, exchanges, queues, classic_queues, quorum_queues "
                         "or streams")) {
-        out->as.policy = (struct lq_policy){
-            .name = found.name,
-            .pattern = found.pattern,
-            .apply_to = lq_live_scope_words[found.scope],
-            .priority = json_integer_value(priority),
-            .keys = lq_planned_table_of(&found.definition, reader->arena),
-            .key_count = found.definition.count,
-            .place = &out->place};
+        out->as.policy = lq_planned_policy_of(&found, reader->arena);
+        /* `found` has it as a double, which may round it */
+        out->as.policy.priority = json_integer_value(priority);
+        out->as.policy.place = &out->place;
     }
 }
 
