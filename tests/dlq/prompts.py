@@ -107,7 +107,7 @@ def counts_for_apply_migrate_and_prune(shop):
 
     entries.write_text(ENTRY.format(attempts=1, most=100))
     before, shown = declared(), question(shop, "prune")
-    count = int(re.search(r"To delete (\d+) queue", shown)[1])
+    count = int(re.search(r"This deletes .*?(\d+) queue", shown)[1])
     shop.run(f"prune --expect {count}")
     assert before[1] - declared()[1] == count > 0
 
