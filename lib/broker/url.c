@@ -5,6 +5,9 @@
 #include "broker/url_query.h"
 
 #include <arpa/inet.h>
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/socket.h>
@@ -15,32 +18,14 @@ static const char stray_comma[] =
     "takes ',' only before another whole URL, as in amqp://one,amqp://two (in "
     "a name it is %2C)";
 
-struct lq_url_parts {
-    struct lq_url_part user;
-    struct lq_url_part password;
-    struct lq_url_part host; /* an IPv6 address keeps its brackets */
-    struct lq_url_part port;
-    const char *tail; /* from the first '/', '?' or '#' on; may be "" */
-};
-
-static int hex_value(char c)
-{
-    if (c >= '0' && c <= '9') {
-        return c - '0';
-    }
-    if (c >= 'a' && c <= 'f') {
-        return c - 'a' + 10;
-    }
-    return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
-
 /* The byte that "%XX" stands for; -1 when that is not what is there. */
 static int escaped_byte(const char *at, const char *end)
 {
-    const int high = end - at > 2 ? hex_value(at[1]) : -1;
-    const int low = end - at > 2 ? hex_value(at[2]) : -1;
-
-    return high < 0 || low < 0 ? -1 : high * 16 + low;
+    if (end - at < 3 || !isxdigit((unsigned char)at[1]) ||
+        !isxdigit((unsigned char)at[2])) {
+        return -1;
+    }
+    return (int)strtol((char[]){at[1], at[2], '\0'}, NULL, 16);
 }
 
 enum lq_status lq_url_decode(const struct lq_url *url, struct lq_url_part part,
@@ -75,25 +60,6 @@ enum lq_status lq_url_decode(const struct lq_url *url, struct lq_url_part part,
     return LQ_OK;
 }
 
-/* Errors hide the number: it may be the start of a password with a '/'. */
-static enum lq_status read_port(const struct lq_url *url,
-                                struct lq_url_part part, unsigned *out)
-{
-    const char *const text =
-        lq_strndup(url->diags->arena, part.at ? part.at : "", part.length);
-    uint64_t port = 0;
-
-    if (!part.at) {
-        return LQ_OK;
-    }
-    if (lq_parse_u64(text, &port) != LQ_NUMBER_OK || port == 0 ||
-        port > 65535) {
-        return lq_url_fail(url, "must have a port from 1 to 65535");
-    }
-    *out = (unsigned)port;
-    return LQ_OK;
-}
-
 /* An IPv6 address, perhaps with a zone behind it, such as "%eth0". */
 static bool is_ipv6(const char *text)
 {
@@ -108,24 +74,6 @@ static bool is_ipv6(const char *text)
     return inet_pton(AF_INET6, address, bytes) == 1;
 }
 
-static enum lq_status read_host(const struct lq_url *url,
-                                struct lq_url_part part, const char **out)
-{
-    const bool bracketed = part.at && *part.at == '[';
-    enum lq_status status = LQ_OK;
-
-    if (bracketed) {
-        ++part.at;
-        part.length -= 2;
-    }
-    status = lq_url_decode(url, part, out);
-    if (status == LQ_OK && bracketed && !is_ipv6(*out)) {
-        return lq_url_fail(url,
-                           "must have an IPv6 address between '[' and ']'");
-    }
-    return status;
-}
-
 static bool is_unreserved(char c)
 {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
@@ -134,7 +82,6 @@ static bool is_unreserved(char c)
 
 const char *lq_url_encode(struct lq_arena *arena, const char *text)
 {
-    static const char digits[] = "0123456789ABCDEF";
     char *const encoded = lq_alloc_array(arena, strlen(text) + 1, 3);
     char *to = encoded;
 
@@ -142,28 +89,10 @@ const char *lq_url_encode(struct lq_arena *arena, const char *text)
         if (is_unreserved(*text)) {
             *to++ = *text;
         } else {
-            *to++ = '%';
-            *to++ = digits[(unsigned char)*text >> 4];
-            *to++ = digits[*text & 0xf];
+            to += snprintf(to, sizeof("%XX"), "%%%02X", (unsigned char)*text);
         }
     }
     return encoded ? encoded : "";
-}
-
-static enum lq_status read_peer(const struct lq_url *url,
-                                const struct lq_url_parts *parts,
-                                struct lq_connection *out)
-{
-    enum lq_status status = read_port(url, parts->port, &out->port);
-
-    if (status == LQ_OK) {
-        status = read_host(url, parts->host, &out->host);
-    }
-    if (status == LQ_OK) {
-        status = lq_url_decode(url, parts->user, &out->username);
-    }
-    return status == LQ_OK ? lq_url_decode(url, parts->password, &out->password)
-                           : status;
 }
 
 enum lq_status lq_url_fail(const struct lq_url *url, const char *text)
@@ -229,51 +158,56 @@ static const char *find(const char *text, const char *stop, char c)
     return memchr(text, c, (size_t)(stop - text));
 }
 
-/* user[:password] */
-static void split_user(const char *from, const char *end,
-                       struct lq_url_parts *out)
+/* Reads user[:password]. */
+static enum lq_status read_login(const struct lq_url *url, const char *from,
+                                 const char *end, struct lq_connection *out)
 {
     const char *const colon = find(from, end, ':');
+    const enum lq_status status =
+        lq_url_decode(url, part_of(from, colon ? colon : end), &out->username);
 
-    out->user = part_of(from, colon ? colon : end);
-    if (colon) {
-        out->password = part_of(colon + 1, end);
-    }
+    return status == LQ_OK && colon
+               ? lq_url_decode(url, part_of(colon + 1, end), &out->password)
+               : status;
 }
 
-/* host[:port], where the host may be [an IPv6 address] */
-static enum lq_status split_host(const char *from, const char *end,
-                                 const struct lq_url *url,
-                                 struct lq_url_parts *out)
+/* Reads host[:port], where the host may be [an IPv6 address]. */
+static enum lq_status read_address(const struct lq_url *url, const char *from,
+                                   const char *end, struct lq_connection *out)
 {
-    const char *host_end = NULL;
+    const bool bracketed = *from == '[';
+    const char *const mark = find(from, end, bracketed ? ']' : ':');
+    const char *const host_end = mark ? mark + bracketed : end;
+    enum lq_status status = LQ_OK;
 
     if (find(from, end, ',')) {
         return lq_url_fail(url, stray_comma);
     }
-    if (from < end && *from == '[') {
-        const char *const bracket = find(from, end, ']');
-
-        if (!bracket || (bracket + 1 < end && bracket[1] != ':')) {
-            return lq_url_fail(url, "must write an IPv6 address as [address]");
-        }
-        host_end = bracket + 1;
-    } else {
-        host_end = find(from, end, ':');
-        if (host_end && find(host_end + 1, end, ':')) {
-            return lq_url_fail(url, "must write an IPv6 address as [address]");
-        }
+    if (bracketed ? !mark || (host_end < end && *host_end != ':')
+                  : mark && find(mark + 1, end, ':')) {
+        return lq_url_fail(url, "must write an IPv6 address as [address]");
     }
-    if (!host_end) {
-        host_end = end;
+    if (end - host_end > 1) {
+        const char *const digits = lq_strndup(url->diags->arena, host_end + 1,
+                                              (size_t)(end - host_end - 1));
+        uint64_t port = 0;
+
+        /* the error hides it: it may be the start of a password with a '/' */
+        if (lq_parse_u64(digits, &port) != LQ_NUMBER_OK || port == 0 ||
+            port > 65535) {
+            return lq_url_fail(url, "must have a port from 1 to 65535");
+        }
+        out->port = (unsigned)port;
     }
     if (host_end > from) {
-        out->host = part_of(from, host_end);
+        status = lq_url_decode(
+            url, part_of(from + bracketed, host_end - bracketed), &out->host);
     }
-    if (host_end + 1 < end) {
-        out->port = part_of(host_end + 1, end);
+    if (status == LQ_OK && bracketed && !is_ipv6(out->host)) {
+        return lq_url_fail(url,
+                           "must have an IPv6 address between '[' and ']'");
     }
-    return LQ_OK;
+    return status;
 }
 
 enum lq_status lq_url_find_host(const struct lq_url *url, const char *text,
@@ -295,23 +229,6 @@ enum lq_status lq_url_find_host(const struct lq_url *url, const char *text,
     }
     *out = at ? at + 1 : text;
     return LQ_OK;
-}
-
-/* Splits what follows "scheme://"; the parts point into `text`. */
-static enum lq_status split(const struct lq_url *url, const char *text,
-                            struct lq_url_parts *out)
-{
-    const char *host = text;
-    const enum lq_status status = lq_url_find_host(url, text, &host);
-
-    *out = (struct lq_url_parts){.tail = text + strcspn(text, "/?#")};
-    if (status != LQ_OK) {
-        return status;
-    }
-    if (host > text) {
-        split_user(text, host - 1, out);
-    }
-    return split_host(host, out->tail, url, out);
 }
 
 /* Whether a text begins with "NAME://" or "NAMEs://". */
@@ -453,34 +370,31 @@ static enum lq_status read_vhost(const struct lq_url *url, const char *tail,
     return status;
 }
 
-static enum lq_status read_parts(const struct lq_url *url,
-                                 const struct lq_url_parts *parts,
-                                 struct lq_connection *out)
-{
-    const char *const query = strchr(parts->tail, '?');
-    enum lq_status status = read_peer(url, parts, out);
-
-    if (status == LQ_OK) {
-        status = read_vhost(url, parts->tail, &out->vhost);
-    }
-    return status == LQ_OK && query ? lq_url_query_read(url, query + 1, out)
-                                    : status;
-}
-
 enum lq_status lq_url_parse(const char *text, struct lq_diags *diags,
                             struct lq_connection *out)
 {
     const struct lq_url url = {SUBJECT, diags};
     struct lq_connection read = *out;
-    struct lq_url_parts parts = {.user = {0}};
     const char *rest = "";
+    const char *host = "";
     enum lq_status status = lq_url_scheme(&url, text, "amqp", &read.tls, &rest);
+    const char *const tail = rest + strcspn(rest, "/?#");
+    const char *const query = strchr(tail, '?');
 
     if (status == LQ_OK) {
-        status = split(&url, rest, &parts);
+        status = lq_url_find_host(&url, rest, &host);
     }
     if (status == LQ_OK) {
-        status = read_parts(&url, &parts, &read);
+        status = read_address(&url, host, tail, &read);
+    }
+    if (status == LQ_OK && host > rest) {
+        status = read_login(&url, rest, host - 1, &read);
+    }
+    if (status == LQ_OK) {
+        status = read_vhost(&url, tail, &read.vhost);
+    }
+    if (status == LQ_OK && query) {
+        status = lq_url_query_read(&url, query + 1, &read);
     }
     if (status == LQ_OK) {
         *out = read;

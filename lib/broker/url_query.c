@@ -16,48 +16,38 @@ struct url_query {
     bool allows_certificate;
 };
 
-/* Each reader applies a value and returns NULL, or says what is wrong. */
-
-static const char *read_path(const char *value, const char **out)
+/* Applies a parameter of TLS and returns NULL, or says what is wrong. */
+static const char *read_tls(struct lq_connection *connection, const char *name,
+                            const char *value)
 {
-    *out = value;
+    if (!connection->tls) {
+        return "needs amqps://";
+    }
+    if (lq_str_equal(name, "verify")) {
+        connection->insecure = lq_str_equal(value, "verify_none");
+        return connection->insecure || lq_str_equal(value, "verify_peer")
+                   ? NULL
+                   : "must be verify_peer or verify_none";
+    }
+    if (lq_str_equal(name, "server_name_indication")) {
+        const char *const host = connection->host;
+
+        return strcasecmp(value, host ? host : "localhost") == 0
+                   ? NULL
+                   : "must be the URL's host, which lilyq sends and verifies";
+    }
+    if (lq_str_equal(name, "cacertfile")) {
+        connection->tls_ca_file = value;
+    } else if (lq_str_equal(name, "certfile")) {
+        connection->tls_cert_file = value;
+    } else {
+        connection->tls_key_file = value;
+    }
     return *value ? NULL : "must name a file";
 }
 
-static const char *read_ca_file(struct url_query *query, const char *value)
-{
-    return read_path(value, &query->connection->tls_ca_file);
-}
-
-static const char *read_cert_file(struct url_query *query, const char *value)
-{
-    return read_path(value, &query->connection->tls_cert_file);
-}
-
-static const char *read_key_file(struct url_query *query, const char *value)
-{
-    return read_path(value, &query->connection->tls_key_file);
-}
-
-static const char *read_verify(struct url_query *query, const char *value)
-{
-    query->connection->insecure = lq_str_equal(value, "verify_none");
-    return query->connection->insecure || lq_str_equal(value, "verify_peer")
-               ? NULL
-               : "must be verify_peer or verify_none";
-}
-
-static const char *read_server_name(struct url_query *query, const char *value)
-{
-    const char *const host = query->connection->host;
-
-    return strcasecmp(value, host ? host : "localhost") == 0
-               ? NULL
-               : "must be the URL's host, which lilyq sends and verifies";
-}
-
 /* AMQPLAIN carries the same user and password as PLAIN. */
-static const char *read_mechanism(struct url_query *query, const char *value)
+static void read_mechanism(struct url_query *query, const char *value)
 {
     query->names_mechanism = true;
     if (strcasecmp(value, "external") == 0) {
@@ -71,59 +61,25 @@ static const char *read_mechanism(struct url_query *query, const char *value)
                    "sends a password with PLAIN",
                    query->url->what);
     }
-    return NULL;
 }
 
-static const char *read_timeout(struct url_query *query, const char *value)
-{
-    uint64_t millis = 0;
+static const char *const of_tls[] = {
+    "cacertfile", "certfile", "keyfile", "verify", "server_name_indication",
+    NULL};
 
-    if (lq_parse_u64(value, &millis) != LQ_NUMBER_OK ||
-        millis > TIMEOUT_MAX_MILLIS) {
-        return "must be a number of milliseconds, at most a day";
-    }
-    query->connection->connect_timeout_millis = (unsigned)millis;
-    return NULL;
-}
-
-static const struct url_parameter {
-    const char *name;
-    /* NULL: the parameter is ignored */
-    const char *(*read)(struct url_query *query, const char *value);
-    bool needs_tls;
-} parameters[] = {
-    {"cacertfile", read_ca_file, true},
-    {"certfile", read_cert_file, true},
-    {"keyfile", read_key_file, true},
-    {"verify", read_verify, true},
-    {"server_name_indication", read_server_name, true},
-    {"auth_mechanism", read_mechanism, false},
-    {"connection_timeout", read_timeout, false},
-    {.name = "heartbeat"},
-    {.name = "channel_max"},
-    {.name = "frame_max"},
+static const char *const ignored[] = {
+    "heartbeat", "channel_max", "frame_max",
     /* not in RabbitMQ's list, but in the URLs of widespread clients */
-    {.name = "blocked_connection_timeout"},
-    {.name = "channelMax"},
-    {.name = "connection_attempts"},
-    {.name = "connection_name"},
-    {.name = "frameMax"},
-    {.name = "heartbeat_interval"},
-    {.name = "locale"},
-    {.name = "name"},
-    {.name = "retry_delay"},
-    {.name = "socket_timeout"},
-    {.name = "stack_timeout"},
-};
+    "blocked_connection_timeout", "channelMax", "connection_attempts",
+    "connection_name", "frameMax", "heartbeat_interval", "locale", "name",
+    "retry_delay", "socket_timeout", "stack_timeout", NULL};
 
-static const struct url_parameter *find_parameter(const char *name)
+static bool is_among(const char *const *names, const char *name)
 {
-    for (size_t i = 0; i < sizeof(parameters) / sizeof(*parameters); ++i) {
-        if (lq_str_equal(parameters[i].name, name)) {
-            return &parameters[i];
-        }
+    while (*names && !lq_str_equal(*names, name)) {
+        ++names;
     }
-    return NULL;
+    return *names != NULL;
 }
 
 static enum lq_status refuse(const struct lq_url *url, const char *name,
@@ -136,18 +92,23 @@ static enum lq_status refuse(const struct lq_url *url, const char *name,
 static enum lq_status apply(struct url_query *query, const char *name,
                             const char *value)
 {
-    const struct url_parameter *const parameter = find_parameter(name);
     const char *problem = NULL;
+    uint64_t millis = 0;
 
-    if (!parameter) {
-        problem = "is not supported, see lilyq-connection(7)";
-    } else if (parameter->needs_tls && !query->connection->tls) {
-        problem = "needs amqps://";
-    } else if (parameter->read) {
-        problem = parameter->read(query, value);
-    } else {
+    if (is_among(of_tls, name)) {
+        problem = read_tls(query->connection, name, value);
+    } else if (lq_str_equal(name, "auth_mechanism")) {
+        read_mechanism(query, value);
+    } else if (is_among(ignored, name)) {
         lq_warning(query->url->diags, NULL, "%s parameter '%s' is ignored",
                    query->url->what, name);
+    } else if (!lq_str_equal(name, "connection_timeout")) {
+        problem = "is not supported, see lilyq-connection(7)";
+    } else if (lq_parse_u64(value, &millis) != LQ_NUMBER_OK ||
+               millis > TIMEOUT_MAX_MILLIS) {
+        problem = "must be a number of milliseconds, at most a day";
+    } else {
+        query->connection->connect_timeout_millis = (unsigned)millis;
     }
     return problem ? refuse(query->url, name, problem) : LQ_OK;
 }
