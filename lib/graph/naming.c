@@ -1,10 +1,10 @@
 #include "graph/naming.h"
 
+#include "base/ascii.h"
 #include "base/text.h"
 
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
@@ -14,61 +14,22 @@
 /* Words that accompany a hint, as in "dead-letter-queue", and all others. */
 enum { FILLER = 1 << 5, OTHER = 1 << 6 };
 
-#define WORD(text, hint)                                                       \
-    {                                                                          \
-        text, sizeof(text) - 1, hint                                           \
-    }
-
 static const struct {
-    const char *text;
-    size_t length;
     unsigned hint;
-} words[] = {
-    WORD("retry", LQ_HINT_RETRY),
-    WORD("retries", LQ_HINT_RETRY),
-    WORD("requeue", LQ_HINT_RETRY),
-    WORD("redelivery", LQ_HINT_RETRY),
-    WORD("backoff", LQ_HINT_RETRY),
-    WORD("delay", LQ_HINT_DELAY),
-    WORD("delayed", LQ_HINT_DELAY),
-    WORD("defer", LQ_HINT_DELAY),
-    WORD("deferred", LQ_HINT_DELAY),
-    WORD("wait", LQ_HINT_DELAY),
-    WORD("waiting", LQ_HINT_DELAY),
-    WORD("hold", LQ_HINT_DELAY),
-    WORD("later", LQ_HINT_DELAY),
-    WORD("scheduled", LQ_HINT_DELAY),
-    WORD("ttl", LQ_HINT_DELAY),
-    WORD("dlq", LQ_HINT_DLQ),
-    WORD("dlx", LQ_HINT_DLQ),
-    WORD("dead", LQ_HINT_DLQ),
-    WORD("deadletter", LQ_HINT_DLQ),
-    WORD("deadletters", LQ_HINT_DLQ),
-    WORD("deadletterqueue", LQ_HINT_DLQ),
-    WORD("poison", LQ_HINT_DLQ),
-    WORD("parkinglot", LQ_HINT_FAILURE),
-    WORD("parking", LQ_HINT_FAILURE),
-    WORD("parked", LQ_HINT_FAILURE),
-    WORD("error", LQ_HINT_FAILURE),
-    WORD("errors", LQ_HINT_FAILURE),
-    WORD("failed", LQ_HINT_FAILURE),
-    WORD("failures", LQ_HINT_FAILURE),
-    WORD("rejected", LQ_HINT_FAILURE),
-    WORD("skipped", LQ_HINT_FAILURE),
-    WORD("quarantine", LQ_HINT_FAILURE),
-    WORD("fail", LQ_HINT_FAILURE),
-    WORD("failure", LQ_HINT_FAILURE),
-    WORD("reject", LQ_HINT_FAILURE),
-    WORD("rejects", LQ_HINT_FAILURE),
-    WORD("invalid", LQ_HINT_FAILURE),
-    WORD("trash", LQ_HINT_FAILURE),
-    WORD("exchange", FILLER),
-    WORD("letter", FILLER),
-    WORD("letters", FILLER),
-    WORD("lot", FILLER),
-    WORD("queue", FILLER),
-    WORD("q", FILLER),
-    WORD("v", FILLER),
+    const char *words[17]; /* up to a NULL */
+} vocabulary[] = {
+    {LQ_HINT_RETRY, {"retry", "retries", "requeue", "redelivery", "backoff"}},
+    {LQ_HINT_DELAY,
+     {"delay", "delayed", "defer", "deferred", "wait", "waiting", "hold",
+      "later", "scheduled", "ttl"}},
+    {LQ_HINT_DLQ,
+     {"dlq", "dlx", "dead", "deadletter", "deadletters", "deadletterqueue",
+      "poison"}},
+    {LQ_HINT_FAILURE,
+     {"parkinglot", "parking", "parked", "error", "errors", "failed",
+      "failures", "rejected", "skipped", "quarantine", "fail", "failure",
+      "reject", "rejects", "invalid", "trash"}},
+    {FILLER, {"exchange", "letter", "letters", "lot", "queue", "q", "v"}},
 };
 
 static const char *const level_prefixes[] = {
@@ -100,10 +61,11 @@ static size_t word_length(const char *text)
 
 static unsigned hint_of(const char *word, size_t length)
 {
-    for (size_t i = 0; i < COUNT(words); ++i) {
-        if (words[i].length == length &&
-            strncasecmp(word, words[i].text, length) == 0) {
-            return words[i].hint;
+    for (size_t i = 0; i < COUNT(vocabulary); ++i) {
+        for (const char *const *at = vocabulary[i].words; *at; ++at) {
+            if (lq_ascii_is_word(word, length, *at)) {
+                return vocabulary[i].hint;
+            }
         }
     }
     return OTHER;
