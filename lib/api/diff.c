@@ -94,9 +94,11 @@ static enum lq_status render(struct lilyq *run, enum lilyq_diff_format format,
     case LILYQ_DIFF_JSON:
         return lq_diff_json_render(&run->drift, style, &run->arena, sink);
     case LILYQ_DIFF_JUNIT:
-        return lq_diff_junit_render(&run->drift, style, &run->arena, sink);
+        return lq_diff_suite_render(&run->drift, style, &run->arena, sink,
+                                    lq_junit_render);
     case LILYQ_DIFF_GITHUB:
-        return lq_diff_github_render(&run->drift, style, &run->arena, sink);
+        return lq_diff_suite_render(&run->drift, style, &run->arena, sink,
+                                    lq_github_render);
     }
     return lq_error(&run->diags, NULL, "no format of a diff has number %d",
                     (int)format);

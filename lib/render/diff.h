@@ -4,6 +4,7 @@
 #include "compare/compare.h"
 #include "lilyq.h"
 #include "records/records.h"
+#include "render/suite.h"
 
 #include <stdbool.h>
 
@@ -41,15 +42,15 @@ enum lq_status lq_diff_json_render(const struct lq_diff_document *about,
                                    struct lq_arena *arena,
                                    const struct lilyq_sink *sink) LQ_CHECK;
 
-/* See render/suite.h: each logical queue is a case, even if it is in sync. */
-enum lq_status lq_diff_junit_render(const struct lq_diff_document *about,
-                                    const struct lilyq_diff_style *style,
-                                    struct lq_arena *arena,
-                                    const struct lilyq_sink *sink) LQ_CHECK;
-enum lq_status lq_diff_github_render(const struct lq_diff_document *about,
-                                     const struct lilyq_diff_style *style,
-                                     struct lq_arena *arena,
-                                     const struct lilyq_sink *sink) LQ_CHECK;
+/*
+ * As lq_junit_render() or lq_github_render() writes it: each logical queue is a
+ * case, even if it is in sync.
+ */
+enum lq_status lq_diff_suite_render(
+    const struct lq_diff_document *about, const struct lilyq_diff_style *style,
+    struct lq_arena *arena, const struct lilyq_sink *sink,
+    enum lq_status (*write)(const struct lq_suite *,
+                            const struct lilyq_sink *)) LQ_CHECK;
 
 /* What to do about a record, in one sentence without a full stop. */
 const char *lq_record_advice(const struct lq_record_finding *finding);

@@ -181,7 +181,7 @@ static void build(struct diff_cases *builder)
     }
 }
 
-static enum lq_status render(
+enum lq_status lq_diff_suite_render(
     const struct lq_diff_document *about, const struct lilyq_diff_style *style,
     struct lq_arena *arena, const struct lilyq_sink *sink,
     enum lq_status (*write)(const struct lq_suite *, const struct lilyq_sink *))
@@ -205,20 +205,4 @@ static enum lq_status render(
                : write(&(struct lq_suite){"lilyq diff", "lilyq.diff",
                                           builder.cases, builder.count},
                        sink);
-}
-
-enum lq_status lq_diff_junit_render(const struct lq_diff_document *about,
-                                    const struct lilyq_diff_style *style,
-                                    struct lq_arena *arena,
-                                    const struct lilyq_sink *sink)
-{
-    return render(about, style, arena, sink, lq_junit_render);
-}
-
-enum lq_status lq_diff_github_render(const struct lq_diff_document *about,
-                                     const struct lilyq_diff_style *style,
-                                     struct lq_arena *arena,
-                                     const struct lilyq_sink *sink)
-{
-    return render(about, style, arena, sink, lq_github_render);
 }

@@ -283,9 +283,9 @@ static void cases_are_all_logical_queues_and_the_rest(void **state)
     finding->resource = LQ_VHOST;
     finding->name = "sh\tp";
     finding->logical = NULL;
-    assert_int_equal(lq_diff_junit_render(&report->drift, &report->style,
-                                          &report->fixture->arena,
-                                          &sheet->sink),
+    assert_int_equal(lq_diff_suite_render(&report->drift, &report->style,
+                                          &report->fixture->arena, &sheet->sink,
+                                          lq_junit_render),
                      LQ_OK);
     assert_non_null(strstr(
         sheet->text,
