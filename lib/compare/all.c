@@ -47,24 +47,6 @@ enum lq_status lq_diff_order(const struct lq_topology *plan,
     return LQ_OK;
 }
 
-/* What policies of others change, and what happens to ours. */
-static enum lq_status add_policies(const struct lq_topology *plan,
-                                   const struct lq_live *live,
-                                   const struct lq_own_policies *own,
-                                   struct lq_arena *arena, struct lq_diff *diff)
-{
-    const struct lq_matcher *const matcher = lq_pcre_matcher(arena);
-    enum lq_status status = lq_diff_shadowed(plan, live, matcher, arena, diff);
-
-    if (status == LQ_OK && own && lq_has_v2_part(plan)) {
-        const struct lq_policy_case about = {lq_v2_part(plan), own, live,
-                                             matcher};
-
-        status = lq_diff_own_policies(&about, arena, diff);
-    }
-    return status;
-}
-
 /* How many exchanges there are but for those that every virtual host has. */
 static size_t count_exchanges(const struct lq_live *live)
 {
@@ -99,18 +81,6 @@ static bool is_all_planned(const struct lq_topology *plan,
            count_exchanges(live) == count_planned_exchanges(plan);
 }
 
-/* What the source does not show of definitions; the checks of v2 add it too. */
-static void add_unseen(const struct lq_live *live, struct lq_arena *arena,
-                       struct lq_diff *diff)
-{
-    const struct lq_differ differ = {
-        live, arena, diff, {.resource = LQ_VHOST, .name = live->vhost}};
-
-    if (!lq_live_has(live, LQ_LIVE_HAS_BINDINGS)) {
-        lq_differ_add(&differ, LQ_EXTRAS_NOT_SEEN);
-    }
-}
-
 enum lq_status lq_diff_complete(const struct lq_topology *plan,
                                 const struct lq_live *live,
                                 const struct lq_own_policies *own,
@@ -118,15 +88,22 @@ enum lq_status lq_diff_complete(const struct lq_topology *plan,
 {
     const struct lq_topology *const entries = lq_v2_part(plan);
     const bool exact = is_all_planned(plan, live, diff);
+    const struct lq_policy_case about = {entries, own, live,
+                                         lq_pcre_matcher(arena)};
+    const struct lq_finding unseen = {
+        .code = LQ_EXTRAS_NOT_SEEN, .resource = LQ_VHOST, .name = live->vhost};
     enum lq_status status = LQ_OK;
 
     if (lq_has_v2_part(plan)) {
         status = exact ? LQ_OK : lq_diff_unexpected(entries, live, arena, diff);
-    } else {
-        add_unseen(live, arena, diff);
+    } else if (!lq_live_has(live, LQ_LIVE_HAS_BINDINGS)) {
+        lq_diff_add(diff, &unseen, arena); /* the checks of v2 add it too */
     }
     if (status == LQ_OK) {
-        status = add_policies(plan, live, own, arena, diff);
+        status = lq_diff_shadowed(plan, live, about.matcher, arena, diff);
+    }
+    if (status == LQ_OK && own && lq_has_v2_part(plan)) {
+        status = lq_diff_own_policies(&about, arena, diff);
     }
     if (status != LQ_OK) {
         return status;

@@ -29,12 +29,6 @@ struct run {
     struct lq_amqp_diff *out;
 };
 
-static bool is_check(const struct seen *seen)
-{
-    return seen->request.kind == LQ_CHECK_EXCHANGE ||
-           seen->request.kind == LQ_CHECK_QUEUE;
-}
-
 bool lq_amqp_can_compare(const struct lq_request *request)
 {
     const char *type = NULL;
@@ -61,13 +55,11 @@ static enum lq_status prepare(struct run *run)
     for (size_t i = 0; i < exchanges; ++i) {
         run->seen[i] = (struct seen){
             .request = {LQ_CHECK_EXCHANGE, {.exchange = &plan->exchanges[i]}},
-            .meaning.kind = LQ_MEANS_NOTHING,
             .managed = plan->exchanges[i].ownership != LQ_EXTERNAL};
     }
     for (size_t i = 0; i < plan->queue_count; ++i) {
         run->seen[exchanges + i] = (struct seen){
             .request = {LQ_CHECK_QUEUE, {.queue = &plan->queues[i]}},
-            .meaning.kind = LQ_MEANS_NOTHING,
             .managed = plan->queues[i].ownership != LQ_EXTERNAL};
     }
     return lq_stages_reserve(run->stages, run->count);
@@ -93,7 +85,8 @@ static enum lq_status hear(struct run *run)
         }
         seen->asked = false;
         seen->meaning = lq_meaning_of(&seen->request, &seen->answer, arena);
-        if (is_check(seen) && seen->meaning.kind != LQ_MEANS_NOTHING) {
+        if (lq_is_check(&seen->request) &&
+            seen->meaning.kind != LQ_MEANS_NOTHING) {
             seen->there = seen->meaning.kind != LQ_MEANS_GONE &&
                           seen->meaning.kind != LQ_MEANS_REFUSED;
         }
@@ -106,7 +99,7 @@ static bool is_settled(const struct seen *seen)
 {
     const enum lq_meaning_kind kind = seen->meaning.kind;
 
-    return !is_check(seen) &&
+    return !lq_is_check(&seen->request) &&
            (kind == LQ_MEANS_EQUAL || kind == LQ_MEANS_DIFFERENT ||
             kind == LQ_MEANS_UNCLEAR);
 }
@@ -139,7 +132,7 @@ static enum lq_status compare_range(struct run *run, size_t first, size_t end,
     for (size_t i = first; i < end; ++i) {
         struct seen *const seen = &run->seen[i];
 
-        if (seen->managed && is_check(seen) &&
+        if (seen->managed && lq_is_check(&seen->request) &&
             lq_amqp_can_compare(&seen->request) &&
             seen->meaning.kind == LQ_MEANS_EQUAL) {
             seen->request.kind = kind;
@@ -171,29 +164,13 @@ static enum lq_status confirm(struct run *run)
     for (size_t i = 0; i < run->count; ++i) {
         struct seen *const seen = &run->seen[i];
 
-        if (!is_check(seen) && seen->meaning.kind == LQ_MEANS_GONE) {
+        if (!lq_is_check(&seen->request) &&
+            seen->meaning.kind == LQ_MEANS_GONE) {
             ++run->stages->total;
             ask_whether_there(run, seen);
         }
     }
     return hear(run);
-}
-
-/* Checks a few, the last first; whether they are all there. */
-static enum lq_status sample(struct run *run, bool *out)
-{
-    enum lq_status status = LQ_OK;
-
-    for (size_t i = 0; i < run->count; i += SAMPLED) {
-        ask_whether_there(run, &run->seen[run->count - 1 - i]);
-        ++run->stages->total;
-    }
-    status = hear(run);
-    *out = true;
-    for (size_t i = 0; i < run->count; i += SAMPLED) {
-        *out = *out && run->seen[run->count - 1 - i].there;
-    }
-    return status;
 }
 
 /*
@@ -203,9 +180,18 @@ static enum lq_status sample(struct run *run, bool *out)
  */
 static enum lq_status compare_at_once(struct run *run)
 {
-    bool likely = false;
-    enum lq_status status = sample(run, &likely);
+    bool likely = true;
+    enum lq_status status = LQ_OK;
 
+    /* checks a few, the last first */
+    for (size_t i = 0; i < run->count; i += SAMPLED) {
+        ask_whether_there(run, &run->seen[run->count - 1 - i]);
+        ++run->stages->total;
+    }
+    status = hear(run);
+    for (size_t i = 0; i < run->count; i += SAMPLED) {
+        likely &= run->seen[run->count - 1 - i].there;
+    }
     if (status != LQ_OK || !likely || run->stages->broker->foreign) {
         return status;
     }
@@ -238,45 +224,30 @@ static enum lq_status ask_all(struct run *run)
     return status == LQ_OK ? confirm(run) : status;
 }
 
-static void add(const struct run *run, const struct lq_finding *finding)
+/* Adds that a field is not shown. */
+static void add_unseen(const struct lq_differ *differ, const char *field)
 {
-    lq_diff_add(&run->out->diff, finding, run->stages->diags->arena);
-}
-
-/* What is external only needs to exist. */
-static void add_open(const struct run *run, const struct seen *seen,
-                     struct lq_finding *finding)
-{
-    if (seen->there && !seen->managed) {
-        return;
-    }
-    if (seen->there) {
-        finding->code = LQ_PROPERTY_NOT_SEEN;
-        finding->field = "declaration";
-    } else {
-        finding->code = finding->resource == LQ_EXCHANGE ? LQ_EXCHANGE_NOT_SEEN
-                                                         : LQ_QUEUE_NOT_SEEN;
-    }
-    add(run, finding);
+    lq_differ_add_field(differ, LQ_PROPERTY_NOT_SEEN, field, lq_no_value,
+                        lq_no_value);
 }
 
 /* Adds the arguments that the broker has accepted without comparing them. */
 static void add_uncompared(const struct run *run, const struct seen *seen,
-                           struct lq_finding *finding)
+                           const struct lq_differ *differ)
 {
-    const struct lq_queue *const queue = finding->declared;
+    const struct lq_queue *const queue = differ->about.declared;
     const struct lq_exchange *const exchange = seen->request.of.exchange;
     const size_t count =
         queue ? queue->argument_count : exchange->argument_count;
 
-    finding->code = LQ_PROPERTY_NOT_SEEN;
     for (size_t i = 0; i < count; ++i) {
-        finding->field =
+        const char *const key =
             (queue ? queue->arguments : exchange->arguments)[i].key;
+
         if (queue ? !lq_queue_knows(run->stages->broker->version,
-                                    lq_queue_type_name(queue), finding->field)
-                  : !lq_is_compared_exchange(finding->field)) {
-            add(run, finding);
+                                    lq_queue_type_name(queue), key)
+                  : !lq_is_compared_exchange(key)) {
+            add_unseen(differ, key);
         }
     }
 }
@@ -292,53 +263,38 @@ static enum lq_finding_code different_code(bool exchange, const char *field)
                     : LQ_QUEUE_ARGUMENT_DIFFERENT;
 }
 
+/* What is external only needs to exist. */
 static void add_finding(struct run *run, struct seen *seen)
 {
     const struct lq_meaning *const meaning = &seen->meaning;
-    struct lq_finding finding = lq_about_request(&seen->request);
-    const bool exchange = finding.resource == LQ_EXCHANGE;
+    const struct lq_differ differ = {NULL, run->stages->diags->arena,
+                                     &run->out->diff,
+                                     lq_about_request(&seen->request)};
+    const bool exchange = differ.about.resource == LQ_EXCHANGE;
+    const enum lq_meaning_kind kind = meaning->kind;
 
-    switch (meaning->kind) {
-    case LQ_MEANS_NOTHING:
-        add_open(run, seen, &finding);
-        return;
-    case LQ_MEANS_GONE:
-        if (exchange) {
-            finding.code = seen->managed ? LQ_EXCHANGE_MISSING
-                                         : LQ_EXTERNAL_EXCHANGE_MISSING;
-        } else {
-            finding.code =
-                seen->managed ? LQ_QUEUE_MISSING : LQ_EXTERNAL_QUEUE_MISSING;
+    if (kind == LQ_MEANS_GONE && exchange) {
+        (void)lq_map_keep(&run->missing_exchanges, differ.about.name, seen);
+        lq_differ_add(&differ, seen->managed ? LQ_EXCHANGE_MISSING
+                                             : LQ_EXTERNAL_EXCHANGE_MISSING);
+    } else if (kind == LQ_MEANS_GONE) {
+        (void)lq_map_keep(&run->missing_queues, differ.about.name, seen);
+        lq_differ_add(&differ, seen->managed ? LQ_QUEUE_MISSING
+                                             : LQ_EXTERNAL_QUEUE_MISSING);
+    } else if (kind == LQ_MEANS_DIFFERENT && seen->managed) {
+        lq_differ_add_field(&differ, different_code(exchange, meaning->field),
+                            meaning->field, meaning->planned, meaning->actual);
+    } else if (kind == LQ_MEANS_UNCLEAR) {
+        add_unseen(&differ, meaning->field);
+    } else if (kind == LQ_MEANS_EQUAL && !lq_is_check(&seen->request)) {
+        add_uncompared(run, seen, &differ);
+    } else if (kind == LQ_MEANS_EQUAL || kind == LQ_MEANS_NOTHING) {
+        if (!seen->there) {
+            lq_differ_add(&differ,
+                          exchange ? LQ_EXCHANGE_NOT_SEEN : LQ_QUEUE_NOT_SEEN);
+        } else if (seen->managed) {
+            add_unseen(&differ, "declaration");
         }
-        (void)lq_map_keep(exchange ? &run->missing_exchanges
-                                   : &run->missing_queues,
-                          finding.name, seen);
-        add(run, &finding);
-        return;
-    case LQ_MEANS_DIFFERENT:
-        if (!seen->managed) {
-            return; /* it exists, and nothing more is asked */
-        }
-        finding.code = different_code(exchange, meaning->field);
-        finding.field = meaning->field;
-        finding.planned = meaning->planned;
-        finding.actual = meaning->actual;
-        add(run, &finding);
-        return;
-    case LQ_MEANS_UNCLEAR:
-        finding.code = LQ_PROPERTY_NOT_SEEN;
-        finding.field = meaning->field;
-        add(run, &finding);
-        return;
-    case LQ_MEANS_EQUAL:
-        if (is_check(seen)) {
-            add_open(run, seen, &finding);
-        } else {
-            add_uncompared(run, seen, &finding);
-        }
-        return;
-    case LQ_MEANS_REFUSED:
-        break;
     }
 }
 
@@ -375,7 +331,7 @@ static void add_binding(const struct run *run, const struct lq_binding *binding)
                    : binding->ownership != LQ_EXTERNAL
                        ? LQ_BINDING_MISSING
                        : LQ_EXTERNAL_BINDING_MISSING;
-    add(run, &finding);
+    lq_diff_add(&run->out->diff, &finding, run->stages->diags->arena);
 }
 
 enum lq_status lq_amqp_compare(struct lq_stages *stages,

@@ -19,20 +19,6 @@ static bool skip(const char **at, const char *prefix)
     return true;
 }
 
-/* Copies up to `end`, and moves `*at` past it; NULL: there is no `end`. */
-static const char *take_until(const char **at, const char *end,
-                              struct lq_arena *arena)
-{
-    const char *const stop = strstr(*at, end);
-    const char *text = NULL;
-
-    if (stop) {
-        text = lq_strndup(arena, *at, (size_t)(stop - *at));
-        *at = stop + strlen(end);
-    }
-    return text;
-}
-
 /* The last place of a word in a text, or NULL. */
 static const char *find_last(const char *text, const char *word)
 {
@@ -98,45 +84,27 @@ static void read_sides(const char *text, struct lq_arena *arena,
     }
 }
 
-/*
- * Moves `*at` behind "queue 'NAME' in vhost 'VHOST': ". The name must be known,
- * since it may contain any text.
- */
-static bool skip_resource(const char **at, const char *name)
-{
-    const char *end = NULL;
-
-    if (!skip(at, "queue '") && !skip(at, "exchange '")) {
-        return false;
-    }
-    if (!skip(at, name) || !skip(at, "' in vhost '")) {
-        return false;
-    }
-    end = strstr(*at, "': received ");
-    if (!end) {
-        return false;
-    }
-    *at = end + 3;
-    return true;
-}
-
 enum lq_status lq_difference_parse(const char *text, const char *name,
                                    struct lq_arena *arena,
                                    struct lq_difference *out)
 {
+    static const char subject[] = "' for ";
+    static const char received[] = "': received ";
     const char *at = text;
+    const char *end = NULL;
 
     *out = (struct lq_difference){0};
     (void)skip(&at, "PRECONDITION_FAILED - ");
-    if (!skip(&at, "inequivalent arg '")) {
+    end = skip(&at, "inequivalent arg '") ? strstr(at, subject) : NULL;
+    if (!end) {
         return LQ_INVALID;
     }
-    out->field = take_until(&at, "' for ", arena);
-    if (!out->field) {
-        return LQ_INVALID;
-    }
-    if (skip_resource(&at, name) && skip(&at, "received ")) {
-        read_sides(at, arena, out); /* else the text ends early */
+    out->field = lq_strndup(arena, at, (size_t)(end - at));
+    at = end + strlen(subject);
+    /* the name must be known, since it may contain any text */
+    if ((skip(&at, "queue '") || skip(&at, "exchange '")) && skip(&at, name) &&
+        skip(&at, "' in vhost '") && (end = strstr(at, received))) {
+        read_sides(end + strlen(received), arena, out); /* else it ends early */
     }
     return lq_arena_status(arena, LQ_OK);
 }
@@ -185,7 +153,7 @@ bool lq_is_missing(const char *text)
     return skip(&at, "no queue '") || skip(&at, "no exchange '");
 }
 
-static bool is_check(const struct lq_request *request)
+bool lq_is_check(const struct lq_request *request)
 {
     return request->kind == LQ_CHECK_QUEUE ||
            request->kind == LQ_CHECK_EXCHANGE;
@@ -194,7 +162,7 @@ static bool is_check(const struct lq_request *request)
 enum lq_reason lq_reason_of(const struct lq_request *request,
                             const struct lq_answer *answer)
 {
-    if (answer->code == NOT_FOUND && is_check(request) && answer->text &&
+    if (answer->code == NOT_FOUND && lq_is_check(request) && answer->text &&
         lq_is_missing(answer->text)) {
         return LQ_REASON_MISSING;
     }

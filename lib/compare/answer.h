@@ -50,6 +50,9 @@ enum lq_status lq_refusal_parse(const char *text, struct lq_arena *arena,
  */
 bool lq_is_missing(const char *text);
 
+/* Whether a request only asks if its exchange or queue exists. */
+bool lq_is_check(const struct lq_request *request);
+
 /* Why a broker denies a request. */
 enum lq_reason {
     LQ_REASON_MISSING,  /* a check found nothing */

@@ -157,14 +157,12 @@ const char *lq_reason_text(const struct lq_request *request,
         lq_refusal_parse(text, arena, &refusal) == LQ_OK) {
         /* to look, any permission is enough, though the broker names the first
          */
-        const bool looks = request->kind == LQ_CHECK_EXCHANGE ||
-                           request->kind == LQ_CHECK_QUEUE;
-
         return lq_format(
             arena, "%s: user '%s' needs permission to %s %s '%s' in vhost '%s'",
             what, lq_shown(arena, refusal.user),
-            refusal.permission && !looks ? refusal.permission
-                                         : usual_permission(request, &refusal),
+            refusal.permission && !lq_is_check(request)
+                ? refusal.permission
+                : usual_permission(request, &refusal),
             refusal.exchange ? "exchange" : "queue",
             lq_shown(arena, refusal.name), lq_shown(arena, refusal.vhost));
     }

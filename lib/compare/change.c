@@ -46,16 +46,25 @@ static enum lq_finding_code code_of(enum lq_finding_code code)
     return of_change[code] ? of_change[code] : code;
 }
 
+/* How a broker differs from a plan and its policies. */
+static struct lq_diff differences(const struct lq_topology *plan,
+                                  const struct lq_live *live,
+                                  struct lq_arena *arena)
+{
+    struct lq_diff found;
+
+    lq_arena_note(arena, lq_diff(plan, live, arena, &found));
+    lq_diff_defined_policies(plan, live, arena, &found);
+    return found;
+}
+
 /* Adds how the plan after differs from `old`, a broker that is as planned
  * before. */
 static void add_differences(const struct change *change,
                             const struct lq_live *old)
 {
-    struct lq_diff found;
+    const struct lq_diff found = differences(change->after, old, change->arena);
 
-    lq_arena_note(change->arena,
-                  lq_diff(change->after, old, change->arena, &found));
-    lq_diff_defined_policies(change->after, old, change->arena, &found);
     for (size_t i = 0; i < found.findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(&found, i);
         const struct lq_exchange *const exchange =
@@ -117,70 +126,45 @@ static void compare_owners(const struct change *change)
     }
 }
 
-/* Adds what only the plan before has, for the same entry of the plan after. */
-static void leave(const struct change *change, struct lq_finding about,
-                  enum lq_finding_code code)
-{
-    /* a line of the former file would mislead */
-    static const struct lq_place removed;
-
-    about.place = &removed;
-    if (about.logical) {
-        about.logical =
-            lq_map_get(&change->new_logicals, about.logical->entry->name);
-        about.place = NULL;
-    }
-    add(change, about, code);
-}
-
-/* Adds what `new`, a broker that is as planned after, lacks of the plan before.
+/*
+ * Adds what `new`, a broker that is as planned after, lacks of the plan before,
+ * for the same entry of the plan after.
  */
 static void leave_behind(const struct change *change, const struct lq_live *new)
 {
-    const struct lq_topology *const before = change->before;
-    const struct lq_map policies = lq_policy_index(new, change->arena);
-    struct lq_binding_index kept = {.live = new, .ids.arena = change->arena};
+    static const enum lq_finding_code left[LQ_FINDING_CODE_COUNT] = {
+        [LQ_EXCHANGE_MISSING] = LQ_EXCHANGE_ORPHANED,
+        [LQ_QUEUE_MISSING] = LQ_QUEUE_ORPHANED,
+        [LQ_BINDING_MISSING] = LQ_BINDING_ORPHANED,
+        [LQ_POLICY_MISSING] = LQ_POLICY_ORPHANED,
+        [LQ_EXTERNAL_EXCHANGE_MISSING] = LQ_EXTERNAL_EXCHANGE_DROPPED,
+        [LQ_EXTERNAL_QUEUE_MISSING] = LQ_EXTERNAL_QUEUE_DROPPED,
+        [LQ_EXTERNAL_BINDING_MISSING] = LQ_EXTERNAL_BINDING_DROPPED,
+    };
+    /* a line of the former file would mislead */
+    static const struct lq_place removed;
+    const struct lq_diff found =
+        differences(change->before, new, change->arena);
 
-    for (size_t i = 0; i < before->exchange_count; ++i) {
-        const struct lq_exchange *const at = &before->exchanges[i];
-
-        if (!lq_live_exchange(new, at->name)) {
-            leave(change, lq_about_exchange(at),
-                  at->ownership == LQ_EXTERNAL ? LQ_EXTERNAL_EXCHANGE_DROPPED
-                                               : LQ_EXCHANGE_ORPHANED);
-        }
-    }
-    for (size_t i = 0; i < before->queue_count; ++i) {
-        const struct lq_queue *const at = &before->queues[i];
-
-        if (!lq_live_queue(new, at->name)) {
-            leave(change, lq_about_queue(at),
-                  at->ownership == LQ_EXTERNAL ? LQ_EXTERNAL_QUEUE_DROPPED
-                                               : LQ_QUEUE_ORPHANED);
-        }
-    }
-    for (size_t i = 0; i < before->binding_count; ++i) {
-        const struct lq_binding *const at = &before->bindings[i];
-        const enum lq_finding_code code =
-            at->to_exchange || lq_live_queue(new, at->destination)
-                ? LQ_BINDING_LEFT
-                : LQ_BINDING_ORPHANED;
-
-        if (lq_binding_index_has(&kept, at) != LQ_LIVE_YES) {
-            leave(change, lq_about_binding(at),
-                  at->ownership == LQ_EXTERNAL ? LQ_EXTERNAL_BINDING_DROPPED
-                                               : code);
-        }
-    }
-    for (size_t i = 0; i < before->policy_count; ++i) {
-        const struct lq_finding about = {.resource = LQ_POLICY,
-                                         .name = before->policies[i].name};
+    for (size_t i = 0; i < found.findings.count; ++i) {
+        struct lq_finding about = *lq_diff_at(&found, i);
+        const bool keeps_destination =
+            about.code == LQ_BINDING_MISSING &&
+            (about.to_exchange || lq_live_queue(new, about.name));
 
         /* a broker's export may have a policy that only migrate may delete */
-        if (!lq_map_get(&policies, about.name) &&
-            !lq_name_is_migration_policy(about.name)) {
-            leave(change, about, LQ_POLICY_ORPHANED);
+        if (!left[about.code] || (about.resource == LQ_POLICY &&
+                                  lq_name_is_migration_policy(about.name))) {
+            continue;
         }
+        about.reweights = false;
+        about.place = about.logical ? NULL : &removed;
+        if (about.logical) {
+            about.logical =
+                lq_map_get(&change->new_logicals, about.logical->entry->name);
+        }
+        add(change, about,
+            keeps_destination ? LQ_BINDING_LEFT : left[about.code]);
     }
 }
 
@@ -188,8 +172,13 @@ enum lq_status lq_change(const struct lq_topology *before,
                          const struct lq_topology *after,
                          struct lq_arena *arena, struct lq_diff *out)
 {
-    struct change change = {
-        .before = before, .after = after, .arena = arena, .diff = out};
+    struct change change = {.before = before,
+                            .after = after,
+                            .old_exchanges.arena = arena,
+                            .old_queues.arena = arena,
+                            .new_logicals.arena = arena,
+                            .arena = arena,
+                            .diff = out};
     struct lq_live old;
     struct lq_live new;
 
@@ -198,9 +187,6 @@ enum lq_status lq_change(const struct lq_topology *before,
         lq_live_of(after, arena, &new) != LQ_OK) {
         return LQ_NOMEM;
     }
-    lq_map_init(&change.old_exchanges, arena);
-    lq_map_init(&change.old_queues, arena);
-    lq_map_init(&change.new_logicals, arena);
     for (size_t i = 0; i < before->exchange_count; ++i) {
         (void)lq_map_keep(&change.old_exchanges, before->exchanges[i].name,
                           &before->exchanges[i]);

@@ -30,7 +30,6 @@ struct undefined_search {
     struct lq_arena *arena;
     struct lq_map known[LQ_VHOST + 1]; /* by enum lq_resource, then id */
     struct lq_array found;             /* struct keyed_finding */
-    bool as_notes;
 };
 
 void lq_diff_defined_policies(const struct lq_topology *plan,
@@ -139,6 +138,7 @@ static void drop_defined(struct undefined_search *search, struct lq_diff *diff)
 static struct lq_finding *add(struct undefined_search *search,
                               enum lq_resource resource, const char *id)
 {
+    /* beside entries alone, these are notes */
     static const enum lq_finding_code codes[][2] = {
         [LQ_EXCHANGE] = {LQ_EXCHANGE_UNDEFINED, LQ_EXCHANGE_UNPLANNED},
         [LQ_QUEUE] = {LQ_QUEUE_UNDEFINED, LQ_QUEUE_UNPLANNED},
@@ -152,10 +152,11 @@ static struct lq_finding *add(struct undefined_search *search,
     if (!item) {
         return NULL;
     }
-    *item = (struct keyed_finding){id,
-                                   {.code = codes[resource][search->as_notes],
-                                    .resource = resource,
-                                    .name = id}};
+    *item =
+        (struct keyed_finding){id,
+                               {.code = codes[resource][!search->plan->entries],
+                                .resource = resource,
+                                .name = id}};
     return &item->finding;
 }
 
@@ -197,7 +198,7 @@ static void check_binding(struct undefined_search *search,
         (!binding->to_exchange &&
          (lq_is_connection_queue(search->live, binding->destination) ||
           is_stand_in(search, binding->destination) ||
-          (search->as_notes &&
+          (!search->plan->entries &&
            find(search, LQ_QUEUE, binding->destination)->leftover)))) {
         return;
     }
@@ -256,28 +257,31 @@ static int compare_ids(const void *left, const void *right)
     return order ? order : strcmp(a->id, b->id);
 }
 
-static void search_all(struct undefined_search *search, bool policies_only,
-                       struct lq_diff *diff)
+void lq_diff_undefined(const struct lq_topology *plan,
+                       const struct lq_live *live, bool policies_only,
+                       struct lq_arena *arena, struct lq_diff *diff)
 {
-    const struct lq_topology *const plan = search->plan;
-    const struct lq_array *const policies = &search->live->policies;
-    struct lq_arena *const arena = search->arena;
+    const struct lq_array *const policies = &live->policies;
+    struct undefined_search search = {.plan = plan,
+                                      .live = live,
+                                      .arena = arena,
+                                      .found.item_size =
+                                          sizeof(struct keyed_finding)};
     struct keyed_finding *found = NULL;
 
-    lq_array_init(&search->found, sizeof(struct keyed_finding));
     for (size_t i = 0; i <= LQ_VHOST; ++i) {
-        lq_map_init(&search->known[i], arena);
+        lq_map_init(&search.known[i], arena);
     }
     for (size_t i = 0; i < plan->policy_count; ++i) {
-        note(search, LQ_POLICY, plan->policies[i].name, NULL,
+        note(&search, LQ_POLICY, plan->policies[i].name, NULL,
              plan->policies[i].place, LQ_FRAMEWORK_MANAGED);
     }
     if (!policies_only) {
-        note_planned(search);
+        note_planned(&search);
     }
-    drop_defined(search, diff);
+    drop_defined(&search, diff);
     if (!policies_only) {
-        check_objects(search);
+        check_objects(&search);
     }
     for (size_t i = 0; !plan->skips_policies && i < policies->count; ++i) {
         const char *const name = lq_live_policy_at(policies, i)->name;
@@ -287,37 +291,24 @@ static void search_all(struct undefined_search *search, bool policies_only,
         if ((!lq_has_v2_part(plan) ||
              !lq_has_prefix(name, LQ_OWN_POLICY_PREFIX)) &&
             !lq_name_is_migration_policy(name)) {
-            add(search, LQ_POLICY, name);
+            add(&search, LQ_POLICY, name);
         }
     }
     /* a broker lists its objects in no particular order */
-    found = search->found.items;
-    if (search->found.count > 1) {
-        qsort(found, search->found.count, sizeof(*found), compare_ids);
+    found = search.found.items;
+    if (search.found.count > 1) {
+        qsort(found, search.found.count, sizeof(*found), compare_ids);
     }
-    for (size_t i = 0; i < search->found.count; ++i) {
+    for (size_t i = 0; i < search.found.count; ++i) {
         lq_diff_add(diff, &found[i].finding, arena);
     }
-}
-
-void lq_diff_undefined(const struct lq_topology *plan,
-                       const struct lq_live *live, bool policies_only,
-                       struct lq_arena *arena, struct lq_diff *diff)
-{
-    struct undefined_search search = {
-        .plan = plan, .live = live, .arena = arena};
-
-    search_all(&search, policies_only, diff);
 }
 
 void lq_diff_unplanned(const struct lq_topology *plan,
                        const struct lq_live *live, struct lq_arena *arena,
                        struct lq_diff *diff)
 {
-    struct undefined_search search = {
-        .plan = plan, .live = live, .arena = arena, .as_notes = true};
-
-    search_all(&search, false, diff);
+    lq_diff_undefined(plan, live, false, arena, diff);
 }
 
 /* Whether a queue has its type from the files' default, and is not classic. */

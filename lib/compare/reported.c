@@ -12,91 +12,61 @@
 #define STALE_MILLIS 15000
 #define POLL_MILLIS 1000
 
-struct report_check {
-    struct lq_differ differ;
-    const struct lq_topology *plan;
-    struct lq_management *management;
-    struct lq_policies policies;
-    struct lq_map reports; /* json_t by the name of its queue */
-};
-
-static enum lq_status read_reports(struct report_check *check,
-                                   struct lq_diags *diags)
+/* Adds a finding if a queue reports another limit than its policy sets. */
+static void check_report(struct lq_differ differ, const json_t *report,
+                         const struct lq_policies *policies)
 {
-    const char *const path =
-        lq_format(diags->arena, "queues/%s?columns=name,delivery_limit",
-                  lq_url_encode(diags->arena, check->differ.live->vhost));
-    json_t *list = NULL;
-    const enum lq_status status =
-        lq_management_json(check->management, path, LQ_JSON_IF_OK, &list);
-
-    lq_map_init(&check->reports, diags->arena);
-    for (size_t i = 0; i < json_array_size(list); ++i) {
-        json_t *const report = json_array_get(list, i);
-
-        (void)lq_map_keep(&check->reports, lq_json_get_text(report, "name", ""),
-                          report);
-    }
-    return status;
-}
-
-/* Returns whether the queue reports another limit; with `adds`, as a finding.
- */
-static bool differs(struct report_check *check, const struct lq_queue *planned,
-                    bool adds)
-{
-    struct lq_arena *const arena = check->differ.arena;
     const struct lq_live_queue *const queue =
-        lq_live_queue(check->differ.live, planned->name);
+        lq_live_queue(differ.live, differ.about.name);
     struct lq_queue_facts facts;
     struct lq_setting listed;
     struct lq_setting reported;
 
     if (!queue || queue->leaderless) {
-        return false;
+        return;
     }
-    facts = lq_facts_of_live(queue, &check->policies, arena);
+    facts = lq_facts_of_live(queue, policies, differ.arena);
     listed = lq_setting_of(&facts, "x-delivery-limit");
-    facts.report = lq_map_get(&check->reports, queue->name);
+    facts.report = report;
     reported = lq_setting_of(&facts, "x-delivery-limit");
     /* A queue from before RabbitMQ 4.0 may lack the default limit. */
-    if (!listed.known || !listed.policy || reported.number == listed.number) {
-        return false;
+    if (listed.known && listed.policy && reported.number != listed.number) {
+        lq_differ_add_field(&differ, LQ_POLICY_NOT_IN_FORCE, "delivery-limit",
+                            lq_integer_value(listed.number, differ.arena),
+                            lq_integer_value(reported.number, differ.arena));
     }
-    if (adds) {
-        check->differ.about = lq_about_queue(planned);
-        lq_differ_add_field(&check->differ, LQ_POLICY_NOT_IN_FORCE,
-                            "delivery-limit",
-                            lq_integer_value(listed.number, arena),
-                            lq_integer_value(reported.number, arena));
-    }
-    return true;
 }
 
-static bool any_differs(struct report_check *check, bool adds)
+/* Asks for the reports once; `out` is what they differ in. */
+static enum lq_status compare_reports(struct lq_management *management,
+                                      const struct lq_topology *plan,
+                                      const struct lq_policies *policies,
+                                      struct lq_arena *arena,
+                                      struct lq_diff *out)
 {
-    bool found = false;
+    const char *const path =
+        lq_format(arena, "queues/%s?columns=name,delivery_limit",
+                  lq_url_encode(arena, policies->live->vhost));
+    struct lq_map reports = {.arena = arena};
+    json_t *list = NULL;
+    const enum lq_status status =
+        lq_management_json(management, path, LQ_JSON_IF_OK, &list);
 
-    for (size_t i = 0; i < check->plan->queue_count; ++i) {
-        found |= differs(check, &check->plan->queues[i], adds);
+    *out = (struct lq_diff){.counts = {0}};
+    for (size_t i = 0; i < json_array_size(list); ++i) {
+        json_t *const report = json_array_get(list, i);
+
+        (void)lq_map_keep(&reports, lq_json_get_text(report, "name", ""),
+                          report);
     }
-    return found;
-}
+    for (size_t i = 0; status == LQ_OK && i < plan->queue_count; ++i) {
+        const struct lq_queue *const queue = &plan->queues[i];
 
-static enum lq_status compare_reports(struct report_check *check,
-                                      struct lq_diags *diags)
-{
-    const uint64_t until = lq_now_millis() + STALE_MILLIS;
-
-    for (;;) {
-        const bool is_last = lq_now_millis() >= until;
-        const enum lq_status status = read_reports(check, diags);
-
-        if (status != LQ_OK || !any_differs(check, is_last) || is_last) {
-            return status;
-        }
-        (void)poll(NULL, 0, POLL_MILLIS);
+        check_report((struct lq_differ){policies->live, arena, out,
+                                        lq_about_queue(queue)},
+                     lq_map_get(&reports, queue->name), policies);
     }
+    return status;
 }
 
 enum lq_status lq_diff_reported(struct lq_management *management,
@@ -104,10 +74,10 @@ enum lq_status lq_diff_reported(struct lq_management *management,
                                 const struct lq_live *live,
                                 struct lq_diags *diags, struct lq_diff *diff)
 {
-    struct report_check check = {
-        .differ = {.live = live, .arena = diags->arena, .diff = diff},
-        .plan = plan,
-        .management = management};
+    struct lq_arena *const arena = diags->arena;
+    const uint64_t until = lq_now_millis() + STALE_MILLIS;
+    struct lq_policies policies;
+    struct lq_diff found = {.counts = {0}};
     enum lq_status status = LQ_OK;
 
     if (!lq_live_has_quorum(live, plan) ||
@@ -115,13 +85,19 @@ enum lq_status lq_diff_reported(struct lq_management *management,
                         LQ_DOES_REPORTS_DELIVERY_LIMIT)) {
         return LQ_OK;
     }
-    status = lq_policies_init(&check.policies, live,
-                              lq_pcre_matcher(diags->arena), diags->arena);
-    if (status == LQ_OK) {
-        status = compare_reports(&check, diags);
+    status = lq_policies_init(&policies, live, lq_pcre_matcher(arena), arena);
+    while (status == LQ_OK) {
+        const bool is_last = lq_now_millis() >= until;
+
+        status = compare_reports(management, plan, &policies, arena, &found);
+        if (is_last || found.findings.count == 0) {
+            break;
+        }
+        (void)poll(NULL, 0, POLL_MILLIS);
     }
-    if (status == LQ_OK) {
-        status = lq_diff_order(plan, diags->arena, diff);
+    for (size_t i = 0; i < found.findings.count; ++i) {
+        lq_diff_add(diff, lq_diff_at(&found, i), arena);
     }
-    return lq_arena_status(diags->arena, status);
+    return lq_arena_status(
+        arena, status == LQ_OK ? lq_diff_order(plan, arena, diff) : status);
 }
