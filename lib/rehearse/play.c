@@ -23,11 +23,6 @@ struct source {
     const struct lq_logical *logical; /* NULL: it is not planned */
 };
 
-static struct lq_arena *arena_of(const struct lq_player *player)
-{
-    return player->play->diags->arena;
-}
-
 static void let_go(struct lq_player *player, uint64_t tag)
 {
     lq_player_fail(player, lq_consumer_ack(player->consumer, tag, false));
@@ -36,9 +31,9 @@ static void let_go(struct lq_player *player, uint64_t tag)
 static void join(struct lq_player *player, struct source source)
 {
     const char *const tag =
-        lq_format(arena_of(player), "%zu", player->sources.count);
+        lq_format(player->diags->arena, "%zu", player->sources.count);
 
-    if (lq_array_add(&player->sources, &source, arena_of(player))) {
+    if (lq_array_add(&player->sources, &source, player->diags->arena)) {
         lq_player_fail(player,
                        lq_consumer_join(player->consumer, source.queue, tag));
     }
@@ -80,7 +75,7 @@ static void hand_off(struct lq_player *player, const struct arrival *arrival,
 
     part->sent = lq_now_millis();
     part->deadline = part->sent + part->proof->ttl_millis +
-                     player->play->tolerance_millis + PATIENCE_MILLIS;
+                     player->rehearsal->tolerance_millis + PATIENCE_MILLIS;
     lq_player_publish(player, &message,
                       (struct lq_sending){purpose, owner, to, arrival->tag, 0});
 }
@@ -93,7 +88,7 @@ static void take_back(struct lq_player *player, const struct arrival *arrival)
     part->proof->took_millis = lq_now_millis() - part->sent;
     part->proof->returned = true;
     part->state = LQ_PART_BACK;
-    lq_judge_return(part, &arrival->letter, player->play->tolerance_millis,
+    lq_judge_return(part, &arrival->letter, player->rehearsal->tolerance_millis,
                     lq_pulse_longest(&player->pulse, part->sent));
     if (part->last) {
         hand_off(player, arrival, LQ_TO_DIE);
@@ -169,7 +164,7 @@ static void take_delivery(struct lq_player *player,
 
     lq_letter_read(&delivery->message, "", &arrival.letter);
     if (!source || !lq_probe_read(&arrival.letter, &arrival.probe) ||
-        arrival.probe.proof >= player->play->count) {
+        arrival.probe.proof >= player->rehearsal->count) {
         let_go(player, delivery->tag); /* somebody else's */
         return;
     }
@@ -203,7 +198,7 @@ static void consume(struct lq_player *player, uint64_t until)
             take_delivery(player, &delivery);
             lq_player_hear(player, 0);
         } else if (delivery.kind == LQ_CONSUMER_CLOSED) {
-            (void)lq_error(player->play->diags, NULL,
+            (void)lq_error(player->diags, NULL,
                            "the broker delivers no more messages: %s",
                            delivery.shown);
             lq_player_fail(player, LQ_REFUSED);
@@ -216,10 +211,10 @@ static void consume(struct lq_player *player, uint64_t until)
 /* Gives up on what is overdue, and calls the hooks. */
 static void look(struct lq_player *player)
 {
-    const struct lilyq_hooks *const hooks = player->play->hooks;
+    const struct lilyq_hooks *const hooks = player->rehearsal->hooks;
     const uint64_t now = lq_now_millis();
 
-    for (size_t i = 0; i < player->play->count; ++i) {
+    for (size_t i = 0; i < player->rehearsal->count; ++i) {
         struct lq_part *const part = &player->parts[i];
         const bool is_bucket = part->proof->kind == LQ_PROOF_BUCKET;
 
@@ -238,8 +233,8 @@ static void look(struct lq_player *player)
         lq_player_settle(player, part);
     }
     if (hooks->progress) {
-        hooks->progress(hooks->data, player->play->count - player->open,
-                        player->play->count);
+        hooks->progress(hooks->data, player->rehearsal->count - player->open,
+                        player->rehearsal->count);
     }
     if (hooks->stop && hooks->stop(hooks->data)) {
         lq_player_fail(player, LQ_REFUSED);
@@ -273,23 +268,22 @@ static int by_delay(const void *a, const void *b)
 
 static enum lq_status cast(struct lq_player *player)
 {
-    const struct lq_play *const play = player->play;
-
-    player->parts =
-        lq_alloc_array(arena_of(player), play->count, sizeof(*player->parts));
+    player->parts = lq_alloc_array(
+        player->diags->arena, player->rehearsal->count, sizeof(*player->parts));
     player->order =
-        lq_alloc_array(arena_of(player), play->count, sizeof(struct lq_part *));
+        lq_alloc_array(player->diags->arena, player->rehearsal->count,
+                       sizeof(struct lq_part *));
     if (!player->order) {
         return LQ_NOMEM;
     }
-    for (size_t i = 0; i < play->count; ++i) {
+    for (size_t i = 0; i < player->rehearsal->count; ++i) {
         struct lq_part *const part = &player->parts[i];
-        struct lq_proof *const proof = &play->proofs[i];
+        struct lq_proof *const proof = &player->rehearsal->proofs[i];
         const struct lq_logical *const logical = proof->logical;
 
         player->order[i] = part;
         part->proof = proof;
-        part->arena = arena_of(player);
+        part->arena = player->diags->arena;
         if (proof->bucket) {
             part->attempt = attempt_of(logical, proof->bucket);
             part->last =
@@ -302,7 +296,8 @@ static enum lq_status cast(struct lq_player *player)
                           part->event_id);
     }
     /* those that wait longest begin first */
-    qsort(player->order, play->count, sizeof(struct lq_part *), by_delay);
+    qsort(player->order, player->rehearsal->count, sizeof(struct lq_part *),
+          by_delay);
     return LQ_OK;
 }
 
@@ -318,7 +313,7 @@ static void begin(struct lq_player *player, struct lq_part *part)
 
     lq_player_open(player, part,
                    part->proof->kind == LQ_PROOF_DEAD_LETTERS
-                       ? longest + player->play->tolerance_millis +
+                       ? longest + player->rehearsal->tolerance_millis +
                              3 * (uint64_t)PATIENCE_MILLIS
                        : PATIENCE_MILLIS);
     if (part->proof->kind != LQ_PROOF_MAIN) {
@@ -342,8 +337,8 @@ static void begin(struct lq_player *player, struct lq_part *part)
 /* Begins as many as the broker takes without making others late. */
 static void begin_more(struct lq_player *player)
 {
-    while (player->begun < player->play->count && player->status == LQ_OK &&
-           player->unconfirmed < FLIGHT_MOST) {
+    while (player->begun < player->rehearsal->count &&
+           player->status == LQ_OK && player->unconfirmed < FLIGHT_MOST) {
         while (player->arrived < player->begun &&
                (!player->order[player->arrived]->open ||
                 player->order[player->arrived]->state != LQ_PART_BEGUN)) {
@@ -374,7 +369,7 @@ static void run(struct lq_player *player)
     uint64_t next_look = 0;
 
     begin_more(player);
-    while ((player->open > 0 || player->begun < player->play->count) &&
+    while ((player->open > 0 || player->begun < player->rehearsal->count) &&
            player->status == LQ_OK) {
         const uint64_t now = lq_now_millis();
 
@@ -391,7 +386,7 @@ static void run(struct lq_player *player)
 /* Consumes all queues that are to get messages, and waits until that is so. */
 static void join_all(struct lq_player *player)
 {
-    const struct lq_scenery *const scenery = player->play->scenery;
+    const struct lq_scenery *const scenery = &player->rehearsal->scenery;
     const struct lq_topology *const plan = scenery->plan;
     const char *const *const strays = scenery->strays.items;
     struct lq_answer joined; /* a refusal comes with the next delivery, too */
@@ -412,7 +407,7 @@ static void join_all(struct lq_player *player)
 /* Fills the queues of one kind. */
 static void fill_all(struct lq_player *player, enum lq_proof_kind kind)
 {
-    for (size_t i = 0; i < player->play->count && player->status == LQ_OK;
+    for (size_t i = 0; i < player->rehearsal->count && player->status == LQ_OK;
          ++i) {
         struct lq_part *const part = &player->parts[i];
 
@@ -428,43 +423,46 @@ static void fill_all(struct lq_player *player, enum lq_proof_kind kind)
     run(player);
 }
 
-/* Finds the DLQs that are still there: to consume another would end it all. */
-static struct lq_answer *find_queues(struct lq_player *player)
+enum lq_status lq_request_each(const struct lq_connection *connection,
+                               enum lq_request_kind kind,
+                               const struct lq_queue *queues, size_t count,
+                               struct lq_diags *diags, struct lq_answer **out)
 {
-    const struct lq_play *const play = player->play;
-    struct lq_answer *const answers =
-        lq_alloc_array(arena_of(player), play->count, sizeof(*answers));
-    struct lq_queue *const queues =
-        lq_alloc_array(arena_of(player), play->count, sizeof(*queues));
-    struct lq_stages stages = {.diags = play->diags};
-    enum lq_status status = lq_stages_reserve(&stages, play->count);
+    struct lq_stages stages = {.diags = diags};
+    enum lq_status status = LQ_OK;
 
+    *out = lq_alloc_array(diags->arena, count, sizeof(**out));
+    status = lq_stages_reserve(&stages, count);
     if (status == LQ_OK) {
-        status = lq_amqp_open(play->connection, play->diags, &stages.broker);
+        status = lq_amqp_open(connection, diags, &stages.broker);
     }
-    for (size_t i = 0; i < play->count && status == LQ_OK; ++i) {
-        if (play->proofs[i].kind == LQ_PROOF_DEAD_LETTERS) {
-            queues[i].name = play->proofs[i].logical->dead_letter_queue;
-            lq_stages_add(
-                &stages,
-                (struct lq_request){LQ_CHECK_QUEUE, {.queue = &queues[i]}},
-                &answers[i]);
-        }
+    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
+        lq_stages_add(&stages, (struct lq_request){kind, {.queue = &queues[i]}},
+                      *out + i);
     }
     if (status == LQ_OK) {
-        status = lq_stages_run(&stages, false);
+        status = lq_stages_run(&stages, kind == LQ_DELETE_QUEUE);
     }
     lq_amqp_close(stages.broker);
-    lq_player_fail(player, status);
-    return answers;
+    return status;
 }
 
 /* Takes all dead letters, and sends them back. */
 static void replay_all(struct lq_player *player)
 {
-    const struct lq_answer *const answers = find_queues(player);
+    const struct lq_topology *const plan = player->rehearsal->scenery.plan;
+    struct lq_queue *const dlqs = lq_alloc_array(
+        player->diags->arena, plan->logical_count, sizeof(*dlqs));
+    struct lq_answer *answers = NULL;
 
-    for (size_t i = 0; i < player->play->count && player->status == LQ_OK;
+    for (size_t i = 0; dlqs && i < plan->logical_count; ++i) {
+        dlqs[i].name = plan->logicals[i].dead_letter_queue;
+    }
+    /* to consume a DLQ that is gone would end it all */
+    lq_player_fail(player, lq_request_each(player->connection, LQ_CHECK_QUEUE,
+                                           dlqs, plan->logical_count,
+                                           player->diags, &answers));
+    for (size_t i = 0; i < player->rehearsal->count && player->status == LQ_OK;
          ++i) {
         struct lq_part *const part = &player->parts[i];
         const struct lq_logical *const logical = part->proof->logical;
@@ -472,7 +470,7 @@ static void replay_all(struct lq_player *player)
         if (part->proof->kind != LQ_PROOF_DEAD_LETTERS || part->letters == 0) {
             continue;
         }
-        if (answers[i].kind != LQ_DONE) {
+        if (answers[logical - plan->logicals].kind != LQ_DONE) {
             lq_part_fault(part, "queue '%s' is gone",
                           logical->dead_letter_queue);
             continue;
@@ -486,17 +484,19 @@ static void replay_all(struct lq_player *player)
     run(player);
 }
 
-enum lq_status lq_play(const struct lq_play *play)
+enum lq_status lq_play(const struct lq_rehearsal *rehearsal,
+                       const struct lq_connection *connection,
+                       struct lq_diags *diags)
 {
-    struct lq_player player = {.play = play};
+    struct lq_player player = {
+        .rehearsal = rehearsal, .connection = connection, .diags = diags};
 
     lq_arena_init(&player.scratch);
     lq_array_init(&player.sendings, sizeof(struct lq_sending));
     lq_array_init(&player.sources, sizeof(struct source));
     player.status = cast(&player);
     if (player.status == LQ_OK) {
-        player.status =
-            lq_consumer_open(play->connection, play->diags, &player.consumer);
+        player.status = lq_consumer_open(connection, diags, &player.consumer);
     }
     if (player.status == LQ_OK) {
         join_all(&player);
@@ -520,5 +520,5 @@ enum lq_status lq_play(const struct lq_play *play)
     fill_all(&player, LQ_PROOF_MAIN);
     lq_player_disconnect(&player);
     lq_arena_free(&player.scratch);
-    return lq_arena_status(play->diags->arena, player.status);
+    return lq_arena_status(diags->arena, player.status);
 }

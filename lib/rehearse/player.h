@@ -38,7 +38,9 @@ struct lq_pulse {
 };
 
 struct lq_player {
-    const struct lq_play *play;
+    const struct lq_rehearsal *rehearsal;
+    const struct lq_connection *connection; /* for links that carry messages */
+    struct lq_diags *diags;
     struct lq_arena scratch; /* of one message */
     struct lq_consumer *consumer;
     struct lq_mover mover;

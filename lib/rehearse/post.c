@@ -19,7 +19,7 @@ void lq_player_fail(struct lq_player *player, enum lq_status status)
 void lq_player_open(struct lq_player *player, struct lq_part *part,
                     uint64_t millis)
 {
-    const uint64_t tolerance = player->play->tolerance_millis;
+    const uint64_t tolerance = player->rehearsal->tolerance_millis;
 
     player->open += !part->open;
     part->open = true;
@@ -90,8 +90,7 @@ void lq_player_publish(struct lq_player *player,
     struct lq_message *const copy =
         lq_array_add(&player->messages, message, &player->outbox);
 
-    if (!lq_array_add(&player->sendings, &sending,
-                      player->play->diags->arena) ||
+    if (!lq_array_add(&player->sendings, &sending, player->diags->arena) ||
         !copy || player->scratch.failed) {
         lq_player_fail(player, LQ_NOMEM);
         return;
@@ -318,7 +317,6 @@ enum lq_status lq_player_connect(struct lq_player *player)
 {
     static const struct lq_mover_callbacks callbacks = {.prepare = prepare,
                                                         .record = record};
-    const struct lq_play *const play = player->play;
     enum lq_status status = LQ_OK;
 
     lq_arena_init(&player->outbox);
@@ -326,11 +324,11 @@ enum lq_status lq_player_connect(struct lq_player *player)
     player->mover = (struct lq_mover){
         .callbacks = &callbacks,
         .data = player,
-        .hooks = play->hooks,
-        .arena = play->diags->arena,
+        .hooks = player->rehearsal->hooks,
+        .arena = player->diags->arena,
         .pace = {.window = WINDOW, .flight = WINDOW, .until = LQ_NEVER},
         .keep_going = true};
-    status = lq_publisher_open(play->connection, play->diags,
+    status = lq_publisher_open(player->connection, player->diags,
                                &player->mover.publisher);
     return status == LQ_OK ? lq_mover_start(&player->mover) : status;
 }
@@ -338,7 +336,7 @@ enum lq_status lq_player_connect(struct lq_player *player)
 void lq_player_disconnect(struct lq_player *player)
 {
     /* what is still unconfirmed has been judged by its deadline */
-    lq_arena_note(player->play->diags->arena,
+    lq_arena_note(player->diags->arena,
                   lq_mover_finish(&player->mover, LQ_REFUSED));
     lq_publisher_close(player->mover.publisher);
     lq_arena_free(&player->outbox);
@@ -355,7 +353,7 @@ void lq_player_hear(struct lq_player *player, uint64_t until)
         lq_player_fail(player, lq_mover_step(mover, until));
     }
     if (player->status == LQ_OK && mover->reason) {
-        (void)lq_error(player->play->diags, NULL,
+        (void)lq_error(player->diags, NULL,
                        "the broker takes no more messages: %s", mover->reason);
     }
     if (mover->stop != LILYQ_DLQ_NO_STOP) {

@@ -14,9 +14,6 @@
 #define ADDED_MOST 512 /* bytes that headers of a failure take */
 #define TRIES_MOST 4096
 
-static const char kinds[LQ_PROBE_KIND_COUNT] = {
-    [LQ_PROBE] = 'p', [LQ_FILLER] = 'f'};
-
 void lq_probe_event_id(const struct lq_logical *logical,
                        const struct lq_bucket *bucket, uint32_t attempt,
                        size_t number, char out[LQ_EVENT_ID_TEXT])
@@ -73,14 +70,13 @@ struct lq_message lq_probe_message(const struct lq_probe *probe,
     uint8_t *end = NULL;
 
     if (!table) {
-        return (struct lq_message){{NULL, 0}, {NULL, 0}, {NULL, 0}, {NULL, 0}};
+        return (struct lq_message){0};
     }
     end = lq_put_text(table + 4, LQ_EVENT_ID, probe->event_id);
     end = lq_put_text(end, LQ_SCHEMA_VERSION, "1");
     end = lq_put_text(end, LQ_CONTENT_KIND, "lilyq-rehearsal");
-    end = lq_put_text(
-        end, IDENTITY,
-        lq_format(arena, "%zu%c", probe->proof, kinds[probe->kind]));
+    end = lq_put_text(end, IDENTITY,
+                      lq_format(arena, "%zu%c", probe->proof, probe->kind));
     end = put_retries(end, probe->retries);
     properties.parts[LQ_HEADERS] = close_table(table, end);
     properties.parts[LQ_CONTENT_TYPE] = short_text("application/json", arena);
@@ -91,19 +87,11 @@ struct lq_message lq_probe_message(const struct lq_probe *probe,
 
 static bool read_identity(struct lq_bytes text, struct lq_probe *out)
 {
-    size_t number = 0;
-
     for (size_t i = 0; i + 1 < text.length; ++i) {
-        number = number * 10 + (size_t)(text.at[i] - '0');
+        out->proof = out->proof * 10 + (size_t)(text.at[i] - '0');
+        out->kind = (enum lq_probe_kind)text.at[i + 1];
     }
-    for (unsigned i = 0; text.length > 1 && i < LQ_PROBE_KIND_COUNT; ++i) {
-        if (text.at[text.length - 1] == (uint8_t)kinds[i]) {
-            out->kind = (enum lq_probe_kind)i;
-            out->proof = number;
-            return true;
-        }
-    }
-    return false;
+    return out->kind == LQ_PROBE || out->kind == LQ_FILLER;
 }
 
 bool lq_probe_read(const struct lq_letter *letter, struct lq_probe *out)
@@ -152,7 +140,7 @@ struct lq_message lq_probe_hand_off(const struct lq_letter *letter,
     struct lq_field field;
 
     if (!table || !lq_probe_read(letter, &before)) {
-        return (struct lq_message){{NULL, 0}, {NULL, 0}, {NULL, 0}, {NULL, 0}};
+        return (struct lq_message){0};
     }
     end = table + 4;
     while (lq_fields_next(&fields, &field)) {

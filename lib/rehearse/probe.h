@@ -13,11 +13,10 @@
 
 #define LQ_EVENT_ID_TEXT 37 /* bytes of an event id, with its NUL */
 
-/* What a message of a rehearsal is for. */
+/* What a message of a rehearsal is for, as its header says it. */
 enum lq_probe_kind {
-    LQ_PROBE,  /* it goes through the topology */
-    LQ_FILLER, /* it takes up room in a queue */
-    LQ_PROBE_KIND_COUNT
+    LQ_PROBE = 'p', /* it goes through the topology */
+    LQ_FILLER = 'f' /* it takes up room in a queue */
 };
 
 /* Where a message is published to. */

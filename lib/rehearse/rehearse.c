@@ -86,30 +86,16 @@ static void strike(const struct lq_rehearsal *rehearsal,
     struct lq_connection again = *connection;
     struct lq_arena arena;
     struct lq_diags unheard;
-    struct lq_stages stages = {.diags = &unheard};
     struct lq_answer *answers = NULL;
-    enum lq_status status = LQ_OK;
 
     lq_arena_init(&arena);
     lq_diags_init(&unheard, &arena);
     again.stop = NULL;
     again.barrier = NULL;
     again.deadline = lq_now_millis() + STRIKE_MILLIS;
-    answers = lq_alloc_array(&arena, set->queue_count, sizeof(*answers));
-    status = lq_stages_reserve(&stages, set->queue_count);
-    if (status == LQ_OK) {
-        status = lq_amqp_open(&again, &unheard, &stages.broker);
-    }
-    for (size_t i = 0; i < set->queue_count && status == LQ_OK; ++i) {
-        lq_stages_add(
-            &stages,
-            (struct lq_request){LQ_DELETE_QUEUE, {.queue = &set->queues[i]}},
-            &answers[i]);
-    }
-    if (status == LQ_OK) {
-        lq_arena_note(&arena, lq_stages_run(&stages, true));
-    }
-    lq_amqp_close(stages.broker);
+    lq_arena_note(&arena,
+                  lq_request_each(&again, LQ_DELETE_QUEUE, set->queues,
+                                  set->queue_count, &unheard, &answers));
     lq_arena_free(&arena);
 }
 
@@ -122,13 +108,6 @@ static enum lq_status perform(struct lq_rehearsal *rehearsal,
     const struct lq_connection *used = NULL;
     struct lq_connection carrying;
     struct lq_broker *broker = NULL;
-    struct lq_play play = {.scenery = &rehearsal->scenery,
-                           .proofs = rehearsal->proofs,
-                           .count = rehearsal->count,
-                           .tolerance_millis = rehearsal->tolerance_millis,
-                           .connection = &carrying,
-                           .hooks = rehearsal->hooks,
-                           .diags = diags};
     enum lq_status status =
         lq_route_open(route, rehearsal->hooks, diags, &used, &broker);
 
@@ -145,7 +124,7 @@ static enum lq_status perform(struct lq_rehearsal *rehearsal,
     if (status == LQ_OK) {
         /* the user may do anything in the scratch virtual host */
         carrying.barrier = lq_barrier_new("amq.direct", "lilyq", diags->arena);
-        status = lq_play(&play);
+        status = lq_play(rehearsal, &carrying, diags);
     }
     if (rehearsal->broker && lq_scratch_is_online(scratch)) {
         strike(rehearsal, &carrying);
@@ -189,48 +168,37 @@ static bool explains(const struct lq_finding *finding,
 }
 
 /*
- * Finds what the real virtual host has to do with a failure. What makes the
+ * Finds what the real virtual host has to do with each failure. What makes the
  * broker delete something may take longer than a rehearsal: it is one, too.
  */
-static void explain(struct lq_proof *proof, const struct lq_diff *diff,
-                    struct lq_arena *arena)
+static enum lq_status explain(struct lq_rehearsal *rehearsal,
+                              struct lq_arena *arena)
 {
     static const char *const later =
         "nothing was lost so far, but will be in the long run";
-    const bool failed = lq_proof_failed(proof);
-
-    for (size_t i = 0; i < diff->findings.count; ++i) {
-        const struct lq_finding *const finding = lq_diff_at(diff, i);
-
-        if ((failed || finding->removes) && explains(finding, proof)) {
-            lq_array_add(&proof->causes, &finding, arena);
-        }
-    }
-    if (!failed && proof->causes.count > 0) {
-        lq_array_add(&proof->faults, &later, arena);
-    }
-}
-
-/* Finds all that may explain something, and does so. */
-static enum lq_status explain_all(struct lq_rehearsal *rehearsal,
-                                  struct lq_arena *arena)
-{
-    struct lq_diff all;
-    struct lq_diff some = {.counts = {0}};
+    struct lq_proof *const end = rehearsal->proofs + rehearsal->count;
+    struct lq_diff diff;
     const enum lq_status status = lq_diff_all(
-        rehearsal->scenery.plan, rehearsal->scenery.live, NULL, arena, &all);
+        rehearsal->scenery.plan, rehearsal->scenery.live, NULL, arena, &diff);
 
-    lq_array_init(&some.findings, sizeof(struct lq_finding));
-    for (size_t i = 0; status == LQ_OK && i < all.findings.count; ++i) {
-        const struct lq_finding *const finding = lq_diff_at(&all, i);
+    for (size_t i = 0; status == LQ_OK && i < diff.findings.count; ++i) {
+        const struct lq_finding *const finding = lq_diff_at(&diff, i);
 
-        if (lq_finding_kind(finding->code) != LILYQ_MISSING) {
-            lq_diff_add(&some, finding, arena);
+        if (lq_finding_kind(finding->code) == LILYQ_MISSING) {
+            continue;
+        }
+        for (struct lq_proof *at = rehearsal->proofs; at < end; ++at) {
+            if ((lq_proof_failed(at) || finding->removes) &&
+                explains(finding, at)) {
+                lq_array_add(&at->causes, &finding, arena);
+            }
         }
     }
-    for (size_t i = 0; status == LQ_OK && i < rehearsal->count; ++i) {
-        explain(&rehearsal->proofs[i], &some, arena);
-        rehearsal->failed += lq_proof_failed(&rehearsal->proofs[i]);
+    for (struct lq_proof *at = rehearsal->proofs; at < end; ++at) {
+        if (!lq_proof_failed(at) && at->causes.count > 0) {
+            lq_array_add(&at->faults, &later, arena);
+        }
+        rehearsal->failed += lq_proof_failed(at);
     }
     return lq_arena_status(arena, status);
 }
@@ -269,7 +237,7 @@ enum lq_status lq_rehearse(struct lq_rehearsal *rehearsal,
     closed = lq_scratch_close(&scratch);
     status = status == LQ_OK ? closed : status;
     if (status == LQ_OK) {
-        status = explain_all(rehearsal, diags->arena);
+        status = explain(rehearsal, diags->arena);
     }
     rehearsal->millis = lq_now_millis() - began;
     return status;

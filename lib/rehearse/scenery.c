@@ -1,9 +1,9 @@
 #include "rehearse/scenery.h"
 
 #include "base/text.h"
+#include "live/planned.h"
 #include "model/names.h"
 #include "json/dump.h"
-#include "json/parse.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -72,23 +72,6 @@ static void *copy(struct lq_arena *arena, const void *items, size_t count,
     return copied;
 }
 
-/* The logical queues, none of which is external. */
-static struct lq_logical *adapt_logicals(const struct lq_topology *plan,
-                                         struct lq_arena *arena)
-{
-    struct lq_logical *const logicals =
-        copy(arena, plan->logicals, plan->logical_count, sizeof(*logicals));
-    struct lq_entry *const entries =
-        lq_alloc_array(arena, plan->logical_count, sizeof(*entries));
-
-    for (size_t i = 0; logicals && entries && i < plan->logical_count; ++i) {
-        entries[i] = *logicals[i].entry;
-        entries[i].topology_ownership = LQ_FRAMEWORK_MANAGED;
-        logicals[i].entry = &entries[i];
-    }
-    return logicals;
-}
-
 static void adapt_queue(const struct lq_scenery *scenery,
                         struct lq_queue *queue, struct lq_arena *arena)
 {
@@ -111,11 +94,9 @@ static bool is_other(const struct lq_live_exchange *exchange)
 }
 
 /* What is declared: exchanges that are other than planned stay as they are. */
-static enum lq_status build_set(struct lq_scenery *scenery,
-                                struct lq_arena *arena)
+static void build_set(struct lq_scenery *scenery, struct lq_arena *arena)
 {
     const struct lq_topology *const plan = scenery->plan;
-    struct lq_logical *const logicals = adapt_logicals(plan, arena);
     struct lq_exchange *const exchanges =
         copy(arena, plan->exchanges, plan->exchange_count, sizeof(*exchanges));
     struct lq_queue *const queues =
@@ -124,7 +105,7 @@ static enum lq_status build_set(struct lq_scenery *scenery,
         copy(arena, plan->bindings, plan->binding_count, sizeof(*bindings));
 
     if (arena->failed) {
-        return LQ_NOMEM;
+        return;
     }
     for (size_t i = 0; i < plan->exchange_count; ++i) {
         exchanges[i].ownership =
@@ -133,20 +114,16 @@ static enum lq_status build_set(struct lq_scenery *scenery,
                 : LQ_FRAMEWORK_MANAGED;
     }
     for (size_t i = 0; i < plan->queue_count; ++i) {
-        queues[i].logical = &logicals[queues[i].logical - plan->logicals];
         queues[i].ownership = LQ_FRAMEWORK_MANAGED;
         adapt_queue(scenery, &queues[i], arena);
     }
     for (size_t i = 0; i < plan->binding_count; ++i) {
-        bindings[i].logical = &logicals[bindings[i].logical - plan->logicals];
         bindings[i].ownership = LQ_FRAMEWORK_MANAGED;
     }
     scenery->set = *plan;
-    scenery->set.logicals = logicals;
     scenery->set.exchanges = exchanges;
     scenery->set.queues = queues;
     scenery->set.bindings = bindings;
-    return lq_arena_status(arena, LQ_OK);
 }
 
 /* The search for what messages of the plan can reach. */
@@ -227,18 +204,6 @@ static bool is_taken(struct reach *reach, const struct lq_live_binding *binding)
                                                   binding->destination));
 }
 
-static void reach_binding(struct reach *reach,
-                          const struct lq_live_binding *binding)
-{
-    lq_array_add(&reach->bindings, &binding, reach->arena);
-    if (binding->to_exchange) {
-        reach_exchange(reach, binding->destination);
-    } else if (note(&reach->queues, binding->destination)) {
-        lq_array_add(&reach->scenery->strays, &binding->destination,
-                     reach->arena);
-    }
-}
-
 /* Notes what is planned. */
 static void begin_reach(struct reach *reach)
 {
@@ -265,7 +230,7 @@ static void begin_reach(struct reach *reach)
 }
 
 /* Follows bindings until none leads to another exchange. */
-static enum lq_status find_reach(struct reach *reach)
+static void find_reach(struct reach *reach)
 {
     const struct lq_live *const live = reach->scenery->live;
     bool *const taken =
@@ -278,45 +243,42 @@ static enum lq_status find_reach(struct reach *reach)
             const struct lq_live_binding *const binding =
                 lq_live_binding_at(live, i);
 
-            if (!taken[i] && is_taken(reach, binding)) {
-                taken[i] = true;
-                reach_binding(reach, binding);
+            if (taken[i] || !is_taken(reach, binding)) {
+                continue;
+            }
+            taken[i] = true;
+            lq_array_add(&reach->bindings, &binding, reach->arena);
+            if (binding->to_exchange) {
+                reach_exchange(reach, binding->destination);
+            } else if (note(&reach->queues, binding->destination)) {
+                lq_array_add(&reach->scenery->strays, &binding->destination,
+                             reach->arena);
             }
         }
     }
-    return lq_arena_status(reach->arena, LQ_OK);
 }
 
-/* The value of an argument, with times scaled. */
-static json_t *pack_value(const struct lq_scenery *scenery,
-                          const struct lq_live_argument *argument)
-{
-    const bool is_time = lq_str_equal(argument->key, "message-ttl") ||
-                         lq_str_equal(argument->key, "expires");
-
-    if (argument->type == LQ_LIVE_STRING) {
-        return lq_json_string(argument->text);
-    }
-    if (is_time && argument->type == LQ_LIVE_INTEGER && argument->number > 0) {
-        return lq_json_unsigned(
-            lq_scenery_millis(scenery->scale, (uint64_t)argument->number));
-    }
-    return json_incref(lq_json_try(argument->text, strlen(argument->text),
-                                   LQ_JSON_EXACT, scenery->live->arena));
-}
-
-/* Like the next functions, it returns a new reference, or NULL: out of memory.
+/*
+ * Arguments, with times scaled. Like the next functions, it returns a new
+ * reference, or NULL: out of memory.
  */
 static json_t *pack_arguments(const struct lq_scenery *scenery,
                               const struct lq_live_arguments *arguments)
 {
-    json_t *object = json_object();
+    struct lq_argument *const table =
+        lq_planned_table_of(arguments, scenery->live->arena);
 
-    for (size_t i = 0; i < arguments->count; ++i) {
-        object = lq_json_with(object, arguments->items[i].key,
-                              pack_value(scenery, &arguments->items[i]));
+    for (size_t i = 0; table && i < arguments->count; ++i) {
+        struct lq_argument *const at = &table[i];
+
+        if ((lq_str_equal(at->key, "message-ttl") ||
+             lq_str_equal(at->key, "expires")) &&
+            at->type == LQ_INT64 && at->number > 0) {
+            at->number = (int64_t)lq_scenery_millis(scenery->scale,
+                                                    (uint64_t)at->number);
+        }
     }
-    return object;
+    return table ? lq_arguments_json(table, arguments->count) : NULL;
 }
 
 static json_t *pack_policy(const struct lq_scenery *scenery,
@@ -423,7 +385,6 @@ enum lq_status lq_scenery_build(struct lq_scenery *scenery,
                                 struct lq_arena *arena)
 {
     struct reach reach = {.scenery = scenery, .arena = arena};
-    enum lq_status status = build_set(scenery, arena);
 
     lq_map_init(&reach.exchanges, arena);
     lq_map_init(&reach.planned, arena);
@@ -431,12 +392,11 @@ enum lq_status lq_scenery_build(struct lq_scenery *scenery,
     lq_array_init(&reach.others, sizeof(const struct lq_live_exchange *));
     lq_array_init(&reach.bindings, sizeof(const struct lq_live_binding *));
     lq_array_init(&scenery->strays, sizeof(const char *));
-    if (status == LQ_OK) {
-        status = find_reach(&reach);
-    }
-    if (status == LQ_OK) {
+    build_set(scenery, arena);
+    find_reach(&reach);
+    if (!arena->failed) {
         scenery->before = lq_json_print(pack_before(&reach), 0, arena);
         scenery->after = lq_json_print(pack_after(&reach), 0, arena);
     }
-    return lq_arena_status(arena, status);
+    return lq_arena_status(arena, LQ_OK);
 }

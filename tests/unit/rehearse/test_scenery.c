@@ -81,8 +81,7 @@ static void everything_is_declared_whoever_owns_it(void **state)
 {
     const struct lq_scenery scenery = build(*state, 1, NOTHING);
 
-    assert_int_equal(lq_owner(scenery.set.queues[0].logical),
-                     LQ_FRAMEWORK_MANAGED);
+    assert_int_equal(scenery.set.queues[0].ownership, LQ_FRAMEWORK_MANAGED);
     assert_int_equal(scenery.set.exchanges[0].ownership, LQ_FRAMEWORK_MANAGED);
     assert_false(scenery.set.queues[0].auto_delete);
 }
