@@ -158,8 +158,9 @@ static void leave_behind(const struct change *change, const struct lq_live *new)
             continue;
         }
         about.reweights = false;
-        about.place = about.logical ? NULL : &removed;
+        about.place = &removed;
         if (about.logical) {
+            about.place = NULL;
             about.logical =
                 lq_map_get(&change->new_logicals, about.logical->entry->name);
         }
