@@ -412,7 +412,7 @@ static void account(struct adviser *it)
     for (size_t i = 0; i < it->diff->findings.count; ++i) {
         struct lq_finding *const at = &findings[i];
 
-        if (at->advice) {
+        if (at->advice || at->resource == LQ_VHOST) {
             continue;
         }
         if (lq_map_get(&renamed, at->name)) {

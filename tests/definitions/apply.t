@@ -68,7 +68,7 @@ refused 4 "'max-length' would" "$tight" "${managed[@]}" --policies
 changed=$(policy exception full 1 'overflow: "reject-publish"')
 refused 4 "change it with '--policies'" "$changed" "${managed[@]}"
 run "$lilyq" diff --url "$url" "${managed[@]}" d.json
-has "$err" '--policies d.json' 'diff advises the same'
+like "$err" 'lilyq sync .* d.json$' 'diff advises sync, which needs no such flag'
 jq '{policies}' d.json >policies.json
 run "$lilyq" diff --url "$url" policies.json
 like "$status $err" '^2 .*AMQP shows no object' 'policies alone are never in sync over AMQP'
