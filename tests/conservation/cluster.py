@@ -54,7 +54,7 @@ LAG = """Store = {rabbitmq_metadata, node()},
         erlang:resume_process(whereis(Process)),
         receive stop -> ok after 20 -> Lag() end end))."""
 # With another cookie for its peers, neither side can connect again.
-CUT_OFF = """persistent_term:put(peers, rabbit_nodes:list_members() -- [node()]),
+CUT_OFF = """persistent_term:put(peers, nodes()),
     [{erlang:set_cookie(Peer, cut), erlang:disconnect_node(Peer)}
      || Peer <- persistent_term:get(peers)]"""
 RECONNECT = """[{erlang:set_cookie(Peer, erlang:get_cookie()), net_adm:ping(Peer)}
