@@ -78,7 +78,7 @@ set_policy policies short '^temporary[.]' '"message-ttl": 1'
 set_policy operator-policies unused '^capped[.]' '"expires": 1000'
 shovel feed outbox shovelled
 api POST "bindings/$vhost/e/out/q/outbox" '{"routing_key": "theirs"}'
-api POST "bindings/$vhost/e/amq.topic/q/log" '{"routing_key": "audit"}'
+api POST "bindings/$vhost/e/amq.topic/q/idle" '{"routing_key": "audit"}'
 moved=(brief hashed federated shovelled named parked temporary capped)
 fill 5 "${moved[@]}" passing
 change='(.queues[] | select(.name != "outbox" and .name != "fails").arguments)
@@ -101,7 +101,8 @@ for reason in "'log' is of type 'stream'" "'session' is auto-delete" \
     "exchange 'out': type is"; do
     has "$err" "$reason" "one run says: $reason"
 done
-like "$err" "'log' is of type[^:]*:[^:]*deleting it also deletes[^:]*:[^:]*'amq.topic'" \
+like "$err" "'log' is of type[^:]*:[^:]*the stream's policy" 'a stream gets its retention by a policy'
+like "$err" "'idle' is deleted[^:]*:[^:]*deleting it also deletes[^:]*:[^:]*'amq.topic'" \
     "advice to delete a queue names others' bindings"
 is "$(grep -o 'has no safe way' <<<"$err" | wc -l)" 2 'for federation and shovels there is no recipe'
 
