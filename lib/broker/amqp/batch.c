@@ -9,6 +9,7 @@
 #define ALARMS_REPORTED 3 /* each of the first ones */
 #define TALK_MOST 200     /* alarms and their ends with no answer in between */
 #define REOPEN_MOST 10
+#define UNFORMED_MOST 2 /* times that a batch repeats after LQ_NOT_FORMED */
 #define TICK_MILLIS 50
 #define STOP_TIMEOUT_MILLIS 5000 /* for what is in flight when told to stop */
 #define READ_WINDOW                                                            \
@@ -116,8 +117,15 @@ static enum lq_status take_close(struct lq_flight *flight,
     if (denial.code == AMQP_NOT_ALLOWED && strstr(text, CHANNELS) &&
         !strstr(text, "limit of 0") && !strstr(text, "limit of (0)") &&
         link->reopened < REOPEN_MOST) {
-        link->short_of_channels = true;
+        link->overloaded = true;
         link->channel_limit = last_number(text);
+        return LQ_LOST;
+    }
+    /* The broker closes when all channels have ended, and has then removed the
+       queue that it could not start. A disk that stalled may have recovered. */
+    if (denial.code == AMQP_INTERNAL_ERROR && strstr(text, LQ_NOT_FORMED) &&
+        flight->sending && flight->unformed++ < UNFORMED_MOST) {
+        link->overloaded = true;
         return LQ_LOST;
     }
     link->unspeakable = find_unspeakable(flight);
@@ -390,7 +398,7 @@ enum lq_status lq_amqp_run(struct lq_broker *broker,
                             broker->foreign);
     }
     status = run_flight(&flight);
-    while (status == LQ_LOST && link->short_of_channels) {
+    while (status == LQ_LOST && link->overloaded) {
         /* declaring something twice does no harm */
         status = lq_amqp_reopen(link);
         if (status == LQ_OK) {

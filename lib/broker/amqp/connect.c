@@ -263,7 +263,7 @@ enum lq_status lq_amqp_reopen(struct lq_link *link)
     hang_up(link);
     (void)nanosleep(&pause, NULL);
     link->blocked = false;
-    link->short_of_channels = false;
+    link->overloaded = false;
     link->limited = true;
     ++link->reopened;
     for (size_t i = 0; i < LQ_CHANNELS; ++i) {

@@ -24,6 +24,10 @@
 /* The same for messages, whose headers must fit in one frame. */
 #define LQ_MESSAGE_FRAME_MAX (16 * 1024 * 1024)
 
+/* In the broker's refusal of a quorum queue that did not start: it elected no
+   leader within 5 s for each member, or its name on disk is taken. */
+#define LQ_NOT_FORMED "cluster_not_formed"
+
 enum lq_channel_state {
     LQ_CHANNEL_CLOSED,
     LQ_CHANNEL_OPENING, /* channel.open was sent */
@@ -104,9 +108,9 @@ struct lq_link {
     bool needs_passphrase; /* a key file turned out to */
     struct lq_channel channels[LQ_CHANNELS];
     size_t channel_count;        /* usable ones */
-    bool short_of_channels;      /* the peer closed it: too many channels */
+    bool overloaded; /* the peer closed it, but may do less at once */
     size_t channel_limit;        /* what the peer allows; 0: it did not say */
-    bool limited;                /* it was short of channels at some time */
+    bool limited;                /* it was overloaded at some time */
     size_t reopened;             /* times since the last answer */
     amqp_table_entry_t *entries; /* scratch for arguments */
     size_t entry_capacity;
@@ -120,8 +124,7 @@ enum lq_status lq_amqp_open_carrier(const struct lq_connection *connection,
                                     struct lq_link **out) LQ_CHECK;
 
 /*
- * Reopens, with fewer channels, a connection that the peer closed because it
- * had one too many. As lq_amqp_open().
+ * Reopens an `overloaded` connection with fewer channels. As lq_amqp_open().
  */
 enum lq_status lq_amqp_reopen(struct lq_link *link) LQ_CHECK;
 
@@ -323,6 +326,7 @@ struct lq_flight {
     bool sending;  /* false once nothing more is to be sent */
     bool quiet;    /* requests ask for no answer of their own */
     size_t doubts; /* channels with requests in doubt */
+    unsigned unformed; /* how often the broker said LQ_NOT_FORMED */
 };
 
 /*
