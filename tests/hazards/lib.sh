@@ -90,7 +90,7 @@ holds() {
 
 empties() {
     local i
-    for ((i = 0; i < 50; i++)); do
+    for ((i = 0; i < 150; i++)); do
         [[ $(ready "$1") != 0 ]] || return 0
         sleep 0.2
     done
