@@ -102,8 +102,10 @@ static enum exit_code prepare(struct invocation *invocation,
 
 static enum exit_code run_command(struct invocation *invocation)
 {
-    static const struct stepping migrate = {"migrate", "migrated", NULL,
-                                            lilyq_migrate, prepare};
+    static const struct stepping migrate = {.verb = "migrate",
+                                            .done = "migrated",
+                                            .act = lilyq_migrate,
+                                            .prepare = prepare};
 
     return options_agree(invocation, &confirm_option, &option_no_confirm)
                ? steps_run(invocation, migrate)

@@ -163,8 +163,12 @@ static enum exit_code prepare(struct invocation *invocation,
 
 static enum exit_code run_command(struct invocation *invocation)
 {
-    static const struct stepping prune = {"prune", "pruned", agree, lilyq_prune,
-                                          prepare};
+    static const struct stepping prune = {.verb = "prune",
+                                          .done = "pruned",
+                                          .advises_bounds = true,
+                                          .agree = agree,
+                                          .act = lilyq_prune,
+                                          .prepare = prepare};
 
     return can_agree(invocation) ? steps_run(invocation, prune) : EXIT_INVALID;
 }

@@ -87,8 +87,8 @@ static enum exit_code prepare(struct invocation *invocation,
 
 static enum exit_code run_command(struct invocation *invocation)
 {
-    static const struct stepping sync = {"sync", "synced", NULL, lilyq_sync,
-                                         prepare};
+    static const struct stepping sync = {
+        .verb = "do", .done = "synced", .act = lilyq_sync, .prepare = prepare};
     size_t most = 0;
 
     if (!acting_count(invocation, &max_deletions_option, 0, &most) ||
@@ -115,10 +115,9 @@ const struct command cmd_sync = {
     .about =
         "Lists everything that it will create, change, replace and delete, and "
         "asks once. It then does what 'lilyq migrate', 'lilyq apply' and "
-        "'lilyq "
-        "prune' would do, and compares again: exit 0 means in sync. A replaced "
-        "queue keeps its messages; stop its consumers first. If any part would "
-        "be refused, nothing is written.\n"
+        "'lilyq prune' would do, and compares again: exit 0 means in sync. A "
+        "replaced queue keeps its messages; stop its consumers first. If any "
+        "part would be refused, nothing is written.\n"
         "\n"
         "It deletes only what 'lilyq prune' would with the same options: an "
         "entry or object that left the file stays, unless --against names the "

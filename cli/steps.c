@@ -175,14 +175,13 @@ static enum exit_code conclude(struct invocation *invocation,
     case LILYQ_STEPS_DRY:
     case LILYQ_STEPS_DONE:
         if (report->steps == 0) {
-            report_note(invocation, "nothing to %s on %s",
-                        stepping->act == lilyq_sync ? "do" : stepping->verb,
+            report_note(invocation, "nothing to %s on %s", stepping->verb,
                         steps_place(arena, report));
         } else if (report->ending == LILYQ_STEPS_DRY) {
             report_note(invocation, "would take %s on %s",
                         lq_counted(arena, report->steps, "step"),
                         steps_place(arena, report));
-            if (stepping->act == lilyq_prune) {
+            if (stepping->advises_bounds) {
                 report_note(invocation,
                             "to delete %s, use '--expect %zu --max-steps %zu'",
                             steps_deletions(invocation), report->queues,

@@ -24,8 +24,9 @@ extern const struct option_row option_no_confirm;
 
 /* A command that takes steps. */
 struct stepping {
-    const char *verb; /* "migrate" */
+    const char *verb; /* what follows "nothing to": "migrate" */
     const char *done; /* "migrated" */
+    bool advises_bounds; /* a dry run names '--expect' and '--max-steps' */
     /*
      * Whether to take the steps that a dry run has found, if there are any;
      * says why not. NULL: nobody has to agree.

@@ -91,8 +91,6 @@ static void choose_parts(struct sync_run *run,
             }
         }
     }
-    run->request.migrate.removes_extras =
-        run->request.migrate.publishers_stopped;
     run->prunes |= drift->diff.counts[LILYQ_UNEXPECTED] > 0 ||
                    renames->count > 0 || run->request.prune.against ||
                    run->request.prune.only;
@@ -275,6 +273,7 @@ static enum lq_status begin(struct sync_run *run)
 
     job->wanted = request->diff.wanted = request->apply.wanted = &run->wanted;
     request->migrate.updates_policies = request->apply.updates_policies = true;
+    request->migrate.removes_extras = request->migrate.publishers_stopped;
     request->migrate.dropped = &request->apply.dropped;
     request->apply.records.update = true;
     request->apply.migrated = &run->migrated;
