@@ -516,13 +516,7 @@ enum lq_status lq_parameter_guard(struct lq_records_job *records,
         }
         if (status == LQ_OK && json_object_get(value, "dest-exchange")) {
             if (!after.arena) {
-                status = lq_live_of(plan, arena, &after);
-                lq_live_add_missing(&after, live);
-                after.vhost = live->vhost;
-                after.policies =
-                    lq_live_with_policies(live, plan->policies,
-                                          plan->policy_count, arena)
-                        .policies;
+                status = lq_live_as_planned(plan, live, arena, &after);
             }
             status =
                 lq_worse(status, lq_shovel_discards(consent->backlogs, value,

@@ -1,7 +1,6 @@
 #include "migrate/capacity.h"
 
 #include "base/text.h"
-#include "live/planned.h"
 #include "migrate/temporary.h"
 #include "policy/risk.h"
 #include "policy/transition.h"
@@ -589,8 +588,8 @@ static bool loses_way_out(const struct lq_flows *flows,
     lq_arena_init(&scratch);
     if (has_way_out(before, flows->input->live, &migration->present,
                     &scratch) &&
-        lq_live_of(flows->input->plan, &scratch, &deployed) == LQ_OK) {
-        lq_live_add_missing(&deployed, flows->input->live);
+        lq_live_as_planned(flows->input->plan, flows->input->live, &scratch,
+                           &deployed) == LQ_OK) {
         loses = !has_way_out(after, &deployed, &migration->future, &scratch);
     }
     lq_arena_note(flows->arena, lq_arena_status(&scratch, LQ_OK));

@@ -177,38 +177,6 @@ static void find_sources(struct exchange_checker *checker)
     }
 }
 
-/* `live` once all that the plan manages is as planned. LQ_OK or LQ_NOMEM. */
-static enum lq_status find_future(const struct lq_topology *plan,
-                                  const struct lq_live *live,
-                                  struct lq_live *out)
-{
-    struct lq_arena *const arena = live->arena;
-    const struct lq_live model =
-        lq_live_with_policies(live, plan->policies, plan->policy_count, arena);
-    struct lq_live planned;
-
-    if (lq_live_of(plan, arena, &planned) != LQ_OK) {
-        return LQ_NOMEM;
-    }
-    lq_live_init_like(out, &model, arena);
-    for (size_t i = 0; i < plan->exchange_count; ++i) {
-        if (plan->exchanges[i].ownership != LQ_EXTERNAL) {
-            lq_live_add_planned_exchange(out, &plan->exchanges[i]);
-        }
-    }
-    for (size_t i = 0; i < plan->queue_count; ++i) {
-        if (plan->queues[i].ownership != LQ_EXTERNAL) {
-            lq_arena_note(
-                arena, lq_live_add_queue(
-                           out, lq_live_queue(&planned, plan->queues[i].name)));
-        }
-    }
-    /* the plan does not know the types and arguments of external objects */
-    lq_live_add_missing(out, live);
-    lq_live_add_missing(out, &planned);
-    return lq_arena_status(arena, LQ_OK);
-}
-
 /* Refuses if the plan leaves the dead letters of a source without a route. */
 static enum lq_status
 check_dead_letter_routes(const struct exchange_checker *checker,
@@ -220,8 +188,8 @@ check_dead_letter_routes(const struct exchange_checker *checker,
     struct lq_arena *const arena = checker->arena;
     struct lq_live future;
     struct lq_queue_graph graph;
-    enum lq_status status =
-        find_future(changes->input->plan, &checker->session->live, &future);
+    enum lq_status status = lq_live_as_planned(
+        changes->input->plan, &checker->session->live, arena, &future);
 
     if (status == LQ_OK) {
         status = lq_queue_graph_build(&future, matcher, arena, &graph);

@@ -2,7 +2,6 @@
 
 #include "base/text.h"
 #include "graph/graph.h"
-#include "live/planned.h"
 #include "policy/transition.h"
 
 #include <string.h>
@@ -130,10 +129,10 @@ static const char *dead_letter_source(const struct lq_migration_input *input,
     struct lq_live deployed;
     struct lq_queue_graph graph;
 
-    if (lq_live_of(input->plan, arena, &deployed) != LQ_OK) {
+    if (lq_live_as_planned(input->plan, input->live, arena, &deployed) !=
+        LQ_OK) {
         return NULL;
     }
-    lq_live_add_missing(&deployed, input->live);
     deployed.policies = migration->future.live->policies;
     if (lq_queue_graph_build(&deployed, migration->future.matcher, arena,
                              &graph) != LQ_OK ||

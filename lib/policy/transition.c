@@ -58,7 +58,11 @@ void lq_live_init_like(struct lq_live *live, const struct lq_live *model,
     live->operator_policies = model->operator_policies;
 }
 
-void lq_live_add_missing(struct lq_live *to, const struct lq_live *from)
+/*
+ * Adds the exchanges and queues that `to` lacks, and all bindings: a binding
+ * that both have does no harm twice. The arena of `to` notes a lack of memory.
+ */
+static void add_missing(struct lq_live *to, const struct lq_live *from)
 {
     struct lq_live_exchange *const *const exchanges = from->exchanges.items;
     struct lq_live_queue *const *const queues = from->queues.items;
@@ -84,6 +88,54 @@ void lq_live_add_missing(struct lq_live *to, const struct lq_live *from)
     }
 }
 
+/* As lq_live_of(); a queue without a type gets the default type of `live`. */
+static enum lq_status planned_in(const struct lq_topology *plan,
+                                 const struct lq_live *live,
+                                 struct lq_arena *arena, struct lq_live *out)
+{
+    if (lq_live_of(plan, arena, out) != LQ_OK) {
+        return LQ_NOMEM;
+    }
+    for (size_t i = 0; live->default_queue_type && i < plan->queue_count; ++i) {
+        if (!lq_queue_type_name(&plan->queues[i])) {
+            lq_live_queue(out, plan->queues[i].name)->type =
+                live->default_queue_type;
+        }
+    }
+    return LQ_OK;
+}
+
+enum lq_status lq_live_as_planned(const struct lq_topology *plan,
+                                  const struct lq_live *live,
+                                  struct lq_arena *arena, struct lq_live *out)
+{
+    const struct lq_live model =
+        lq_live_with_policies(live, plan->policies, plan->policy_count, arena);
+    struct lq_live planned;
+
+    lq_live_init_like(out, &model, arena);
+    if (planned_in(plan, live, arena, &planned) != LQ_OK) {
+        return LQ_NOMEM;
+    }
+    for (size_t i = 0; i < plan->exchange_count; ++i) {
+        if (plan->exchanges[i].ownership != LQ_EXTERNAL) {
+            lq_live_add_planned_exchange(out, &plan->exchanges[i]);
+        }
+    }
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        const char *const name = plan->queues[i].name;
+
+        if (plan->queues[i].ownership != LQ_EXTERNAL) {
+            lq_arena_note(
+                arena, lq_live_add_queue(out, lq_live_queue(&planned, name)));
+        }
+    }
+    /* the plan does not know the types and arguments of external objects */
+    add_missing(out, live);
+    add_missing(out, &planned);
+    return lq_arena_status(arena, LQ_OK);
+}
+
 /* `live` with the policies that the writes concern as its `policies`. */
 static struct lq_live written_side(const struct lq_transition *transition,
                                    const struct lq_live *live)
@@ -107,23 +159,15 @@ static void find_after(struct lq_transition *transition,
     struct lq_live planned;
     struct lq_live all;
 
-    lq_arena_note(arena, lq_live_of(plan, arena, &planned));
-    if (arena->failed) {
+    if (planned_in(plan, before, arena, &planned) != LQ_OK) {
         return;
-    }
-    for (size_t i = 0; before->default_queue_type && i < plan->queue_count;
-         ++i) {
-        if (!lq_queue_type_name(&plan->queues[i])) {
-            lq_live_queue(&planned, plan->queues[i].name)->type =
-                before->default_queue_type;
-        }
     }
     for (size_t i = 0; i < transition->write_count; ++i) {
         list[i] = *transition->writes[i].wanted;
     }
     lq_live_init_like(&all, before, arena);
-    lq_live_add_missing(&all, before);
-    lq_live_add_missing(&all, &planned);
+    add_missing(&all, before);
+    add_missing(&all, &planned);
     all = written_side(transition, &all);
     all = lq_live_with_policies(&all, list, transition->write_count, arena);
     transition->after = written_side(transition, &all);

@@ -91,9 +91,13 @@ void lq_live_init_like(struct lq_live *live, const struct lq_live *model,
                        struct lq_arena *arena);
 
 /*
- * Adds the exchanges and queues that `to` lacks, and all bindings: one that
- * both have does no harm twice. A lack of memory is noted in the arena of `to`.
+ * What `live` holds once the plan's policies are set, and all that the plan
+ * manages is declared or replaced. Nothing is deleted, and an external object
+ * stays as it is. `out` borrows from `live`. LQ_OK or LQ_NOMEM.
  */
-void lq_live_add_missing(struct lq_live *to, const struct lq_live *from);
+enum lq_status lq_live_as_planned(const struct lq_topology *plan,
+                                  const struct lq_live *live,
+                                  struct lq_arena *arena,
+                                  struct lq_live *out) LQ_CHECK;
 
 #endif

@@ -7,34 +7,24 @@
 enum lq_status lq_live_deployed(const struct lq_topology *declared,
                                 const struct lq_live *live, struct lq_live *out)
 {
-    struct lq_arena *const arena = live->arena;
-    const struct lq_live future = lq_live_with_policies(
-        live, declared->policies, declared->policy_count, arena);
-    struct lq_live planned;
-
-    if (lq_live_of(declared, arena, &planned) != LQ_OK) {
+    if (lq_live_as_planned(declared, live, live->arena, out) != LQ_OK) {
         return LQ_NOMEM;
     }
     for (size_t i = 0; i < declared->queue_count; ++i) {
         const char *const name = declared->queues[i].name;
         const struct lq_live_queue *const now = lq_live_queue(live, name);
-        struct lq_live_queue *const then = lq_live_queue(&planned, name);
+        struct lq_live_queue *const then = lq_live_queue(out, name);
 
-        then->counted = true;
-        then->messages = now ? now->messages : 0;
-        if (!lq_queue_type_name(&declared->queues[i]) &&
-            live->default_queue_type) {
-            then->type = live->default_queue_type;
+        if (then != now) {
+            then->counted = true;
+            then->messages = now ? now->messages : 0;
         }
     }
-    lq_live_init_like(out, &future, arena);
-    lq_live_add_missing(out, &planned);
-    lq_live_add_missing(out, live);
     out->source = live->source;
     out->shovels = live->shovels;
     out->shovels_by_queue = live->shovels_by_queue;
     out->shovels_denied = live->shovels_denied;
-    return lq_arena_status(arena, LQ_OK);
+    return LQ_OK;
 }
 
 /* The last step that creates or deletes each object, by its name or id. */

@@ -7,8 +7,8 @@
 #include "records/records.h"
 
 /*
- * `live` once all of `declared` is there. Those queues keep their messages, and
- * an unknown count becomes 0. LQ_OK or LQ_NOMEM.
+ * As lq_live_as_planned(), with the shovels. A declared queue keeps its
+ * messages, and an unknown count of them becomes 0.
  */
 enum lq_status lq_live_deployed(const struct lq_topology *declared,
                                 const struct lq_live *live,
