@@ -40,21 +40,30 @@ static const struct option_row *const options[] = {&yes_option,
                                                    &steps_no_lock_option,
                                                    NULL};
 
-static bool agree(struct invocation *invocation,
-                  const struct lilyq_steps_report *found)
+/* Whether the steps that were found exceed '--max-deletions'; says so. */
+static bool deletes_too_much(struct invocation *invocation)
 {
     size_t most = SIZE_MAX;
 
     (void)acting_count(invocation, &max_deletions_option, 0, &most);
+    if (info_count(invocation, LILYQ_INFO_DELETION_COUNT) <= most) {
+        return false;
+    }
+    report_error(invocation,
+                 "found %s to delete, more than '--max-deletions %zu'; "
+                 "nothing was changed",
+                 steps_deletions(invocation), most);
+    return true;
+}
+
+static bool agree(struct invocation *invocation,
+                  const struct lilyq_steps_report *found)
+{
     if (!steps_reviewed(invocation) &&
         !(invocation->reporter.quiet && option_text(invocation, &yes_option))) {
         steps_show(invocation);
     }
-    if (info_count(invocation, LILYQ_INFO_DELETION_COUNT) > most) {
-        report_error(invocation,
-                     "found %s to delete, more than '--max-deletions %zu'; "
-                     "nothing was changed",
-                     steps_deletions(invocation), most);
+    if (deletes_too_much(invocation)) {
         return false;
     }
     if (steps_reviewed(invocation) || option_text(invocation, &yes_option)) {
@@ -90,6 +99,7 @@ static enum exit_code run_command(struct invocation *invocation)
     static const struct stepping sync = {
         .verb = "do", .done = "synced", .act = lilyq_sync, .prepare = prepare};
     size_t most = 0;
+    enum exit_code code = EXIT_DONE;
 
     if (!acting_count(invocation, &max_deletions_option, 0, &most) ||
         !(option_text(invocation, &option_whole_file) ||
@@ -105,7 +115,11 @@ static enum exit_code run_command(struct invocation *invocation)
             "-o json', review the file, and pass it with '--steps'; or use "
             "'--yes'");
     }
-    return steps_run(invocation, sync);
+    code = steps_run(invocation, sync);
+    return code == EXIT_DRIFT && steps_dry(invocation) &&
+                   deletes_too_much(invocation)
+               ? EXIT_CONFLICT
+               : code;
 }
 
 const struct command cmd_sync = {

@@ -126,8 +126,10 @@ def deletes_nothing_that_appears_after_the_review(test):
 def deletes_only_what_prune_would(test):
     document = definitions(queue("jobs"), policies=BEFORE["policies"])
     deploy(test)
-    result = run(test, document, "sync", "--yes", "--owns-vhost", "--max-deletions", "2", status=4)
-    assert "found 2 bindings, 1 queue to delete" in result.stderr, result
+    for how in "--dry-run", "--yes":
+        result = run(test, document, "sync", how, "--owns-vhost", "--max-deletions", "2", status=4)
+        assert "found 2 bindings, 1 queue to delete" in result.stderr, result
+    run(test, document, "sync", "--dry-run", "--owns-vhost", "--max-deletions", "3", status=3)
     run(test, document, "sync", "--yes", "--max-deletions", "1")
     assert "old" in test.vhost.topology().queues
     run(test, document, "sync", "--yes", "--owns-vhost")
