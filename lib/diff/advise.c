@@ -326,6 +326,7 @@ static bool plan_prune(struct adviser *it, const struct lq_topology *plan,
     if (status == LQ_OK) {
         status = lq_prune(&about, &unheard, &it->steps);
     }
+    lq_arena_note(it->arena, status);
     return status != LQ_NOMEM && !find_busy(it, &deployed) && status == LQ_OK;
 }
 
