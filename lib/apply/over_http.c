@@ -10,7 +10,7 @@
 /* Objects in one request: it stays well within the API's size and time. */
 #define IMPORT_MAX 100
 #define REPEATS_MOST 2   /* further imports of a queue that did not appear */
-#define PAUSE_MILLIS 500 /* before the next listing: another node may lag */
+#define PAUSE_MILLIS 500 /* before the second: another node may lag */
 
 /* Imports the declarations among the requests. The others only wait. */
 static enum lq_status import(const struct lq_http_broker *api,
@@ -51,56 +51,82 @@ static enum lq_status import(const struct lq_http_broker *api,
     return status;
 }
 
-/* Sets `names` to the queues that the virtual host has. */
-static enum lq_status list_queues(const struct lq_client *client,
-                                  struct lq_map *names)
+/* Whether a queue may be a quorum queue, and does not expire by itself. */
+static bool needs_check(const struct lq_request *request)
+{
+    const struct lq_queue *const queue = request->of.queue;
+
+    return request->kind == LQ_DECLARE_QUEUE && queue->durable &&
+           (!lq_queue_type_name(queue) || lq_queue_is_quorum(queue)) &&
+           !lq_argument_find(queue->arguments, queue->argument_count,
+                             "x-expires");
+}
+
+/* Reads the names of all queues of the virtual host, or one queue's name. */
+static enum lq_status read_queues(const struct lq_client *client,
+                                  const char *name, json_t **out)
 {
     struct lq_arena *const arena = client->diags->arena;
-    json_t *rows = NULL;
-    const enum lq_status status = lq_management_json(
+
+    return lq_management_json(
         client->management,
-        lq_format(arena, "queues/%s?disable_stats=true&columns=name",
-                  lq_url_encode(arena, client->vhost)),
-        LQ_JSON_REQUIRED, &rows);
+        lq_format(arena, "queues/%s%s%s?disable_stats=true&columns=name",
+                  lq_url_encode(arena, client->vhost), name ? "/" : "",
+                  name ? lq_url_encode(arena, name) : ""),
+        name ? LQ_JSON_IF_OK : LQ_JSON_REQUIRED, out);
+}
 
-    lq_map_init(names, arena);
-    for (size_t i = 0; i < json_array_size(rows); ++i) {
-        json_t *const row = json_array_get(rows, i);
+/* Imports a missing queue until it appears, and answers its request. */
+static enum lq_status import_again(const struct lq_http_broker *api,
+                                   const struct lq_request *request,
+                                   struct lq_answer *answer)
+{
+    enum lq_status status = LQ_OK;
+    json_t *found = NULL;
 
-        (void)lq_map_keep(names, lq_json_get_text(row, "name", ""), row);
+    for (int i = 0; status == LQ_OK && !found && i < REPEATS_MOST; ++i) {
+        (void)poll(NULL, 0, i * PAUSE_MILLIS);
+        status = import(api, request, 1);
+        if (status == LQ_OK) {
+            status = read_queues(api->client, request->of.queue->name, &found);
+        }
     }
-    return lq_arena_status(arena, status);
+    if (status == LQ_OK) {
+        answer->kind = found ? LQ_DONE : LQ_DENIED;
+        answer->text = found ? NULL
+                             : "its import did not create the queue; the "
+                               "broker's log has the cause";
+    }
+    return status;
 }
 
 /*
  * An import succeeds even if the broker gives up a quorum queue that does not
- * start. Imports each missing queue again, and denies a queue that stays away.
+ * start, so such a request stays LQ_UNKNOWN until the API shows the queue.
  */
-static enum lq_status confirm_queues(const struct lq_http_broker *api,
-                                     const struct lq_batch *batch, size_t count)
+static enum lq_status check_queues(const struct lq_http_broker *api,
+                                   const struct lq_batch *batch)
 {
-    enum lq_status status = LQ_OK;
-    bool repeats = true;
+    struct lq_map names = {.arena = api->client->diags->arena};
+    json_t *rows = NULL;
+    enum lq_status status = read_queues(api->client, NULL, &rows);
 
-    for (unsigned round = 0; status == LQ_OK && repeats; ++round) {
-        struct lq_map names;
+    for (size_t i = 0; i < json_array_size(rows); ++i) {
+        json_t *const row = json_array_get(rows, i);
 
-        (void)poll(NULL, 0, round > 0 ? PAUSE_MILLIS : 0);
-        status = list_queues(api->client, &names);
-        repeats = false;
-        for (size_t i = 0; status == LQ_OK && i < count; ++i) {
-            if (lq_map_get(&names, batch->requests[i].of.queue->name)) {
-                continue;
-            }
-            if (round < REPEATS_MOST) {
-                repeats = true;
-                status = import(api, &batch->requests[i], 1);
-            } else {
-                batch->answers[i] = (struct lq_answer){
-                    .kind = LQ_DENIED,
-                    .text = "its import did not create the queue; the broker's "
-                            "log has the cause"};
-            }
+        (void)lq_map_keep(&names, lq_json_get_text(row, "name", ""), row);
+    }
+    status = lq_arena_status(names.arena, status);
+    for (size_t i = 0; status == LQ_OK && i < batch->count; ++i) {
+        struct lq_answer *const answer = &batch->answers[i];
+
+        if (answer->kind != LQ_UNKNOWN) {
+            continue;
+        }
+        if (lq_map_get(&names, batch->requests[i].of.queue->name)) {
+            answer->kind = LQ_DONE;
+        } else {
+            status = import_again(api, &batch->requests[i], answer);
         }
     }
     return status;
@@ -112,6 +138,7 @@ enum lq_status lq_http_broker_run(struct lq_broker *broker,
     const struct lq_http_broker *const api = (struct lq_http_broker *)broker;
     enum lq_status status = LQ_OK;
     size_t done = 0;
+    bool checks = false;
 
     for (size_t i = 0; i < batch->count; ++i) {
         batch->answers[i] = (struct lq_answer){.kind = LQ_UNSENT};
@@ -123,12 +150,12 @@ enum lq_status lq_http_broker_run(struct lq_broker *broker,
 
         status = import(api, batch->requests + done, end - done);
         for (; done < end; ++done) {
-            batch->answers[done].kind = status == LQ_OK ? LQ_DONE : LQ_UNKNOWN;
+            const bool is_sure =
+                status == LQ_OK && !needs_check(&batch->requests[done]);
+
+            batch->answers[done].kind = is_sure ? LQ_DONE : LQ_UNKNOWN;
+            checks |= !is_sure;
         }
     }
-    if (status == LQ_OK && done > 0 &&
-        batch->requests[0].kind == LQ_DECLARE_QUEUE) {
-        status = confirm_queues(api, batch, done);
-    }
-    return status;
+    return status == LQ_OK && checks ? check_queues(api, batch) : status;
 }

@@ -166,6 +166,8 @@ const char *lq_reason_text(const struct lq_request *request,
             refusal.exchange ? "exchange" : "queue",
             lq_shown(arena, refusal.name), lq_shown(arena, refusal.vhost));
     }
-    return lq_format(arena, "%s: the broker refuses%s%s (%d)", what,
-                     *words ? ": " : "", lq_shown(arena, words), answer->code);
+    return lq_format(arena, "%s: the broker refuses%s%s%s", what,
+                     *words ? ": " : "", lq_shown(arena, words),
+                     answer->code ? lq_format(arena, " (%d)", answer->code)
+                                  : "");
 }

@@ -69,6 +69,13 @@ is "$(api POST "queues/$vhost/q/get" '{"count": 9, "ackmode": "ack_requeue_false
     "encoding": "auto"}' | jq -r '.[].payload')" kept 'with the message'
 
 new_vhost
+describe q quorum
+jq '.queues[0].arguments = {"x-expires": 1}' definitions.json >expiring.json
+mv expiring.json definitions.json
+import
+exits 0 'a queue that has expired since its import is no failure'
+
+new_vhost
 describe of_q quorum
 apply definitions.json
 vhost+=_of
@@ -76,5 +83,6 @@ at_exit "api DELETE vhosts/$vhost"
 describe q quorum
 import
 exits 5 'a queue that no import creates fails the run'
-has "$err" "queue 'q': the broker refuses: its import did not create the queue" 'which names it'
+has "$err" "queue 'q': the broker refuses: its import did not create the queue; the broker's log has the cause"$'\n' \
+    'which names it'
 done_testing
