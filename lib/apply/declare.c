@@ -92,6 +92,7 @@ static enum lq_status catch_up(struct lq_job *job,
     enum lq_status status = LQ_NOMEM;
 
     if (barrier) {
+        job->stages.barrier = barrier;
         stages.hooks.progress = NULL;
         lq_stages_add(
             &stages, (struct lq_request){LQ_UNBIND_QUEUE, {.binding = barrier}},

@@ -97,16 +97,17 @@ static void blocked(void *data, const char *reason)
     }
 }
 
-/* Gives each answer to its taker; true if some request was not sent. */
+/* Gives each answer to its taker; true if some request has none. */
 static bool hand_out(const struct lq_stages *stages)
 {
-    bool unsent = false;
+    bool unanswered = false;
 
     for (size_t i = 0; i < stages->count; ++i) {
         *stages->takers[i] = stages->answers[i];
-        unsent = unsent || stages->answers[i].kind == LQ_UNSENT;
+        unanswered |= stages->answers[i].kind == LQ_UNSENT ||
+                      stages->answers[i].kind == LQ_UNKNOWN;
     }
-    return unsent;
+    return unanswered;
 }
 
 enum lq_status lq_stages_run(struct lq_stages *stages, bool writes)
@@ -117,12 +118,13 @@ enum lq_status lq_stages_run(struct lq_stages *stages, bool writes)
         .answers = stages->answers,
         .writes = writes,
         .max_in_flight = stages->max_in_flight,
+        .barrier = stages->barrier,
         .tick = tick,
         .blocked = blocked,
         .data = stages,
     };
     enum lq_status status = LQ_OK;
-    bool unsent = false;
+    bool unanswered = false;
 
     if (stages->diags->arena->failed) {
         return LQ_NOMEM; /* what is asked may lack a name */
@@ -134,7 +136,7 @@ enum lq_status lq_stages_run(struct lq_stages *stages, bool writes)
         status = stages->broker->run(stages->broker, &batch);
         stages->finished += stages->count;
     }
-    unsent = hand_out(stages);
+    unanswered = hand_out(stages);
     stages->count = 0;
-    return status == LQ_OK && unsent ? LQ_REFUSED : status;
+    return status == LQ_OK && unanswered ? LQ_REFUSED : status;
 }

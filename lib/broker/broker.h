@@ -96,6 +96,8 @@ struct lq_batch {
      */
     bool writes;
     size_t max_in_flight; /* unanswered at any time; 0: LQ_IN_FLIGHT */
+    /* Goes first if the batch must reconnect: amqp/barrier.h. May be NULL. */
+    const struct lq_binding *barrier;
     /*
      * Called several times a second with the number of answers so far; once it
      * returns true nothing more is sent. May be NULL.
@@ -118,10 +120,11 @@ struct lq_broker {
      * Fills in an answer for each request of the batch. When a denial or the
      * tick ends the sending, requests in flight are still waited for, and the
      * rest are LQ_UNSENT. LQ_OK when every answer is DONE, DENIED or, for
-     * either of these reasons, UNSENT; LQ_LOST when the connection is gone or
-     * did not answer in time (an error says why), after which nothing more can
-     * be run; LQ_NOMEM. A broker that connects only when needed may also return
-     * LQ_REFUSED or LQ_INVALID, with everything LQ_UNSENT.
+     * either of these reasons, UNSENT or UNKNOWN; LQ_LOST when the connection
+     * is gone or did not answer in time (an error says why), after which
+     * nothing more can be run; LQ_NOMEM. A broker that connects only when
+     * needed may also return LQ_REFUSED or LQ_INVALID, with everything
+     * LQ_UNSENT.
      */
     enum lq_status (*run)(struct lq_broker *broker,
                           const struct lq_batch *batch);
@@ -148,6 +151,7 @@ struct lq_stages {
     struct lq_diags *diags;
     struct lilyq_hooks hooks;
     size_t max_in_flight;   /* as in struct lq_batch */
+    const struct lq_binding *barrier; /* the same */
     bool fail_when_blocked; /* an alarm ends the run, instead of a wait */
     /* the stage being made; room for every request of any stage */
     struct lq_request *requests;
@@ -173,7 +177,7 @@ void lq_stages_add(struct lq_stages *stages, struct lq_request request,
 /*
  * Runs what was added, if anything, and hands out every answer unless it
  * returns LQ_NOMEM. `writes` is as in struct lq_batch. LQ_OK; LQ_REFUSED when
- * a stop or a denial kept some request from being sent; otherwise what the
+ * a stop or a denial left some request without an answer; otherwise what the
  * broker's run() returns.
  */
 enum lq_status lq_stages_run(struct lq_stages *stages, bool writes) LQ_CHECK;

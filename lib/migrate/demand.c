@@ -17,6 +17,7 @@ enum lq_status lq_demand(struct lq_session *session,
                      : (struct lilyq_hooks){.stop = session->hooks->stop,
                                             .data = session->hooks->data},
         .max_in_flight = demand->in_order ? 1 : 0,
+        .barrier = session->connection.barrier,
         .fail_when_blocked = true,
     };
     const size_t refused = session->refused;

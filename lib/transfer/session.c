@@ -160,7 +160,9 @@ enum lq_status lq_session_connect(struct lq_session *session)
     session->connection.stop = session->hooks->stop;
     session->connection.stop_data = session->hooks->data;
     session->stages =
-        (struct lq_stages){.broker = session->control, .diags = session->diags};
+        (struct lq_stages){.broker = session->control,
+                           .diags = session->diags,
+                           .barrier = session->connection.barrier};
     status = lq_stages_reserve(&session->stages, 1);
     if (status == LQ_OK) {
         status = lq_consumer_open(&session->connection, session->diags,
@@ -192,7 +194,7 @@ void lq_session_close(struct lq_session *session)
 void lq_session_set_barrier(struct lq_session *session, const char *exchange,
                             const char *queue)
 {
-    session->connection.barrier =
+    session->stages.barrier = session->connection.barrier =
         lq_barrier_new(exchange, queue, session->diags->arena);
 }
 

@@ -1,6 +1,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "base/version.h"
+#include "broker/amqp/barrier.h"
 #include "broker/amqp/link.h"
 
 #include <stdlib.h>
@@ -401,6 +402,11 @@ enum lq_status lq_amqp_run(struct lq_broker *broker,
     while (status == LQ_LOST && link->overloaded) {
         /* declaring something twice does no harm */
         status = lq_amqp_reopen(link);
+        if (status == LQ_OK && batch->barrier) {
+            status = lq_barrier_run(
+                broker, batch->barrier,
+                (struct lq_batch){.tick = batch->tick, .data = batch->data});
+        }
         if (status == LQ_OK) {
             status = run_flight(&flight);
         }

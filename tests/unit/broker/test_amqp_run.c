@@ -235,6 +235,71 @@ static void makes_do_with_the_channels_that_a_user_may_have(void **state)
     }
 }
 
+static const struct peer_rule not_formed = {
+    PEER_QUEUE_DECLARE,
+    0,
+    PEER_ENDS,
+    541,
+    "INTERNAL_ERROR - cluster_not_formed",
+    0};
+
+static void declares_a_queue_that_does_not_start_three_times(void **state)
+{
+    const struct peer_rule rules[] = {not_formed, not_formed, not_formed};
+    struct amqp_fixture *const fixture = *state;
+
+    for (size_t failures = 2; failures <= COUNT(rules); ++failures) {
+        struct work *const work = work_of(LQ_DECLARE_QUEUE, 1);
+
+        again(fixture);
+        fixture->peer.more = 2;
+        open_well(fixture, rules, failures);
+        assert_int_equal(run(fixture, work), failures == 2 ? LQ_OK : LQ_LOST);
+        assert_int_equal(work->answers[0].kind,
+                         failures == 2 ? LQ_DONE : LQ_DENIED);
+        end(fixture);
+        assert_int_equal(fixture->peer.requests, 3);
+    }
+}
+
+/* A load balancer may give the second connection to a node that lags. */
+static void passes_the_barrier_before_it_declares_again(void **state)
+{
+    const struct peer_rule rules[] = {
+        not_formed, {.on = PEER_QUEUE_UNBIND, .act = PEER_HANGS_UP}};
+    struct amqp_fixture *const fixture = *state;
+    struct work *const work = work_of(LQ_DECLARE_QUEUE, 1);
+
+    work->batch.barrier = &binding;
+    fixture->peer.more = 1;
+    open_well(fixture, rules, COUNT(rules));
+    assert_int_equal(run(fixture, work), LQ_LOST);
+    end(fixture);
+    assert_int_equal(fixture->peer.requests, 2);
+}
+
+/* Leaves what a stop just after a reconnection leaves. */
+static enum lq_status answer_nothing(struct lq_broker *broker,
+                                     const struct lq_batch *batch)
+{
+    (void)broker;
+    batch->answers[0].kind = LQ_UNKNOWN;
+    return LQ_OK;
+}
+
+static void fails_a_stage_with_a_request_that_has_no_answer(void **state)
+{
+    struct amqp_fixture *const fixture = *state;
+    struct lq_broker broker = {.run = answer_nothing};
+    struct lq_stages stages = {.broker = &broker,
+                               .diags = &fixture->base.diags};
+    struct lq_answer answer;
+
+    assert_int_equal(lq_stages_reserve(&stages, 1), LQ_OK);
+    lq_stages_add(&stages, request_of(LQ_DECLARE_QUEUE), &answer);
+    assert_int_equal(lq_stages_run(&stages, true), LQ_REFUSED);
+}
+
 static void asks_for_ever_fewer_channels_down_to_one(void **state)
 {
     static const char text[] = "NOT_ALLOWED - number of channels opened for "
@@ -780,6 +845,9 @@ int main(void)
         AMQP_TEST(spreads_what_writes_over_channels),
         AMQP_TEST(uses_no_more_channels_than_the_peer_has),
         AMQP_TEST(makes_do_with_the_channels_that_a_user_may_have),
+        AMQP_TEST(declares_a_queue_that_does_not_start_three_times),
+        AMQP_TEST(passes_the_barrier_before_it_declares_again),
+        AMQP_TEST(fails_a_stage_with_a_request_that_has_no_answer),
         AMQP_TEST(asks_for_ever_fewer_channels_down_to_one),
         AMQP_TEST(says_so_when_there_may_be_no_channel_at_all),
         AMQP_TEST(blames_what_a_refusal_that_ends_the_connection_names),
