@@ -1,5 +1,6 @@
 #include "api/session.h"
 
+#include "base/hooks.h"
 #include "base/text.h"
 #include "broker/check.h"
 #include "explain/figure.h"
@@ -45,18 +46,16 @@ static void announce(const struct lq_rehearsal *rehearsal,
 
         longest = delay > longest ? delay : longest;
     }
-    if (hooks->notice) {
-        hooks->notice(
-            hooks->data,
-            lq_format(arena,
-                      "rehearsing %s in virtual host '%s', for at least %s%s",
-                      lq_counted(arena, plan->bucket_count, "retry bucket"),
-                      rehearsal->scratch,
-                      lq_duration_about(
-                          lq_scenery_millis(rehearsal->scenery.scale, longest))
-                          .text,
-                      scaled));
-    }
+    lq_hooks_notice(
+        hooks,
+        lq_format(arena,
+                  "rehearsing %s in virtual host '%s', for at least %s%s",
+                  lq_counted(arena, plan->bucket_count, "retry bucket"),
+                  rehearsal->scratch,
+                  lq_duration_about(
+                      lq_scenery_millis(rehearsal->scenery.scale, longest))
+                      .text,
+                  scaled));
 }
 
 static enum lq_status rehearse(struct lilyq *run,

@@ -1,9 +1,6 @@
 #include "apply/policy_loss.h"
 
-static uint64_t lesser(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
+#include "base/quantity.h"
 
 static const struct lq_queue_contents *
 contents_of(const struct lq_risk_part *part, const struct lq_map *contents)
@@ -55,7 +52,7 @@ static struct lq_loss loss_of(const struct lq_policy_risk *risk,
     }
     return (struct lq_loss){
         true,
-        lesser(at_risk.messages, messages - lesser(messages, risk->most))};
+        lq_min(at_risk.messages, messages - lq_min(messages, risk->most))};
 }
 
 static bool is_worse(struct lq_loss a, struct lq_loss b)
@@ -135,6 +132,6 @@ struct lq_loss lq_policy_losses(const struct lq_array *risks,
         total.known &= loss.known;
         total.messages += loss.messages;
     }
-    total.messages = lesser(total.messages, distinct);
+    total.messages = lq_min(total.messages, distinct);
     return total;
 }

@@ -2,11 +2,22 @@
 #define LQ_BASE_QUANTITY_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 /* The largest values that the functions below accept. */
 #define LQ_MAX_RATE 1000000.0                          /* messages per second */
 #define LQ_MAX_SPAN (UINT64_C(365) * 24 * 3600 * 1000) /* millis */
+
+static inline uint64_t lq_min(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static inline size_t lq_min_size(size_t a, size_t b)
+{
+    return a < b ? a : b;
+}
 
 /*
  * Each reads a whole text, whatever the locale, and returns whether it is

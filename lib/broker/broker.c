@@ -1,5 +1,6 @@
 #include "broker/broker.h"
 
+#include "base/hooks.h"
 #include "base/text.h"
 
 bool lq_is_about_exchange(const struct lq_request *request)
@@ -63,19 +64,10 @@ static bool tick(void *data, size_t answered)
         hooks->progress(hooks->data, stages->finished + answered,
                         stages->total);
     }
-    if (!stages->stopped && hooks->stop && hooks->stop(hooks->data)) {
+    if (!stages->stopped && lq_hooks_stop(hooks)) {
         stages->stopped = true;
     }
     return stages->stopped;
-}
-
-static void tell(const struct lq_stages *stages, const char *text)
-{
-    const struct lilyq_hooks *const hooks = &stages->hooks;
-
-    if (hooks->notice) {
-        hooks->notice(hooks->data, text);
-    }
 }
 
 /* Waits, or lets the next tick end the run. */
@@ -84,16 +76,18 @@ static void blocked(void *data, const char *reason)
     struct lq_stages *const stages = data;
 
     if (!reason) {
-        tell(stages, "the broker is no longer blocked: resuming");
+        lq_hooks_notice(&stages->hooks,
+                        "the broker is no longer blocked: resuming");
     } else if (stages->fail_when_blocked) {
         stages->stopped = true;
         lq_error(stages->diags, NULL, "the broker is blocked by an alarm (%s)",
                  reason);
     } else {
-        tell(stages, lq_format(stages->diags->arena,
-                               "the broker is blocked by an alarm (%s): "
-                               "waiting for its end",
-                               reason));
+        lq_hooks_notice(&stages->hooks,
+                        lq_format(stages->diags->arena,
+                                  "the broker is blocked by an alarm (%s): "
+                                  "waiting for its end",
+                                  reason));
     }
 }
 

@@ -1,6 +1,7 @@
 #include "broker/client.h"
 
 #include "base/clock.h"
+#include "base/hooks.h"
 
 #include <string.h>
 
@@ -99,7 +100,7 @@ void lq_client_set_vhost(struct lq_client *client, const char *vhost)
 
 bool lq_client_is_stopped(const struct lq_client *client)
 {
-    return client->hooks->stop && client->hooks->stop(client->hooks->data);
+    return lq_hooks_stop(client->hooks);
 }
 
 const char *lq_client_api_address(const struct lq_client *client)

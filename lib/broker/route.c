@@ -1,6 +1,8 @@
 #include "broker/route.h"
 
 #include "base/clock.h"
+#include "base/hooks.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "broker/identity.h"
 #include "broker/url.h"
@@ -472,24 +474,14 @@ lq_management_addresses(struct lq_arena *arena,
 #define SLICE_MILLIS 50            /* how soon a stop is noticed */
 #define FIRST_SILENCE_MILLIS 15000 /* between two notices; then ever longer */
 
-static bool stopped(const struct lilyq_hooks *hooks)
-{
-    return hooks->stop && hooks->stop(hooks->data);
-}
-
 /* Sleeps until the moment comes or the hooks say stop. */
 static void sleep_until(uint64_t moment, const struct lilyq_hooks *hooks)
 {
     const struct timespec slice = {0, SLICE_MILLIS * 1000000L};
 
-    while (lq_now_millis() < moment && !stopped(hooks)) {
+    while (lq_now_millis() < moment && !lq_hooks_stop(hooks)) {
         (void)nanosleep(&slice, NULL);
     }
-}
-
-static uint64_t least(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
 }
 
 static uint64_t spent(const struct lq_route *route)
@@ -542,19 +534,19 @@ enum lq_status lq_persist(const struct lq_route *route,
     const struct lq_diags before = *diags;
     const unsigned whole = route->ways[0].timeout_millis;
     const uint64_t waited = route->wait_from + route->wait_millis;
-    const uint64_t limit = whole ? least(waited, whole) : waited;
+    const uint64_t limit = whole ? lq_min(waited, whole) : waited;
     struct silence silence = {.millis = FIRST_SILENCE_MILLIS};
     uint64_t pause = FIRST_PAUSE_MILLIS;
     enum lq_status status = attempt(data);
 
-    while (status == LQ_LOST && spent(route) < limit && !stopped(hooks)) {
+    while (status == LQ_LOST && spent(route) < limit && !lq_hooks_stop(hooks)) {
         tell_waiting(&silence, route->begun + limit, hooks, diags);
-        sleep_until(least(lq_now_millis() + pause, route->begun + limit),
+        sleep_until(lq_min(lq_now_millis() + pause, route->begun + limit),
                     hooks);
-        if (!has_time(route) || stopped(hooks)) {
+        if (!has_time(route) || lq_hooks_stop(hooks)) {
             return status;
         }
-        pause = least(pause * 2, LONGEST_PAUSE_MILLIS);
+        pause = lq_min(pause * 2, LONGEST_PAUSE_MILLIS);
         lq_diags_rewind(diags, &before);
         status = attempt(data);
     }
@@ -600,7 +592,7 @@ static enum lq_status try_all(void *data)
     enum lq_status status = LQ_LOST;
 
     for (size_t i = 0; i < route->count && status == LQ_LOST; ++i) {
-        if (i > 0 && (!has_time(route) || stopped(search->hooks))) {
+        if (i > 0 && (!has_time(route) || lq_hooks_stop(search->hooks))) {
             break;
         }
         search->used = &route->ways[i];
@@ -644,7 +636,7 @@ enum lq_status lq_route_go_on(const struct lq_route *route,
                                   .management = route->management};
     enum lq_status status = LQ_LOST;
 
-    if (rest.count > 0 && has_time(route) && !stopped(hooks)) {
+    if (rest.count > 0 && has_time(route) && !lq_hooks_stop(hooks)) {
         status = lq_route_open(&rest, hooks, said->diags, used, out);
     }
     if (status == LQ_OK) {

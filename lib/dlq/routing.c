@@ -108,13 +108,6 @@ static bool has_path(const struct lq_queue_node *from,
     return from == to;
 }
 
-static bool accepts(struct lq_routing_key keys, const char *key)
-{
-    return keys.is_pattern
-               ? lq_topic_match(keys.text, LQ_EXACT_KEY(key)) != LQ_MATCH_NO
-               : lq_str_equal(keys.text, key);
-}
-
 /* Whether the message arrived as the dead letters of that queue do. */
 static bool came_from(const struct origin_search *search,
                       const struct lq_queue_node *node)
@@ -133,7 +126,7 @@ static bool came_from(const struct origin_search *search,
     }
     for (const struct lq_queue_edge *edge = node->out; edge;
          edge = edge->next_out) {
-        if (edge->to == search->dlq && accepts(edge->key, key.text)) {
+        if (edge->to == search->dlq && lq_key_may_be(edge->key, key.text)) {
             return true;
         }
     }

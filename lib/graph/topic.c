@@ -1,5 +1,7 @@
 #include "graph/topic.h"
 
+#include "base/text.h"
+
 #include <string.h>
 
 /* An AMQP routing key has at most 255 bytes, which may all be dots. */
@@ -8,7 +10,8 @@
 /* How a prefix of the pattern relates to a prefix of the key. Bits. */
 enum { ACCEPTS_SOME = 1, ACCEPTS_ALL = 2, ACCEPTS_BOTH = 3 };
 
-const char *lq_topic_first_word(const char *text)
+/* "" has no word. */
+static const char *first_word(const char *text)
 {
     return *text ? text : NULL;
 }
@@ -62,7 +65,7 @@ static void advance(unsigned *row, const char *word, struct lq_routing_key key)
     size_t i = 1;
 
     row[0] = is_hash ? row[0] : 0;
-    for (const char *at = lq_topic_first_word(key.text); at;
+    for (const char *at = first_word(key.text); at;
          at = lq_topic_next_word(at), ++i) {
         const int wildcard = key.is_pattern ? lq_topic_wildcard(at) : 0;
         const unsigned above = row[i];
@@ -83,7 +86,7 @@ enum lq_match lq_topic_match(const char *pattern, struct lq_routing_key key)
     unsigned row[WORDS_MAX + 1] = {ACCEPTS_BOTH};
     size_t count = 0;
 
-    for (const char *at = lq_topic_first_word(key.text); at;
+    for (const char *at = first_word(key.text); at;
          at = lq_topic_next_word(at)) {
         if (++count > WORDS_MAX) {
             return LQ_MATCH_UNKNOWN;
@@ -92,7 +95,7 @@ enum lq_match lq_topic_match(const char *pattern, struct lq_routing_key key)
             row[count] = row[count - 1] & ACCEPTS_SOME;
         }
     }
-    for (const char *word = lq_topic_first_word(pattern); word;
+    for (const char *word = first_word(pattern); word;
          word = lq_topic_next_word(word)) {
         advance(row, word, key);
     }
@@ -100,4 +103,11 @@ enum lq_match lq_topic_match(const char *pattern, struct lq_routing_key key)
         return LQ_MATCH_YES;
     }
     return row[count] ? LQ_MATCH_UNKNOWN : LQ_MATCH_NO;
+}
+
+bool lq_key_may_be(struct lq_routing_key keys, const char *key)
+{
+    return keys.is_pattern
+               ? lq_topic_match(keys.text, LQ_EXACT_KEY(key)) != LQ_MATCH_NO
+               : lq_str_equal(keys.text, key);
 }

@@ -22,8 +22,10 @@ struct lq_routing_key lq_topic_keys(const char *pattern);
  */
 enum lq_match lq_topic_match(const char *pattern, struct lq_routing_key key);
 
-/* Words are separated by dots. NULL is the end; "" has no word. */
-const char *lq_topic_first_word(const char *text);
+/* Whether `key` may be among `keys`. */
+bool lq_key_may_be(struct lq_routing_key keys, const char *key);
+
+/* Words are separated by dots. NULL is the end. */
 const char *lq_topic_next_word(const char *word);
 
 /* Returns '*' or '#' if the word is that wildcard, otherwise 0. */

@@ -1,6 +1,7 @@
 #include "migrate/disk.h"
 
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "migrate/temporary.h"
 
@@ -30,11 +31,6 @@
 
 #define DISK_PATH "nodes?columns=name,disk_free,disk_free_limit,uptime"
 
-static uint64_t lesser(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 static const char *host_of(const char *node)
 {
     const char *const at = strchr(node, '@');
@@ -46,7 +42,7 @@ static const char *host_of(const char *node)
 static bool share_disk(const struct lq_node_disk *a,
                        const struct lq_node_disk *b)
 {
-    const uint64_t least = lesser(a->free, b->free);
+    const uint64_t least = lq_min(a->free, b->free);
 
     return a == b ||
            (a->known && b->known &&
@@ -90,10 +86,10 @@ static uint64_t need_of(const struct lq_disk_load *loads, size_t count,
         }
         freed += is_on_disk(load->home, node, needs) ? load->bytes : 0;
     }
-    total = (logs + lesser(logs, WAL_BYTES)) *
-                lesser(node->sharers, LQ_DEFAULT_MEMBERS) +
-            classic + lesser(classic, UNCOLLECTED_BYTES);
-    return total - lesser(total, freed);
+    total = (logs + lq_min(logs, WAL_BYTES)) *
+                lq_min(node->sharers, LQ_DEFAULT_MEMBERS) +
+            classic + lq_min(classic, UNCOLLECTED_BYTES);
+    return total - lq_min(total, freed);
 }
 
 void lq_disk_estimate(const struct lq_disk_load *loads, size_t count,
@@ -112,7 +108,7 @@ void lq_disk_estimate(const struct lq_disk_load *loads, size_t count,
 
 uint64_t lq_disk_room(const struct lq_node_disk *node)
 {
-    return node->known ? node->free - lesser(node->free, node->limit) : 0;
+    return node->known ? node->free - lq_min(node->free, node->limit) : 0;
 }
 
 static bool lacks_room(const struct lq_node_disk *node)

@@ -3,6 +3,7 @@
 #include "base/buffer.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/hooks.h"
 #include "base/text.h"
 #include "migrate/amqp10.h"
 #include "migrate/saved_steps.h"
@@ -201,8 +202,7 @@ enum lq_status lq_steps_job_close(struct lq_steps_job *job,
             job->options->dry_run ? LILYQ_STEPS_DRY : LILYQ_STEPS_DONE;
     } else if (status == LQ_REFUSED && report->broker &&
                report->ending == LILYQ_STEPS_UNTOUCHED &&
-               !(job->hooks && job->hooks->stop &&
-                 job->hooks->stop(job->hooks->data))) {
+               !(job->hooks && lq_hooks_stop(job->hooks))) {
         report->ending = LILYQ_STEPS_REFUSED;
     }
     lq_session_close(&job->session);

@@ -1,6 +1,7 @@
 #include "migrate/stage.h"
 
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "graph/graph.h"
 #include "letter/digest.h"
@@ -44,11 +45,6 @@ struct move {
     uint64_t nacked;
     uint64_t doubtful;
 };
-
-static uint64_t lesser(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 /* Whether the same message, with its event id and key, was moved before. */
 static bool is_duplicate(struct lq_seen *seen, const struct lq_message *message,
@@ -295,7 +291,7 @@ static uint64_t count_duplicates(const struct move *move)
     const struct lq_queue_stats *const target = &move->target_before;
     const uint64_t had = target->consumers > 0 ? move->moved : target->ready;
     const uint64_t arrived =
-        move->moved - lesser(move->moved, move->source_before.ready);
+        move->moved - lq_min(move->moved, move->source_before.ready);
 
     /* consumers may have taken what a renamed queue got twice */
     if (move->step->overlaps ||
@@ -303,10 +299,10 @@ static uint64_t count_duplicates(const struct move *move)
         return move->moved;
     }
     if (move->step->both_bound) {
-        return lesser(move->moved, had + arrived);
+        return lq_min(move->moved, had + arrived);
     }
     return move->resumes && !move->execution->rollback
-               ? lesser(lesser(move->moved, had), LQ_DRAIN_WINDOW)
+               ? lq_min(lq_min(move->moved, had), LQ_DRAIN_WINDOW)
                : 0;
 }
 
@@ -314,7 +310,7 @@ static void account(const struct move *move)
 {
     struct lq_execution *const execution = move->execution;
     const uint64_t added = count_duplicates(move) + move->doubtful;
-    const uint64_t removed = lesser(move->dropped, move->source->duplicates);
+    const uint64_t removed = lq_min(move->dropped, move->source->duplicates);
 
     move->target->took += move->moved;
     move->target->duplicates += added;

@@ -1,6 +1,7 @@
 #include "migrate/rollback.h"
 
 #include "base/clock.h"
+#include "base/hooks.h"
 #include "base/text.h"
 #include "broker/amqp/amqp.h"
 #include "broker/identity.h"
@@ -447,10 +448,7 @@ void lq_roll_back(struct lq_rollback *rollback)
 
     attempts.hooks.stop = NULL;
     attempts.hooks.progress = NULL;
-    if (attempts.hooks.notice) {
-        attempts.hooks.notice(attempts.hooks.data,
-                              "cannot finish; rolling back");
-    }
+    lq_hooks_notice(&attempts.hooks, "cannot finish; rolling back");
     lq_session_close(rollback->failed);
     try_urls_from(&attempts, 0);
     /* a node that shuts down ends its API first, and still takes connections */

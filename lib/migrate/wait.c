@@ -1,6 +1,7 @@
 #include "migrate/stage.h"
 
 #include "base/clock.h"
+#include "base/hooks.h"
 #include "base/text.h"
 
 #include <inttypes.h>
@@ -30,13 +31,6 @@ struct drain_wait {
     uint64_t guarded;
 };
 
-static void notify(const struct lq_session *session, const char *text)
-{
-    if (session->hooks->notice) {
-        session->hooks->notice(session->hooks->data, text);
-    }
-}
-
 static void begin(struct drain_wait *wait)
 {
     const struct lq_stage *const stage = wait->stage;
@@ -59,8 +53,8 @@ static void begin(struct drain_wait *wait)
         }
     }
     if (wait->drains && messages > 0) {
-        notify(
-            wait->session,
+        lq_hooks_notice(
+            wait->session->hooks,
             lq_format(arena,
                       "waiting for %s to return %s, which takes up to %" PRIu64
                       " s",
@@ -112,9 +106,9 @@ static enum lq_status check_queue(struct drain_wait *wait, size_t index)
     if (depth->fresh && depth->held.value > 0 && !wait->has_held &&
         !wait->stage->execution->rollback) {
         wait->has_held = true;
-        notify(wait->session,
-               "waiting for the broker to deliver held dead "
-               "letters, which takes up to 6 min, or delayed retries");
+        lq_hooks_notice(wait->session->hooks,
+                        "waiting for the broker to deliver held dead "
+                        "letters, which takes up to 6 min, or delayed retries");
     }
     if (wait->drains) {
         return LQ_OK;

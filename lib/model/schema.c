@@ -9,7 +9,7 @@
 static const char *const exchange_kinds[] = {"direct", NULL};
 static const char *const queue_types[] = {"classic", "quorum", NULL};
 static const char *const ownerships[] = {"framework_managed", "external", NULL};
-/* each second one means yes: lq_broker_has_policies() */
+/* each second word means yes */
 static const char *const answers[] = {"no", "yes", "false", "true", NULL};
 
 const struct lq_key lq_keys[] = {

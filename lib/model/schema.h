@@ -66,13 +66,6 @@ struct lq_broker_settings {
     struct lq_broker_settings *next; /* of the next environment, or NULL */
 };
 
-/* Whether lilyq's own policies are planned too. */
-static inline bool
-lq_broker_has_policies(const struct lq_broker_settings *broker)
-{
-    return broker->policies % 2 == 1;
-}
-
 /* All rows: [broker] first, then the queue keys, the name included. */
 extern const struct lq_key lq_keys[];
 extern const size_t lq_key_count;

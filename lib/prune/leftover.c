@@ -88,13 +88,6 @@ static bool has_text(const struct lq_live_arguments *arguments, const char *key,
            lq_str_equal(found->text, text);
 }
 
-static bool may_be_key(struct lq_routing_key keys, const char *key)
-{
-    return keys.is_pattern
-               ? lq_topic_match(keys.text, LQ_EXACT_KEY(key)) != LQ_MATCH_NO
-               : lq_str_equal(keys.text, key);
-}
-
 /* Whether dead letters reach their target without a further exchange. */
 static bool is_one_hop(const struct lq_live *live,
                        const struct lq_queue_edge *edge)
@@ -103,7 +96,7 @@ static bool is_one_hop(const struct lq_live *live,
         lq_live_bindings_to(live, edge->to->queue->name);
 
     while (at && !(lq_str_equal(at->source, edge->from->exchange) &&
-                   may_be_key(edge->key, at->routing_key))) {
+                   lq_key_may_be(edge->key, at->routing_key))) {
         at = at->next;
     }
     return at || !*edge->from->exchange;
@@ -113,7 +106,7 @@ static bool may_pass(const struct lq_live *live,
                      const struct lq_queue_edge *edge,
                      const struct lq_binding *binding)
 {
-    return may_be_key(edge->key, binding->routing_key) &&
+    return lq_key_may_be(edge->key, binding->routing_key) &&
            (lq_str_equal(edge->from->exchange, binding->source) ||
             (*binding->source && !is_one_hop(live, edge)));
 }
@@ -176,7 +169,7 @@ static const char *find_feed(const struct lq_leftovers *left,
         for (size_t at = 0; (passed = lq_router_passed(left->graph.router, at));
              ++at) {
             if (lq_str_equal(passed, binding->source) &&
-                may_be_key(feeds[i].key, binding->routing_key)) {
+                lq_key_may_be(feeds[i].key, binding->routing_key)) {
                 return feeds[i].why;
             }
         }

@@ -1,6 +1,7 @@
 #include "rehearse/play.h"
 
 #include "base/clock.h"
+#include "base/hooks.h"
 #include "base/text.h"
 #include "broker/amqp/amqp.h"
 #include "letter/replay.h"
@@ -236,7 +237,7 @@ static void look(struct lq_player *player)
         hooks->progress(hooks->data, player->rehearsal->count - player->open,
                         player->rehearsal->count);
     }
-    if (hooks->stop && hooks->stop(hooks->data)) {
+    if (lq_hooks_stop(hooks)) {
         lq_player_fail(player, LQ_REFUSED);
     }
 }

@@ -1,4 +1,5 @@
 /* The chosen messages, counted by reason or by origin. */
+#include "base/quantity.h"
 #include "base/text.h"
 #include "letter/reason.h"
 #include "render/dlq.h"
@@ -134,11 +135,6 @@ static void fill_row(const struct message_groups *groups,
     cells[OTHER] = group->other ? group->other : "(several)";
 }
 
-static size_t smaller(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
-
 /* Narrows the two text columns until a row fits the screen. */
 static void fit(struct lq_grid *grid)
 {
@@ -148,9 +144,9 @@ static void fit(struct lq_grid *grid)
     for (size_t c = 0; c < KEY; ++c) {
         room -= widths[c] + 2;
     }
-    widths[KEY] =
-        smaller(widths[KEY], room - smaller(widths[OTHER], OTHER_COLUMNS));
-    widths[OTHER] = smaller(widths[OTHER], room - widths[KEY]);
+    widths[KEY] = lq_min_size(widths[KEY],
+                              room - lq_min_size(widths[OTHER], OTHER_COLUMNS));
+    widths[OTHER] = lq_min_size(widths[OTHER], room - widths[KEY]);
 }
 
 static enum lq_status write_table(const struct message_groups *groups,
@@ -163,7 +159,7 @@ static enum lq_status write_table(const struct message_groups *groups,
         {groups->by_origin ? "ORIGIN" : "REASON", .stays = true},
         {groups->by_origin ? "REASON" : "ORIGIN", .stays = true}};
     struct lq_arena *const arena = groups->arena;
-    const size_t rows = smaller(groups->histogram.rows.count, TABLE_ROWS);
+    const size_t rows = lq_min_size(groups->histogram.rows.count, TABLE_ROWS);
     const size_t origin = groups->by_origin ? KEY : OTHER;
     size_t rest = lq_look_count(groups->letters->look);
     struct lq_grid grid = lq_grid_of(columns, COLUMN_COUNT);

@@ -1,6 +1,7 @@
 #include "transfer/browse.h"
 
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "transfer/copy_marks.h"
 #include "transfer/order.h"
@@ -26,11 +27,6 @@
 /* Unread messages that a small read holds at most, to put copies in order. */
 #define ORDER_HOLD_MOST 500
 #define COPY_ROUNDS 4 /* while endangered messages keep arriving */
-
-static size_t least(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
 
 static const struct lq_held *held_at(const struct lq_browse *browse,
                                      size_t index)
@@ -237,7 +233,8 @@ static enum lq_status read_batch(struct lq_browse *browse, size_t size,
 static size_t unread(const struct lq_browse *browse)
 {
     return browse->ready -
-           least(browse->ready, browse->looked - browse->rescue.copies_held);
+           lq_min_size(browse->ready,
+                       browse->looked - browse->rescue.copies_held);
 }
 
 /* More are wanted, or those read so far would be requeued behind others. */
@@ -271,19 +268,19 @@ static size_t batch_size(const struct lq_browse *browse, size_t size,
     const struct lq_queue_info *const queue = browse->queue;
     const bool quorum = queue->rules.type == LQ_QUORUM;
 
-    size = quorum ? least(size, QUORUM_BATCH_MAX) : size;
+    size = quorum ? lq_min_size(size, QUORUM_BATCH_MAX) : size;
     if (quorum && queue->single_active) {
         size =
             left; /* no second consumer is served while the first holds any */
     } else if (queue->cost.by_closing &&
                browse->batches >= ORDERED_BATCHES / 2) {
         const size_t share =
-            left /
-            (ORDERED_BATCHES - least(browse->batches, ORDERED_BATCHES - 1));
+            left / (ORDERED_BATCHES -
+                    lq_min_size(browse->batches, ORDERED_BATCHES - 1));
 
         size = share > size ? share : size;
     }
-    return least(least(size, left), LQ_PREFETCH_MAX);
+    return lq_min_size(lq_min_size(size, left), LQ_PREFETCH_MAX);
 }
 
 /*
@@ -316,8 +313,8 @@ static enum lq_status confirm_empty(struct lq_browse *browse)
         }
     }
     status = status == LQ_OK ? unsubscribe(browse) : status;
-    browse->ready =
-        (size_t)stats.ready + least(browse->looked, (size_t)stats.consumers);
+    browse->ready = (size_t)stats.ready +
+                    lq_min_size(browse->looked, (size_t)stats.consumers);
     return status;
 }
 
@@ -463,8 +460,8 @@ static enum lq_status read_batches(struct lq_browse *browse)
     while (status == LQ_OK && more && must_continue(browse)) {
         const uint64_t began = lq_now_millis();
 
-        size =
-            batch_size(browse, least(size, step_size(browse)), unread(browse));
+        size = batch_size(browse, lq_min_size(size, step_size(browse)),
+                          unread(browse));
         status = check_room(browse);
         if (status == LQ_OK) {
             status = check_copies(browse);
@@ -614,7 +611,7 @@ static enum lq_status hold_more(struct lq_browse *browse, size_t most)
     struct lq_queue_stats stats;
     enum lq_status status =
         lq_queue_stats_read(browse->session, browse->queue->name, &stats);
-    const size_t end = browse->looked + least(most, (size_t)stats.ready);
+    const size_t end = browse->looked + lq_min_size(most, (size_t)stats.ready);
     bool more = !browse->queue->single_active || unsettled(browse) == 0;
 
     browse->failure = LQ_REFUSED;
@@ -743,11 +740,12 @@ static enum lq_status protect(struct lq_browse *browse)
 static struct lq_requeue expect_requeue(struct lq_browse *browse)
 {
     const size_t held = unsettled(browse);
-    const size_t total = browse->ready - least(browse->ready, browse->acked);
+    const size_t total =
+        browse->ready - lq_min_size(browse->ready, browse->acked);
 
     return (struct lq_requeue){
         .rescue = &browse->rescue,
-        .before.ready = total - least(total, held),
+        .before.ready = total - lq_min_size(total, held),
         .held = held,
         .followers = browse->follower && unsettled(browse->follower) > 0,
         .held_millis = lq_now_millis() - browse->began,

@@ -102,13 +102,10 @@ enum lq_status lq_inspect_queue(struct lq_session *session, const char *queue,
     enum lq_status status =
         lq_queue_info_read(session, queue, LQ_QUORUM, &info);
 
-    *out = (struct lq_inspection){.skipped = false};
-    if (status != LQ_OK || info.stats.ready == 0) {
+    *out = (struct lq_inspection){.messages = 0};
+    if (status != LQ_OK || info.stats.ready == 0 ||
+        info.cost.kind == LQ_COST_SPENT || info.stats.consumers > 0) {
         return status;
-    }
-    if (info.cost.kind == LQ_COST_SPENT || info.stats.consumers > 0) {
-        out->skipped = true;
-        return LQ_OK;
     }
     status = lq_browse_collect(&browse);
     status = lq_worse(status, lq_browse_requeue(&browse));

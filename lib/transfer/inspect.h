@@ -17,7 +17,6 @@
 
 /* A summary of messages. Zeroed at first. */
 struct lq_inspection {
-    bool skipped; /* not read: it has consumers, or LQ_COST_SPENT */
     uint64_t messages;
     uint64_t body_bytes;
     uint64_t property_bytes;

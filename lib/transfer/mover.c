@@ -1,6 +1,8 @@
 #include "transfer/mover.h"
 
 #include "base/clock.h"
+#include "base/hooks.h"
+#include "base/quantity.h"
 #include "base/text.h"
 
 #include <inttypes.h>
@@ -46,11 +48,6 @@ struct outcome_range {
     size_t end;
 };
 
-static size_t least(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
-
 static unsigned char *states_of(const struct lq_mover *mover)
 {
     return mover->state->states.items;
@@ -59,18 +56,6 @@ static unsigned char *states_of(const struct lq_mover *mover)
 static bool is_stopping(const struct lq_mover *mover)
 {
     return mover->stop != LILYQ_DLQ_NO_STOP;
-}
-
-static bool is_cancelled(const struct lq_mover *mover)
-{
-    return mover->hooks->stop && mover->hooks->stop(mover->hooks->data);
-}
-
-static void notify(const struct lq_mover *mover, const char *text)
-{
-    if (mover->hooks->notice) {
-        mover->hooks->notice(mover->hooks->data, text);
-    }
 }
 
 void lq_mover_stop(struct lq_mover *mover, enum lilyq_dlq_stop why,
@@ -97,11 +82,12 @@ static size_t batch_size(const struct lq_mover *mover)
     struct lq_mover_state *const state = mover->state;
     const size_t end = state->canary_done
                            ? mover->count
-                           : least(mover->count, mover->pace.canary);
+                           : lq_min_size(mover->count, mover->pace.canary);
     const size_t room = mover->pace.window - (state->open - state->unrecorded);
     const size_t wanted = state->retry_count + end - state->states.count;
-    const size_t size = least(least(wanted, half_window(mover)),
-                              lq_meter_read(&state->meter, lq_now_millis()));
+    const size_t size =
+        lq_min_size(lq_min_size(wanted, half_window(mover)),
+                    lq_meter_read(&state->meter, lq_now_millis()));
 
     if (is_stopping(mover) || mover->alarm ||
         state->batch_sent < state->batch_count) {
@@ -287,8 +273,8 @@ static size_t publishable(const struct lq_mover *mover)
 {
     const struct lq_mover_state *const state = mover->state;
     const struct lq_message *const next = state->messages + state->batch_sent;
-    const size_t most = least(state->batch_count - state->batch_sent,
-                              mover->pace.flight - state->in_flight);
+    const size_t most = lq_min_size(state->batch_count - state->batch_sent,
+                                    mover->pace.flight - state->in_flight);
     size_t count = 0;
 
     if (most == 0 || state->alone || is_stopping(mover)) {
@@ -397,13 +383,14 @@ static void handle_event(struct lq_mover *mover,
         break;
     case LQ_BLOCKED:
         mover->alarm = event->shown ? event->shown : "";
-        notify(mover, lq_format(mover->arena,
-                                "the broker accepts no messages: %s; waiting",
-                                mover->alarm));
+        lq_hooks_notice(mover->hooks,
+                        lq_format(mover->arena,
+                                  "the broker accepts no messages: %s; waiting",
+                                  mover->alarm));
         break;
     case LQ_UNBLOCKED:
         mover->alarm = NULL;
-        notify(mover, "the broker accepts messages again");
+        lq_hooks_notice(mover->hooks, "the broker accepts messages again");
         break;
     case LQ_PUBLISHER_CLOSED:
         handle_close(mover, event);
@@ -438,9 +425,10 @@ static enum lq_status poll_caller(struct lq_mover *mover)
     if (mover->pace.max_bounces > 0 && *bounces >= mover->pace.max_bounces) {
         lq_mover_stop(mover, LILYQ_DLQ_BOUNCED, NULL);
     } else if ((before ^ *bounces) > before) {
-        notify(mover,
-               lq_format(mover->arena, "messages that came back so far: %zu",
-                         *bounces));
+        lq_hooks_notice(mover->hooks,
+                        lq_format(mover->arena,
+                                  "messages that came back so far: %zu",
+                                  *bounces));
     }
     if (status == LQ_REFUSED) {
         lq_mover_stop(mover, LILYQ_DLQ_CLOSED, NULL);
@@ -462,11 +450,12 @@ static void pause_after_canary(struct lq_mover *mover)
     }
     state->meter.rests_until = lq_now_millis() + mover->pace.canary_millis;
     state->canary_awaited = true;
-    notify(mover, lq_format(mover->arena,
-                            "replayed %s; waiting %" PRIu64
-                            " s to see whether any come back",
-                            lq_counted(mover->arena, state->base, "message"),
-                            (mover->pace.canary_millis + 999) / 1000));
+    lq_hooks_notice(mover->hooks,
+                    lq_format(mover->arena,
+                              "replayed %s; waiting %" PRIu64
+                              " s to see whether any come back",
+                              lq_counted(mover->arena, state->base, "message"),
+                              (mover->pace.canary_millis + 999) / 1000));
 }
 
 /* Silence proves nothing: a consumer may hold or drop what fails. */
@@ -476,12 +465,13 @@ static void report_canary(struct lq_mover *mover)
 
     if (state->canary_awaited && state->states.count > mover->pace.canary) {
         state->canary_awaited = false;
-        notify(mover, lq_format(mover->arena,
-                                "%zu of %s came back; lilyq cannot see what "
-                                "the consumer did with the rest; continuing",
-                                mover->counts.bounces,
-                                lq_counted(mover->arena, mover->pace.canary,
-                                           "canary message")));
+        lq_hooks_notice(mover->hooks,
+                        lq_format(mover->arena,
+                                  "%zu of %s came back; lilyq cannot see what "
+                                  "the consumer did with the rest; continuing",
+                                  mover->counts.bounces,
+                                  lq_counted(mover->arena, mover->pace.canary,
+                                             "canary message")));
     }
 }
 
@@ -491,7 +481,7 @@ static bool is_grace_over(const struct lq_mover *mover)
     const uint64_t now = lq_now_millis();
 
     return now - mover->state->stopped_at > GRACE_MILLIS &&
-           (is_cancelled(mover) ||
+           (lq_hooks_stop(mover->hooks) ||
             now - lq_publisher_active_at(mover->publisher) > GRACE_MILLIS);
 }
 
@@ -520,7 +510,7 @@ enum lq_status lq_mover_step(struct lq_mover *mover, uint64_t until)
     const bool was_idle = lq_mover_is_idle(mover);
     enum lq_status status = LQ_OK;
 
-    if (is_cancelled(mover)) {
+    if (lq_hooks_stop(mover->hooks)) {
         lq_mover_stop(mover, LILYQ_DLQ_STOPPED, NULL);
     } else if (lq_now_millis() > mover->pace.until) {
         lq_mover_stop(mover, LILYQ_DLQ_LATE, NULL);

@@ -1,6 +1,7 @@
 #include "transfer/session.h"
 
 #include "base/clock.h"
+#include "base/hooks.h"
 #include "base/sha256.h"
 #include "base/text.h"
 #include "broker/amqp/barrier.h"
@@ -19,7 +20,7 @@
 
 bool lq_session_is_cancelled(const struct lq_session *session)
 {
-    return session->hooks->stop && session->hooks->stop(session->hooks->data);
+    return lq_hooks_stop(session->hooks);
 }
 
 enum lq_status lq_session_sleep(const struct lq_session *session,

@@ -1,4 +1,5 @@
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "base/version.h"
 #include "broker/amqp/barrier.h"
@@ -168,11 +169,6 @@ struct timing {
     uint64_t looked;    /* when the clock was last read */
 };
 
-static size_t least(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
-
 /*
  * A broker does more in the same time if it need not answer each request. That
  * takes requests of its own, and so a good number of others to be worth it.
@@ -212,10 +208,11 @@ static enum lq_status share_out(struct lq_flight *flight)
         wanted = (batch->count + 15) / 16;
     }
     flight->max_in_flight = most;
-    flight->channel_count = least(least(wanted, most), link->channel_count);
+    flight->channel_count =
+        lq_min_size(lq_min_size(wanted, most), link->channel_count);
     window = (most - 1) / flight->channel_count + 1;
     if (!batch->writes && window < READ_WINDOW) {
-        window = least(most, READ_WINDOW);
+        window = lq_min_size(most, READ_WINDOW);
     }
     flight->quiet = can_be_quiet(batch);
     for (size_t i = 0; i < flight->channel_count; ++i) {
