@@ -42,7 +42,7 @@ else
         'nor is a quorum queue with a key of mirrored queues'
 fi
 
-if at_least 4.0; then
+if at_least 3.12; then
     ok 'a policy may be for quorum queues only' \
         policy '^q' '{"max-length":2}' policies quorum_queues
 else
