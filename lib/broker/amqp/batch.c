@@ -127,13 +127,14 @@ static enum lq_status take_close(struct lq_flight *flight,
        queue that it could not start. A disk that stalled may have recovered. */
     if (denial.code == AMQP_INTERNAL_ERROR && strstr(text, LQ_NOT_FORMED) &&
         flight->sending && flight->unformed++ < UNFORMED_MOST) {
+        lq_flight_blame(flight, text, (struct lq_answer){.kind = LQ_UNSENT});
         link->overloaded = true;
         return LQ_LOST;
     }
     link->unspeakable = find_unspeakable(flight);
     (void)lq_amqp_closed(link, close);
     if (link->broker.refused && !strstr(text, CHANNELS)) {
-        lq_flight_blame(flight, denial);
+        lq_flight_blame(flight, text, denial);
     }
     return LQ_LOST;
 }

@@ -404,7 +404,8 @@ size_t lq_flight_unanswered(const struct lq_flight *flight, size_t index)
     return index;
 }
 
-void lq_flight_blame(struct lq_flight *flight, struct lq_answer denial)
+void lq_flight_blame(struct lq_flight *flight, const char *reason,
+                     struct lq_answer verdict)
 {
     const struct lq_batch *const batch = flight->batch;
 
@@ -415,10 +416,10 @@ void lq_flight_blame(struct lq_flight *flight, struct lq_answer denial)
             const size_t index = *slot(channel, at);
 
             if (flight->in_flight == 1 ||
-                strstr(denial.text,
+                strstr(reason,
                        lq_request_subject(&batch->requests[index],
                                           flight->link->diags->arena))) {
-                batch->answers[index] = denial;
+                batch->answers[index] = verdict;
                 for (; channel->head < at; ++channel->head) {
                     batch->answers[*slot(channel, channel->head)].kind =
                         LQ_UNKNOWN;

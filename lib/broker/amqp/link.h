@@ -375,10 +375,11 @@ size_t lq_flight_unanswered(const struct lq_flight *flight, size_t index);
 
 /*
  * Finds the request that made the broker end the connection: the one that its
- * refusal names, or the only one in flight. That request is denied, and what
- * its channel still had to answer before it is unknown. Does nothing if there
- * is no such request.
+ * `reason` names, or the only one in flight. That request gets `verdict`, and
+ * what its channel still had to answer before it is unknown. Does nothing if
+ * there is no such request.
  */
-void lq_flight_blame(struct lq_flight *flight, struct lq_answer denial);
+void lq_flight_blame(struct lq_flight *flight, const char *reason,
+                     struct lq_answer verdict);
 
 #endif
