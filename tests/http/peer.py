@@ -159,9 +159,13 @@ setbacks = [
     answer(b"503 Service Unavailable", b'{"status":"failed"}'),
     answer(b"429 Too Many Requests", headers=b"Retry-After: 2\r\n"),
 ]
+# The same for the mode "crashing".
+crashes = [ANSWERS["silent500"]] * 3
 
 
 def good(path, mode):
+    if mode == "crashing" and crashes:
+        return crashes.pop()
     if mode == "flaky" and setbacks:
         return setbacks.pop(0)
     if mode == "novhost":

@@ -105,7 +105,10 @@ has "$err" 'the API or a proxy is unavailable (502), after ' 'and says so'
 end_peer
 peer broken
 compare
-is "$(grep -c '^GET' requests)" 1 'a 500 is not retried'
+is "$(grep -c '^GET' requests)" 1 'a 500 with a reason is not retried'
+peer crashing
+compare --connect-timeout "$patience"
+exits 3 'a read whose handler crashes three times is repeated'
 
 peer good
 second=$url

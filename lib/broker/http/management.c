@@ -190,6 +190,13 @@ static bool is_foreign(const struct lq_management *management,
            !*error_member(management, response, "reason");
 }
 
+/*
+ * A handler that crashes answers 500 without a body, as when an object is
+ * deleted while the handler lists it. So many repeats of a read pause for 0.7 s
+ * in all.
+ */
+#define CRASH_REPEATS 3
+
 /* Sends a request until its answer is not transient. */
 static enum lq_status ask_until_answered(struct lq_management *management,
                                          const char *path,
@@ -199,6 +206,7 @@ static enum lq_status ask_until_answered(struct lq_management *management,
                                       management->target->base, path);
     struct lq_http_retry retry = {.begun = lq_now_millis()};
     long status = 0;
+    bool is_answered = false;
 
     *out = (struct lq_response){.url = lq_management_url(management, path)};
     do {
@@ -208,13 +216,20 @@ static enum lq_status ask_until_answered(struct lq_management *management,
             return LQ_NOMEM;
         }
         status = code ? lq_management_tunnel_refusal(management) : out->status;
-        if (!lq_http_is_transient(status) ||
-            (!code && is_failed_health_check(management, out))) {
-            out->is_foreign = !code && is_foreign(management, out);
-            management->answered |= status / 100 == 2 && !out->is_foreign;
-            return code ? lq_management_failed(management, code) : LQ_OK;
+        is_answered = !lq_http_is_transient(status) ||
+                      (!code && is_failed_health_check(management, out));
+        if (is_answered && code) {
+            return lq_management_failed(management, code);
         }
-    } while (lq_management_back_off(management, &retry));
+    } while ((!is_answered ||
+              (status == 500 && out->length == 0 && !management->method &&
+               retry.count < CRASH_REPEATS)) &&
+             lq_management_back_off(management, &retry));
+    if (is_answered) {
+        out->is_foreign = is_foreign(management, out);
+        management->answered |= status / 100 == 2 && !out->is_foreign;
+        return LQ_OK;
+    }
     return lq_management_fail(
         management, LQ_LOST, "the API or a proxy %s (%ld), after %s",
         status == 429 ? "limits the rate of requests" : "is unavailable",

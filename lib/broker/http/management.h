@@ -128,6 +128,7 @@ struct lq_response {
  * trying again may help), LQ_REFUSED (certificate, no HTTP, over 256 MiB,
  * stopped), LQ_INVALID (certificate files) or LQ_NOMEM.
  *
+ * A 500 without a body is asked again a few times.
  * A 429, 502 or 503 is retried, and is LQ_LOST if it lasts. The only 503 that a
  * caller sees is the broker's own answer to a health check that fails.
  *
