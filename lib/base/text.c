@@ -1,6 +1,8 @@
 #include "base/text.h"
 #include "base/ascii.h"
 
+#include "base/quantity.h"
+
 #include <errno.h>
 #include <inttypes.h>
 #include <locale.h>
@@ -364,11 +366,6 @@ const char *lq_counted(struct lq_arena *arena, uint64_t count, const char *noun)
 
 #define SUGGEST_MAX ((size_t)64)
 
-static size_t min_size(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
-
 static bool is_same_letter(char a, char b)
 {
     return lq_ascii_lower(a) == lq_ascii_lower(b);
@@ -400,10 +397,11 @@ static size_t edit_distance(const char *a, const char *b)
             const size_t changed =
                 above[j - 1] + !is_same_letter(a[i - 1], b[j - 1]);
 
-            row[j] = min_size(changed, min_size(above[j], row[j - 1]) + 1);
+            row[j] =
+                lq_min_size(changed, lq_min_size(above[j], row[j - 1]) + 1);
             if (i > 1 && j > 1 && is_same_letter(a[i - 1], b[j - 2]) &&
                 is_same_letter(a[i - 2], b[j - 1])) {
-                row[j] = min_size(row[j], before[j - 2] + 1);
+                row[j] = lq_min_size(row[j], before[j - 2] + 1);
             }
         }
     }

@@ -1,22 +1,19 @@
 #include "plan/backoff.h"
 
+#include "base/quantity.h"
+
 #include <math.h>
 
 #define DOUBLINGS_MAX ((uint64_t)31)
 
-static uint64_t min_u64(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 static uint64_t nominal_delay(const struct lq_entry *entry, uint64_t attempt)
 {
-    const uint64_t doublings = min_u64(attempt - 1, DOUBLINGS_MAX);
+    const uint64_t doublings = lq_min(attempt - 1, DOUBLINGS_MAX);
     const uint64_t base = entry->retry_backoff_millis;
     const uint64_t grown =
         base > UINT64_MAX >> doublings ? UINT64_MAX : base << doublings;
 
-    return min_u64(grown, entry->max_retry_backoff_millis);
+    return lq_min(grown, entry->max_retry_backoff_millis);
 }
 
 static uint64_t clamp(uint64_t delay, const struct lq_entry *entry)
@@ -24,7 +21,7 @@ static uint64_t clamp(uint64_t delay, const struct lq_entry *entry)
     if (delay < entry->retry_backoff_millis) {
         return entry->retry_backoff_millis;
     }
-    return min_u64(delay, entry->max_retry_backoff_millis);
+    return lq_min(delay, entry->max_retry_backoff_millis);
 }
 
 static void add_distinct(struct lq_attempt *attempt, uint64_t delay)
