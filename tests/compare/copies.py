@@ -66,10 +66,14 @@ class Copy:
         return text
 
     def run(self, program, command):
-        """Run a command, in which the word API stands for the management URL's option."""
+        """Run a command, in which the word API stands for the management URL's option.
+
+        The file `output` keeps the standard output as it was.
+        """
         self.writes.clear()
         command = self.named(command).replace(" API", f" {self.management}")
         outcome = outcomes.run(program, command, self.directory, self.environment)
+        (self.directory / "output").write_text(outcome.stdout)
         return outcomes.Outcome(
             outcome.status, self.normalised(outcome.stdout), self.normalised(outcome.stderr),
             writes.in_fixed_order([self.normalised(line) for line in self.writes]))
@@ -154,3 +158,13 @@ class Copies(contextlib.ExitStack):
         steps = json.loads(dry_run.stdout)["steps"] if dry_run.status == 3 else []
         queues = sum(step["kind"] == "delete-queue" for step in steps)
         yield from self.change(f"prune --expect {queues} {options}")
+
+    def reviewed_sync(self, options, reviewer=outcomes.NEW):
+        """Compare a sync that takes saved steps. `reviewer` saves those of the second copy."""
+        command = f"sync --steps steps.json {options}"
+        self.settle()
+        programs = outcomes.RELEASED, reviewer if outcomes.is_chosen(command) else outcomes.RELEASED
+        for copy, program in zip(self.both, programs):
+            copy.run(program, f"sync -n {options} -o json")
+            (copy.directory / "output").rename(copy.directory / "steps.json")
+        yield from self.change(command)

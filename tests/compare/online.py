@@ -206,6 +206,82 @@ def whole_file(seed):
         yield from copies.read("diff --whole-file API new.json")
 
 
+def sync_entries(_):
+    """An entry changes its type and delays, and another is retired."""
+    old = plans.Entry(queue_type="classic", retries=2)
+    new = plans.REPLACING["switch-type"](replace(old, retries=1))
+    with Copies() as copies:
+        copies.write("old.ini", old.ini() + replace(plans.RETIRED, exchange="shop").ini())
+        copies.write("new.ini", plans.neighbour("shop").ini() + new.ini())
+        yield from copies.change("sync --yes -o json API old.ini")
+        copies.publish(old.name)
+        yield from copies.read("sync API new.ini", *each(["sync -n -o json API"], [
+            "", "--policies", "--against old.ini", "--only orders", "--only typo"], ["new.ini"]))
+        yield from copies.change("sync --yes --only mail API new.ini")
+        yield from copies.reviewed_sync("--policies --against old.ini -o json API new.ini")
+        yield from copies.read("sync -n -o json --policies API new.ini")
+
+
+def sync_definitions(_, draw, scope, reviewer):
+    """Drawn definitions and their edit, with a rename, a policy and an exchange that differ."""
+    drawn = edits.Scenario(draw, can_mirror=False)
+    for edit in edits.remove_bindings, edits.remove_queue:
+        if edit not in drawn.edits:
+            edit(drawn)
+    for document, name, limit, kind in ((drawn.old, "mail", 50, "direct"),
+                                        (drawn.new, "post", 60, "topic")):
+        document["queues"].append(edits.queue(name, "classic"))
+        document["exchanges"].append(edits.exchange("events", kind))
+        document["bindings"] += [edits.binding("direct", name, "mail"),
+                                 edits.binding("events", "dead", "event")]
+        document["policies"].append(edits.policy("cap", "^by-name$", {"max-length": limit}))
+    options = "--publishers-stopped --rename mail=post"
+    with Copies() as copies:
+        copies.write("old.json", drawn.old)
+        copies.write("new.json", drawn.new)
+        yield from copies.change("sync --yes API old.json")
+        for queue in *drawn.work, "mail", "dead":
+            copies.publish(queue)
+        yield from copies.read(*each(["sync -n -o json API"], [
+            "", options, f"{options} --against old.json", f"{options} --owns-vhost",
+            f"{options} --owns-vhost --max-deletions 1", "--only cap",
+            f"--only {shlex.quote(drawn.work[0])}"], ["new.json"]))
+        command = f"{options} {scope} -o json API new.json"
+        yield from (copies.reviewed_sync(command, reviewer) if reviewer
+                    else copies.change(f"sync --yes {command}"))
+        yield from copies.read(f"sync -n {scope} -o json API new.json")
+
+
+def sync_whole_file(_):
+    """Two virtual hosts; users, permissions, a limit and a queue change."""
+    def document(tag, limit, user, queue):
+        places = VHOST, f"{VHOST}-2"
+        return {
+            "vhosts": [{"name": name} for name in places],
+            "users": [{"name": f"{VHOST}-{name}", "tags": [tag], "password_hash": ""}
+                      for name in ("app", user)],
+            "permissions": [{"user": f"{VHOST}-app", "vhost": VHOST, "configure": "",
+                             "write": "", "read": f"^{queue}"}],
+            "parameters": [{"vhost": places[1], "component": "vhost-limits", "name": "limits",
+                            "value": {"max-queues": limit}}],
+            "queues": [{**item, "vhost": name} for name in places for item in (
+                edits.queue("jobs", "classic", **{"x-max-length": limit}),
+                edits.queue(queue, "classic"))],
+            "bindings": [{**edits.binding("amq.direct", "jobs", "jobs"), "vhost": name}
+                         for name in places]}
+
+    with Copies() as copies:
+        copies.write("old.json", document("management", 50, "former", "mail"))
+        copies.write("new.json", document("monitoring", 60, "later", "post"))
+        yield from copies.read("sync -n --whole-file -o json API old.json")
+        yield from copies.change("sync --yes --whole-file -o json API old.json")
+        copies.publish("jobs")
+        yield from copies.read(*each(["sync -n --whole-file -o json API"],
+                                     ["", "--against old.json"], ["new.json"]))
+        yield from copies.reviewed_sync("--whole-file --against old.json -o json API new.json")
+        yield from copies.read("sync -n --whole-file -o json API new.json")
+
+
 if __name__ == "__main__":
     sys.exit(outcomes.report(
         [("entries", entries, "raise-bounds", "classic", ""),
@@ -219,4 +295,11 @@ if __name__ == "__main__":
          ("entries and definitions", definitions, "entries"),
          ("failures", failures), ("guards", guards)],
         # They read the whole broker, which must not change meanwhile.
-        [("whole file", whole_file)], [("whole file", whole_file)], jobs=5))
+        [("whole file", whole_file)], [("whole file", whole_file)],
+        [("sync of a whole file", sync_whole_file)],
+        [("sync of entries", sync_entries),
+         ("sync with steps", sync_definitions, 1, "--against old.json", outcomes.NEW),
+         ("sync without steps", sync_definitions, 2, "--owns-vhost", None),
+         ("sync with the release's steps", sync_definitions, 3, "--owns-vhost",
+          outcomes.RELEASED)],
+        jobs=5))
