@@ -169,9 +169,9 @@ static bool is_stand_in(const struct undefined_search *search,
 }
 
 /*
- * The place in a file that a further binding contradicts, or NULL: that of one
- * of its ends if it leads from what is planned to what is managed. A binding
- * from any other exchange may be how another team feeds the destination.
+ * The place in a file that a further binding contradicts, or NULL: that of its
+ * queue, or of one of its ends if it leads from what is planned or predeclared
+ * to a managed exchange.
  */
 static const struct lq_place *
 contradicted_place(const struct undefined_search *search,
@@ -183,7 +183,8 @@ contradicted_place(const struct undefined_search *search,
         find(search, binding->to_exchange ? LQ_EXCHANGE : LQ_QUEUE,
              binding->destination);
 
-    if (!destination->managed || !source->planned) {
+    if (!destination->managed || (binding->to_exchange && !source->planned &&
+                                  !lq_name_is_reserved(binding->source))) {
         return NULL;
     }
     return destination->place ? destination->place : source->place;
@@ -210,6 +211,9 @@ static void check_binding(struct undefined_search *search,
         finding->to_exchange = binding->to_exchange;
         finding->place = contradicted_place(search, binding);
         finding->code = finding->place ? LQ_BINDING_EXTRA : finding->code;
+        finding->source_unplanned =
+            finding->place &&
+            !find(search, LQ_EXCHANGE, binding->source)->planned;
     }
 }
 

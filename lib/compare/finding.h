@@ -95,7 +95,7 @@ enum lq_finding_code {
     /* what only definitions files cause: compare/defined.h and lq_change() */
     LQ_EXCHANGE_PROPERTY_CHANGED,
     LQ_EXCHANGE_ARGUMENT_CHANGED,
-    LQ_BINDING_EXTRA, /* between objects that the input has */
+    LQ_BINDING_EXTRA, /* to a queue of the file, or between its objects */
     LQ_POLICY_MISSING,
     LQ_POLICY_DIFFERENT,
     LQ_POLICY_CREATED,
@@ -166,6 +166,9 @@ struct lq_finding {
                        that the plan keeps */
     bool reweights; /* a consistent-hash exchange has, or is to have, another
                        binding to the same destination */
+    /* An extra binding is from an exchange that the files neither declare nor
+       use. Another team may feed the destination that way. */
+    bool source_unplanned;
     /* These three are set by lq_diff_advise(). */
     bool irreplaceable; /* migrate would refuse the object */
     bool by_name;       /* it would unless the publishers have stopped */

@@ -1,5 +1,7 @@
 #include "compare/neighbours.h"
 
+#include "base/shell.h"
+#include "base/text.h"
 #include "compare/compare.h"
 #include "compare/defined.h"
 #include "model/names.h"
@@ -65,6 +67,14 @@ enum lq_status lq_diff_split_neighbours(const struct lq_topology *plan,
     for (size_t i = 0; i < diff->findings.count; ++i) {
         if (binds_other_entry(&findings[i])) {
             classify_binding(&own, &findings[i], &sources);
+        }
+        if (findings[i].source_unplanned) {
+            findings[i].advice = lq_format(
+                arena,
+                "another team may publish this way, so sync and prune keep the "
+                "binding: add it to the file, or delete it with 'lilyq prune "
+                "--owns-vhost --only %s'",
+                lq_shell_quoted(arena, findings[i].name));
         }
     }
     for (size_t i = 0; i < diff->findings.count; ++i) {

@@ -8,7 +8,8 @@
  * Moves findings about entries that the plan does not have, and about the
  * exchanges and policies that these use, from `diff` to `out`. Such an entry's
  * binding with one of the plan's routing keys gets the plan's messages, so it
- * stays, as a shared key. LQ_OK or LQ_NOMEM.
+ * stays, as a shared key. A binding that is `source_unplanned` stays too, with
+ * the advice that ends it. LQ_OK or LQ_NOMEM.
  */
 enum lq_status lq_diff_split_neighbours(const struct lq_topology *plan,
                                         struct lq_diff *diff,

@@ -164,8 +164,11 @@ static void keep_shovel_ends(struct unwanted_search *search)
     }
 }
 
-/* An earlier file that was an export may have them. */
-static void keep_system_objects(struct unwanted_search *search)
+/*
+ * Keeps what may not be the files' to delete. An earlier file that was an
+ * export may have system objects.
+ */
+static void keep_foreign_objects(struct unwanted_search *search)
 {
     const struct lq_live *const live = search->live;
 
@@ -179,6 +182,12 @@ static void keep_system_objects(struct unwanted_search *search)
                           : found->resource == LQ_EXCHANGE &&
                                 lq_is_system_exchange(live, found->name))) {
             keep(search, at, "it belongs to a plugin or to lilyq", NULL);
+        }
+        if (found && found->source_unplanned && !search->about->owns_vhost) {
+            keep(search, at,
+                 "the files lack that exchange, so another team may publish "
+                 "this way; '--owns-vhost' deletes the binding",
+                 NULL);
         }
     }
 }
@@ -632,7 +641,7 @@ enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
         lq_live_without_policies(about->live, &search.index[LQ_POLICY], arena);
     keep_unprovable(&search);
     keep_shovel_ends(&search);
-    keep_system_objects(&search);
+    keep_foreign_objects(&search);
     if (lq_queue_graph_build(&before, lq_pcre_matcher(arena), arena,
                              &search.before) != LQ_OK) {
         return LQ_NOMEM;

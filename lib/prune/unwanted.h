@@ -31,6 +31,7 @@ enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
  *  - an end of a binding that stays, such as another team's;
  *  - a dead-letter or alternate exchange of what stays;
  *  - the last binding of an auto-delete exchange that stays;
+ *  - without `owns_vhost`, a binding from an exchange that the files lack;
  *  - a stream, an exclusive queue, a system object, and what a shovel names.
  *
  * It does not ask whether a queue to delete is empty. LQ_OK or LQ_NOMEM.

@@ -29,16 +29,23 @@ holds 'bind("in"; "exchange"; "eu")' d.json
 is "$(verdict d.json)" '3 binding-extra' 'a further binding between two exchanges is drift'
 for source in theirs amq.topic; do
     holds "exchange(\"theirs\") | bind(\"$source\"; \"queue\"; \"work\")" d.json
-    is "$(verdict d.json)" 0 "one from $source, which the file lacks, is not"
-    has "$(verdict --owns-vhost d.json)" '3 binding-undefined' "except with '--owns-vhost'"
+    is "$(verdict d.json)" '3 binding-extra' "so is one to a queue from $source, which the file lacks"
+    run "$lilyq" diff --definitions broker.json d.json
+    has "$out" 'lilyq prune --owns-vhost --only work' 'with the command that deletes it'
+    has "$(verdict --owns-vhost d.json)" '3 binding-extra' "'--owns-vhost' gives it the same code"
 done
+holds 'bind("amq.topic"; "exchange"; "eu")' d.json
+is "$(verdict d.json)" '3 binding-extra' 'and one to an exchange from a predeclared exchange'
 jq '.bindings += [{source: "amq.topic", destination: "work", routing_key: "mine"}]' d.json >uses.json
 holds 'bind("amq.topic"; "queue"; "work")' uses.json
-is "$(verdict uses.json)" '3 binding-extra' 'or if the file uses that exchange'
+is "$(verdict uses.json)" '3 binding-extra' 'or from an exchange that the file uses'
+run "$lilyq" diff --definitions broker.json uses.json
+hasnt "$out" 'owns-vhost' 'which prune deletes without an option'
 holds 'exchange("theirs") | bind("theirs"; "exchange"; "in") | bind("in"; "exchange"; "theirs")' d.json
 is "$(verdict d.json)" 0 "one with a neighbour's exchange is not"
 
 holds 'exchange("lilyq.replay.1f") | bind("lilyq.replay.1f"; "queue"; "work")
+    | exchange("lilyq.migrate.1f") | bind("lilyq.migrate.1f"; "queue"; "work")
     | bind("in"; "exchange"; "federation: in -> far B") | queue("federation: in -> far")
     | queue("mqtt-subscription-carqos1") | bind("in"; "queue"; "mqtt-subscription-carqos1")
     | queue("lilyq.lock.work") | queue("stomp-subscription-1") | queue("aliveness-test")

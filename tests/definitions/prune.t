@@ -128,14 +128,22 @@ api POST "bindings/$vhost/e/amq.topic/q/work" '{"routing_key": "sensor.#"}'
 api POST "bindings/$vhost/e/amq.fanout/e/shop" '{}'
 before=$(contents)
 on_broker diff base.json
-like "$status $err" '^0 .*4 resources may belong to another topology' \
-    'a binding from an exchange that the file lacks is no drift'
+like "$status $out" "^3 .*amq.topic.*prune --owns-vhost --only work" \
+    'a binding from an exchange that the file lacks is drift'
+hasnt "$err" 'lilyq sync' 'for which diff advises no sync'
 on_broker prune base.json --expect 0
-is "$status $(contents)" "0 $before" 'and stays'
+is "$status $(contents)" "0 $before" 'but it stays'
+like "$err" "will not unbind .*'theirs'.*another team" 'with a warning'
+on_broker sync base.json --yes
+is "$status $(contents)" "3 $before" 'and sync does not call that in sync'
 jq '.bindings += [{source: "amq.fanout", destination: "shop", destination_type: "exchange"}]' \
     base.json >before.json
 on_broker prune base.json --against before.json --expect 0
 is "$status $(contents | jq '.bindings | length')" '0 5' 'unless the earlier file had it'
+on_broker prune --owns-vhost --only work --expect 0 base.json
+on_broker diff base.json
+is "$status $(contents | jq '.bindings | length')" '0 3' 'or the advised command is run'
+api POST "bindings/$vhost/e/theirs/q/work" '{}'
 follow --owns-vhost base.json
 is "$status $failures$(contents | jq '.bindings | length')" '0 3' 'or the file owns the vhost'
 
