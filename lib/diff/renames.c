@@ -5,6 +5,7 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "live/planned.h"
+#include "live/system.h"
 #include "migrate/rename.h"
 
 enum queue_state { LEFT_OVER, MISSING, PRESENT, STATE_COUNT };
@@ -40,7 +41,8 @@ static void add_queue(struct groups *groups, const struct lq_live *live,
 
         route.destination = "";
         id = lq_live_binding_id(&route, arena);
-        if (*at->source) {
+        /* a migration leaves a binding from its transfer exchange */
+        if (!lq_is_system_binding(live, at)) {
             lq_array_add(&ids, &id, arena);
         }
     }

@@ -122,6 +122,13 @@ write "$renamed"' | .bindings[0].routing_key = "other"'
 run "$lilyq" diff --against base.json d.json
 hasnt "$out$err" --rename 'nor is a queue with another binding'
 
+deploy '.queues[0].arguments["x-max-length"] = 77'
+pika 'channel.basic_publish("", "a", "kept")'
+on_broker sync --yes base.json
+write "$renamed"
+compare --owns-vhost d.json
+has "$out" '--rename a=a=2' 'a queue that was once replaced is recognised too'
+
 new_vhost
 queue mail 'retry_attempts = 1' >old.ini
 sed 's/:mail]/:post]/' old.ini >new.ini
