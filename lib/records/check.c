@@ -9,11 +9,9 @@
 
 #include <string.h>
 
-/* What the broker says of itself. */
 struct record_check {
     struct lq_records_job *job;
     struct lq_arena *arena;
-    json_t *overview;
     bool root_is_empty; /* vhost "/" has no queue */
 };
 
@@ -153,7 +151,7 @@ static const char *check_parameter(const struct record_check *check,
     } else if (!lq_str_equal(component, "federation-upstream")) {
         return problem;
     }
-    if (problem || !json_object_get(check->overview, "rabbitmq_version")) {
+    if (problem || !json_object_get(check->job->overview, "rabbitmq_version")) {
         return problem;
     }
     (void)json_object_update_missing(sent, value);
@@ -173,16 +171,31 @@ static const char *check_parameter(const struct record_check *check,
     return NULL;
 }
 
+static struct lq_version broker_version(const struct lq_records_job *job)
+{
+    return lq_version_of(
+        lq_json_get_text(job->overview, "rabbitmq_version", NULL));
+}
+
+const char *lq_record_protection(const struct lq_records_job *job,
+                                 const struct lq_record *actual)
+{
+    return actual && actual->kind == LQ_RECORD_USER &&
+                   lq_has_word(json_object_get(actual->fields, "tags"),
+                               "protected") &&
+                   lq_broker_does(broker_version(job), LQ_DOES_PROTECTS_USERS)
+               ? "the management API neither changes nor deletes a user with "
+                 "the tag 'protected': use rabbitmqctl for that"
+               : NULL;
+}
+
 /* Why the broker would refuse a record, whose variables are replaced. */
 static const char *find_obstacle(const struct record_check *check,
                                  const struct lq_record *record)
 {
     const char *const user = lq_record_user(record);
     const char *const problem =
-        lq_record_refusal(record,
-                          lq_version_of(lq_json_get_text(
-                              check->overview, "rabbitmq_version", NULL)),
-                          check->arena);
+        lq_record_refusal(record, broker_version(check->job), check->arena);
 
     if (problem) {
         return problem;
@@ -195,7 +208,7 @@ static const char *find_obstacle(const struct record_check *check,
         return "the user is neither on the broker nor in 'users'";
     }
     if (record->kind == LQ_RECORD_OPERATOR_POLICY &&
-        json_is_false(json_object_get(check->overview,
+        json_is_false(json_object_get(check->job->overview,
                                       "is_op_policy_updating_enabled"))) {
         return "the broker allows no changes of operator policies through its "
                "API";
@@ -350,6 +363,7 @@ static enum lq_status decide(const struct record_check *check, size_t index)
         (match.secret_differs || match.unset || match.templated);
     const char *const change =
         actual ? differences(job, &record, match.fields, actual) : NULL;
+    const char *const protection = lq_record_protection(job, actual);
     /* as the import does, this clears the description that the broker gave */
     const bool unused =
         is_unused_root(check, actual) &&
@@ -383,8 +397,10 @@ static enum lq_status decide(const struct record_check *check, size_t index)
     if (record.kind == LQ_RECORD_VHOST && actual) {
         keep_settings(step->body, actual, unused, check->arena);
     }
-    if (lq_own_password(job, lq_record_user(&record)) &&
-        locks_out(job, &record, new_password)) {
+    if (protection) {
+        lq_records_refuse(job, index, protection);
+    } else if (lq_own_password(job, lq_record_user(&record)) &&
+               locks_out(job, &record, new_password)) {
         lq_records_refuse(job, index, lockout);
     } else if (match.erased) {
         lq_records_refuse(
@@ -417,7 +433,11 @@ enum lq_status lq_records_need_administrator(struct lq_records_job *job)
                  job->user);
         return LQ_REFUSED;
     }
-    return status;
+    return status == LQ_OK ? lq_records_get(job->client->management,
+                                            "overview?columns=rabbitmq_version,"
+                                            "is_op_policy_updating_enabled",
+                                            job->diags, &job->overview)
+                           : status;
 }
 
 static enum lq_status ask_broker(struct record_check *check,
@@ -427,12 +447,6 @@ static enum lq_status ask_broker(struct record_check *check,
     json_t *answer = NULL;
     enum lq_status status = lq_records_need_administrator(job);
 
-    if (status == LQ_OK) {
-        status = lq_records_get(
-            api,
-            "overview?columns=rabbitmq_version,is_op_policy_updating_enabled",
-            job->diags, &check->overview);
-    }
     check->root_is_empty = lq_records_vhost(job->wanted, "/") != NULL;
     if (status == LQ_OK &&
         is_unused_root(check, lq_records_vhost(job->live, "/"))) {

@@ -39,10 +39,19 @@ const struct lq_record *lq_records_find(const struct lq_records *records,
 /* The user that a record is, or is of; NULL: none. */
 const char *lq_record_user(const struct lq_record *record);
 
-/* check.c: sets `user`; LQ_REFUSED with an error unless `live` has all kinds.
+/*
+ * check.c: sets `user` and `overview`. LQ_REFUSED with an error unless `live`
+ * has all kinds.
  */
 enum lq_status
 lq_records_need_administrator(struct lq_records_job *job) LQ_CHECK;
+
+/*
+ * check.c: why the API refuses to change or delete a record of the broker; NULL
+ * if it does not, or if `actual` is NULL. Needs the job's `overview`.
+ */
+const char *lq_record_protection(const struct lq_records_job *job,
+                                 const struct lq_record *actual);
 
 /* write.c: its path in the API, without the exchange of a topic permission. */
 const char *lq_record_path(const struct lq_record *record,

@@ -148,7 +148,8 @@ struct lq_records_job {
     /* By vhost, a struct lq_array of the size_t indexes of the steps with a
        body. Parameters are all under "", as they concern other vhosts too. */
     struct lq_map pending;
-    const char *user;             /* as the API names its login */
+    const char *user; /* as the API names its login */
+    json_t *overview; /* its version and switches; NULL: not shown */
     enum lq_live_flag has_shovel; /* the plugin, once it is needed */
     enum lq_live_flag has_federation;
     bool conflict; /* nothing may be written */

@@ -120,7 +120,7 @@ const char *lq_record_need(const struct lq_records_job *job,
                              lq_record_label(other, deleted->arena));
         }
     }
-    return NULL;
+    return lq_record_protection(job, record);
 }
 
 enum lq_status lq_record_delete(const struct lq_client *client,

@@ -7,7 +7,7 @@
 
 /*
  * Sets `out` to the broker's records, by id, that a diff calls extra or, with
- * `earlier` files, orphaned. Does no I/O. LQ_REFUSED with an error if the
+ * `earlier` files, orphaned. LQ_REFUSED with an error if the
  * broker does not show all records, or lacks one that may replace them;
  * otherwise as lq_records_read().
  */

@@ -309,6 +309,12 @@ def exports_exclusive_bindings():
     return NAME in str(api(f"definitions/{VHOST}")["bindings"])
 
 
+def protects_users():
+    body = {"password": "protected-secret", "tags": "protected"}
+    api(f"users/{VHOST}-{NAME}", body)
+    return not api(f"users/{VHOST}-{NAME}", {**body, "tags": ""})
+
+
 def hashes_md5():
     return api(f"users/{LOGIN.partition(':')[0]}")["hashing_algorithm"].endswith("md5")
 

@@ -178,6 +178,25 @@ is "$status $(api GET permissions | jq -r 'map(select(.user | test("^(granted|sh
 like "$err" "user 'shared'.: the permission in vhost '$vhost' .* needs it" 'and says why'
 api DELETE "parameters/shovel/$vhost/theirs"
 
+add_user guard protected shop
+jq '.users += [{name: "guard", tags: ["protected", "monitoring"]}, {name: "fresh", tags: []}]' \
+    base.json >guard.json
+if at_least 4.2; then
+    before=$(everything)
+    for command in 'apply --update' 'sync --yes'; do
+        read -ra words <<<"$command"
+        whole "${words[@]}" guard.json
+        like "$status $err" "^4 .*user 'guard': .*tag 'protected'" "${words[0]} does not change a protected user"
+        is "$(everything)" "$before" 'nor anything else'
+    done
+    whole prune base.json --owns-vhost --expect 0
+    like "$status $err" "^0 .*will not delete .*user 'guard'.*tag 'protected'" 'prune keeps such a user'
+    node_ctl delete_user guard >/dev/null
+else
+    whole prune base.json --owns-vhost --expect 0
+    is "$status $(api GET users | grep -c guard)" '0 0' "the tag 'protected' means nothing before 4.2"
+fi
+
 api PUT users/watcher '{"password": "hunter3", "tags": "monitoring"}'
 LILYQ_PASSWORD=hunter3 run "$lilyq" prune --whole-file --username watcher "${managed[@]}" base.json -n
 has "$err" "needs the tag 'administrator'" 'it needs an administrator'
