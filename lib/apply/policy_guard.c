@@ -270,7 +270,8 @@ static const char *loss_text(const struct risk_count *count,
     const struct lq_policy_risk *const risk = loss->risk;
     const struct counted_queue *const item =
         lq_map_get(&count->by_name, risk->parts->queue->name);
-    const bool sure = loss->loss.known && loss->loss.messages > 0 &&
+    const bool sure = !risk->tie && loss->loss.known &&
+                      loss->loss.messages > 0 &&
                       !(risk->in_bytes && lacks_statistics(item));
 
     return lq_format(
@@ -352,9 +353,18 @@ static void judge(struct lq_policy_job *job, const struct risk_count *count,
     for (size_t i = 0; i < losses.count; ++i) {
         const struct lq_queue_loss *const loss =
             (const struct lq_queue_loss *)losses.items + i;
+        const char *text = loss_text(count, loss);
+        const char *remedy = advice;
 
-        report_policy(job, loss->risk->policy, loss_text(count, loss), advice,
-                      true);
+        if (loss->risk->tie) {
+            text = lq_format(arena, "%s; then %s", loss->risk->tie, text);
+            remedy = advice ? lq_format(arena,
+                                        "raise the priority of the policy that "
+                                        "is meant; or %s",
+                                        advice)
+                            : NULL;
+        }
+        report_policy(job, loss->risk->policy, text, remedy, true);
     }
     for (size_t i = 0; i < links->count; ++i) {
         const struct lq_link_backlog *const link = restarted[i].backlog;

@@ -4,6 +4,8 @@
  * 1. Do a queue's own settings get stricter, or its dead-letter route worse?
  * 2. Do messages that leave a queue by themselves expire into nothing sooner?
  * 3. Do they now run into a queue that has a length limit?
+ *
+ * A cause is a risk that has no parts yet; without `policy`, there is none.
  */
 
 #include "apply/policy_risk.h"
@@ -16,26 +18,21 @@
 /* How many queues one search for a lifetime visits, and so its depth. */
 #define VISITS_MAX 256
 
-/* The change that is to blame; `policy` is NULL if there is none. */
-struct risk_cause {
-    const struct lq_policy *policy;
-    const char *key;
-};
-
 /* What the search keeps about a queue of the final state. */
 struct final_queue {
-    struct risk_cause change; /* of when and where its messages leave */
-    size_t seen_in;           /* the last list of sources that has it */
-    bool on_path;             /* of the current search for a lifetime */
+    struct lq_policy_risk change; /* of when and where its messages leave */
+    size_t seen_in;               /* the last list of sources that has it */
+    bool on_path;                 /* of the current search for a lifetime */
 };
 
 struct risk_search {
     struct lq_arena *arena;
     struct lq_queue_graph before;
     struct lq_queue_graph after;
-    struct final_queue *states;  /* parallel to the nodes of `after` */
-    struct risk_cause alternate; /* the first change of an alternate exchange */
-    bool flow_changes;           /* there is that, or the `change` of a queue */
+    struct final_queue *states; /* parallel to the nodes of `after` */
+    struct lq_policy_risk
+        alternate;     /* the first change of an alternate exchange */
+    bool flow_changes; /* there is that, or the `change` of a queue */
     size_t list_number;
     struct lq_array sources; /* struct risk_source: the last list */
     size_t visits;           /* that are left */
@@ -45,7 +42,7 @@ struct risk_search {
 /* A queue from which messages get to another without a consumer's doing. */
 struct risk_source {
     const struct lq_queue_node *node;
-    struct risk_cause cause; /* the first change on the way */
+    struct lq_policy_risk cause; /* the first change on the way */
 };
 
 static struct final_queue *state_of(const struct risk_search *search,
@@ -82,7 +79,7 @@ static bool find_leaving(const struct risk_search *search, const char *queue,
 
 static void add_source(struct risk_search *search,
                        const struct lq_queue_node *node,
-                       struct risk_cause cause)
+                       struct lq_policy_risk cause)
 {
     struct final_queue *const state = state_of(search, node);
 
@@ -130,14 +127,17 @@ static void list_sources(struct risk_search *search,
     }
 }
 
-/* Adds a risk of a queue and, with `arrivals`, of the last list of sources. */
+/*
+ * Adds a risk of a queue and, with `arrivals`, of the last list of sources.
+ * Returns its parts, which end with one without a queue; NULL if none is added.
+ */
 static struct lq_risk_part *add_risk(struct risk_search *search,
                                      struct lq_policy_risk risk,
                                      struct lq_risk_part own, bool arrivals)
 {
     const size_t count = arrivals ? search->sources.count : 0;
     struct lq_risk_part *const parts =
-        lq_alloc_array(search->arena, count + 1, sizeof(*parts));
+        lq_alloc_array(search->arena, count + 2, sizeof(*parts));
 
     if (!parts) {
         return NULL;
@@ -150,6 +150,7 @@ static struct lq_risk_part *add_risk(struct risk_search *search,
             find_leaving(search, source_at(search, i)->node->queue->name,
                          &parts[risk.part_count]);
     }
+    parts[risk.part_count].queue = NULL;
     return (own.at_risk || risk.part_count > 1) &&
                    lq_array_add(search->risks, &risk, search->arena)
                ? parts
@@ -162,10 +163,18 @@ static struct lq_risk_part *add_risk(struct risk_search *search,
 struct queue_change {
     const struct lq_queue_node *node; /* in the final state */
     const struct lq_policy *policy;
+    const char *tie;                /* as in struct lq_policy_risk */
     struct lq_queue_facts facts[2]; /* before and after */
     struct lq_queue_limits before;
     struct lq_queue_limits after;
 };
+
+static struct lq_policy_risk cause_of(const struct queue_change *change,
+                                      const char *key)
+{
+    return (struct lq_policy_risk){
+        .policy = change->policy, .key = key, .tie = change->tie};
+}
 
 /* Adds a risk of every message that a queue has, or with `arrivals` gets. */
 static void add_whole(struct risk_search *search,
@@ -175,8 +184,7 @@ static void add_whole(struct risk_search *search,
     if (arrivals) {
         list_sources(search, change->node, NULL);
     }
-    add_risk(search,
-             (struct lq_policy_risk){.policy = change->policy, .key = key},
+    add_risk(search, cause_of(change, key),
              (struct lq_risk_part){change->node->queue, false, true}, arrivals);
 }
 
@@ -184,14 +192,13 @@ static void add_limit(struct risk_search *search,
                       const struct queue_change *change, bool in_bytes,
                       bool drops)
 {
+    struct lq_policy_risk risk =
+        cause_of(change, in_bytes ? "max-length-bytes" : "max-length");
+
+    risk.most = in_bytes ? change->after.bytes : change->after.messages;
+    risk.in_bytes = in_bytes;
     list_sources(search, change->node, &change->after);
-    add_risk(search,
-             (struct lq_policy_risk){.policy = change->policy,
-                                     .key = in_bytes ? "max-length-bytes"
-                                                     : "max-length",
-                                     .most = in_bytes ? change->after.bytes
-                                                      : change->after.messages,
-                                     .in_bytes = in_bytes},
+    add_risk(search, risk,
              (struct lq_risk_part){change->node->queue, false, drops}, true);
 }
 
@@ -272,8 +279,7 @@ static void check_settings(struct risk_search *search,
         flow = risks & LQ_RISK_TTL ? "message-ttl" : "dead-letter-strategy";
     }
     if (flow) {
-        state_of(search, change->node)->change =
-            (struct risk_cause){change->policy, flow};
+        state_of(search, change->node)->change = cause_of(change, flow);
         search->flow_changes = true;
     }
     if (risks & LQ_RISK_EXPIRES) {
@@ -299,9 +305,7 @@ static void check_settings(struct risk_search *search,
         add_whole(search, change, "delivery-limit", false);
     }
     if (risks & LQ_RISK_HELD) {
-        add_risk(search,
-                 (struct lq_policy_risk){.policy = change->policy,
-                                         .key = "dead-letter-strategy"},
+        add_risk(search, cause_of(change, "dead-letter-strategy"),
                  (struct lq_risk_part){change->node->queue, true, true}, false);
     }
 }
@@ -315,6 +319,31 @@ static const struct lq_policy_write *write_of(const struct lq_affected *object,
         return new->write;
     }
     return old->write ? old->write : object->candidates->write;
+}
+
+/*
+ * Describes the tie if `new` may take over from `old` only because a policy of
+ * the name of `old` has the same priority in the end; otherwise NULL.
+ */
+static const char *tie_text(const struct lq_affected *object,
+                            const struct lq_live_policy *old,
+                            const struct lq_live_policy *new,
+                            struct lq_arena *arena)
+{
+    if (!old || !new || lq_str_equal(old->name, new->name)) {
+        return NULL;
+    }
+    for (const struct lq_candidate *at = object->candidates; at->policy; ++at) {
+        if (lq_str_equal(at->policy->name, old->name) &&
+            at->policy->priority == new->priority &&
+            lq_may_be_in_force(object, at, LQ_FINAL_STATE)) {
+            return lq_format(arena,
+                             "policies '%s' and '%s' match '%s' with the same "
+                             "priority, so the broker may put '%s' in force",
+                             old->name, new->name, object->name, new->name);
+        }
+    }
+    return NULL;
 }
 
 static void compare_pair(struct risk_search *search,
@@ -332,6 +361,7 @@ static void compare_pair(struct risk_search *search,
         return; /* no write concerns this pair, so nothing changes */
     }
     change.policy = write->wanted;
+    change.tie = tie_text(object, old->policy, new->policy, search->arena);
     if (object->facts.target != LQ_TARGET_EXCHANGE) {
         change.before = lq_limits_of(&change.facts[0]);
         change.after = lq_limits_of(&change.facts[1]);
@@ -340,7 +370,7 @@ static void compare_pair(struct risk_search *search,
                !lq_str_equal_or_null(
                    lq_setting_of(&change.facts[0], alternate).text,
                    lq_setting_of(&change.facts[1], alternate).text)) {
-        search->alternate = (struct risk_cause){change.policy, alternate};
+        search->alternate = cause_of(&change, alternate);
         search->flow_changes = true;
     }
 }
@@ -400,7 +430,7 @@ static bool ends_key(const struct lq_queue_edge *edge)
 /* NOLINTNEXTLINE(misc-no-recursion): no deeper than VISITS_MAX */
 static uint64_t lifetime_after(struct risk_search *search,
                                const struct lq_queue_node *node,
-                               struct risk_cause *cause)
+                               struct lq_policy_risk *cause)
 {
     struct final_queue *const state = state_of(search, node);
     uint64_t worst = node->out ? LQ_HARMLESS_MILLIS : 0;
@@ -432,9 +462,9 @@ static uint64_t lifetime_after(struct risk_search *search,
 
 static uint64_t lifetime_of(struct risk_search *search,
                             const struct lq_queue_node *node,
-                            struct risk_cause *cause)
+                            struct lq_policy_risk *cause)
 {
-    *cause = (struct risk_cause){NULL, NULL};
+    *cause = (struct lq_policy_risk){.policy = NULL};
     search->visits = VISITS_MAX;
     return lifetime_after(search, node, cause);
 }
@@ -466,7 +496,7 @@ static void check_destinations(struct risk_search *search,
     const struct lq_queue_node *const old =
         lq_graph_node(&search->before, new->queue->name);
     struct lq_risk_part own = {new->queue, false, true};
-    struct risk_cause cause = search->alternate;
+    struct lq_policy_risk cause = search->alternate;
 
     if (!old) {
         return;
@@ -481,19 +511,16 @@ static void check_destinations(struct risk_search *search,
         cause = cause.policy ? cause : search->alternate;
     }
     if (cause.policy) {
-        add_risk(
-            search,
-            (struct lq_policy_risk){.policy = cause.policy, .key = cause.key},
-            own, false);
+        add_risk(search, cause, own, false);
     }
 }
 
 /* 3. What runs into a length limit. */
 
 /* The change by which a queue gets messages that it did not get before. */
-static struct risk_cause find_new_source(struct risk_search *search,
-                                         const struct lq_queue_node *node,
-                                         const struct lq_queue_limits *limits)
+static struct lq_policy_risk
+find_new_source(struct risk_search *search, const struct lq_queue_node *node,
+                const struct lq_queue_limits *limits)
 {
     const struct lq_queue_node *const old =
         lq_graph_node(&search->before, node->queue->name);
@@ -519,7 +546,7 @@ static struct risk_cause find_new_source(struct risk_search *search,
             return source->cause;
         }
     }
-    return (struct risk_cause){NULL, NULL};
+    return (struct lq_policy_risk){.policy = NULL};
 }
 
 static bool is_limited(const struct lq_queue_limits *limits)
@@ -547,24 +574,21 @@ static void check_room(struct risk_search *search,
 {
     const struct lq_queue_limits limits = lq_limits_of(&node->facts);
     const uint64_t bounds[] = {limits.messages, limits.bytes};
-    struct risk_cause cause = {NULL, NULL};
+    struct lq_policy_risk cause = {.policy = NULL};
 
     if (is_limited(&limits) && !lq_queue_is(node, "stream")) {
         cause = find_new_source(search, node, &limits);
     }
     for (size_t i = 0; cause.policy && i < 2; ++i) {
-        const struct lq_policy_risk risk = {.policy = cause.policy,
-                                            .key = cause.key,
-                                            .most = bounds[i],
-                                            .in_bytes = i == 1};
         const struct lq_risk_part own = {node->queue, false, limits.drops_head};
-        struct lq_risk_part *const parts =
-            bounds[i] != LQ_UNLIMITED ? add_risk(search, risk, own, true)
-                                      : NULL;
-        const struct lq_policy_risk *const risks = search->risks->items;
+        struct lq_risk_part *parts = NULL;
 
-        for (size_t at = 1;
-             parts && at < risks[search->risks->count - 1].part_count; ++at) {
+        cause.most = bounds[i];
+        cause.in_bytes = i == 1;
+        if (bounds[i] != LQ_UNLIMITED) {
+            parts = add_risk(search, cause, own, true);
+        }
+        for (size_t at = 1; parts && parts[at].queue; ++at) {
             parts[at].at_risk = !has_safe_copy(
                 lq_graph_node(&search->after, parts[at].queue->name));
         }

@@ -17,6 +17,8 @@ struct lq_risk_part {
 struct lq_policy_risk {
     const struct lq_policy *policy; /* that causes it */
     const char *key;                /* of the setting that changes */
+    /* Not NULL: it changes only if another policy wins this tie. */
+    const char *tie;
     uint64_t most;
     bool in_bytes; /* the unit of `most`; otherwise messages */
     /* The queue that loses them, then those from which messages are on their

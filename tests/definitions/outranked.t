@@ -63,6 +63,25 @@ write "$(policy top '^a' 2 '"max-length": 9')"
 apply d.json "${managed[@]}"
 has "$err" "policy 'top' replaces 'theirs' for queue 'a'" 'as it does a policy that it displaces'
 
+# A rewritten policy may lose a tie.
+deploy "$(policy hold a 0 '"dead-letter-exchange": "rest", "message-ttl": 900000')
+    | $(policy cap . 0 '"max-length": 5000')
+    | .bindings = [{source: \"rest\", destination: \"b\"}]"
+pika 'channel.basic_publish("", "a", "waits")'
+jq '.policies[0].pattern = "^a$"' before.json >d.json
+apply d.json "${managed[@]}" --policies
+like "$status $err" "^4 .*'hold' and 'cap' match 'a' with the same priority.*raise the priority" \
+    'a refusal because of a tie names both policies, and the remedy'
+jq '.policies[0] += {pattern: "^a$", priority: 1}' before.json >d.json
+apply d.json "${managed[@]}" --policies
+exits 0 'which works'
+jq '.policies += [{name: "late", pattern: "a", priority: 1, definition: {"max-length": 7}}]' d.json >more.json
+apply more.json "${managed[@]}"
+like "$status $err" "^4 .*'hold' and 'late' match 'a'" 'a new policy that ties is named too'
+jq '.policies[0].definition["max-length"] = 0' d.json >more.json
+apply more.json "${managed[@]}" --policies
+like "$status $err" "^4 .*'hold': the change of 'max-length' would drop" 'another change names no tie'
+
 compare() {
     run "$lilyq" diff --url "$url" "${managed[@]}" "$@"
 }
