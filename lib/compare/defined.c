@@ -83,6 +83,27 @@ static void note_planned(struct undefined_search *search)
     }
 }
 
+/* Notes the objects of the plan's `spared`, so that none becomes a finding. */
+static void note_spared(struct undefined_search *search)
+{
+    static const struct known_object spared;
+    const struct lq_topology *const plan = search->plan->spared;
+
+    for (size_t i = 0; i < plan->exchange_count; ++i) {
+        (void)lq_map_keep(&search->known[LQ_EXCHANGE], plan->exchanges[i].name,
+                          &spared);
+    }
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        (void)lq_map_keep(&search->known[LQ_QUEUE], plan->queues[i].name,
+                          &spared);
+    }
+    for (size_t i = 0; i < plan->binding_count; ++i) {
+        (void)lq_map_keep(
+            &search->known[LQ_BINDING],
+            lq_planned_binding_id(&plan->bindings[i], search->arena), &spared);
+    }
+}
+
 static const struct known_object *find(const struct undefined_search *search,
                                        enum lq_resource resource,
                                        const char *id)
@@ -283,6 +304,9 @@ void lq_diff_undefined(const struct lq_topology *plan,
     if (!policies_only) {
         note_planned(&search);
     }
+    if (plan->spared) {
+        note_spared(&search);
+    }
     drop_defined(&search, diff);
     if (!policies_only) {
         check_objects(&search);
@@ -292,7 +316,7 @@ void lq_diff_undefined(const struct lq_topology *plan,
 
         /* those of entries are compared with '--policies', or not at all;
            migrate deletes its own */
-        if ((!lq_has_v2_part(plan) ||
+        if (((!lq_has_v2_part(plan) && !plan->spared) ||
              !lq_has_prefix(name, LQ_OWN_POLICY_PREFIX)) &&
             !lq_name_is_migration_policy(name)) {
             add(&search, LQ_POLICY, name);

@@ -13,8 +13,9 @@ void lq_diff_defined_policies(const struct lq_topology *plan,
 /*
  * Revises what the checks of v2 found to be unexpected: drops what the files
  * define, and adds, by name, all else that the plan lacks. Exclusive and
- * server-named queues and system objects are left out. With `policies_only`,
- * the caller knows that there are no further exchanges, queues and bindings.
+ * server-named queues, system objects and what the plan has as `spared` are
+ * left out. With `policies_only`, the caller knows that there are no further
+ * exchanges, queues and bindings.
  */
 void lq_diff_undefined(const struct lq_topology *plan,
                        const struct lq_live *live, bool policies_only,

@@ -15,6 +15,7 @@ void lq_config_init(struct lq_config *config)
 {
     memset(config, 0, sizeof(*config));
     lq_array_init(&config->entries, sizeof(struct lq_entry));
+    lq_array_init(&config->unread_entries, sizeof(struct lq_entry));
     lq_array_init(&config->former_dlqs, sizeof(const char *));
     lq_array_init(&config->definitions, sizeof(struct lq_json_source));
     lq_array_init(&config->remarks, sizeof(struct lq_remark));
@@ -228,7 +229,9 @@ enum lq_status lq_load_text(struct lq_config *config,
         lq_config_init(&all);
         all.broker = config->broker;
         all.environment_count = config->environment_count;
+        all.entries = config->unread_entries;
         load_entries(&all, file, &decoded, diags);
+        config->unread_entries = all.entries;
         config->broker = all.broker;
         config->environment_count = all.environment_count;
     } else {

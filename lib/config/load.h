@@ -18,8 +18,10 @@ struct lq_config {
     struct lq_buffer entry_files;
     struct lq_array definitions; /* struct lq_json_source, not parsed yet */
     struct lq_array entries;     /* struct lq_entry, in input order */
-    struct lq_array remarks;     /* struct lq_remark, likewise */
-    struct lq_array former_dlqs; /* const char *, from "lilyq:dlq NAME" */
+    /* The same of files that are loaded as LILYQ_INPUT_BROKERS. */
+    struct lq_array unread_entries;
+    struct lq_array remarks;          /* struct lq_remark, likewise */
+    struct lq_array former_dlqs;      /* const char *, from "lilyq:dlq NAME" */
     struct lq_broker_settings broker; /* [broker], then the environments */
     size_t environment_count;
     struct lq_array consumers; /* struct lq_consumer_settings, in input order */

@@ -208,6 +208,7 @@ static struct lq_topology begin_plan(const struct lq_definitions_input *input,
     struct lq_topology plan = entries ? *entries : no_entries;
 
     plan.entries = entries ? entries : &no_entries;
+    plan.spared = input->spared;
     plan.skips_policies = input->skip_policies;
     return plan;
 }

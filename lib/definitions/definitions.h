@@ -15,6 +15,7 @@ struct lq_definitions_input {
     size_t count;
     const char *vhost;      /* NULL: their only one */
     const char *from_vhost; /* what the files call `vhost`; NULL: the same */
+    const struct lq_topology *spared; /* for each plan; may be NULL */
     bool skip_policies;
     /*
      * If the files have several, plan each. `vhost`, or else "/", then only

@@ -187,6 +187,9 @@ struct lq_topology {
     bool allows_operator_policies;
     bool skips_policies; /* the files' policies were left out */
     bool has_parameters; /* the files have some, for whichever vhost */
+    /* The plan of the entries in a file that gave only its [broker] sections.
+       Its objects are not deployed, but nor are they left over. Or NULL. */
+    const struct lq_topology *spared;
     /* It is in a list with one for each vhost; that with entries is first. */
     bool listed;
     const struct lq_topology *next;

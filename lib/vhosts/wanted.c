@@ -24,6 +24,7 @@ struct lq_topology lq_wanted_nothing(const struct lq_wanted *wanted,
 
     return (struct lq_topology){.entries = &no_entries,
                                 .vhost = vhost,
+                                .spared = wanted->definitions.spared,
                                 .skips_policies =
                                     wanted->definitions.skip_policies,
                                 .listed = true};
@@ -123,6 +124,12 @@ enum lq_status lq_wanted_plan(struct lq_wanted *wanted, struct lq_diags *diags)
     enum lq_status status = lq_plan_build(config->entries.items,
                                           config->entries.count, diags, &plan);
 
+    if (config->unread_entries.count > 0) {
+        status =
+            lq_worse(status, lq_plan_build(config->unread_entries.items,
+                                           config->unread_entries.count, diags,
+                                           &wanted->definitions.spared));
+    }
     wanted->definitions.files = config->definitions.items;
     wanted->definitions.count = config->definitions.count;
     plan = status == LQ_OK ? plan : NULL;

@@ -20,7 +20,8 @@ struct lq_vhost {
 struct lq_wanted {
     /* Set by the caller. */
     const struct lq_config *config;
-    /* How to read the definitions files; `files` and `count` are filled in. */
+    /* How to read the definitions files; `files`, `count` and `spared` are
+     * filled in. */
     struct lq_definitions_input definitions;
     /* Set by lq_wanted_plan(). The `plan` of each vhost leads to that of the
      * next, so that the first stands for all in a document. */
