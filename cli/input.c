@@ -387,6 +387,30 @@ static bool can_take_definitions(const struct invocation *invocation)
     return can;
 }
 
+/*
+ * Without named files, definitions.json is the input unless the default file
+ * has entries, or '--against' names a file whose entries have all been removed.
+ */
+static void add_definitions_file(const struct invocation *invocation,
+                                 struct loading *loading)
+{
+    const char *const earlier = option_named(invocation, "against");
+
+    /* lint decides in input_default_to_definitions() */
+    if (loading->status != LILYQ_OK || invocation->command == &cmd_lint ||
+        !can_take_definitions(invocation) ||
+        !has_definitions(DEFINITIONS_FILE)) {
+        return;
+    }
+    if (lilyq_name_at(invocation->run, LILYQ_NAME_QUEUE, 0)) {
+        report_warning(invocation, DEFINITIONS_FILE
+                       " is not read, since there are entries: name the files "
+                       "that are meant");
+    } else if (!earlier || has_definitions(earlier)) {
+        load_file(invocation->run, DEFINITIONS_FILE, LILYQ_INPUT_AUTO, loading);
+    }
+}
+
 void input_default_to_definitions(struct invocation *invocation)
 {
     struct options *const given = &invocation->options;
@@ -539,6 +563,7 @@ static struct loading load_all(const struct invocation *invocation,
     }
     if (files == defaults) {
         add_framework_file(invocation, needs_entries, &loading);
+        add_definitions_file(invocation, &loading);
     } else if (input_environment(invocation)) {
         add_environments(invocation, files[0], &loading);
     }
@@ -609,6 +634,11 @@ static enum exit_code report_plan(struct invocation *invocation)
                   lq_counted(arena, planned.exchanges, "exchange"),
                   lq_counted(arena, planned.queues, "queue"),
                   lq_counted(arena, planned.bindings, "binding"));
+    if (command == &cmd_sync && !option_named(invocation, "against") &&
+        input_check_compared(invocation, &(struct lilyq_drift){0}) !=
+            EXIT_DONE) {
+        return EXIT_INVALID;
+    }
     return command == &cmd_plan || command == &cmd_apply ||
                    command == &cmd_diff || command == &cmd_migrate ||
                    command == &cmd_sync

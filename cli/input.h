@@ -38,8 +38,8 @@ enum exit_code input_plan(struct invocation *invocation);
 enum exit_code input_optional(struct invocation *invocation);
 
 /*
- * EXIT_INVALID, with a message, for a diff that found nothing because the input
- * has neither entries nor an explicitly empty list.
+ * EXIT_INVALID, with a message, for a diff or sync that has nothing because the
+ * input has neither entries nor an explicitly empty list.
  */
 enum exit_code input_check_compared(const struct invocation *invocation,
                                     const struct lilyq_drift *drift);

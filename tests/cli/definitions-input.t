@@ -130,9 +130,24 @@ like "$status $err" '^2 .*name a file' 'but it is not compared with itself'
 run "$lilyq" alerts
 like "$status $err" '^2 .*no lilyq.ini here' 'and is no input for a command that needs entries'
 printf '[broker]\nconfirm = yes\n[broker:live]\nurl = amqp://%s/shop\n' "$closed" >lilyq.ini
-run "$lilyq" plan
-has "$err" 'no queue entry; to use definitions.json, name it' 'beside lilyq.ini, it is pointed out'
+run "$lilyq" plan -o tree
+like "$status $out" '^0 exchange in' 'it is also the input beside a lilyq.ini without entries'
+for command in apply diff migrate 'sync --dry-run' 'prune --dry-run'; do
+    read -ra words <<<"$command"
+    run "$lilyq" "${words[@]}" --env live --management-url "http://$closed"
+    like "$err" '^definitions.json:' "$command reads both"
+done
+run "$lilyq" diff --against ../entries.ini
+like "$status $err" '^3 .*to use definitions.json, name it' 'but not when the last entry was removed'
 sed '/^\[broker\]/,$d' ../entries.ini >>lilyq.ini
+for command in plan apply diff migrate 'sync --dry-run' 'prune --dry-run'; do
+    read -ra words <<<"$command"
+    [[ $command == plan ]] || words+=(--env live --management-url "http://$closed")
+    run "$lilyq" "${words[@]}"
+    has "$err" 'warning: definitions.json is not read' "beside entries, $command says that it is left out"
+done
+run "$lilyq" plan lilyq.ini
+hasnt "$err" definitions.json 'unless a file is named'
 cd .. || bail_out 'no folder'
 run "$lilyq" apply --env live --dry-run --no-policies bare/definitions.json
 like "$status $err" "^1 .*$closed vhost 'shop'" "'--env' finds lilyq.ini beside a definitions file"
@@ -140,5 +155,11 @@ LILYQ_ENV=live run "$lilyq" apply bare/definitions.json
 like "$status $err" '^2 .*nobody can confirm' 'with what [broker] says for all environments'
 run "$lilyq" diff --env live --against d.json bare/definitions.json
 is "$status $out" '0 ' 'but without its entries'
+"$lilyq" plan -q -o definitions --vhost shop bare/lilyq.ini bare/definitions.json |
+    jq '.queues += [{name: "stray", vhost: "shop"}] |
+        .policies += [{name: "lilyq-dlq", vhost: "shop", pattern: "^$", definition: {expires: 1}}]' >held.json
+run "$lilyq" diff --env live --owns-vhost --definitions held.json -o json bare/definitions.json
+is "$(jq -c '[.findings[] | select(.kind == "unexpected").name]' <<<"$out")" '["stray"]' \
+    'which are not left over either'
 
 done_testing

@@ -49,8 +49,8 @@ for key in 'new orders' 'a%2Fb' 'c#.events' "it's" 'ü.日本' 'https://x' 'k ; 
 done
 
 write 'routing_key = orders.#'
-"$lilyq" plan -q -o definitions >definitions.json
-run "$lilyq" diff --definitions definitions.json
+"$lilyq" plan -q -o definitions >exported.json
+run "$lilyq" diff --definitions exported.json
 has "$status $err" '0 lilyq.ini:2: warning:' 'diff warns too'
 run "$lilyq" apply --url not-a-url
 has "$err" 'lilyq.ini:2: warning:' 'apply warns before it connects'

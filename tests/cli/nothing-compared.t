@@ -9,11 +9,14 @@
 sed 's/^/;/' one.ini >commented.ini
 echo '[broker]' >broker.ini
 : >empty.ini
+reserve_port
 
 for file in commented.ini broker.ini empty.ini; do
     run "$lilyq" diff -o json --definitions held.json $file
     like "$status $err" '^2 .*nothing compared' "$file is refused"
     is "$out" '' 'without a report'
+    run "$lilyq" sync --yes --url "amqp://$closed" --management-url "http://$closed" $file
+    like "$status $err" '^2 .*nothing compared' 'by sync too'
 done
 run "$lilyq" diff --against empty.ini commented.ini
 exits 2 'so are two files without entries'
