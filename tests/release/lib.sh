@@ -87,3 +87,11 @@ mcp() {
 tool() {
     mcp tools/call "{\"name\":\"$1\",\"arguments\":$2}" | jq .structuredContent
 }
+
+# start_billing RELEASE: the broker has that release's whole.json, and six messages in "billing".
+start_billing() {
+    release_broker
+    must apply --whole-file "$releases/$1/whole.json"
+    must dlq restore --expect 6 --dlq billing --journal "$(mktemp -u -p "$tmp")" \
+        --audit "$tmp/audit.jsonl" "$releases/$1/export.jsonl"
+}
