@@ -79,7 +79,7 @@ SAN_TESTS := $(filter-out $(PLAIN_SCRIPTS),$(CLI_SCRIPTS) $(HTTP_SCRIPTS)) tests
 # The plain tests of `make check`, longest first. They take every command through
 # a real broker.
 QUICK_PLAIN := $(patsubst %,tests/%.t,rehearse/rehearse dlq/replay dlq/discard dlq/named \
-	definitions/apply dlq/origins dlq/repeat \
+	definitions/apply dlq/origins dlq/repeat sync/quick \
 	migrate/migrate migrate/prune mcp/tools broker/amqp-diff broker/own-policies \
 	release/files release/interface release/definitions dlq/list dlq/show dlq/export broker/apply broker/lint \
 	broker/import broker/migrator broker/toml release/abi cli/usage build/layers build/library \
