@@ -102,7 +102,7 @@ VERSION_SCRIPTS := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/disc
 	definitions/violations definitions/drift definitions/routes \
 	definitions/migrate definitions/migrate-counts definitions/prune definitions/prune-routes \
 	definitions/records definitions/records-backlog definitions/oracle-whole \
-	cluster/members cluster/balancer cluster/mirrored broker/one-target)
+	cluster/members cluster/balancer cluster/mirrored broker/one-target sync/plan sync/review)
 # 3.13 lies between versions that CI tests. It gets the table of behaviours, the reads
 # and moves of messages, and a cluster with Mnesia and with mirrored queues.
 VERSION_SCRIPTS_3_13 := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/discard \
@@ -221,7 +221,7 @@ check-conservation: ## count messages in SCENARIOS=100 random states on BROKERS=
 	SEEDS=$(FIRST_SEED)-$$(($(FIRST_SEED) + $(SCENARIOS) - 1)) \
 		tests/broker/versions $(BUILD) $(BROKERS) -- \
 		-c -t $$((900 + 10 * $(SCENARIOS))) $(CONSERVATION_SCRIPT) $(READS_SCRIPT) \
-		$(ADVICE_SCRIPT) $(RECORDS_SCRIPT)
+		$(ADVICE_SCRIPT) $(RECORDS_SCRIPT) tests/sync/review.t
 	tests/broker/versions $(BUILD) $(CLUSTER_BROKERS) -- -c -t 3600 tests/conservation/cluster.t
 	NODES=3 SEEDS=1-20 tests/broker/versions $(BUILD) $(CLUSTER_BROKERS) -- -c -t 3600 \
 		$(ADVICE_SCRIPT)
