@@ -9,8 +9,8 @@
 #include "live/planned.h"
 #include "migrate/rename.h"
 #include "policy/replaceable.h"
-#include "prune/deployed.h"
 #include "prune/unwanted.h"
+#include "steps/deployed.h"
 #include "vhosts/choose.h"
 
 /* The command for one virtual host, or for a whole file, while it is found. */

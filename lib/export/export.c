@@ -9,12 +9,12 @@
 #include "live/planned.h"
 #include "live/source.h"
 #include "live/system.h"
-#include "migrate/temporary.h"
 #include "model/names.h"
 #include "policy/pcre.h"
 #include "records/records.h"
 #include "rehearse/scratch.h"
 #include "render/plan.h"
+#include "steps/temporary.h"
 #include "json/value.h"
 
 #include <stdlib.h>

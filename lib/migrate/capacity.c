@@ -1,9 +1,9 @@
 #include "migrate/capacity.h"
 
 #include "base/text.h"
-#include "migrate/temporary.h"
 #include "policy/risk.h"
 #include "policy/transition.h"
+#include "steps/temporary.h"
 
 #include <inttypes.h>
 

@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/quantity.h"
 #include "base/text.h"
-#include "migrate/temporary.h"
+#include "steps/temporary.h"
 
 #include <inttypes.h>
 #include <string.h>

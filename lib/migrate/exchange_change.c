@@ -1,63 +1,21 @@
 #include "migrate/exchange_change.h"
 
-#include "base/clock.h"
 #include "base/text.h"
 #include "compare/answer.h"
 #include "compare/compare.h"
 #include "live/planned.h"
-#include "live/source.h"
-#include "migrate/demand.h"
-#include "migrate/exchange.h"
-#include "migrate/execute.h"
 #include "migrate/preflight.h"
 #include "policy/exchange.h"
 #include "policy/pcre.h"
-
-#define POLL_MILLIS 250
-
-/*
- * Returns the bindings of exchange `from` that exchange `to` lacks, as `to`
- * would have them: an array of struct lq_live_binding.
- */
-static struct lq_array missing_bindings(const struct lq_live *live,
-                                        const char *from, const char *to)
-{
-    struct lq_array missing = {.item_size = sizeof(struct lq_live_binding)};
-    struct lq_map present = {.arena = live->arena};
-
-    for (size_t i = 0; i < live->bindings.count; ++i) {
-        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
-
-        if (lq_binding_has_exchange(at, to)) {
-            (void)lq_map_keep(&present, lq_live_binding_id(at, live->arena),
-                              at);
-        }
-    }
-    for (size_t i = 0; i < live->bindings.count; ++i) {
-        struct lq_live_binding copy = *lq_live_binding_at(live, i);
-
-        if (!lq_binding_has_exchange(&copy, from)) {
-            continue;
-        }
-        if (lq_str_equal(copy.source, from)) {
-            copy.source = to;
-        }
-        if (lq_binding_has_exchange(&copy, from)) {
-            copy.destination = to;
-        }
-        if (!lq_map_get(&present, lq_live_binding_id(&copy, live->arena))) {
-            lq_array_add(&missing, &copy, live->arena);
-        }
-    }
-    return missing;
-}
+#include "steps/demand.h"
+#include "steps/exchange.h"
 
 /* Adds the bindings of exchange `from` to exchange `to`; returns how many. */
 static size_t copy_bindings(struct lq_exchange_change *change,
                             struct lq_live *live, const char *from,
                             const char *to, struct lq_steps *out)
 {
-    const struct lq_array missing = missing_bindings(live, from, to);
+    const struct lq_array missing = lq_missing_bindings(live, from, to);
     struct lq_live_binding *const items = missing.items;
 
     for (size_t i = 0; i < missing.count; ++i) {
@@ -287,49 +245,4 @@ enum lq_status lq_exchanges_try(const struct lq_exchange_changes *changes)
         }
     }
     return LQ_OK;
-}
-
-enum lq_status lq_exchange_guard(struct lq_session *session,
-                                 const struct lq_step *step)
-{
-    static const struct lq_live_wants wants = {.exclusive = true};
-    struct lq_exchange_change *const change = step->change;
-    const char *const name = change->planned->name;
-    const bool is_backup = !lq_str_equal(step->name, name);
-    const uint64_t until = lq_now_millis() + LQ_STEP_LAG_MILLIS;
-    const size_t refused = session->refused;
-    struct lq_live live;
-    enum lq_status status = LQ_OK;
-
-    if (is_backup) {
-        change->lacks_bindings = false;
-    } else {
-        status = lq_depth_read(session, change->sources.items,
-                               change->sources.count);
-        lq_exchange_check_sources(session, change);
-    }
-    if (session->refused > refused) {
-        return lq_worse(status, LQ_REFUSED);
-    }
-    while (status == LQ_OK &&
-           (status = lq_live_fetch(session->client, &wants, &live)) == LQ_OK) {
-        const struct lq_array missing = missing_bindings(
-            &live, step->name, is_backup ? name : change->backup_name);
-        const struct lq_live_binding *const first = missing.items;
-
-        if (missing.count == 0) {
-            change->lacks_bindings = !is_backup;
-            break;
-        }
-        status = lq_now_millis() < until
-                     ? lq_session_sleep(session, POLL_MILLIS)
-                     : lq_session_refuse(
-                           session,
-                           "the bindings of exchange '%s' have changed during "
-                           "the run: the one from '%s' to '%s' with key '%s' "
-                           "has no copy",
-                           name, first->source, first->destination,
-                           first->routing_key);
-    }
-    return lq_arena_status(session->diags->arena, status);
 }

@@ -11,19 +11,7 @@
 
 #include "graph/graph.h"
 #include "migrate/plan.h"
-#include "transfer/depth.h"
-
-/* An exchange that is replaced, or whose replacement an earlier run began. */
-struct lq_exchange_change {
-    const struct lq_exchange *planned;
-    const char *backup_name;
-    const char *why; /* what differs, printable; NULL: it is not deleted */
-    const char *former_type; /* with `why` */
-    struct lq_array
-        sources;         /* struct lq_depth: queues that dead-letter to it */
-    size_t restored;     /* bindings that its steps take from the backup */
-    bool lacks_bindings; /* it may, as far as the run has come */
-};
+#include "steps/backup.h"
 
 struct lq_exchange_changes {
     /* Set by the caller, who zeroes the rest. */
@@ -59,23 +47,11 @@ enum lq_status
 lq_exchanges_try(const struct lq_exchange_changes *changes) LQ_CHECK;
 
 /*
- * Reads the broker just before a step deletes an exchange or its backup, and
- * refuses unless the other of the two has all its bindings.
- */
-enum lq_status lq_exchange_guard(struct lq_session *session,
-                                 const struct lq_step *step) LQ_CHECK;
-
-/*
  * exchange_check.c: adds an error for each reason not to delete the exchange,
  * and sets `sources`. The session's `live` has all its bindings.
  */
 enum lq_status lq_exchange_check(const struct lq_exchange_changes *changes,
                                  struct lq_exchange_change *change,
                                  const struct lq_policies *policies) LQ_CHECK;
-
-/* exchange_check.c: refuses each of the `sources` that was last read as busy.
- */
-void lq_exchange_check_sources(struct lq_session *session,
-                               const struct lq_exchange_change *change);
 
 #endif

@@ -322,28 +322,6 @@ check_topic_permissions(const struct exchange_checker *checker)
     return status;
 }
 
-void lq_exchange_check_sources(struct lq_session *session,
-                               const struct lq_exchange_change *change)
-{
-    const struct lq_depth *const depths = change->sources.items;
-    struct lq_arena *const arena = session->diags->arena;
-
-    for (size_t i = 0; i < change->sources.count; ++i) {
-        const struct lq_depth *const depth = &depths[i];
-
-        if (!depth->empty || depth->consumers > 0) {
-            (void)lq_session_refuse(
-                session,
-                "exchange '%s' cannot be replaced while it can get the dead "
-                "letters of queue '%s', which has %s: stop what feeds that "
-                "queue, wait until it is empty, and stop its consumers",
-                change->planned->name, depth->queue,
-                depth->empty ? lq_counted(arena, depth->consumers, "consumer")
-                             : lq_depth_text(depth, arena));
-        }
-    }
-}
-
 enum lq_status lq_exchange_check(const struct lq_exchange_changes *changes,
                                  struct lq_exchange_change *change,
                                  const struct lq_policies *policies)

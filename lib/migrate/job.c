@@ -5,8 +5,8 @@
 #include "base/file.h"
 #include "base/hooks.h"
 #include "base/text.h"
-#include "migrate/amqp10.h"
-#include "migrate/saved_steps.h"
+#include "steps/amqp10.h"
+#include "steps/saved_steps.h"
 
 void lq_steps_job_init(struct lq_steps_job *job, const char *command)
 {

@@ -5,8 +5,8 @@
 
 #include "base/buffer.h"
 #include "migrate/disk.h"
-#include "migrate/execute.h"
-#include "migrate/private_copy.h"
+#include "steps/execute.h"
+#include "steps/private_copy.h"
 #include "vhosts/wanted.h"
 
 /* Steps, and what they are for. */

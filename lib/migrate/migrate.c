@@ -9,11 +9,11 @@
 #include "live/status.h"
 #include "migrate/check.h"
 #include "migrate/exchange_change.h"
-#include "migrate/leader.h"
 #include "migrate/preflight.h"
-#include "migrate/replicas.h"
 #include "migrate/rollback.h"
 #include "policy/pcre.h"
+#include "steps/leader.h"
+#include "steps/replicas.h"
 #include "vhosts/choose.h"
 #include "json/dump.h"
 
@@ -554,7 +554,8 @@ enum lq_status lq_migrate(struct lq_steps_job *job,
         .input = {.live = &job->session.live,
                   .no_lock = job->options->no_lock,
                   .publishers_stopped = request->publishers_stopped}};
-    struct lq_execution execution = {.flows = &own.flows};
+    struct lq_execution execution = {.check_backlog = lq_capacity_measured,
+                                     .flows = &own.flows};
     enum lq_status status = choose(&own);
     bool take = false;
     bool replaces = false;

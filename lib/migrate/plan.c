@@ -7,9 +7,9 @@
 #include "graph/graph.h"
 #include "live/planned.h"
 #include "migrate/policies.h"
-#include "migrate/temporary.h"
 #include "policy/during.h"
 #include "policy/pcre.h"
+#include "steps/temporary.h"
 
 #include <string.h>
 

@@ -4,9 +4,10 @@
 #include "base/text.h"
 #include "compare/answer.h"
 #include "live/status.h"
-#include "migrate/demand.h"
-#include "migrate/exchange.h"
-#include "migrate/temporary.h"
+#include "steps/demand.h"
+#include "steps/exchange.h"
+#include "steps/probe.h"
+#include "steps/temporary.h"
 #include "policy/settings.h"
 #include "transfer/cost.h"
 
@@ -14,7 +15,6 @@
 
 #define ACCESS_REFUSED 403
 #define HTTP_UNAVAILABLE 503
-#define BEYOND_LATIN_1 0xc4 /* the first byte of U+0100 in UTF-8 */
 
 #define CONSUMER_MILLIS 3000 /* a consumer that has left is counted so long */
 #define POLL_MILLIS 200
@@ -37,37 +37,21 @@ static enum lq_status unless_refused(const struct lq_session *session,
                                                                      : status;
 }
 
-static bool is_latin_1(const char *text)
-{
-    while (*text && (unsigned char)*text < BEYOND_LATIN_1) {
-        ++text;
-    }
-    return *text == '\0';
-}
-
-/* A probe provokes an error, and some brokers hang up if they cannot word it.
- */
-static bool can_probe(const struct lq_session *session, const char *name)
-{
-    return !lq_broker_may(session->version, LQ_DOES_ERRORS_NEED_LATIN_1) ||
-           (is_latin_1(name) && is_latin_1(session->connection.vhost));
-}
-
 /* Its error may also quote an argument of the queue as it is now. */
 static bool can_compare(const struct lq_session *session,
                         const struct lq_queue *queue)
 {
     const struct lq_live_queue *const live =
         lq_live_queue(&session->live, queue->name);
-    bool can = can_probe(session, queue->name);
+    bool can = lq_can_probe(session, queue->name);
 
     for (size_t i = 0; i < queue->argument_count; ++i) {
         can &= !queue->arguments[i].text ||
-               can_probe(session, queue->arguments[i].text);
+               lq_can_probe(session, queue->arguments[i].text);
     }
     for (size_t i = 0; live && i < live->arguments.count; ++i) {
         can &= !live->arguments.items[i].text ||
-               can_probe(session, live->arguments.items[i].text);
+               lq_can_probe(session, live->arguments.items[i].text);
     }
     return can;
 }
@@ -111,7 +95,7 @@ static void add_probes(struct lq_array *requests,
     }
     if (exchange) {
         exchange->name = lq_transfer_exchange_name(queue->name, arena);
-        if (can_probe(session, exchange->name)) {
+        if (lq_can_probe(session, exchange->name)) {
             lq_array_add(requests,
                          &(struct lq_request){LQ_COMPARE_EXCHANGE,
                                               {.exchange = exchange}},
@@ -178,7 +162,7 @@ enum lq_status lq_preflight_exchanges(struct lq_session *session,
                          &(struct lq_request){LQ_UNBIND_QUEUE,
                                               {.binding = &bindings[i]}},
                          arena);
-        } else if (step->exchange && can_probe(session, step->name)) {
+        } else if (step->exchange && lq_can_probe(session, step->name)) {
             lq_array_add(&requests,
                          &(struct lq_request){LQ_COMPARE_EXCHANGE,
                                               {.exchange = step->exchange}},
@@ -197,7 +181,7 @@ static enum lq_status check_readable(struct lq_session *session,
     enum lq_status status = LQ_OK;
 
     if (item->live[LQ_TEMPORARY] || queue->role == LQ_ROLE_RETRY ||
-        !can_probe(session, queue->name)) {
+        !lq_can_probe(session, queue->name)) {
         return LQ_OK;
     }
     status = lq_consumer_start(session->consumer, queue->name, 1, &answer);
@@ -208,31 +192,6 @@ static enum lq_status check_readable(struct lq_session *session,
     }
     return status == LQ_OK ? lq_consumer_let_go(session->consumer, &answer)
                            : status;
-}
-
-enum lq_status lq_preflight_declared(struct lq_session *session,
-                                     const struct lq_queue *queue)
-{
-    struct lq_surplus surplus = {.count = 0};
-    struct lq_answer answer = {.code = 0};
-    enum lq_status status = LQ_OK;
-
-    if (!lq_is_temporary(queue->name) || queue->role == LQ_ROLE_RETRY ||
-        can_probe(session, queue->name)) {
-        return LQ_OK;
-    }
-    status = lq_consumer_start(session->consumer, queue->name, 1, &answer);
-    if (status == LQ_OK && answer.kind == LQ_DONE) {
-        status = lq_consumer_stop(session->consumer, &surplus, &answer);
-        return status == LQ_OK ? lq_consumer_let_go(session->consumer, &answer)
-                               : status;
-    }
-    return lq_worse(
-        status,
-        lq_session_refuse(
-            session,
-            "cannot consume queue '%s': check that the user may read it",
-            queue->name));
 }
 
 static enum lq_status check_permissions(struct lq_session *session,
@@ -267,7 +226,7 @@ static enum lq_status check_writable(struct lq_session *session,
         const char *const exchange =
             lq_transfer_exchange_name(queue->name, session->diags->arena);
 
-        if (queue->role != LQ_ROLE_RETRY && can_probe(session, exchange) &&
+        if (queue->role != LQ_ROLE_RETRY && lq_can_probe(session, exchange) &&
             !lq_live_exchange(&session->live, exchange)) {
             return unless_refused(session, lq_probe_write(session, exchange));
         }

@@ -41,11 +41,4 @@ enum lq_status
 lq_preflight_successors(struct lq_session *session,
                         const struct lq_migration *migration) LQ_CHECK;
 
-/*
- * Checks that a new temporary queue is readable, if its name kept that from
- * being checked beforehand. LQ_REFUSED or LQ_LOST if it is not.
- */
-enum lq_status lq_preflight_declared(struct lq_session *session,
-                                     const struct lq_queue *queue) LQ_CHECK;
-
 #endif

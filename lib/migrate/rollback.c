@@ -5,9 +5,9 @@
 #include "base/text.h"
 #include "broker/amqp/amqp.h"
 #include "broker/identity.h"
-#include "migrate/execute.h"
-#include "migrate/leader.h"
-#include "migrate/private_copy.h"
+#include "steps/execute.h"
+#include "steps/leader.h"
+#include "steps/private_copy.h"
 #include "transfer/members.h"
 
 /* The broker notices a broken connection within three heartbeats of 10 s. */

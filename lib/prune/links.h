@@ -2,8 +2,8 @@
 #ifndef LQ_PRUNE_LINKS_H
 #define LQ_PRUNE_LINKS_H
 
-#include "migrate/step.h"
 #include "records/records.h"
+#include "steps/step.h"
 #include "transfer/session.h"
 
 /*

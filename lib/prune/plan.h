@@ -6,7 +6,7 @@
 
 #include "base/diag.h"
 #include "live/live.h"
-#include "migrate/step.h"
+#include "steps/step.h"
 
 struct lq_prune_case {
     const struct lq_topology *plan;

@@ -3,10 +3,10 @@
 #include "base/text.h"
 #include "live/planned.h"
 #include "prune/deletions.h"
-#include "prune/deployed.h"
 #include "prune/links.h"
 #include "prune/vhost.h"
 #include "records/remove.h"
+#include "steps/deployed.h"
 #include "vhosts/choose.h"
 #include "vhosts/survey.h"
 

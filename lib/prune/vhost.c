@@ -4,11 +4,11 @@
 #include "base/text.h"
 #include "live/planned.h"
 #include "live/status.h"
-#include "migrate/replicas.h"
 #include "prune/deletions.h"
-#include "prune/deployed.h"
 #include "prune/links.h"
 #include "prune/unwanted.h"
+#include "steps/deployed.h"
+#include "steps/replicas.h"
 #include "transfer/depth.h"
 
 /* Between readings of the result; together, the lag of the API's node. */

@@ -3,7 +3,7 @@
 #define LQ_SYNC_APPLIED_H
 
 #include "apply/apply.h"
-#include "migrate/step.h"
+#include "steps/step.h"
 
 /*
  * Appends the writes that a request has left to do after its checks, but none

@@ -1,5 +1,5 @@
 /* Messages that come twice are found, as long as they are not far apart. */
-#include "migrate/seen.h"
+#include "steps/seen.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

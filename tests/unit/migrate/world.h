@@ -6,7 +6,7 @@
 #define WORLD_H
 
 #include "live/planned.h"
-#include "migrate/step.h"
+#include "steps/step.h"
 
 #include "../plan/mirror.h"
 

@@ -2,7 +2,7 @@
 
 #include "base/buffer.h"
 #include "migrate/plan.h"
-#include "migrate/saved_steps.h"
+#include "steps/saved_steps.h"
 #include "plan/plan.h"
 
 #include "../migrate/world.h"

@@ -1,0 +1,15 @@
+/* Whether moved messages may be AMQP 1.0's, which lose fields over 0-9-1. */
+#ifndef LQ_STEPS_AMQP10_H
+#define LQ_STEPS_AMQP10_H
+
+#include "steps/step.h"
+#include "transfer/session.h"
+
+/*
+ * Sets `amqp10` of every move if the management API shows an AMQP 1.0 client in
+ * the virtual host: not all of its messages have a sign of their protocol.
+ */
+enum lq_status lq_amqp10_mark_moves(struct lq_session *session,
+                                    const struct lq_steps *steps) LQ_CHECK;
+
+#endif

@@ -1,0 +1,514 @@
+#include "steps/execute.h"
+
+#include "apply/policies.h"
+#include "base/text.h"
+#include "broker/url.h"
+#include "steps/backup.h"
+#include "steps/demand.h"
+#include "steps/exchange.h"
+#include "steps/leader.h"
+#include "steps/probe.h"
+#include "steps/stage.h"
+#include "steps/temporary.h"
+#include "transfer/delete.h"
+#include "transfer/members.h"
+#include "json/dump.h"
+
+/* For a quorum queue to count what it was sent. */
+#define COMMIT_MILLIS 50
+
+#define HTTP_NOT_FOUND 404
+
+/* Queues that are deleted on one reading of the bindings. */
+#define DELETIONS_PER_GUARD 64
+
+static bool has_quorum_queue(const struct lq_stage *stage)
+{
+    for (size_t i = 0; i < stage->count; ++i) {
+        const struct lq_queue *const queue = stage->steps[i].planned;
+
+        if (queue && lq_queue_is_quorum(queue)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* `deleted` holds the exchange of a deletion. */
+static struct lq_request request_of(const struct lq_step *step,
+                                    struct lq_exchange *deleted)
+{
+    if (step->binding) {
+        return (struct lq_request){step->kind == LQ_STEP_BIND ? LQ_BIND_QUEUE
+                                                              : LQ_UNBIND_QUEUE,
+                                   {.binding = step->binding}};
+    }
+    if (step->queue) {
+        return (struct lq_request){LQ_DECLARE_QUEUE, {.queue = step->queue}};
+    }
+    if (step->exchange) {
+        return (struct lq_request){LQ_DECLARE_EXCHANGE,
+                                   {.exchange = step->exchange}};
+    }
+    deleted->name = step->name;
+    return (struct lq_request){LQ_DELETE_EXCHANGE, {.exchange = deleted}};
+}
+
+static enum lq_status send_requests(const struct lq_stage *stage)
+{
+    struct lq_session *const session = stage->execution->session;
+    struct lq_request *const requests =
+        lq_alloc_array(session->diags->arena, stage->count, sizeof(*requests));
+    struct lq_exchange *const exchanges =
+        lq_alloc_array(session->diags->arena, stage->count, sizeof(*exchanges));
+
+    if (!requests || !exchanges) {
+        return LQ_NOMEM;
+    }
+    for (size_t i = 0; i < stage->count; ++i) {
+        requests[i] = request_of(&stage->steps[i], &exchanges[i]);
+    }
+    return lq_demand(session,
+                     &(struct lq_demand){.requests = requests,
+                                         .count = stage->count,
+                                         .in_order = stage->steps->kind ==
+                                                     LQ_STEP_DELETE_EXCHANGE,
+                                         .at_rest = true});
+}
+
+/*
+ * Proves that all nodes know the new queues. A rollback makes do with a
+ * majority, to put queues back in service.
+ */
+static enum lq_status await_members(const struct lq_stage *stage)
+{
+    struct lq_session *const session = stage->execution->session;
+    const char **const queues =
+        lq_alloc_array(session->diags->arena, stage->count, sizeof(*queues));
+    struct lq_members_check check = {.queues = queues,
+                                     .wait_millis = LQ_MEMBERS_WAIT_MILLIS};
+
+    for (size_t i = 0; queues && i < stage->count; ++i) {
+        const struct lq_step *const step = &stage->steps[i];
+
+        if (step->partner && !stage->execution->rollback) {
+            check.need = LQ_NEED_WHOLE;
+            queues[check.count] = step->name;
+            check.count += lq_queue_is_quorum(step->planned);
+        }
+    }
+    return queues ? lq_members_require(session, &check) : LQ_NOMEM;
+}
+
+/* Lets the nodes of both of the session's connections learn of new queues. */
+static enum lq_status catch_up(struct lq_session *session)
+{
+    const struct lq_binding *const barrier = session->connection.barrier;
+    const enum lq_status status = lq_session_catch_up(session);
+
+    return status == LQ_OK && barrier
+               ? lq_consumer_catch_up(session->consumer, barrier)
+               : status;
+}
+
+/* Whether a queue that only lilyq consumes has none but ready messages. */
+static bool holds_nothing(const struct lq_queue_limits *limits)
+{
+    return limits->known && !limits->at_least_once && !limits->delays_requeues;
+}
+
+/* Nothing leads to a new queue before it would survive a broker crash. */
+static enum lq_status declare_queues(const struct lq_stage *stage)
+{
+    struct lq_session *const session = stage->execution->session;
+    enum lq_status status = send_requests(stage);
+
+    if (status == LQ_OK) {
+        status = catch_up(session);
+    }
+    if (status == LQ_OK && has_quorum_queue(stage)) {
+        status = lq_leader_settle(session);
+    }
+    status = status == LQ_OK ? await_members(stage) : status;
+    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
+        const struct lq_step *const step = &stage->steps[i];
+
+        lq_queue_run_of(stage->execution, step->name)->only_ready =
+            step->replaced && lq_is_temporary(step->name) &&
+            holds_nothing(&step->replaced->limits[LQ_TEMPORARY]);
+        status = lq_probe_declared(session, step->queue);
+    }
+    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
+        status = lq_transfer_exchange_rebind(session, stage->steps[i].name);
+    }
+    return status;
+}
+
+static enum lq_status bind_queues(const struct lq_stage *stage)
+{
+    const enum lq_status status = send_requests(stage);
+
+    for (size_t i = 0; i < stage->count; ++i) {
+        lq_queue_run_of(stage->execution, stage->steps[i].name)->bind_failed |=
+            status != LQ_OK;
+    }
+    return status;
+}
+
+/* What the newly bound buckets have got may have reached the old ones too. */
+static enum lq_status count_duplicate_retries(const struct lq_stage *stage)
+{
+    struct lq_execution *const execution = stage->execution;
+    enum lq_status status =
+        has_quorum_queue(stage)
+            ? lq_session_sleep(execution->session, COMMIT_MILLIS)
+            : LQ_OK;
+
+    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
+        struct lq_queue_stats stats = {.ready = 0};
+
+        status = lq_queue_stats_read(execution->session,
+                                     stage->steps[i].partner, &stats);
+        execution->duplicates += stats.ready;
+    }
+    return status;
+}
+
+static enum lq_status unbind_queues(const struct lq_stage *stage)
+{
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < stage->count; ++i) {
+        const char *const partner = stage->steps[i].partner;
+
+        if (partner &&
+            lq_queue_run_of(stage->execution, partner)->bind_failed) {
+            return LQ_REFUSED; /* the bind has said why */
+        }
+    }
+    status = send_requests(stage);
+    status = status == LQ_OK ? lq_unbind_remaining(stage) : status;
+    for (size_t i = 0; i < stage->count; ++i) {
+        lq_observe_again(stage->execution, stage->steps[i].name);
+    }
+    return status == LQ_OK && stage->steps->partner &&
+                   stage->steps->role == LQ_ROLE_RETRY
+               ? count_duplicate_retries(stage)
+               : status;
+}
+
+/* It goes before its queue, by which alone a later run would find it. */
+static enum lq_status delete_transfer_exchange(struct lq_session *session,
+                                               const struct lq_step *step,
+                                               const struct lq_queue_run *run)
+{
+    const bool exists =
+        run->has_exchange ||
+        lq_live_exchange(
+            &session->live,
+            lq_transfer_exchange_name(step->name, session->diags->arena));
+
+    return exists && !step->replacement
+               ? lq_transfer_exchange_delete(session, step->name)
+               : LQ_OK;
+}
+
+/* At most DELETIONS_PER_GUARD queues. */
+static enum lq_status delete_guarded(const struct lq_stage *stage)
+{
+    struct lq_session *const session = stage->execution->session;
+    struct lq_deletion deletions[DELETIONS_PER_GUARD];
+    enum lq_status status = lq_guard_bindings(stage);
+
+    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
+        const struct lq_step *const step = &stage->steps[i];
+        struct lq_queue_run *const run =
+            lq_queue_run_of(stage->execution, step->name);
+
+        deletions[i] = (struct lq_deletion){.depth = &run->depth,
+                                            .replacement = step->replacement};
+        status = delete_transfer_exchange(session, step, run);
+    }
+    if (status != LQ_OK) {
+        return status;
+    }
+    status = lq_delete_queues(session, deletions, stage->count);
+    for (size_t i = 0; i < stage->count; ++i) {
+        if (deletions[i].unverified) {
+            stage->execution->unverified = deletions[i].replacement;
+        }
+    }
+    return status;
+}
+
+/* A quorum queue without a leader may report that it is empty. */
+static enum lq_status check_leaders(const struct lq_stage *stage)
+{
+    struct lq_session *const session = stage->execution->session;
+    const char **const queues =
+        lq_alloc_array(session->diags->arena, stage->count, sizeof(*queues));
+    enum lq_status status = queues ? LQ_OK : LQ_NOMEM;
+    size_t count = 0;
+
+    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
+        struct lq_queue_stats stats;
+
+        if (stage->steps[i].type != LQ_QUORUM) {
+            continue;
+        }
+        /* the check consumes, which would cost a late message a delivery */
+        status = lq_queue_stats_read(session, stage->steps[i].name, &stats);
+        if (stats.exists && !lq_stats_are_proven(&stats)) {
+            queues[count++] = stage->steps[i].name;
+        }
+    }
+    return status == LQ_OK ? lq_leader_check(session, queues, count) : status;
+}
+
+static enum lq_status delete_queues(const struct lq_stage *stage)
+{
+    enum lq_status status = check_leaders(stage);
+
+    if (status == LQ_OK) {
+        status = lq_wait_until_empty(stage);
+    }
+    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
+        if (stage->steps[i].replaced && lq_is_temporary(stage->steps[i].name)) {
+            lq_count_returned(stage->execution, &stage->steps[i]);
+        }
+    }
+    for (size_t i = 0; i < stage->count && status == LQ_OK;
+         i += DELETIONS_PER_GUARD) {
+        const size_t left = stage->count - i;
+
+        status = delete_guarded(&(struct lq_stage){
+            stage->execution, stage->steps + i,
+            left < DELETIONS_PER_GUARD ? left : DELETIONS_PER_GUARD});
+    }
+    return status;
+}
+
+static enum lq_status delete_exchanges(const struct lq_stage *stage)
+{
+    const enum lq_status status =
+        stage->steps->change
+            ? lq_exchange_guard(stage->execution->session, stage->steps)
+            : lq_guard_bindings(stage);
+
+    return status == LQ_OK ? send_requests(stage) : status;
+}
+
+/* Sets or deletes in order; a policy that is gone already counts as deleted. */
+static enum lq_status write_policies(const struct lq_stage *stage)
+{
+    struct lq_session *const session = stage->execution->session;
+    struct lq_arena *const arena = session->diags->arena;
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
+        const struct lq_policy *const policy = stage->steps[i].policy;
+        const char *const path =
+            lq_format(arena, "policies/%s/%s",
+                      lq_url_encode(arena, session->connection.vhost),
+                      lq_url_encode(arena, stage->steps[i].name));
+        struct lq_response response;
+
+        status =
+            policy ? lq_management_put(session->management, path,
+                                       lq_json_print(lq_policy_json(policy),
+                                                     JSON_COMPACT, arena),
+                                       &response)
+                   : lq_management_delete(session->management, path, &response);
+        if (status == LQ_OK && (policy || response.status != HTTP_NOT_FOUND)) {
+            status = lq_management_accept(session->management, &response);
+        }
+    }
+    return status;
+}
+
+/* Whether a step sets a policy of policy/during.h. */
+static bool is_for_migration(const struct lq_step *step)
+{
+    return step->policy && lq_name_is_migration_policy(step->name);
+}
+
+/* A queue declared through a node that lacks a new policy never gets it. */
+static enum lq_status change_policies(const struct lq_stage *stage)
+{
+    struct lq_policy_job *const job = stage->execution->policies;
+    enum lq_status status = LQ_OK;
+
+    if (!stage->steps->policy || is_for_migration(stage->steps)) {
+        status = write_policies(stage);
+    } else {
+        status = stage->steps->late ? lq_policy_job_set_late(job)
+                                    : lq_policy_job_set(job);
+    }
+    return status == LQ_OK ? lq_session_catch_up(stage->execution->session)
+                           : status;
+}
+
+static enum lq_status run_stage(const struct lq_stage *stage)
+{
+    switch (stage->steps->kind) {
+    case LQ_STEP_SET_POLICY:
+    case LQ_STEP_DELETE_POLICY:
+        return change_policies(stage);
+    case LQ_STEP_DECLARE_EXCHANGE:
+        return send_requests(stage);
+    case LQ_STEP_DECLARE_QUEUE:
+        return declare_queues(stage);
+    case LQ_STEP_BIND:
+        return bind_queues(stage);
+    case LQ_STEP_UNBIND:
+        return unbind_queues(stage);
+    case LQ_STEP_MOVE:
+        return lq_move_step(stage->execution, stage->steps);
+    case LQ_STEP_DRAIN:
+        return stage->execution->rollback ? LQ_OK : lq_wait_until_empty(stage);
+    case LQ_STEP_DELETE_QUEUE:
+        return delete_queues(stage);
+    case LQ_STEP_SET_RECORD:
+    case LQ_STEP_DELETE_RECORD:
+        return LQ_INVALID;
+    case LQ_STEP_DELETE_EXCHANGE:
+        break;
+    }
+    return delete_exchanges(stage);
+}
+
+/* Whether a step may run at the same time as an earlier one. */
+static bool joins(const struct lq_execution *execution,
+                  const struct lq_step *first, const struct lq_step *step)
+{
+    if (step->kind != first->kind || step->late != first->late ||
+        is_for_migration(step) != is_for_migration(first) ||
+        step->change != first->change || step->kind == LQ_STEP_MOVE) {
+        return false;
+    }
+    /* a dead-letter target is bound before its source */
+    return !step->binding ||
+           (step->role == first->role && !execution->rollback);
+}
+
+static struct lq_stage stage_at(struct lq_execution *execution, size_t first)
+{
+    struct lq_stage stage = {execution, lq_step_at(execution->steps, first), 1};
+
+    while (first + stage.count < execution->steps->items.count &&
+           joins(execution, stage.steps, &stage.steps[stage.count])) {
+        ++stage.count;
+    }
+    return stage;
+}
+
+static void track_queue(struct lq_execution *execution, const char *name)
+{
+    struct lq_queue_run *const run =
+        name && !lq_queue_run_of(execution, name)
+            ? lq_alloc(execution->queues.arena, sizeof(*run))
+            : NULL;
+
+    if (run) {
+        (void)lq_map_keep(&execution->queues, name, run);
+    }
+}
+
+static enum lq_status track_queues(struct lq_execution *execution)
+{
+    struct lq_arena *const arena = execution->session->diags->arena;
+
+    lq_map_init(&execution->queues, arena);
+    for (size_t i = 0; i < execution->steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(execution->steps, i);
+
+        track_queue(execution, step->name);
+        track_queue(execution, step->to);
+        track_queue(execution, step->partner);
+    }
+    return lq_arena_status(arena, LQ_OK);
+}
+
+static void report_progress(const struct lq_execution *execution)
+{
+    const struct lilyq_hooks *const hooks = execution->session->hooks;
+
+    if (hooks->progress) {
+        hooks->progress(hooks->data, execution->done,
+                        execution->steps->items.count);
+    }
+}
+
+/* After a refusal, a rollback still restores other queues, but deletes none. */
+static bool may_run(const struct lq_stage *stage, enum lq_status status)
+{
+    return status == LQ_OK ||
+           (status == LQ_REFUSED && stage->execution->rollback &&
+            stage->steps->kind != LQ_STEP_DELETE_QUEUE &&
+            stage->steps->kind != LQ_STEP_DELETE_POLICY);
+}
+
+static bool is_in_service(const struct lq_execution *execution)
+{
+    for (size_t i = execution->done; i < execution->steps->items.count; ++i) {
+        const enum lq_step_kind kind = lq_step_at(execution->steps, i)->kind;
+
+        if (kind != LQ_STEP_DRAIN && kind != LQ_STEP_DELETE_QUEUE &&
+            kind != LQ_STEP_DELETE_EXCHANGE && kind != LQ_STEP_DELETE_POLICY) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/*
+ * The user may unbind a transfer exchange, and what a step binds or unbinds.
+ * Topic permissions may deny the barrier's key for the latter.
+ */
+static void choose_barrier(const struct lq_execution *execution)
+{
+    struct lq_session *const session = execution->session;
+    const char *exchange = NULL;
+    const char *queue = NULL;
+
+    for (size_t i = 0;
+         i < execution->steps->items.count && !session->connection.barrier;
+         ++i) {
+        const struct lq_step *const step = lq_step_at(execution->steps, i);
+
+        if (step->to && step->partner) {
+            lq_session_set_barrier(
+                session,
+                lq_transfer_exchange_name(step->to, session->diags->arena),
+                step->to);
+        } else if (!exchange && step->binding && !step->binding->to_exchange) {
+            exchange = step->binding->source;
+            queue = step->name;
+        }
+    }
+    if (exchange && !session->connection.barrier) {
+        lq_session_set_barrier(session, exchange, queue);
+    }
+}
+
+enum lq_status lq_execute(struct lq_execution *execution)
+{
+    enum lq_status status = LQ_OK;
+
+    choose_barrier(execution);
+    status = track_queues(execution);
+    report_progress(execution);
+    for (size_t next = 0; next < execution->steps->items.count;) {
+        const struct lq_stage stage = stage_at(execution, next);
+
+        if (!may_run(&stage, status)) {
+            break;
+        }
+        status = lq_worse(status, run_stage(&stage));
+        next += stage.count;
+        execution->done = status == LQ_OK ? next : execution->done;
+        report_progress(execution);
+    }
+    execution->in_service = is_in_service(execution);
+    return status == LQ_OK && execution->has_loss ? LQ_REFUSED : status;
+}

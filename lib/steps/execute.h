@@ -1,0 +1,50 @@
+/*
+ * Runs the steps of a migration, a rollback or a prune. Consecutive steps of
+ * one kind form a stage, and share its requests and waits.
+ */
+#ifndef LQ_STEPS_EXECUTE_H
+#define LQ_STEPS_EXECUTE_H
+
+#include "steps/seen.h"
+#include "steps/step.h"
+#include "transfer/inspect.h"
+
+/* The longest wait for the node of the API to learn of a step. */
+#define LQ_STEP_LAG_MILLIS 5000
+
+struct lq_flows;
+struct lq_policy_job;
+
+struct lq_execution {
+    /* Set by the caller, who zeroes the rest. */
+    struct lq_session *session; /* its `live` is what the steps came from */
+    const struct lq_steps *steps;
+    struct lq_policy_job *policies; /* for LQ_STEP_SET_POLICY */
+    /*
+     * Judges the backlog that a move to a temporary queue has measured, before
+     * `queue` is deleted. Steps without such a move need neither member.
+     */
+    enum lq_status (*check_backlog)(struct lq_flows *flows, const char *queue,
+                                    const struct lq_inspection *moved,
+                                    struct lq_session *session);
+    struct lq_flows *flows;
+    uint64_t wait_millis; /* for a queue to empty itself; 0: the default */
+    /* A refused step stops no other queue, and buckets are not waited for. */
+    bool rollback;
+    /* Results, valid whatever the status. */
+    size_t done;    /* steps, from the first on */
+    uint64_t moved; /* messages that reached a queue that is not temporary */
+    uint64_t duplicates; /* upper bound */
+    bool has_loss;       /* a count has found messages missing */
+    bool in_service;     /* all steps but waits and deletions are done */
+    const struct lq_queue *unverified; /* as in struct lq_deletion, or NULL */
+    /* Private. */
+    struct lq_map queues; /* struct lq_queue_run by name */
+    struct lq_seen seen;
+};
+
+/* LQ_OK once all steps are done without a loss, or a status of
+ * transfer/session.h. */
+enum lq_status lq_execute(struct lq_execution *execution) LQ_CHECK;
+
+#endif

@@ -1,0 +1,185 @@
+#include "steps/leader.h"
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "live/cluster.h"
+#include "transfer/delete.h"
+
+#define ANSWER_MILLIS 10000 /* more than an election takes */
+/* A queue that the broker has not forgotten has a leader by then, even on a
+   busy machine whose broker has just started again. */
+#define PATIENCE_MILLIS 60000
+#define PAUSE_MILLIS 500
+
+/* Only a leader answers a consumer: without one, this ends with LQ_LOST. */
+static enum lq_status consume_briefly(struct lq_consumer *consumer,
+                                      const char *queue)
+{
+    struct lq_surplus surplus = {.count = 0};
+    struct lq_answer answer;
+    enum lq_status status = lq_consumer_start(consumer, queue, 1, &answer);
+
+    if (status == LQ_OK) {
+        /* otherwise it would be counted for a moment longer */
+        status = lq_consumer_stop(consumer, &surplus, &answer);
+    }
+    return status == LQ_OK && surplus.count > 0
+               ? lq_consumer_let_go(consumer, &answer)
+               : status;
+}
+
+/* Counts the queues before the first one without a leader. */
+static enum lq_status count_led(const struct lq_session *session,
+                                const char *const *queues, size_t count,
+                                size_t *led)
+{
+    struct lq_connection link = session->connection;
+    struct lq_keepalive keepalive = {session, LQ_OK};
+    struct lq_consumer *consumer = NULL;
+    struct lq_arena scratch;
+    struct lq_diags unheard;
+    enum lq_status status = LQ_OK;
+
+    lq_arena_init(&scratch);
+    lq_diags_init(&unheard, &scratch);
+    link.answer_timeout_millis = ANSWER_MILLIS;
+    link.stop = lq_keepalive_tick;
+    link.stop_data = &keepalive;
+    status = lq_consumer_open(&link, &unheard, &consumer);
+    if (status == LQ_OK) {
+        while (status == LQ_OK && *led < count &&
+               !lq_keepalive_tick(&keepalive)) {
+            status = consume_briefly(consumer, queues[*led]);
+            *led += status == LQ_OK;
+        }
+        status = status == LQ_LOST ? LQ_OK : status;
+        lq_consumer_close(consumer);
+    }
+    lq_arena_free(&scratch);
+    if (keepalive.status != LQ_OK) {
+        return keepalive.status;
+    }
+    return lq_session_is_cancelled(session) ? LQ_REFUSED : status;
+}
+
+/* With `patient`, waits for a leader. `*led` is 1 if there is one, else 0. */
+static enum lq_status find_leader(const struct lq_session *session,
+                                  const char *queue, bool patient, size_t *led)
+{
+    const struct lilyq_hooks *const hooks = session->hooks;
+    const uint64_t until = lq_now_millis() + (patient ? PATIENCE_MILLIS : 0);
+    enum lq_status status = count_led(session, &queue, 1, led);
+
+    if (status == LQ_OK && *led == 0 && patient && hooks->notice) {
+        hooks->notice(hooks->data,
+                      lq_format(session->diags->arena,
+                                "queue '%s' has no leader; waiting up to %u s "
+                                "for one",
+                                queue, PATIENCE_MILLIS / 1000));
+    }
+    while (status == LQ_OK && *led == 0 && lq_now_millis() < until) {
+        status = lq_session_sleep(session, PAUSE_MILLIS);
+        if (status == LQ_OK) {
+            status = count_led(session, &queue, 1, led);
+        }
+    }
+    return status;
+}
+
+enum lq_status lq_leader_settle(const struct lq_session *session)
+{
+    return lq_session_sleep(session, LQ_QUORUM_SAVE_MILLIS);
+}
+
+enum lq_status lq_leader_check(struct lq_session *session,
+                               const char *const *queues, size_t count)
+{
+    size_t led = 0;
+    const enum lq_status status =
+        count > 0 ? count_led(session, queues, count, &led) : LQ_OK;
+
+    return status == LQ_OK && led < count
+               ? lq_session_refuse(session,
+                                   "queue '%s' has no leader, so nobody knows "
+                                   "what it holds: start all "
+                                   "nodes that it is on ('rabbitmq-queues "
+                                   "quorum_status' shows them)",
+                                   queues[led])
+               : status;
+}
+
+/* Whether messages can have reached a queue. */
+static bool is_led_to(const struct lq_session *session, const char *queue)
+{
+    const struct lq_live_binding *at =
+        lq_live_bindings_to(&session->live, queue);
+
+    while (at && *at->source == '\0') {
+        at = at->next;
+    }
+    return at != NULL;
+}
+
+enum lq_status lq_leader_restore(struct lq_session *session,
+                                 const struct lq_queue *queue, bool *renewed)
+{
+    const struct lq_live_queue *const live =
+        lq_live_queue(&session->live, queue->name);
+    struct lq_queue_stats stats = {.ready = 0};
+    struct lq_depth depth;
+    size_t led = 0;
+    enum lq_status status = LQ_OK;
+
+    if (!live || !lq_str_equal_or_null(live->type, "quorum") ||
+        is_led_to(session, queue->name)) {
+        return LQ_OK;
+    }
+    status = lq_queue_stats_read(session, queue->name, &stats);
+    if (status == LQ_OK && stats.ready == 0) {
+        /* after the first one, the others have had their time, too */
+        status = find_leader(session, queue->name, !*renewed, &led);
+    }
+    if (status != LQ_OK || led > 0 || stats.ready > 0) {
+        return status;
+    }
+    *renewed = true;
+    depth = lq_depth_of(queue->name);
+    return lq_delete_queues(session,
+                            &(struct lq_deletion){.depth = &depth,
+                                                  .replacement = queue,
+                                                  .never_bound = true},
+                            1);
+}
+
+enum lq_status lq_leader_renew(struct lq_session *session,
+                               const struct lq_queue *const *queues,
+                               size_t count)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    struct lq_depth *const depths =
+        lq_alloc_array(arena, count + 1, sizeof(*depths));
+    struct lq_deletion *const deletions =
+        lq_alloc_array(arena, count + 1, sizeof(*deletions));
+    enum lq_status status = depths && deletions ? LQ_OK : LQ_NOMEM;
+    size_t renewed = 0;
+
+    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
+        const char *const name = queues[i]->name;
+
+        depths[i] = lq_depth_of(name);
+        if (lq_live_queue(&session->live, name) && !is_led_to(session, name)) {
+            status = lq_depth_read(session, &depths[i], 1);
+        }
+        if (depths[i].exists &&
+            depths[i].total.value + depths[i].consumers == 0) {
+            depths[i] = lq_depth_of(name);
+            deletions[renewed++] = (struct lq_deletion){
+                .depth = &depths[i], .replacement = queues[i]};
+        }
+    }
+    if (status != LQ_OK || renewed == 0) {
+        return status;
+    }
+    status = lq_delete_queues(session, deletions, renewed);
+    return status == LQ_OK ? lq_leader_settle(session) : status;
+}

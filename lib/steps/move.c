@@ -1,0 +1,525 @@
+#include "steps/stage.h"
+
+#include "base/clock.h"
+#include "base/quantity.h"
+#include "base/text.h"
+#include "graph/graph.h"
+#include "letter/digest.h"
+#include "letter/letter.h"
+#include "policy/pcre.h"
+#include "steps/exchange.h"
+#include "steps/headroom.h"
+#include "steps/private_copy.h"
+#include "steps/temporary.h"
+#include "transfer/drain.h"
+#include "transfer/inspect.h"
+#include "transfer/republish.h"
+
+/* Attempts in a row that move nothing, each with more headroom. */
+#define MAX_STALLS 4
+#define GROWTH_BITS 4
+
+/* With more in flight, the consumers that make room would fall behind. */
+#define OVERFILL_WINDOW 32
+
+struct move {
+    struct lq_execution *execution;
+    const struct lq_step *step;
+    struct lq_queue_run *source;
+    struct lq_queue_run *target;
+    struct lq_queue_stats source_before;
+    struct lq_queue_stats target_before;
+    struct lq_transfer_exchange exchange;
+    struct lq_headroom headroom;
+    const struct lq_queue_limits *limits; /* of the target; NULL: prune */
+    struct lq_queue_copy *copy;
+    /* Of a temporary source: its transfer exchange. Else NULL. */
+    const char *moved_through;
+    struct lq_inspection backlog; /* the first messages: `source_before` */
+    bool resumes;                 /* an earlier run left the temporary queue */
+    bool deduplicates;
+    bool reordered;
+    uint64_t moved;
+    uint64_t dropped;
+    uint64_t nacked;
+    uint64_t doubtful;
+};
+
+/* Whether the same message, with its event id and key, was moved before. */
+static bool is_duplicate(struct lq_seen *seen, const struct lq_message *message,
+                         struct lq_arena *scratch)
+{
+    struct lq_letter letter;
+    char content[LQ_SHA256_TEXT];
+    char digest[LQ_SHA256_TEXT];
+
+    lq_letter_read(message, "", &letter);
+    if (letter.event_id.length == 0 ||
+        lq_digest(message, scratch, content) != LQ_OK) {
+        return false;
+    }
+    lq_sha256((struct lq_bytes[]){lq_bytes_of(content), message->routing_key},
+              2, digest);
+    return lq_seen_before(seen, digest);
+}
+
+/* Without its copy, only a rollback goes on: the queue must be in service. */
+static enum lq_status judge_copy(const struct move *move, bool complete)
+{
+    return complete || move->execution->rollback
+               ? LQ_OK
+               : lq_session_refuse(
+                     move->execution->session,
+                     "cannot write the copy of the messages of queue '%s': "
+                     "name a directory with room in LILYQ_RESCUE_DIR",
+                     move->copy->file.queue);
+}
+
+static enum lq_status copy_message(const struct move *move,
+                                   const struct lq_message *message,
+                                   bool returns)
+{
+    move->source->gave += returns || move->source->earlier > 0;
+    return returns && move->copy->covers_temporary
+               ? LQ_OK
+               : judge_copy(move,
+                            lq_queue_copy_add(move->execution->session->copy,
+                                              move->copy, message));
+}
+
+/* Sums up a message as it is published. */
+static void measure(struct move *move, const struct lq_message *message,
+                    bool returns)
+{
+    const struct lq_session *const session = move->execution->session;
+
+    if (move->target->got.messages == 0) {
+        move->target->filled_since = lq_now_millis();
+    }
+    lq_inspect_message(session, message, &move->target->got);
+    if (move->backlog.messages < move->source_before.ready) {
+        lq_inspect_message(session, message, &move->backlog);
+    }
+    /* an earlier run's backlog is known only by the exchange that moved it */
+    if (move->resumes && returns) {
+        lq_inspect_message(session, message, &move->target->backlog);
+    }
+}
+
+static enum lq_status prepare(void *data, struct lq_message *message,
+                              struct lq_arena *scratch, bool *drop)
+{
+    struct move *const move = data;
+    /* an entry keeps a dead letter until it is replayed or discarded */
+    const struct lq_republish how = {
+        .user = move->execution->session->connection.username,
+        .drop_expiration =
+            move->step->logical && move->step->role == LQ_ROLE_DEAD_LETTER,
+        .keep_cc = true};
+    /* lilyq has moved it to the temporary queue, which it now leaves */
+    const bool returns =
+        move->moved_through &&
+        lq_bytes_equal(message->exchange, lq_bytes_of(move->moved_through));
+    enum lq_status status = lq_headroom_poll(&move->headroom);
+
+    if (status == LQ_OK) {
+        status = copy_message(move, message, returns);
+    }
+    move->source->by_name += message->exchange.length == 0;
+    move->target->has_exchange = true;
+    message->exchange = lq_bytes_of(move->exchange.exchange.name);
+    (void)lq_republish(&how, message, scratch);
+    *drop = move->deduplicates &&
+            is_duplicate(&move->execution->seen, message, scratch);
+    if (!*drop) {
+        measure(move, message, returns);
+    }
+    return status == LQ_OK ? lq_transfer_exchange_bind(&move->exchange,
+                                                       message->routing_key)
+                           : status;
+}
+
+static enum lq_status poll_headroom(void *data)
+{
+    struct move *const move = data;
+
+    return lq_headroom_poll(&move->headroom);
+}
+
+/* A backlog that was skipped during an election would be overtaken. */
+static bool doubts_zero(const struct move *move)
+{
+    const struct lq_step *const step = move->step;
+
+    return step->type == LQ_QUORUM && !step->overlaps &&
+           (step->messages > 0 || move->execution->rollback);
+}
+
+static enum lq_status attempt(struct move *move, struct lq_drain *drain)
+{
+    struct lq_session *const session = move->execution->session;
+    enum lq_status status = LQ_OK;
+
+    *drain = (struct lq_drain){
+        .session = session,
+        .from = move->step->name,
+        .to = move->step->to,
+        .prepare = prepare,
+        .tick = poll_headroom,
+        .data = move,
+        .may_fill = true,
+        .doubts_zero = doubts_zero(move),
+        .window = move->headroom.count > 0 ? OVERFILL_WINDOW : 0,
+        .is_fed = move->step->is_fed};
+    /* a message that was nacked comes again, and is no duplicate of itself */
+    if (move->deduplicates) {
+        status = lq_seen_begin(&move->execution->seen, session->diags->arena);
+    }
+    if (status == LQ_OK) {
+        status = lq_drain_run(drain);
+    }
+    move->moved += drain->moved;
+    move->dropped += drain->dropped;
+    move->nacked += drain->nacked;
+    move->doubtful += drain->doubtful;
+    move->reordered |= drain->reordered;
+    move->target->excess += move->headroom.count > 0 ? drain->moved : 0;
+    return status;
+}
+
+/* Consuming an auto-delete queue would delete it; prune respects limits. */
+static bool may_overfill(const struct move *move)
+{
+    const struct lq_step *const step = move->step;
+    const struct lq_live_queue *const live =
+        lq_live_queue(&move->execution->session->live, step->to);
+
+    return move->limits && move->headroom.count < LQ_HEADROOM_CONSUMERS &&
+           !(live && live->auto_delete == LQ_LIVE_YES) &&
+           (lq_is_temporary(step->to) || !step->planned->auto_delete);
+}
+
+/* How many messages would exceed the target's max-length, if that is known. */
+static uint64_t overflow(const struct move *move,
+                         const struct lq_queue_stats *source,
+                         const struct lq_queue_stats *target)
+{
+    const uint64_t limit = move->limits->messages;
+    const uint64_t total = source->ready + target->ready;
+
+    return !move->limits->drops_head && limit > 0 && total > limit
+               ? total - limit
+               : 0;
+}
+
+/* Making room requeues messages, so those at the delivery limit need copies. */
+static enum lq_status bind_copy_route(struct move *move)
+{
+    const struct lq_step *const step = move->step;
+    struct lq_live_binding *const route = &move->headroom.copy_route;
+
+    if (lq_is_temporary(step->to)) {
+        return LQ_OK;
+    }
+    route->source = move->exchange.exchange.name;
+    route->routing_key = move->exchange.is_direct ? step->to : NULL;
+    move->target->has_exchange = true;
+    return lq_transfer_exchange_bind(&move->exchange, lq_bytes_of(step->to));
+}
+
+static enum lq_status make_room(struct move *move, unsigned stalls)
+{
+    struct lq_session *const session = move->execution->session;
+    struct lq_queue_stats source;
+    struct lq_queue_stats target;
+    uint64_t needed = 0;
+    enum lq_status status = LQ_OK;
+
+    if (stalls > MAX_STALLS || !may_overfill(move)) {
+        return lq_session_refuse(session,
+                                 "queue '%s' is full: raise its limits, or "
+                                 "consume some messages",
+                                 move->step->to);
+    }
+    status = lq_queue_stats_read(session, move->step->name, &source);
+    if (status == LQ_OK) {
+        status = lq_queue_stats_read(session, move->step->to, &target);
+    }
+    if (status == LQ_OK) {
+        status = bind_copy_route(move);
+    }
+    if (status != LQ_OK) {
+        return status;
+    }
+    needed = overflow(move, &source, &target);
+    if (needed == 0) { /* the limit is in bytes, or was not shown */
+        needed = move->target->excess + source.ready;
+    }
+    /* publishers take spare room only once the target is bound */
+    needed += move->step->is_fed ? LQ_DRAIN_WINDOW : OVERFILL_WINDOW;
+    return lq_headroom_add(&move->headroom, needed << (stalls * GROWTH_BITS));
+}
+
+static enum lq_status move_all(struct move *move)
+{
+    struct lq_drain drain = {.end = LQ_DRAIN_FULL};
+    /* a nack that can be foreseen is avoided, since it may change the order */
+    const bool overflows =
+        may_overfill(move) &&
+        overflow(move, &move->source_before, &move->target_before) > 0;
+    enum lq_status status = overflows ? LQ_REFUSED : attempt(move, &drain);
+    unsigned stalls = 0;
+
+    while (status == LQ_REFUSED && drain.end == LQ_DRAIN_FULL) {
+        status = make_room(move, stalls);
+        if (status != LQ_OK) {
+            break;
+        }
+        status = attempt(move, &drain);
+        stalls = drain.moved > 0 ? 0 : stalls + 1;
+    }
+    /* a quorum queue requeues them behind any that were requeued before */
+    move->reordered |=
+        move->headroom.count > 0 && lq_queue_is_quorum(move->step->planned);
+    return lq_worse(status, lq_headroom_release(&move->headroom));
+}
+
+/* How many of the moved messages the target may have had already. */
+static uint64_t count_duplicates(const struct move *move)
+{
+    const struct lq_queue_stats *const target = &move->target_before;
+    const uint64_t had = target->consumers > 0 ? move->moved : target->ready;
+    const uint64_t arrived =
+        move->moved - lq_min(move->moved, move->source_before.ready);
+
+    /* consumers may have taken what a renamed queue got twice */
+    if (move->step->overlaps ||
+        (move->step->both_bound && lq_step_renames(move->step))) {
+        return move->moved;
+    }
+    if (move->step->both_bound) {
+        return lq_min(move->moved, had + arrived);
+    }
+    return move->resumes && !move->execution->rollback
+               ? lq_min(lq_min(move->moved, had), LQ_DRAIN_WINDOW)
+               : 0;
+}
+
+static void account(const struct move *move)
+{
+    struct lq_execution *const execution = move->execution;
+    const uint64_t added = count_duplicates(move) + move->doubtful;
+    const uint64_t removed = lq_min(move->dropped, move->source->duplicates);
+
+    move->target->took += move->moved;
+    move->target->duplicates += added;
+    move->source->duplicates -= removed;
+    execution->duplicates = execution->duplicates + added - removed;
+    execution->moved += lq_is_temporary(move->step->to) ? 0 : move->moved;
+}
+
+/* Whether messages may now be behind newer ones. */
+static bool may_have_reordered(const struct move *move)
+{
+    const struct lq_step *const step = move->step;
+
+    /*
+     * A target that is bound gets new messages during the move. A queue that a
+     * killed run has half emptied has the newer half. The new queue of a rename
+     * may have got messages by its name.
+     */
+    return move->reordered || move->doubtful > 0 ||
+           (move->moved > 0 &&
+            (step->overlaps ||
+             ((move->moved_through || lq_step_renames(step)) &&
+              move->target_before.ready > 0) ||
+             (step->reorders && (!step->is_fed || step->both_bound ||
+                                 lq_stats_are_proven(&move->target_before)))));
+}
+
+/*
+ * The broker never settles an at-least-once dead letter that the queue took and
+ * its full temporary queue rejected, and 32 such letters block all others. Only
+ * a confirm from a further queue releases them.
+ */
+static void warn_of_stall(const struct move *move)
+{
+    const struct lq_step *const step = move->step;
+    struct lq_session *const session = move->execution->session;
+    struct lq_arena *const arena = session->diags->arena;
+    const char *const holders[] = {step->name, step->to};
+    struct lq_queue_graph graph;
+
+    if (move->target->excess == 0 &&
+        move->source_before.ready <
+            step->replaced->limits[LQ_TEMPORARY].messages) {
+        return;
+    }
+    lq_arena_note(arena,
+                  lq_queue_graph_build(&session->live, lq_pcre_matcher(arena),
+                                       arena, &graph));
+    for (size_t i = 0; i < sizeof(holders) / sizeof(*holders) && !arena->failed;
+         ++i) {
+        const struct lq_queue_node *const node =
+            lq_graph_node(&graph, holders[i]);
+
+        for (const struct lq_queue_edge *at = node ? node->in : NULL; at;
+             at = at->next_in) {
+            if (lq_limits_of(&at->from->facts).at_least_once) {
+                lq_warning(session->diags, NULL,
+                           "the broker may hold dead letters for queue '%s' "
+                           "even once it has room: if so, give a spare queue "
+                           "the same bindings for 6 min, then delete it",
+                           step->to);
+                return;
+            }
+        }
+    }
+}
+
+static void warn_of_changes(const struct move *move, bool was_over_limit)
+{
+    const struct lq_step *const step = move->step;
+    struct lq_diags *const diags = move->execution->session->diags;
+    const bool is_final = !lq_is_temporary(step->to);
+    const char *const name = is_final ? step->to : step->name;
+
+    if (may_have_reordered(move)) {
+        lq_warning(diags, NULL,
+                   "the messages of queue '%s' may be in another order", name);
+    }
+    if (move->target->got.amqp10 > 0 && !step->amqp10) {
+        lq_warning(
+            diags, NULL,
+            "queue '%s' had messages published over AMQP 1.0: " LQ_AMQP10_LOSS,
+            name);
+    }
+    if (is_final && move->target->excess > 0 && !was_over_limit) {
+        lq_warning(diags, NULL,
+                   "queue '%s' is over its limit, and rejects new messages "
+                   "until some are consumed",
+                   name);
+    }
+    if (move->nacked > 0 && move->limits && move->limits->copies_rejected) {
+        lq_warning(diags, NULL,
+                   "queue '%s' has rejected %s while it was full: its "
+                   "dead-letter exchange got a copy of each",
+                   name, lq_counted(diags->arena, move->nacked, "message"));
+        move->execution->duplicates += move->nacked;
+    }
+    if (step->replaced && move->moved_through && !step->overlaps) {
+        warn_of_stall(move);
+    }
+}
+
+static enum lq_status open_copy(struct move *move)
+{
+    struct lq_session *const session = move->execution->session;
+    const struct lq_step *const step = move->step;
+    const enum lq_status status = move->execution->rollback && !step->overlaps
+                                      ? lq_private_copy_reconsider(session)
+                                      : LQ_OK;
+
+    move->copy = lq_queue_copy_open(session, step, move->resumes);
+    if (lq_is_temporary(step->name)) {
+        move->moved_through =
+            lq_transfer_exchange_name(step->name, session->diags->arena);
+    }
+    return lq_arena_status(session->diags->arena, status);
+}
+
+static enum lq_status close_copy(const struct move *move, enum lq_status status)
+{
+    const bool complete = !move->copy || lq_queue_copy_close(move->copy);
+
+    return status == LQ_OK ? judge_copy(move, complete) : status;
+}
+
+/* Notes what a temporary queue holds when a resumed run first meets it. */
+static void note_earlier(const struct move *move)
+{
+    struct lq_queue_run *const run =
+        move->moved_through ? move->source : move->target;
+
+    if (move->resumes && run->took + run->gave + run->earlier == 0) {
+        run->earlier = move->moved_through ? move->source_before.ready
+                                           : move->target_before.ready;
+    }
+}
+
+/*
+ * After the move of a backlog, and before its target is bound: counts the
+ * target, and goes on only if the new queue will take what the temporary queue
+ * has got.
+ */
+static enum lq_status check_result(const struct move *move)
+{
+    struct lq_execution *const execution = move->execution;
+    const struct lq_step *const step = move->step;
+    const bool had_loss = execution->has_loss;
+    enum lq_status status = LQ_OK;
+
+    if (step->replaced->renames) {
+        move->target->backlog = move->backlog;
+    }
+    if (move->target_before.consumers == 0) {
+        status = lq_count_target(execution, step, move->target_before.ready,
+                                 move->moved);
+    }
+    if (status != LQ_OK || !lq_is_temporary(step->to)) {
+        return status;
+    }
+    if (!move->resumes) {
+        move->source->backlog = move->backlog;
+    }
+    return execution->has_loss && !had_loss
+               ? LQ_REFUSED
+               : execution->check_backlog(execution->flows, step->name,
+                                          &move->backlog, execution->session);
+}
+
+enum lq_status lq_move_step(struct lq_execution *execution,
+                            const struct lq_step *step)
+{
+    struct lq_session *const session = execution->session;
+    const bool moves_back = lq_is_temporary(step->name);
+    struct move move = {
+        .execution = execution,
+        .step = step,
+        .source = lq_queue_run_of(execution, step->name),
+        .target = lq_queue_run_of(execution, step->to),
+        .limits = step->replaced
+                      ? &step->replaced
+                             ->limits[lq_is_temporary(step->to) ? LQ_TEMPORARY
+                                                                : LQ_ORIGINAL]
+                      : NULL,
+        .headroom = {.session = session, .queue = step->to},
+        .resumes =
+            step->partner &&
+            lq_live_queue(&session->live, moves_back ? step->name : step->to)};
+    const bool was_over_limit = move.target->excess > 0;
+    enum lq_status status = open_copy(&move);
+
+    if (status == LQ_OK) {
+        status = lq_queue_stats_read(session, step->name, &move.source_before);
+    }
+    if (status == LQ_OK &&
+        (lq_stats_are_proven(&move.source_before) || doubts_zero(&move))) {
+        move.deduplicates =
+            moves_back && (move.resumes || move.source->duplicates > 0);
+        lq_transfer_exchange_init(&move.exchange, session, step->to);
+        status = lq_queue_stats_read(session, step->to, &move.target_before);
+        if (status == LQ_OK) {
+            note_earlier(&move);
+            status = move_all(&move);
+        }
+        account(&move);
+        warn_of_changes(&move, was_over_limit);
+    }
+    lq_observe_again(execution, step->name);
+    status = close_copy(&move, status);
+    return status == LQ_OK && step->replaced && !step->overlaps &&
+                   move.moved > 0
+               ? check_result(&move)
+               : status;
+}

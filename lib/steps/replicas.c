@@ -1,0 +1,138 @@
+#include "steps/replicas.h"
+
+#include "base/text.h"
+#include "policy/settings.h"
+#include "steps/private_copy.h"
+#include "steps/replaced.h"
+#include "steps/temporary.h"
+
+/* Whether a step declares a temporary or replacement quorum queue. */
+static bool declares_quorum(const struct lq_step *step)
+{
+    return step->queue && step->partner && lq_queue_is_quorum(step->queue);
+}
+
+static enum lq_status check_new_queues(struct lq_session *session,
+                                       const struct lq_steps *steps,
+                                       const struct lq_cluster *cluster)
+{
+    const char *const node = lq_cluster_lacks(cluster);
+
+    for (size_t i = 0; node && i < steps->items.count; ++i) {
+        if (declares_quorum(lq_step_at(steps, i))) {
+            return lq_session_refuse(
+                session,
+                "node '%s' is offline, so new quorum queues such as '%s' would "
+                "lack a member: %s",
+                node, lq_step_at(steps, i)->name,
+                lq_node_advice(cluster, node));
+        }
+    }
+    return LQ_OK;
+}
+
+/* Lists each queue once that is deleted, or gets a temporary one's messages. */
+static size_t list_queues(const struct lq_steps *steps, struct lq_arena *arena,
+                          const char **out)
+{
+    struct lq_map listed;
+    size_t count = 0;
+
+    lq_map_init(&listed, arena);
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(steps, i);
+        const char *const names[] = {step->name, step->partner};
+
+        for (size_t k = 0; k < 2 && step->kind == LQ_STEP_DELETE_QUEUE; ++k) {
+            if (names[k] && !lq_map_get(&listed, names[k])) {
+                (void)lq_map_keep(&listed, names[k], &listed);
+                out[count++] = names[k];
+            }
+        }
+    }
+    return count;
+}
+
+enum lq_status lq_replicas_check(struct lq_session *session,
+                                 const struct lq_steps *steps,
+                                 struct lq_cluster *out)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    const char **const queues = (const char **)lq_alloc_array(
+        arena, 2 * steps->items.count + 1, sizeof(*queues));
+    const struct lq_members_check check = {
+        .need = LQ_NEED_WHOLE,
+        .queues = queues,
+        .count = queues ? list_queues(steps, arena, queues) : 0};
+    const struct lq_cluster_query query = {session->connection.vhost, queues,
+                                           check.count, true};
+    enum lq_status status = lq_arena_status(arena, LQ_OK);
+
+    *out = (struct lq_cluster){.nodes = 0};
+    lq_map_init(&out->queues, arena);
+    if (status != LQ_OK) {
+        return status;
+    }
+    if (check.count == 0) {
+        return lq_members_require_majority(session, NULL);
+    }
+    status = lq_cluster_read(session->management, &query, session->diags, out);
+    if (status == LQ_OK) {
+        status = lq_members_judge(session, out, &check);
+    }
+    if (status == LQ_OK) {
+        status = check_new_queues(session, steps, out);
+    }
+    return status == LQ_OK
+               ? lq_private_copy_decide(session, steps, &out->partition)
+               : status;
+}
+
+/* The copies that its policies give a classic queue; SIZE_MAX: on all nodes. */
+static size_t classic_copies(const struct lq_queue_facts *facts)
+{
+    const char *const mode = lq_setting_of(facts, "ha-mode").text;
+    const struct lq_setting parameter = lq_setting_of(facts, "ha-params");
+    size_t nodes = 1;
+
+    if (!mode || !lq_broker_may(facts->broker, LQ_DOES_CLASSIC_MIRRORING)) {
+        return 1;
+    }
+    if (lq_str_equal(mode, "all") || !parameter.value) {
+        return SIZE_MAX;
+    }
+    if (lq_str_equal(mode, "exactly")) {
+        return (size_t)parameter.number;
+    }
+    /* a JSON list of node names, which have no commas */
+    for (const char *at = parameter.value->text; *at; ++at) {
+        nodes += *at == ',';
+    }
+    return nodes;
+}
+
+bool lq_replicas_are_fewer(const struct lq_step *step,
+                           const struct lq_cluster *cluster,
+                           const struct lq_policies *policies,
+                           struct lq_arena *arena)
+{
+    struct lq_queue_facts facts;
+    size_t before = 0;
+
+    if (!step->queue || !step->partner) {
+        return false;
+    }
+    before = lq_cluster_members(cluster, lq_is_temporary(step->name) ||
+                                                 lq_step_renames(step)
+                                             ? step->partner
+                                             : step->name)
+                 .count;
+    facts = lq_facts_of_planned(step->queue, policies, arena);
+    if (before < 2 || declares_quorum(step)) {
+        const int64_t size =
+            lq_setting_of(&facts, "x-quorum-initial-group-size").number;
+
+        return before > (size > 0 ? (size_t)size : LQ_DEFAULT_MEMBERS);
+    }
+    return before > classic_copies(&facts);
+}

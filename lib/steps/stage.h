@@ -1,0 +1,85 @@
+/* Shared by the files of the executor. Statuses are those of lq_execute(). */
+#ifndef LQ_STEPS_STAGE_H
+#define LQ_STEPS_STAGE_H
+
+#include "steps/execute.h"
+#include "steps/replaced.h"
+#include "transfer/depth.h"
+#include "transfer/inspect.h"
+
+/* What a run knows about a queue since the queue was declared. */
+struct lq_queue_run {
+    struct lq_depth depth; /* since it last lost a route or messages */
+    bool observed;         /* `depth` is set */
+    bool only_ready;       /* as in struct lq_depth */
+    bool bind_failed;
+    struct lq_inspection backlog; /* that it had when its first move began */
+    struct lq_inspection got;     /* all that was published to it */
+    uint64_t filled_since;        /* lq_now_millis() at the first of those */
+    uint64_t took;                /* confirmed messages among those */
+    uint64_t earlier; /* of a temporary queue: what an earlier run left in it */
+    uint64_t gave;    /* of both: moved on, or reported as missing */
+    bool has_exchange;   /* its transfer exchange was declared */
+    uint64_t duplicates; /* that this run may have put in it */
+    uint64_t excess;     /* messages moved in after it was full */
+    uint64_t by_name;    /* moved out; published to the default exchange */
+    unsigned late_moves; /* of what arrived after it was unbound */
+};
+
+/* Consecutive steps that run together. */
+struct lq_stage {
+    struct lq_execution *execution;
+    const struct lq_step *steps; /* within those of the execution */
+    size_t count;
+};
+
+/* The state of a queue that some step names. */
+static inline struct lq_queue_run *
+lq_queue_run_of(const struct lq_execution *execution, const char *queue)
+{
+    return lq_map_get(&execution->queues, queue);
+}
+
+/* Discards the evidence so far that a queue is empty. */
+static inline void lq_observe_again(const struct lq_execution *execution,
+                                    const char *queue)
+{
+    struct lq_queue_run *const run = lq_queue_run_of(execution, queue);
+
+    run->depth = lq_depth_of(queue);
+    run->depth.only_ready = run->only_ready;
+    run->observed = true;
+}
+
+/* move.c: runs a move, and counts its messages and duplicates. */
+enum lq_status lq_move_step(struct lq_execution *execution,
+                            const struct lq_step *step) LQ_CHECK;
+
+/*
+ * tally.c: counts the target of a move, which had `earlier` messages. A loss is
+ * an error and sets `has_loss`, but is LQ_OK: the queue must be in service.
+ */
+enum lq_status lq_count_target(struct lq_execution *execution,
+                               const struct lq_step *step, uint64_t earlier,
+                               uint64_t moved) LQ_CHECK;
+
+/* The same for what has left an empty temporary queue, which `step` deletes. */
+void lq_count_returned(struct lq_execution *execution,
+                       const struct lq_step *step);
+
+/*
+ * wait.c: waits until the queues of a stage are proven empty. What still
+ * reaches a queue whose messages were moved is moved too.
+ */
+enum lq_status lq_wait_until_empty(const struct lq_stage *stage) LQ_CHECK;
+
+/* unbind.c: after a stage's unbinds, deletes the bindings that they missed. */
+enum lq_status lq_unbind_remaining(const struct lq_stage *stage) LQ_CHECK;
+
+/*
+ * guard.c: reads the bindings again, and refuses if a queue or exchange of the
+ * stage has one that the steps did not foresee.
+ */
+enum lq_status lq_guard_bindings(const struct lq_stage *stage) LQ_CHECK;
+
+#endif

@@ -1,0 +1,21 @@
+/* The temporary queue that takes a queue's messages while it is replaced. */
+#ifndef LQ_STEPS_TEMPORARY_H
+#define LQ_STEPS_TEMPORARY_H
+
+#include "policy/settings.h"
+
+bool lq_is_temporary(const char *queue);
+
+/*
+ * Returns the temporary queue for a planned queue, or NULL if out of memory. It
+ * has the planned type and dead-letter route, and never drops a message to make
+ * room. Only that of a delay queue has a TTL. Policies match by name, so what
+ * they give to the planned queue, or to the `old` queue (may be NULL), becomes
+ * its arguments.
+ */
+const struct lq_queue *lq_temporary_queue(const struct lq_queue *planned,
+                                          const struct lq_queue_facts *old,
+                                          const struct lq_policies *policies,
+                                          struct lq_arena *arena);
+
+#endif

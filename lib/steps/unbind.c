@@ -1,0 +1,88 @@
+/*
+ * queue.unbind removes a binding only if its arguments have the same AMQP
+ * types, such as the width of an integer, and succeeds either way. The
+ * management API hides the types, but can delete a binding that it lists.
+ */
+#include "steps/stage.h"
+
+#include "base/text.h"
+#include "broker/url.h"
+#include "live/object.h"
+#include "live/planned.h"
+
+#define HTTP_NOT_FOUND 404
+
+/* The lq_live_binding_id() of an element of a list of bindings. */
+static const char *listed_id(const json_t *object, struct lq_session *session)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    struct lq_diags unheard; /* the guard reads the same, and reports it */
+    struct lq_intake intake = {.live = &session->live, .check.diags = &unheard};
+    struct lq_live_binding binding = {.source = NULL};
+
+    lq_diags_init(&unheard, arena);
+    lq_read_binding(&intake, object, &binding);
+    lq_live_order(&binding.arguments);
+    return lq_check_ok(&intake.check) ? lq_live_binding_id(&binding, arena)
+                                      : "";
+}
+
+/* Deletes the bindings at `path` whose ids are in a set. */
+static enum lq_status delete_listed(struct lq_session *session,
+                                    const char *path, const struct lq_map *ids)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    struct lq_response response;
+    json_t *list = NULL;
+    enum lq_status status =
+        lq_management_json(session->management, path, LQ_JSON_IF_OK, &list);
+
+    for (size_t i = 0; i < json_array_size(list) && status == LQ_OK; ++i) {
+        const json_t *const object = json_array_get(list, i);
+        const char *const key = lq_json_get_text(object, "properties_key", "");
+
+        if (!lq_map_get(ids, listed_id(object, session))) {
+            continue;
+        }
+        status = lq_management_delete(
+            session->management,
+            lq_format(arena, "%s/%s", path, lq_url_encode(arena, key)),
+            &response);
+        if (status == LQ_OK && response.status != HTTP_NOT_FOUND) {
+            status = lq_management_accept(session->management, &response);
+        }
+    }
+    return status;
+}
+
+enum lq_status lq_unbind_remaining(const struct lq_stage *stage)
+{
+    struct lq_session *const session = stage->execution->session;
+    struct lq_arena *const arena = session->diags->arena;
+    struct lq_map ids;
+    struct lq_map paths;
+    enum lq_status status = LQ_OK;
+
+    lq_map_init(&ids, arena);
+    lq_map_init(&paths, arena);
+    for (size_t i = 0; i < stage->count; ++i) {
+        (void)lq_map_keep(
+            &ids, lq_planned_binding_id(stage->steps[i].binding, arena), &ids);
+    }
+    for (size_t i = 0; i < stage->count && session->surveyed && status == LQ_OK;
+         ++i) {
+        const struct lq_binding *const binding = stage->steps[i].binding;
+        const char *const path =
+            lq_format(arena, "bindings/%s/e/%s/%s/%s",
+                      lq_url_encode(arena, session->connection.vhost),
+                      lq_url_encode(arena, binding->source),
+                      binding->to_exchange ? "e" : "q",
+                      lq_url_encode(arena, binding->destination));
+
+        if (binding->argument_count > 0 && !lq_map_get(&paths, path)) {
+            (void)lq_map_keep(&paths, path, &paths);
+            status = delete_listed(session, path, &ids);
+        }
+    }
+    return lq_arena_status(arena, status);
+}
