@@ -62,6 +62,7 @@ static enum exit_code settle_confirmation(struct invocation *invocation,
     }
     if (report_can_ask(invocation)) {
         stepping->agree = ask;
+        stepping->asks = true;
         return EXIT_DONE;
     }
     if (option_text(invocation, &confirm_option)) {

@@ -157,7 +157,8 @@ enum exit_code prune_pass_options(struct invocation *invocation)
 static enum exit_code prepare(struct invocation *invocation,
                               struct stepping *stepping)
 {
-    (void)stepping;
+    stepping->asks = !option_text(invocation, &expect_option) &&
+                     !steps_reviewed(invocation);
     return prune_pass_options(invocation);
 }
 

@@ -86,23 +86,24 @@ static enum exit_code prepare(struct invocation *invocation,
     if (code == EXIT_DONE) {
         code = prune_pass_options(invocation);
     }
-    /* the library compares saved steps by itself */
-    if (!steps_reviewed(invocation) ||
-        option_text(invocation, &max_deletions_option)) {
-        stepping->agree = agree;
-    }
+    stepping->asks =
+        !option_text(invocation, &yes_option) && !steps_reviewed(invocation);
     return code;
 }
 
 static enum exit_code run_command(struct invocation *invocation)
 {
-    static const struct stepping sync = {
-        .verb = "do", .done = "synced", .act = lilyq_sync, .prepare = prepare};
+    static const struct stepping sync = {.verb = "do",
+                                         .done = "synced",
+                                         .agree = agree,
+                                         .act = lilyq_sync,
+                                         .prepare = prepare};
     size_t most = 0;
     enum exit_code code = EXIT_DONE;
 
     if (!acting_count(invocation, &max_deletions_option, 0, &most) ||
         !(option_text(invocation, &option_whole_file) ||
+          steps_reviewed(invocation) ||
           option_absent(invocation, &option_update_passwords,
                         "needs '--whole-file'"))) {
         return EXIT_INVALID;

@@ -782,6 +782,10 @@ static enum target_use use_of(const struct search *search)
                    ? USE_POLICIES
                    : USE_DECLARE;
     }
+    /* it may write over HTTP alone, or have nothing to write */
+    if (command == &cmd_sync) {
+        return USE_POLICIES;
+    }
     return command == &cmd_rehearse ? USE_SCRATCH : USE_SESSION;
 }
 

@@ -253,7 +253,7 @@ bool option_repeats(const struct option_row *row)
 }
 
 /* Reads the value of one option; NULL for a flag. */
-static enum exit_code read_value(struct invocation *invocation,
+enum exit_code option_give(struct invocation *invocation,
                                  const struct option_row *row,
                                  const char *argument)
 {
@@ -517,7 +517,7 @@ enum exit_code options_read(struct invocation *invocation, int argc,
                                    argv[optind - 1]);
         }
         invocation->options.short_help |= answer == option_help.letter;
-        code = read_value(invocation, row, optarg);
+        code = option_give(invocation, row, optarg);
     }
     invocation->options.operands = argv + optind;
     invocation->options.operand_count =

@@ -120,6 +120,10 @@ struct options {
 enum exit_code options_read(struct invocation *invocation, int argc,
                             char **argv);
 
+/* Takes one value of an option as options_read() does; NULL for a flag. */
+enum exit_code option_give(struct invocation *invocation,
+                           const struct option_row *row, const char *argument);
+
 /* The value of an option, "" for a flag, or NULL if it is not given. */
 const char *option_text(const struct invocation *invocation,
                         const struct option_row *row);

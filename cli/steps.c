@@ -3,6 +3,7 @@
 #include "connection.h"
 #include "input.h"
 #include "output.h"
+#include "saved_options.h"
 #include "watch.h"
 
 #include "base/buffer.h"
@@ -10,6 +11,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #define STEPS_JSON 1U
 #define MOST_DAYS 7
@@ -282,37 +284,64 @@ bool steps_reviewed(const struct invocation *invocation)
     return option_text(invocation, &steps_option) != NULL;
 }
 
-/* With `agree`, finds the steps first, and then takes these and no others. */
+/* Who agrees to the steps of a call, and what the answer was. */
+struct agreement {
+    struct invocation *invocation;
+    const struct stepping *stepping;
+    bool denied;
+};
+
+static bool agrees(void *data, const struct lilyq_steps_report *found)
+{
+    struct agreement *const agreement = data;
+
+    input_show_problems(agreement->invocation);
+    agreement->denied =
+        !agreement->stepping->agree(agreement->invocation, found);
+    return !agreement->denied;
+}
+
+/*
+ * A person may take minutes to answer. So a dry run finds the steps to ask
+ * about, and the run takes them as saved steps, unless the broker has changed.
+ */
 static enum exit_code act(struct invocation *invocation,
                           const struct stepping *stepping,
                           struct lilyq_steps_options wanted)
 {
-    const bool asks = stepping->agree && !wanted.dry_run;
+    const bool asks = stepping->asks && !wanted.dry_run;
+    struct agreement agreement = {invocation, stepping, false};
     struct lilyq_earlier found = {.name = "steps"};
     struct lilyq_steps_report report;
     struct target target;
     enum exit_code printed = EXIT_DONE;
     enum exit_code code = connection_find(invocation, &target);
 
+    /* a warning is not repeated right below itself */
+    if (code == EXIT_DONE) {
+        code = option_set(invocation, LILYQ_OPTION_CONFLICTS_SHOWN,
+                          !asks && !invocation->reporter.quiet &&
+                              (!wanted.dry_run || isatty(STDOUT_FILENO)));
+    }
     if (code != EXIT_DONE) {
         return code;
+    }
+    if (stepping->agree && !asks) {
+        lilyq_set_steps_check(invocation->run, agrees, &agreement);
     }
     interrupt_catch(invocation);
     wanted.dry_run |= asks;
     code = call(invocation, stepping, &target.connection, &wanted, &report);
     if (code == EXIT_DONE && asks && report.ending == LILYQ_STEPS_DRY &&
-        report.steps > 0) {
-        if (!stepping->agree(invocation, &report)) {
-            return EXIT_CONFLICT;
-        }
+        report.steps > 0 && agrees(&agreement, &report)) {
         found.text = steps_text(invocation, LILYQ_STEPS_JSON);
         found.length = strlen(found.text);
         wanted.steps = &found;
         wanted.dry_run = false;
         code = call(invocation, stepping, &target.connection, &wanted, &report);
     }
-    if (code != EXIT_DONE) {
-        return code;
+    if (code != EXIT_DONE || agreement.denied) {
+        return agreement.denied ? EXIT_CONFLICT : code;
     }
     printed = print_steps(invocation, &report);
     report_deleted(invocation);
@@ -326,12 +355,19 @@ enum exit_code steps_run(struct invocation *invocation,
     struct lilyq_steps_options wanted = {
         .dry_run = steps_dry(invocation),
         .actor = words_actor(invocation->arena),
-        .no_lock = option_text(invocation, &steps_no_lock_option) != NULL,
-        .move_letters = option_text(invocation, &option_move_letters) != NULL};
+        .no_lock = option_text(invocation, &steps_no_lock_option) != NULL};
     struct lilyq_earlier against;
     struct lilyq_earlier steps;
-    enum exit_code code = EXIT_DONE;
+    enum exit_code code = input_file(invocation, &steps_option, &steps);
 
+    wanted.steps = steps.name ? &steps : NULL;
+    if (code == EXIT_DONE && steps.name) {
+        code = saved_options_restore(invocation, &steps);
+    }
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    wanted.move_letters = option_text(invocation, &option_move_letters) != NULL;
     if (!options_agree(invocation, &option_owns_vhost, &option_no_owns_vhost)) {
         return EXIT_INVALID;
     }
@@ -348,10 +384,9 @@ enum exit_code steps_run(struct invocation *invocation,
                          &wanted.wait_millis)) {
         return EXIT_INVALID;
     }
-    code = input_file(invocation, &steps_option, &steps);
-    wanted.steps = steps.name ? &steps : NULL;
+    code = input_plan(invocation);
     if (code == EXIT_DONE) {
-        code = input_plan(invocation);
+        code = saved_options_pass(invocation);
     }
     if (code == EXIT_DONE) {
         code = stepping.prepare(invocation, &stepping);

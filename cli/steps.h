@@ -27,9 +27,10 @@ struct stepping {
     const char *verb; /* what follows "nothing to": "migrate" */
     const char *done; /* "migrated" */
     bool advises_bounds; /* a dry run names '--expect' and '--max-steps' */
+    bool asks;           /* `agree` waits for a person */
     /*
-     * Whether to take the steps that a dry run has found, if there are any;
-     * says why not. NULL: nobody has to agree.
+     * Whether to take the steps that were found, if there are any; says why
+     * not. NULL: nobody has to agree.
      */
     bool (*agree)(struct invocation *invocation,
                   const struct lilyq_steps_report *found);

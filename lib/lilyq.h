@@ -165,7 +165,8 @@ enum lilyq_option {
     LILYQ_OPTION_UPDATE_PASSWORDS,
     /* 0 or 1: nothing is sent by name to what lilyq_migrate() replaces */
     LILYQ_OPTION_PUBLISHERS_STOPPED,
-    /* 0 or 1: the text of a report omits conflicts that are problems too */
+    /* 0 or 1: the text of a report omits conflicts that are problems too, and
+     * that of steps omits such warnings */
     LILYQ_OPTION_CONFLICTS_SHOWN,
     /* 0 or 1: lilyq_dlq_list() succeeds even if a queue is not scanned in full
      */
@@ -173,6 +174,9 @@ enum lilyq_option {
     /* text: lines of "OLD=NEW"; lilyq_migrate() moves the bindings and messages
      * of queue OLD to the plan's queue NEW, and deletes OLD */
     LILYQ_OPTION_RENAMES,
+    /* text: a JSON object that LILYQ_STEPS_JSON holds as "options", so that a
+     * program can give the run of saved steps the options of their dry run */
+    LILYQ_OPTION_SAVED_OPTIONS,
 };
 
 /*
@@ -1460,20 +1464,34 @@ lilyq_prune(struct lilyq *run, const struct lilyq_connection *connection,
  * options and policies of lilyq_migrate() and lilyq_prune(), and compares
  * again: see LILYQ_INFO_DRIFT_COUNT. It changes the policies and records of
  * definitions files that differ; passwords need LILYQ_OPTION_UPDATE_PASSWORDS.
- * If any part would be refused, nothing is written. `options->steps` may have
- * more steps than are still needed. `options->queues` chooses for all parts.
- * Returns as lilyq_migrate().
+ * If any part would be refused, nothing is written. With `options->steps`, each
+ * object must be as it was then, as planned, or on its way there; they also hold
+ * their `against`. `options->queues` chooses for all parts. Returns as
+ * lilyq_migrate().
  */
 LILYQ_API enum lilyq_status
 lilyq_sync(struct lilyq *run, const struct lilyq_connection *connection,
            const struct lilyq_steps_options *options,
            const struct lilyq_hooks *hooks, struct lilyq_steps_report *out);
 
+/*
+ * Makes later calls of lilyq_migrate(), lilyq_prune() and lilyq_sync() ask
+ * `agree` once they have checked their steps, if there are any to take. It may
+ * call lilyq_render_steps() and read the run's problems and information. False
+ * ends the call with LILYQ_REFUSED. The steps are not found again, so it must
+ * answer at once: to ask a person, pass the JSON of a dry run as `steps`. NULL,
+ * the default, asks nobody.
+ */
+LILYQ_API void lilyq_set_steps_check(
+    struct lilyq *run,
+    bool (*agree)(void *data, const struct lilyq_steps_report *found),
+    void *data);
+
 enum lilyq_steps_format {
     LILYQ_STEPS_TEXT,   /* neighbours that are alike share a line */
-    LILYQ_STEPS_WHOLE,  /* the same with a line for each step */
+    LILYQ_STEPS_WHOLE,  /* the changes, then a line for each step */
     LILYQ_STEPS_JSON,   /* the lilyq-steps document, format_version 1 */
-    LILYQ_STEPS_SUMMARY /* a few lines for each queue that is replaced */
+    LILYQ_STEPS_SUMMARY /* a few lines for each object that changes */
 };
 
 /*

@@ -62,6 +62,7 @@ static const struct option_spec options[] = {
     NUMBER(LILYQ_OPTION_ALLOW_UNROUTABLE, 1),
     NUMBER(LILYQ_OPTION_PARTIAL_SCAN, 1),
     TEXT(LILYQ_OPTION_RENAMES, NULL),
+    TEXT(LILYQ_OPTION_SAVED_OPTIONS, NULL),
 };
 
 #define OPTION_COUNT (sizeof(options) / sizeof(options[0]))

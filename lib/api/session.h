@@ -47,7 +47,10 @@ struct lilyq {
     struct lq_dlq_results dlq;
     const struct lq_policy_wants *migrate_policies; /* NULL: none */
     struct lilyq_policy_options migrate_policy_options; /* the same, for sync */
-    struct lq_steps_document steps; /* of the last migrate, prune or sync */
+    struct lq_change_plan steps; /* of the last migrate, prune or sync */
+    /* Of lilyq_set_steps_check(). */
+    bool (*agree)(void *data, const struct lilyq_steps_report *found);
+    void *agree_data;
     const char *imported;           /* what lilyq_import() wrote, or NULL */
     bool imports_part;              /* of the entries that there are */
     bool rehearsed;                 /* there is a rehearsal to render */

@@ -1,47 +1,11 @@
 /* The commands that take steps: migrate, prune and sync. */
 #include "api/session.h"
 
-#include "sync/sync.h"
+#include "base/clock.h"
+#include "base/text.h"
+#include "sync/run.h"
 
-static enum lilyq_status publish(void *run, size_t first_unseen)
-{
-    return lq_session_end_from(run, first_unseen, LQ_OK);
-}
-
-/* Begins a job; LQ_INVALID with an error if there is no plan. */
-static enum lq_status begin(struct lilyq *run, const char *command,
-                            struct lq_steps_job *job)
-{
-    static const struct lilyq_steps_options no_options;
-
-    job->wanted = &run->wanted;
-    job->options = job->options ? job->options : &no_options;
-    job->rescue_directory = lq_option_text(run, LILYQ_OPTION_RESCUE_DIRECTORY);
-    job->diags = &run->diags;
-    job->render_json = lq_steps_json_render;
-    job->publish = publish;
-    job->data = run;
-    lq_steps_job_init(job, command);
-    return lq_session_plan(run)
-               ? LQ_OK
-               : lq_error(&run->diags, NULL, "there is no plan to work with");
-}
-
-/* Keeps the report, with the steps of an earlier job if this one found none. */
-static enum lilyq_status end(struct lilyq *run, const struct lq_steps_job *job,
-                             enum lq_status status,
-                             struct lilyq_steps_report *out)
-{
-    if (job->document.source) {
-        run->steps = job->document;
-    }
-    run->steps.compared = job->document.compared;
-    run->steps.rollback = job->document.rollback;
-    run->steps.deleted = job->document.deleted;
-    run->steps.copies = job->document.copies;
-    run->steps.report = *out = job->document.report;
-    return lq_session_end_from(run, job->first_unseen, status);
-}
+#include <string.h>
 
 enum lilyq_status
 lilyq_set_migrate_policies(struct lilyq *run,
@@ -66,30 +30,159 @@ lilyq_set_migrate_policies(struct lilyq *run,
     return lq_session_end(run, status);
 }
 
-static enum lq_status read_migrate_request(struct lilyq *run,
-                                           struct lq_migrate_request *out)
+void lilyq_set_steps_check(
+    struct lilyq *run,
+    bool (*agree)(void *data, const struct lilyq_steps_report *found),
+    void *data)
 {
-    *out = (struct lq_migrate_request){
-        .policies = run->migrate_policies,
-        .expect_dropped = lq_option_text(run, LILYQ_OPTION_EXPECT_DROPPED),
-        .publishers_stopped =
-            lq_option_number(run, LILYQ_OPTION_PUBLISHERS_STOPPED),
-        .announce = lq_steps_announce};
-    return lq_renames_read(lq_option_text(run, LILYQ_OPTION_RENAMES),
-                           &run->wanted.first, &run->diags, &out->renames);
+    run->agree = agree;
+    run->agree_data = data;
 }
 
-/* Reads the earlier plan of the options, if they have one, into `against`. */
-static enum lq_status
-read_prune_request(struct lilyq *run, const struct lilyq_steps_options *options,
-                   struct lq_earlier *against, struct lq_prune_request *out)
+/* Reads the earlier plan of the options, or else that of the saved steps. */
+static enum lq_status read_against(struct lilyq *run, struct lq_run *job)
 {
-    *out = (struct lq_prune_request){
-        .against = options->against ? against : NULL,
-        .only = options->queues,
-        .owns_vhost = lq_option_number(run, LILYQ_OPTION_OWNS_VHOST)};
-    return options->against ? lq_session_earlier(run, options->against, against)
-                            : LQ_OK;
+    const json_t *const saved =
+        job->saved ? lq_json_optional(job->saved->document, "against") : NULL;
+    struct lilyq_earlier source = {.name = NULL};
+    struct lq_earlier *against = NULL;
+
+    if (job->options->against) {
+        source = *job->options->against;
+    } else if (saved) {
+        source.name = job->options->steps->name;
+        source.text = lq_json_canonical(saved, &run->arena);
+        source.length = strlen(source.text);
+    } else {
+        return LQ_OK;
+    }
+    job->plan.against = against = lq_alloc(&run->arena, sizeof(*against));
+    return against ? lq_session_earlier(run, &source, against) : LQ_NOMEM;
+}
+
+/* Reads what the options of the call and of the run name, for the planners. */
+static enum lq_status read_request(struct lilyq *run, struct lq_run *job,
+                                   struct lq_saved_steps *saved)
+{
+    enum lq_status status = LQ_OK;
+
+    if (!lq_session_plan(run)) {
+        return lq_error(&run->diags, NULL, "there is no plan to work with");
+    }
+    if (job->options->steps) {
+        status = lq_saved_steps_read(job->options->steps, job->plan.command,
+                                     &run->diags, saved);
+        job->saved = status == LQ_OK ? saved : NULL;
+    }
+    if (job->migrate) {
+        job->migrate->policies = run->migrate_policies;
+        job->migrate->expect_dropped =
+            lq_option_text(run, LILYQ_OPTION_EXPECT_DROPPED);
+        job->migrate->publishers_stopped =
+            lq_option_number(run, LILYQ_OPTION_PUBLISHERS_STOPPED);
+        job->migrate->dry_run = job->options->dry_run;
+        status = lq_worse(
+            status, lq_renames_read(lq_option_text(run, LILYQ_OPTION_RENAMES),
+                                    &run->wanted.first, &run->diags,
+                                    &job->migrate->renames));
+    }
+    return job->prune ? lq_worse(status, read_against(run, job)) : status;
+}
+
+/*
+ * Makes problems of the diags from `first` on, without those that repeat one
+ * from `since` on: a rollback meets the problems of its migration, the parts of
+ * a sync meet those of each other, and saved steps get the warnings of their dry
+ * run. Errors before `own` are of other calls, and do not count.
+ */
+static enum lilyq_status publish(struct lilyq *run, size_t since, size_t own,
+                                 size_t first, enum lq_status status)
+{
+    struct lq_diags *const diags = &run->diags;
+    struct lq_diag *const items = diags->items.items;
+    struct lq_map said = {.arena = diags->arena};
+    size_t kept = first;
+
+    for (size_t i = since; i < diags->items.count; ++i) {
+        const char *const text =
+            lq_in_vhost(diags->arena, items[i].vhost, items[i].text);
+        const char *const line = lq_diag_line(diags->arena, &items[i]);
+        const bool is_new =
+            !lq_map_get(&said, items[i].place.file ? line : text);
+
+        if (i >= own || items[i].severity == LQ_WARNING) {
+            (void)lq_map_keep(&said, text, &said);
+            (void)lq_map_keep(&said, line, &said);
+        }
+        if (i >= first && is_new) {
+            items[kept++] = items[i];
+        }
+    }
+    diags->items.count = kept;
+    return lq_session_end_from(run, first, status);
+}
+
+/* Plans a job that has its planners, lets the caller agree, and takes it. */
+static enum lilyq_status run_steps(struct lilyq *run, const char *command,
+                                   struct lq_run *job,
+                                   struct lilyq_steps_report *out)
+{
+    static const struct lilyq_steps_options no_options;
+    const uint64_t began = lq_now_millis();
+    const size_t own = run->diags.items.count;
+    const size_t since = job->options && job->options->steps ? 0 : own;
+    struct lq_change_plan *const plan = &job->plan;
+    struct lq_saved_steps saved;
+    size_t unseen = own;
+    enum lq_status status = LQ_OK;
+
+    job->options = job->options ? job->options : &no_options;
+    job->rescue_directory = lq_option_text(run, LILYQ_OPTION_RESCUE_DIRECTORY);
+    job->diags = &run->diags;
+    job->is_reviewed = job->options->steps || run->agree;
+    *plan = (struct lq_change_plan){
+        .command = command,
+        .options = lq_option_text(run, LILYQ_OPTION_SAVED_OPTIONS),
+        .steps.items.item_size = sizeof(struct lq_step),
+        .report.ending = LILYQ_STEPS_UNTOUCHED,
+        .deleted.arena = &run->arena};
+    lq_changes_init(&plan->changes, &run->arena);
+    status = read_request(run, job, &saved);
+    status = status == LQ_OK ? lq_run_plan(job) : status;
+    if (status == LQ_OK && !job->options->dry_run && plan->report.steps > 0) {
+        /* the warnings precede the risks that they name */
+        status = (enum lq_status)publish(run, since, own, own, status);
+        unseen = run->diags.items.count;
+        run->steps = *plan;
+        if (status == LQ_OK) {
+            status = !run->agree || run->agree(run->agree_data, &plan->report)
+                         ? lq_run_take(job)
+                         : LQ_REFUSED;
+        }
+    }
+    status = lq_run_end(job, status);
+    plan->report.millis = lq_now_millis() - began;
+    /* a job that found no steps leaves those of an earlier job to render */
+    if (plan->source) {
+        run->steps = *plan;
+    }
+    run->steps.compared = plan->compared;
+    run->steps.rollback = plan->rollback;
+    run->steps.deleted = plan->deleted;
+    run->steps.copies = plan->copies;
+    run->steps.report = *out = plan->report;
+    return publish(run, since, own, unseen, status);
+}
+
+/* The options of a prune; `options` may be NULL. */
+static struct lq_prune_case
+prune_case(const struct lilyq *run, const struct lilyq_steps_options *options,
+           bool chooses)
+{
+    return (struct lq_prune_case){
+        .only = options && chooses ? options->queues : NULL,
+        .owns_vhost = lq_option_number(run, LILYQ_OPTION_OWNS_VHOST),
+        .moves_letters = options && options->move_letters};
 }
 
 enum lilyq_status lilyq_migrate(struct lilyq *run,
@@ -98,16 +191,16 @@ enum lilyq_status lilyq_migrate(struct lilyq *run,
                                 const struct lilyq_hooks *hooks,
                                 struct lilyq_steps_report *out)
 {
-    struct lq_migrate_request request;
-    struct lq_steps_job job = {
-        .connection = connection, .options = options, .hooks = hooks};
-    enum lq_status status = begin(run, "migrate", &job);
+    struct lq_migrate_request migrate = {.syncs = false};
+    struct lq_run job = {.wanted = run->wanted,
+                         .connection = connection,
+                         .options = options,
+                         .hooks = hooks,
+                         .migrate = &migrate};
 
-    if (status == LQ_OK) {
-        status = read_migrate_request(run, &request);
-    }
-    return end(run, &job, status == LQ_OK ? lq_migrate(&job, &request) : status,
-               out);
+    job.wanted.records = NULL;
+    job.wanted.first.name = NULL;
+    return run_steps(run, "migrate", &job, out);
 }
 
 enum lilyq_status lilyq_prune(struct lilyq *run,
@@ -116,20 +209,16 @@ enum lilyq_status lilyq_prune(struct lilyq *run,
                               const struct lilyq_hooks *hooks,
                               struct lilyq_steps_report *out)
 {
-    struct lq_steps_job job = {
-        .connection = connection, .options = options, .hooks = hooks};
-    struct lq_prune_request request;
-    struct lq_earlier against;
-    enum lq_status status = begin(run, "prune", &job);
+    const struct lq_prune_case prune = prune_case(
+        run, options, lq_option_number(run, LILYQ_OPTION_PRUNE_ONLY));
+    struct lq_run job = {.wanted = run->wanted,
+                         .connection = connection,
+                         .options = options,
+                         .hooks = hooks,
+                         .prune = &prune,
+                         .survey.records.owns_vhosts = prune.owns_vhost};
 
-    if (status == LQ_OK) {
-        status = read_prune_request(run, job.options, &against, &request);
-    }
-    if (!lq_option_number(run, LILYQ_OPTION_PRUNE_ONLY)) {
-        request.only = NULL;
-    }
-    return end(run, &job,
-               status == LQ_OK ? lq_prune_run(&job, &request) : status, out);
+    return run_steps(run, "prune", &job, out);
 }
 
 enum lilyq_status lilyq_sync(struct lilyq *run,
@@ -142,42 +231,55 @@ enum lilyq_status lilyq_sync(struct lilyq *run,
         .connection = connection,
         .policies =
             run->migrate_policies ? &run->migrate_policy_options : NULL};
-    const struct lilyq_apply_options applied = {.policies = source.policies};
-    struct lq_sync_request request = {
-        .diff = {.source = &source,
-                 .hooks = hooks,
-                 .owns_vhost = lq_option_number(run, LILYQ_OPTION_OWNS_VHOST),
-                 .partial_input = run->imports_part},
-        .apply = lq_session_apply_request(run, connection, &applied, hooks)};
-    struct lq_steps_job job = {
-        .connection = connection, .options = options, .hooks = hooks};
-    struct lq_earlier against;
-    enum lq_status status = begin(run, "sync", &job);
+    const struct lilyq_apply_options applied = {
+        .mode = options && options->dry_run ? LILYQ_DRY_RUN : LILYQ_PREFLIGHT,
+        .policies = source.policies};
+    const struct lq_prune_case prune = prune_case(run, options, true);
+    struct lq_apply_request apply =
+        lq_session_apply_request(run, connection, &applied, hooks);
+    struct lq_migrate_request migrate = {.syncs = true,
+                                         .dropped = &apply.dropped};
+    struct lq_run job = {.wanted = run->wanted,
+                         .connection = connection,
+                         .options = options,
+                         .hooks = hooks,
+                         .migrate = &migrate,
+                         .prune = &prune,
+                         .apply = &apply,
+                         .drift = &run->drift,
+                         .survey.records = apply.records};
+    struct lq_diff_request diff = {.wanted = &job.wanted,
+                                   .source = &source,
+                                   .survey = &job.survey,
+                                   .owns_vhost = prune.owns_vhost,
+                                   .partial_input = run->imports_part};
+    enum lilyq_status status = LILYQ_OK;
 
-    if (status == LQ_OK) {
-        status = read_migrate_request(run, &request.migrate);
-        status = lq_worse(status, read_prune_request(run, job.options, &against,
-                                                     &request.prune));
-    }
-    if (status == LQ_OK) {
-        status = lq_sync(&job, &request, &run->drift);
-    }
-    run->compared = job.document.compared;
-    return end(run, &job, status, out);
+    job.diff = &diff;
+    job.survey.records.update = true;
+    apply.wanted = &job.wanted;
+    apply.survey = &job.survey;
+    apply.migrated = &job.migrated;
+    status = run_steps(run, "sync", &job, out);
+    run->compared = job.plan.compared;
+    return status;
 }
 
 static enum lq_status render(struct lilyq *run, enum lilyq_steps_format format,
                              const struct lilyq_sink *sink)
 {
+    struct lq_change_plan shown = run->steps;
+
     switch (format) {
     case LILYQ_STEPS_TEXT:
     case LILYQ_STEPS_WHOLE:
-        return lq_steps_text_render(&run->steps, format == LILYQ_STEPS_WHOLE,
-                                    &run->arena, sink);
     case LILYQ_STEPS_SUMMARY:
-        return lq_steps_summary_render(&run->steps, &run->arena, sink);
+        if (lq_option_number(run, LILYQ_OPTION_CONFLICTS_SHOWN)) {
+            shown.warnings.count = 0;
+        }
+        return lq_steps_text_render(&shown, format, &run->arena, sink);
     case LILYQ_STEPS_JSON:
-        return lq_steps_json_render(&run->steps, &run->arena, sink);
+        return lq_steps_json_render(&shown, &run->arena, sink);
     }
     return lq_error(&run->diags, NULL, "no format of steps has number %d",
                     (int)format);

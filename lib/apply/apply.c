@@ -9,7 +9,6 @@
 #include "compare/amqp.h"
 #include "compare/unfinished.h"
 #include "policy/options.h"
-#include "vhosts/survey.h"
 
 #include <poll.h>
 
@@ -22,13 +21,13 @@ struct vhost_apply {
     struct lq_policy_job policies; /* has `policies` once there are any */
 };
 
-struct apply_run {
+struct lq_apply_run {
     const struct lq_apply_request *request;
     struct lq_diags *diags;
     struct lq_apply_report *report;
     struct vhost_apply *vhosts;
     size_t count;
-    struct lq_survey survey;
+    struct lq_survey *survey;
     struct lq_policy_wants own_policies; /* if the request has `policies` */
     struct lq_drop_consent consent;
     struct lq_backlogs backlogs;
@@ -41,15 +40,16 @@ struct apply_run {
     bool lacks_amqp;
 };
 
-bool lq_is_migrated(const struct lq_apply_request *request,
-                    const struct lq_vhost *vhost)
+const struct lq_live *lq_migrated(const struct lq_apply_request *request,
+                                  const struct lq_vhost *vhost)
 {
-    return request->migrated &&
-           lq_map_get(request->migrated, vhost->name ? vhost->name : "");
+    return request->migrated
+               ? lq_map_get(request->migrated, vhost->name ? vhost->name : "")
+               : NULL;
 }
 
 /* Begins the report, with a part for each vhost of the whole file. */
-static enum lq_status begin(struct apply_run *run)
+static enum lq_status begin(struct lq_apply_run *run)
 {
     const struct lq_wanted *const wanted = run->request->wanted;
     const enum lilyq_apply_mode mode = run->request->options->mode;
@@ -105,7 +105,7 @@ static enum lq_status need_comparable(struct lq_diags *diags,
 }
 
 /* Reads the options, and refuses what cannot be done with them. */
-static enum lq_status check_request(struct apply_run *run, bool with_api)
+static enum lq_status check_request(struct lq_apply_run *run, bool with_api)
 {
     const struct lq_apply_request *const request = run->request;
     const struct lilyq_policy_options *const own = request->options->policies;
@@ -195,12 +195,12 @@ static enum lilyq_cause cause_of(const struct vhost_apply *job,
 }
 
 /* Completes the report of a vhost that was compared, or written too. */
-static void end_vhost(struct apply_run *run, struct vhost_apply *job,
+static void end_vhost(struct lq_apply_run *run, struct vhost_apply *job,
                       enum lq_status status)
 {
     struct lq_apply_report *const report = job->topology.report;
     struct lq_policy_job *const policies = &job->policies;
-    const struct lq_client *const client = run->survey.client;
+    const struct lq_client *const client = run->survey->client;
 
     lq_job_end(&job->topology, status);
     report->management = job->live.source;
@@ -231,40 +231,65 @@ static void end_vhost(struct apply_run *run, struct vhost_apply *job,
     }
 }
 
-/* Finds out which policies to set, in which order, and whether that is safe. */
-static enum lq_status check_policies(struct apply_run *run,
-                                     struct vhost_apply *job)
+/*
+ * Finds out which policies to set and in which order. Refuses the policies and
+ * records that would drop messages.
+ */
+static enum lq_status guard_vhost(struct lq_apply_run *run,
+                                  struct vhost_apply *job)
 {
+    const struct lq_apply_request *const request = run->request;
     const struct lq_topology *const plan = job->vhost->plan;
-    enum lq_status status = lq_policy_job_compare(
-        &job->policies, plan,
-        run->request->options->policies ? &run->own_policies : NULL,
-        &job->live);
+    struct lq_records_job *const records = &run->survey->records;
+    struct lq_policy_job *const policies = &job->policies;
+    struct lq_apply_report *const report = job->topology.report;
+    const struct lq_live *const migrated = lq_migrated(request, job->vhost);
+    const struct lq_live *const live = migrated ? migrated : &job->live;
+    enum lq_status status = LQ_OK;
 
-    if (status == LQ_OK) {
-        status = lq_policy_job_plan(&job->policies, plan, &job->live);
+    if (job->options.has_policies && !migrated) {
+        status = lq_policy_job_compare(
+            policies, plan,
+            request->options->policies ? &run->own_policies : NULL, live);
+        if (status == LQ_OK) {
+            status = lq_policy_job_plan(policies, plan, live);
+        }
+        if (status == LQ_OK) {
+            status = lq_policy_guard(policies, NULL);
+        }
     }
-    return status == LQ_OK && !job->options.is_migrated
-               ? lq_policy_guard(&job->policies, NULL)
+    if (status == LQ_OK && policies->policies) {
+        report->policies = policies->policies;
+        report->policy_outcomes = policies->outcomes;
+        report->version = policies->version;
+        if (report->mode == LILYQ_DRY_RUN || request->survey) {
+            lq_policy_job_leave_pending(policies);
+        }
+    }
+    if (status == LQ_OK && records->wanted &&
+        lq_survey_has_vhost(run->survey)) {
+        status = lq_operator_policy_guard(records, policies, plan, live);
+    }
+    return status == LQ_OK && records->wanted
+               ? lq_parameter_guard(records, &policies->consent, plan, live)
                : status;
 }
 
 /* Reads a vhost, guards its policies, and compares it. Writes nothing. */
-static enum lq_status check_vhost(struct apply_run *run,
+static enum lq_status check_vhost(struct lq_apply_run *run,
                                   struct vhost_apply *job)
 {
     const struct lilyq_apply_options *const options = run->request->options;
     const struct lq_topology *const plan = job->vhost->plan;
-    struct lq_apply_report *const report = job->topology.report;
-    struct lq_client *const client = run->survey.client;
+    struct lq_client *const client = run->survey->client;
     struct lq_records_job *const records =
-        run->survey.records.wanted ? &run->survey.records : NULL;
+        run->survey->records.wanted ? &run->survey->records : NULL;
     const bool has_policies = options->policies || plan->policy_count > 0;
     const struct lq_live_wants wants = {.policies = has_policies || records,
                                         .limits =
                                             plan->policy_count > 0 || records,
                                         .limits_for = plan};
-    const bool exists = lq_survey_has_vhost(&run->survey);
+    const bool exists = lq_survey_has_vhost(run->survey);
     enum lq_status status = LQ_OK;
 
     job->options = (struct lq_apply_options){
@@ -274,7 +299,7 @@ static enum lq_status check_vhost(struct apply_run *run,
         .fail_when_blocked = options->fail_when_blocked,
         .await_durable = true,
         .has_policies = has_policies,
-        .is_migrated = lq_is_migrated(run->request, job->vhost),
+        .is_migrated = lq_migrated(run->request, job->vhost),
         .hooks = *client->hooks};
     job->topology.stages.broker = &client->amqp.broker;
     job->policies =
@@ -282,9 +307,9 @@ static enum lq_status check_vhost(struct apply_run *run,
                                .diags = run->diags,
                                .client = client,
                                .consent = run->consent,
-                               .updates = run->request->updates_policies};
+                               .updates = run->request->survey != NULL};
     status = client->management
-                 ? lq_survey_read(&run->survey, plan, &wants, &job->live)
+                 ? lq_survey_read(run->survey, plan, &wants, &job->live)
                  : lq_lazy_connect(&client->amqp);
     if (records) {
         job->options.durable_at = &run->durable_at;
@@ -300,17 +325,7 @@ static enum lq_status check_vhost(struct apply_run *run,
     if (records && records->update && plan->default_queue_type) {
         job->live.default_queue_type = plan->default_queue_type;
     }
-    if (status == LQ_OK && has_policies) {
-        status = check_policies(run, job);
-    }
-    if (status == LQ_OK && records && exists) {
-        status =
-            lq_operator_policy_guard(records, &job->policies, plan, &job->live);
-    }
-    if (status == LQ_OK && records) {
-        status = lq_parameter_guard(records, &job->policies.consent, plan,
-                                    &job->live);
-    }
+    status = status == LQ_OK ? guard_vhost(run, job) : status;
     if (status != LQ_OK) {
         return status;
     }
@@ -318,14 +333,6 @@ static enum lq_status check_vhost(struct apply_run *run,
                       job->policies.conflict ? LQ_REFUSED : LQ_OK);
     if (status == LQ_OK && !records && job->policies.order.count > 0) {
         status = lq_policy_require_tag(&job->policies);
-    }
-    if (has_policies) {
-        report->policies = job->policies.policies;
-        report->policy_outcomes = job->policies.outcomes;
-        report->version = job->policies.version;
-        if (options->mode == LILYQ_DRY_RUN) {
-            lq_policy_job_leave_pending(&job->policies);
-        }
     }
     if (client->management && !job->options.is_migrated) {
         lq_warn_unfinished(lq_v2_part(plan), &job->live, run->diags);
@@ -337,9 +344,9 @@ static enum lq_status check_vhost(struct apply_run *run,
 }
 
 /* The permissions of that kind that the user of AMQP has; NULL: not shown. */
-static json_t *ask_permissions(const struct apply_run *run, const char *kind)
+static json_t *ask_permissions(const struct lq_apply_run *run, const char *kind)
 {
-    const struct lq_client *const client = run->survey.client;
+    const struct lq_client *const client = run->survey->client;
     struct lq_arena *const arena = run->diags->arena;
     const char *const user = client->route.ways->username;
     struct lq_diags ignored;
@@ -365,13 +372,13 @@ static bool permits_all(const json_t *permission, const char *key)
 
 /* Finds the vhosts of the whole file where AMQP is known to declare anything.
  */
-static void find_open_vhosts(struct apply_run *run)
+static void find_open_vhosts(struct lq_apply_run *run)
 {
     const json_t *plain = NULL;
     const json_t *topics = NULL;
     struct lq_map limited;
 
-    run->lacks_amqp = run->survey.client->route.is_default;
+    run->lacks_amqp = run->survey->client->route.is_default;
     plain = ask_permissions(run, "permissions");
     topics = ask_permissions(run, "topic-permissions");
     lq_map_init(&run->open_vhosts, run->diags->arena);
@@ -393,9 +400,9 @@ static void find_open_vhosts(struct apply_run *run)
 }
 
 /* For the whole file, AMQP is faster than an import, but no reason to stop. */
-static bool can_use_amqp(struct apply_run *run)
+static bool can_use_amqp(struct lq_apply_run *run)
 {
-    struct lq_client *const client = run->survey.client;
+    struct lq_client *const client = run->survey->client;
     const struct lq_diags before = *run->diags;
     enum lq_status status = LQ_OK;
 
@@ -416,10 +423,10 @@ static bool can_use_amqp(struct apply_run *run)
  * Sets the policies that need no new route, declares the routes of the other
  * policies, sets those, and declares the rest.
  */
-static enum lq_status write_vhost(struct apply_run *run,
+static enum lq_status write_vhost(struct lq_apply_run *run,
                                   struct vhost_apply *job)
 {
-    struct lq_client *const client = run->survey.client;
+    struct lq_client *const client = run->survey->client;
     struct lq_http_broker over_http = {
         {.run = lq_http_broker_run}, client, run->request->render_definitions};
     struct lq_policy_job *const policies = &job->policies;
@@ -429,7 +436,7 @@ static enum lq_status write_vhost(struct apply_run *run,
     if (job->options.is_migrated) {
         return LQ_OK;
     }
-    if (declares && run->survey.records.wanted && !can_use_amqp(run)) {
+    if (declares && run->survey->records.wanted && !can_use_amqp(run)) {
         job->topology.stages.broker = &over_http.broker;
     } else if (declares && policies->policies) {
         /* first, so that policies and queues do not go to different brokers */
@@ -461,8 +468,8 @@ static enum lq_status write_vhost(struct apply_run *run,
  * Takes a step in each vhost, up to the first failure. The check goes on after
  * a conflict, so that one run reports them all.
  */
-static enum lq_status each_vhost(struct apply_run *run,
-                                 enum lq_status (*step)(struct apply_run *,
+static enum lq_status each_vhost(struct lq_apply_run *run,
+                                 enum lq_status (*step)(struct lq_apply_run *,
                                                         struct vhost_apply *))
 {
     enum lq_status status = LQ_OK;
@@ -470,7 +477,7 @@ static enum lq_status each_vhost(struct apply_run *run,
     for (size_t i = 0; status == LQ_OK && i < run->count; ++i) {
         struct vhost_apply *const job = &run->vhosts[i];
 
-        lq_survey_enter(&run->survey, job->vhost->name);
+        lq_survey_enter(run->survey, job->vhost->name);
         status = step(run, job);
         if (status != LQ_OK) {
             const bool conflict =
@@ -480,13 +487,13 @@ static enum lq_status each_vhost(struct apply_run *run,
             run->conflict = conflict;
             status = conflict && step == check_vhost ? LQ_OK : status;
         }
-        lq_survey_enter(&run->survey, NULL);
+        lq_survey_enter(run->survey, NULL);
     }
     return status;
 }
 
 /* LQ_REFUSED if the checks have found anything in the way. */
-static enum lq_status refuse_conflicts(struct apply_run *run)
+static enum lq_status refuse_conflicts(struct lq_apply_run *run)
 {
     const char *const advice =
         run->dropped > 0
@@ -497,13 +504,13 @@ static enum lq_status refuse_conflicts(struct apply_run *run)
         run->conflict = true;
         (void)lq_error(run->diags, NULL, "%s", advice);
     }
-    run->conflict |= run->survey.records.conflict;
+    run->conflict |= run->survey->records.conflict;
     run->report->cause = run->conflict ? LILYQ_CAUSE_CONFLICT : LILYQ_NO_CAUSE;
     return run->conflict ? LQ_REFUSED : LQ_OK;
 }
 
 /* Waits once for the quorum queues of all vhosts: see durable.c. */
-static enum lq_status await_durable(const struct apply_run *run)
+static enum lq_status await_durable(const struct lq_apply_run *run)
 {
     struct lq_response response;
     enum lq_status status = LQ_OK;
@@ -512,7 +519,7 @@ static enum lq_status await_durable(const struct apply_run *run)
         const uint64_t left = lq_millis_until(run->durable_at);
 
         (void)poll(NULL, 0, left < 250 ? (int)left : 250);
-        status = lq_management_get(run->survey.client->management, "whoami",
+        status = lq_management_get(run->survey->client->management, "whoami",
                                    &response);
     }
     return status;
@@ -520,11 +527,11 @@ static enum lq_status await_durable(const struct apply_run *run)
 
 /* Gives the report its ending and its cause, and the outcomes of the records.
  */
-static void end(const struct apply_run *run, enum lq_status status)
+static void end(const struct lq_apply_run *run, enum lq_status status)
 {
     struct lq_apply_report *const report = run->report;
-    const struct lq_client *const client = run->survey.client;
-    const struct lq_records_job *const records = &run->survey.records;
+    const struct lq_client *const client = run->survey->client;
+    const struct lq_records_job *const records = &run->survey->records;
     const bool dry = report->mode == LILYQ_DRY_RUN;
 
     for (size_t i = 0; records->steps && i < report->record_count; ++i) {
@@ -558,64 +565,99 @@ static void end(const struct apply_run *run, enum lq_status status)
     }
 }
 
+enum lq_status lq_apply_check(const struct lq_apply_request *request,
+                              struct lq_diags *diags,
+                              struct lq_apply_report *report,
+                              struct lq_apply_run **out)
+{
+    const bool with_api = lq_has_management(request->connection) &&
+                          request->options->mode != LILYQ_NO_PREFLIGHT;
+    struct lq_survey *const survey =
+        request->survey ? request->survey
+                        : lq_alloc(diags->arena, sizeof(*survey));
+    struct lq_apply_run *const run = lq_alloc(diags->arena, sizeof(*run));
+    enum lq_status status = LQ_OK;
+
+    if (!run || !survey) {
+        return LQ_NOMEM;
+    }
+    *run = (struct lq_apply_run){.request = request,
+                                 .diags = diags,
+                                 .report = report,
+                                 .survey = survey,
+                                 .dropped = request->dropped};
+    *out = run;
+    if (begin(run) != LQ_OK) {
+        return LQ_NOMEM;
+    }
+    status = check_request(run, with_api);
+    if (status == LQ_OK && !request->survey) {
+        survey->records = request->records;
+        status = lq_survey_open(survey, request->wanted, request->connection,
+                                request->hooks, with_api, diags);
+    }
+    if (status == LQ_OK && request->wanted->records) {
+        status = lq_records_check(&survey->records);
+    }
+    if (status == LQ_OK) {
+        status = each_vhost(run, check_vhost);
+    }
+    if (status == LQ_OK) {
+        status = refuse_conflicts(run);
+    }
+    if (status != LQ_OK || report->mode == LILYQ_DRY_RUN) {
+        end(run, status);
+    }
+    return status;
+}
+
+enum lq_status lq_apply_recount(struct lq_apply_run *run)
+{
+    enum lq_status status = LQ_OK;
+
+    run->backlogs = (struct lq_backlogs){.client = run->survey->client};
+    run->dropped = run->request->dropped;
+    status = each_vhost(run, guard_vhost);
+    for (size_t i = 0; i < run->count; ++i) {
+        run->conflict |= run->vhosts[i].policies.conflict;
+    }
+    return status == LQ_OK ? refuse_conflicts(run) : status;
+}
+
+/* Writes what the topologies need, the topologies, and what uses them. */
+enum lq_status lq_apply_write(struct lq_apply_run *run)
+{
+    struct lq_records_job *const records = &run->survey->records;
+    enum lq_status status = LQ_OK;
+
+    if (records->wanted) {
+        status = lq_records_write(records, LQ_RECORDS_EARLY);
+    }
+    if (status == LQ_OK && records->wanted) {
+        find_open_vhosts(run);
+    }
+    if (status == LQ_OK) {
+        status = each_vhost(run, write_vhost);
+    }
+    if (status == LQ_OK) {
+        status = await_durable(run); /* before a shovel fills the queues */
+    }
+    if (status == LQ_OK && records->wanted) {
+        status = lq_records_write(records, LQ_RECORDS_LATE);
+    }
+    end(run, status);
+    return status;
+}
+
 enum lq_status lq_apply(const struct lq_apply_request *request,
                         struct lq_diags *diags, struct lq_apply_report *out)
 {
-    const enum lilyq_apply_mode mode = request->options->mode;
-    const bool with_api =
-        lq_has_management(request->connection) && mode != LILYQ_NO_PREFLIGHT;
-    const bool has_records = request->wanted->records != NULL;
-    struct apply_run run = {.request = request,
-                            .diags = diags,
-                            .report = out,
-                            .dropped = request->dropped,
-                            .survey.records = request->records};
-    enum lq_status status = begin(&run);
+    struct lq_apply_run *run = NULL;
+    enum lq_status status = lq_apply_check(request, diags, out, &run);
 
-    if (status != LQ_OK) {
-        return status;
+    if (status == LQ_OK && out->mode != LILYQ_DRY_RUN) {
+        status = lq_apply_write(run);
     }
-    /* Check everything. */
-    status = check_request(&run, with_api);
-    if (status == LQ_OK) {
-        status =
-            lq_survey_open(&run.survey, request->wanted, request->connection,
-                           request->hooks, with_api, diags);
-    }
-    if (status == LQ_OK && has_records) {
-        status = lq_records_check(&run.survey.records);
-    }
-    if (status == LQ_OK) {
-        status = each_vhost(&run, check_vhost);
-    }
-    if (status == LQ_OK) {
-        status = refuse_conflicts(&run);
-        if (request->review && (status == LQ_OK || mode == LILYQ_DRY_RUN)) {
-            status = lq_worse(status, request->review(request->reviewer, out,
-                                                      &run.survey.records));
-        }
-    }
-    if (status != LQ_OK || mode == LILYQ_DRY_RUN) {
-        goto done;
-    }
-    /* Write what the topologies need, the topologies, and what uses them. */
-    if (has_records) {
-        status = lq_records_write(&run.survey.records, LQ_RECORDS_EARLY);
-    }
-    if (status == LQ_OK && has_records) {
-        find_open_vhosts(&run);
-    }
-    if (status == LQ_OK) {
-        status = each_vhost(&run, write_vhost);
-    }
-    if (status == LQ_OK) {
-        status = await_durable(&run); /* before a shovel fills the queues */
-    }
-    if (status == LQ_OK && has_records) {
-        status = lq_records_write(&run.survey.records, LQ_RECORDS_LATE);
-    }
-done:
-    end(&run, status);
-    lq_client_close(run.survey.client);
+    lq_client_close(run ? run->survey->client : NULL);
     return status;
 }

@@ -5,7 +5,7 @@
 #include "apply/over_http.h"
 #include "apply/policies.h"
 #include "apply/topology.h"
-#include "vhosts/wanted.h"
+#include "vhosts/survey.h"
 
 struct lq_apply_request {
     const struct lq_wanted *wanted; /* with a plan */
@@ -16,25 +16,19 @@ struct lq_apply_request {
     struct lq_records_job records;   /* only its options */
     lq_definitions_fn *render_definitions;
     /* The rest is for sync; apply alone leaves it zeroed. */
-    bool
-        updates_policies; /* of definitions, even without `options->policies` */
+    struct lq_survey *survey; /* open, with the options of `records` */
     /*
-     * The set of the vhosts whose topology migrate deploys, by name or else "".
-     * It gets only the checks that migrate lacks, and no write.
+     * By name or else "", the vhosts whose topology is left to a migration, each
+     * with the struct lq_live that this leaves. They get only the checks that a
+     * migration lacks, and no write.
      */
     const struct lq_map *migrated;
-    uint64_t
-        dropped; /* messages that migrate's policies drop in those vhosts */
-    /* Sees the outcomes after the checks. Only LQ_OK lets the writes begin. */
-    enum lq_status (*review)(void *reviewer,
-                             const struct lq_apply_report *report,
-                             const struct lq_records_job *records);
-    void *reviewer;
+    uint64_t dropped; /* messages that the policies of those vhosts drop */
 };
 
-/* Whether a request leaves the topology of a vhost to migrate. */
-bool lq_is_migrated(const struct lq_apply_request *request,
-                    const struct lq_vhost *vhost);
+/* What `migrated` of a request has for a vhost, or NULL. */
+const struct lq_live *lq_migrated(const struct lq_apply_request *request,
+                                  const struct lq_vhost *vhost);
 
 /*
  * Gives the broker all that is wanted, unless something is in the way. Never
@@ -45,5 +39,24 @@ bool lq_is_migrated(const struct lq_apply_request *request,
 enum lq_status lq_apply(const struct lq_apply_request *request,
                         struct lq_diags *diags,
                         struct lq_apply_report *out) LQ_CHECK;
+
+/* The two halves of lq_apply(), for a request with a `survey`. */
+struct lq_apply_run;
+
+/* Finds what to write, as outcomes in `report`, and checks it. Writes nothing.
+ */
+enum lq_status lq_apply_check(const struct lq_apply_request *request,
+                              struct lq_diags *diags,
+                              struct lq_apply_report *report,
+                              struct lq_apply_run **out) LQ_CHECK;
+
+/*
+ * Counts again the messages that those writes would drop, for a caller who has
+ * done other work since. Takes `dropped` of the request anew.
+ */
+enum lq_status lq_apply_recount(struct lq_apply_run *run) LQ_CHECK;
+
+/* Makes the writes of a run that has passed its checks. */
+enum lq_status lq_apply_write(struct lq_apply_run *run) LQ_CHECK;
 
 #endif

@@ -62,7 +62,7 @@ static void add_queue(struct risk_count *count,
             return;
         }
         item->queue = queue;
-        item->listed.name = queue->name;
+        item->listed.name = lq_present_name(queue);
         lq_arena_note(arena,
                       lq_live_add_queue(&count->statistics, &item->listed));
         (void)lq_map_keep(&count->by_name, queue->name, item);
@@ -133,7 +133,7 @@ static enum lq_status read_depths(struct risk_count *count)
 
         item->depth = &depths[locked || is_stream(item) ? --others : shared++];
         *item->depth = locked ? exclusive_depth(&totals, item->queue->name)
-                              : lq_depth_of(item->queue->name);
+                              : lq_depth_of(item->listed.name);
     }
     if (status == LQ_OK && shared > 0) {
         status = lq_depth_wait(session, depths, shared, LQ_DEPTH_FRESH,
@@ -197,7 +197,7 @@ static void take_size(const struct risk_count *count,
                       struct counted_queue *item)
 {
     const struct lq_live_queue *const figures =
-        lq_live_queue(&count->statistics, item->queue->name);
+        lq_live_queue(&count->statistics, item->listed.name);
 
     if (figures && figures->counted &&
         figures->messages >= item->depth->total.value &&

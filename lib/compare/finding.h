@@ -169,6 +169,7 @@ struct lq_finding {
     /* An extra binding is from an exchange that the files neither declare nor
        use. Another team may feed the destination that way. */
     bool source_unplanned;
+    bool suggests_rename; /* `advice` does */
     /* These three are set by lq_diff_advise(). */
     bool irreplaceable; /* migrate would refuse the object */
     bool by_name;       /* it would unless the publishers have stopped */
@@ -225,6 +226,13 @@ struct lq_diff {
 };
 
 const struct lq_finding *lq_diff_at(const struct lq_diff *diff, size_t index);
+
+/* How many findings are missing, different, unexpected or shadowed. */
+static inline size_t lq_diff_drift(const struct lq_diff *diff)
+{
+    return diff->counts[LILYQ_MISSING] + diff->counts[LILYQ_DIFFERENT] +
+           diff->counts[LILYQ_UNEXPECTED] + diff->counts[LILYQ_SHADOWED];
+}
 
 /* Adds a finding and counts it. */
 void lq_diff_add(struct lq_diff *diff, const struct lq_finding *finding,

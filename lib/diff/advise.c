@@ -472,6 +472,7 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
     const struct lq_topology *const plan = advice->vhost->plan;
     const struct lq_live *live = advice->live;
     struct lq_work *const total = &advice->total;
+    const bool is_emptied = advice->vhost->name && lq_topology_is_empty(plan);
     struct lq_live assumed;
     struct adviser it;
     bool syncs = false;
@@ -487,9 +488,8 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
         }
     }
     lq_diff_advise(plan, live, advice->arena, &drift->diff);
-    /* no command takes a vhost for which the files have nothing */
-    if (!advice->commands ||
-        (advice->vhost->name && lq_topology_is_empty(plan))) {
+    /* only the whole file, with an earlier file, empties a vhost */
+    if (!advice->commands || (is_emptied && !advice->before)) {
         return;
     }
     it = begin(advice, &drift->diff);
@@ -508,7 +508,7 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
     total->queues += it.work.queues;
     /* for a whole file, a rename would also apply to other vhosts */
     advice->is_split |= !syncs || it.only || it.renames.count > 0;
-    if (advice->is_missing) {
+    if (advice->is_missing || is_emptied) {
         return;
     }
     /* apply is the only command that can do without the management API */

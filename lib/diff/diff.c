@@ -8,17 +8,19 @@
 #include "compare/reported.h"
 #include "compare/unfinished.h"
 #include "diff/advise.h"
+#include "diff/renames.h"
 #include "lint/lint.h"
 #include "live/status.h"
 #include "policy/options.h"
+#include "steps/deployed.h"
 #include "transfer/depth.h"
-#include "vhosts/survey.h"
 
 /* The comparison of one virtual host. */
 struct vhost_diff {
     const struct lq_diff_request *request;
     const struct lq_vhost *vhost;
     const struct lq_topology *whole; /* of its plan, with what is not chosen */
+    const struct lq_records *synced; /* a broker's, once they are as wanted */
     struct lq_diags *diags;
     struct lq_live live; /* has no arena unless the source shows one */
     struct lq_diff_document drift;
@@ -51,17 +53,22 @@ static enum lq_status compare_live(struct vhost_diff *job)
     return status;
 }
 
+struct lq_live_wants lq_diff_wants(const struct lq_topology *plan)
+{
+    return (struct lq_live_wants){.policies = true,
+                                  .exclusive = lq_has_v2_part(plan),
+                                  .expected_queues = plan->queue_count,
+                                  .sums = lq_diff_needs_sums(plan),
+                                  .leaders_of = plan};
+}
+
 /* Compares once more with the counts of the queues, if the findings need them.
  */
 static enum lq_status compare_with_api(struct vhost_diff *job,
                                        struct lq_survey *survey)
 {
     const struct lq_topology *const plan = job->vhost->plan;
-    const struct lq_live_wants wants = {.policies = true,
-                                        .exclusive = lq_has_v2_part(plan),
-                                        .expected_queues = plan->queue_count,
-                                        .sums = lq_diff_needs_sums(plan),
-                                        .leaders_of = plan};
+    const struct lq_live_wants wants = lq_diff_wants(plan);
     struct lq_client *const client = survey->client;
     struct lq_live *const live = &job->live;
     struct lq_diff *const diff = &job->drift.diff;
@@ -81,6 +88,10 @@ static enum lq_status compare_with_api(struct vhost_diff *job,
     }
     if (status == LQ_OK && prunes) {
         status = lq_live_ask_shovels(client->management, live);
+    }
+    if (status == LQ_OK && prunes &&
+        job->synced->shown & 1U << LQ_RECORD_PARAMETER) {
+        lq_live_take_shovels(live, job->synced);
     }
     if (status == LQ_OK && lq_live_has(live, LQ_LIVE_HAS_FIGURES)) {
         status = lq_totals_update_live(client->management, job->diags, live);
@@ -208,7 +219,10 @@ static enum lq_status check_compared(const struct vhost_diff *job)
     const unsigned shown =
         amqp ? LQ_LIVE_HAS_EXCHANGES | LQ_LIVE_HAS_QUEUES : job->live.parts;
 
-    if (lq_has_v2_part(drift->plan) || drift->diff.counts[LILYQ_MISSING] > 0 ||
+    /* '--only' may choose nothing but what has left the files */
+    if (lq_has_v2_part(drift->plan) ||
+        (drift->plan->whole && drift->kind == LILYQ_SOURCE_MANAGEMENT) ||
+        drift->diff.counts[LILYQ_MISSING] > 0 ||
         (parts_of(drift->plan) & shown) != 0) {
         return LQ_OK;
     }
@@ -328,63 +342,6 @@ static void join(const struct vhost_diff *job, struct lq_diff_document *all)
     all->version = one->version;
 }
 
-/* A vhost to compare, and what an earlier plan had there; else NULL. */
-struct vhost_pair {
-    struct lq_vhost now;
-    const struct lq_topology *before;
-};
-
-/* The wanted vhosts, then those that only the earlier plan has. */
-static struct lq_array list_vhosts(const struct lq_diff_request *request,
-                                   struct lq_arena *arena)
-{
-    const struct lq_wanted *const wanted = request->wanted;
-    const char *const home = wanted->home_vhost;
-    const struct lq_topology *const before =
-        request->earlier ? request->earlier->plan : NULL;
-    const bool several =
-        before && (before->listed || wanted->first.plan->listed);
-    struct lq_topology *const nothing =
-        several ? lq_alloc(arena, sizeof(*nothing)) : NULL;
-    struct lq_array pairs = {.item_size = sizeof(struct vhost_pair)};
-    struct lq_map index = {.arena = arena};
-
-    for (const struct lq_vhost *at = &wanted->first; at; at = at->next) {
-        lq_array_add(&pairs,
-                     &(struct vhost_pair){*at, several ? nothing : before},
-                     arena);
-    }
-    if (!nothing) {
-        return pairs;
-    }
-    *nothing = lq_wanted_nothing(wanted, NULL);
-    for (size_t i = 0; i < pairs.count; ++i) {
-        struct lq_vhost *const now = &((struct vhost_pair *)pairs.items)[i].now;
-
-        now->name = now->plan->vhost ? now->plan->vhost : home;
-        (void)lq_map_keep(&index, now->name,
-                          (struct vhost_pair *)pairs.items + i);
-    }
-    for (const struct lq_topology *at = before; at; at = at->next) {
-        struct vhost_pair *const pair =
-            lq_map_get(&index, at->vhost ? at->vhost : home);
-
-        if (pair) {
-            pair->before = at;
-        }
-    }
-    for (const struct lq_topology *at = before; at; at = at->next) {
-        const char *const name = at->vhost ? at->vhost : home;
-
-        if (!lq_map_get(&index, name)) {
-            lq_array_add(&pairs,
-                         &(struct vhost_pair){lq_vhost_of(nothing, name), at},
-                         arena);
-        }
-    }
-    return pairs;
-}
-
 /* Without the whole file, lists the parameters of the files as unverified. */
 static void list_parameters(const struct lq_wanted *wanted, const char *vhost,
                             struct lq_records_job *out)
@@ -422,31 +379,43 @@ static void list_parameters(const struct lq_wanted *wanted, const char *vhost,
     }
 }
 
-/* Compares the records with those of the broker, or of the earlier files. */
+/*
+ * Compares the records with those of the broker, or of the earlier files.
+ * `synced` gets what a sync would make of them.
+ */
 static enum lq_status compare_records(const struct lq_diff_request *request,
                                       struct lq_survey *survey,
-                                      struct lq_diff_document *out)
+                                      struct lq_records *synced)
 {
-    const struct lq_wanted *const wanted = request->wanted;
     struct lq_records_job *const job = &survey->records;
+    struct lq_steps steps = {.items.item_size = sizeof(struct lq_step)};
     enum lq_status status = LQ_OK;
 
-    if (wanted->records && request->earlier) {
-        job->wanted = wanted->records;
+    if (request->earlier) {
+        job->wanted = request->wanted->records;
         job->live = &survey->live;
         job->owns_vhosts = false;
         status = lq_records_read(&request->earlier->records, job->diags,
                                  &survey->live);
     }
-    if (status == LQ_OK && job->wanted) {
-        status = lq_records_compare(job);
-    } else if (wanted->first.plan->has_parameters && !request->earlier) {
-        list_parameters(wanted, out->vhost, job);
+    if (status != LQ_OK || !job->wanted) {
+        return status;
     }
-    out->records = job->findings;
-    for (size_t i = 0; i < LILYQ_FINDING_COUNT; ++i) {
-        out->diff.counts[i] += job->counts[i];
+    status = lq_records_compare(job);
+    for (size_t i = 0; i < job->findings.count; ++i) {
+        const struct lq_record_finding *const at =
+            (const struct lq_record_finding *)job->findings.items + i;
+
+        if (at->kind <= LILYQ_UNEXPECTED) {
+            lq_steps_add(&steps,
+                         &(struct lq_step){.kind = at->kind == LILYQ_UNEXPECTED
+                                                       ? LQ_STEP_DELETE_RECORD
+                                                       : LQ_STEP_SET_RECORD,
+                                           .record = at->record},
+                         job->diags->arena);
+        }
     }
+    *synced = lq_records_after_steps(job->live, &steps, job->diags->arena);
     return status;
 }
 
@@ -457,26 +426,35 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
 {
     const struct lq_wanted *const wanted = request->wanted;
     const struct lilyq_source *const source = request->source;
-    const struct lq_array pairs = list_vhosts(request, diags->arena);
+    const struct lq_array pairs =
+        lq_vhost_pairs(wanted, request->earlier, diags->arena);
     struct lq_survey survey = {
         .records = {.diags = diags, .owns_vhosts = request->owns_vhost}};
     struct lq_advice advice = {.owns_vhost = request->owns_vhost,
                                .arena = diags->arena,
                                .commands = commands};
+    struct lq_records synced = {.shown = 0};
     enum lq_status status = lq_arena_status(diags->arena, LQ_OK);
 
     *out = (struct lq_diff_document){.plan = NULL};
-    if (status == LQ_OK && source->connection && !request->live) {
+    if (request->survey) {
+        survey = *request->survey;
+    } else if (status == LQ_OK && source->connection && !request->live) {
         status = lq_survey_open(&survey, wanted, source->connection,
                                 request->hooks, true, diags);
     }
+    /* The records come first, since shovels decide what may be deleted. */
+    if (status == LQ_OK && wanted->records) {
+        status = compare_records(request, &survey, &synced);
+    }
     /* Compare each vhost, keep what the user asks about, and advise on it. */
     for (size_t i = 0; status == LQ_OK && i < pairs.count; ++i) {
-        const struct vhost_pair *const pair =
-            (struct vhost_pair *)pairs.items + i;
+        const struct lq_vhost_pair *const pair =
+            (struct lq_vhost_pair *)pairs.items + i;
         struct vhost_diff job = {.request = request,
                                  .vhost = &pair->now,
                                  .whole = lq_whole(pair->now.plan),
+                                 .synced = &synced,
                                  .diags = diags,
                                  .drift.plan = pair->now.plan};
 
@@ -491,22 +469,31 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
             advice.is_missing = !lq_survey_has_vhost(&survey);
             lq_advise_diff(&advice, &job.drift);
         }
+        if (status == LQ_OK && request->survey) {
+            (void)lq_suggest_renames(&job.drift, &job.live, diags->arena);
+        }
         if (pair->now.name) {
             join(&job, out);
         } else {
             *out = job.drift;
         }
     }
+    lq_survey_enter(&survey, NULL);
     diags->vhost = NULL;
     out->plan = wanted->first.plan;
     out->has_policies = source->policies != NULL;
     /* Then what is outside the topologies. */
-    if (status == LQ_OK) {
-        status = compare_records(request, &survey, out);
+    if (status == LQ_OK && !survey.records.wanted &&
+        wanted->first.plan->has_parameters && !request->earlier) {
+        list_parameters(wanted, out->vhost, &survey.records);
+    }
+    out->records = survey.records.findings;
+    for (size_t i = 0; i < LILYQ_FINDING_COUNT; ++i) {
+        out->diff.counts[i] += survey.records.counts[i];
     }
     if (status == LQ_OK && wanted->records) {
         lq_advise_whole_file(&advice, out);
     }
-    lq_client_close(survey.client);
+    lq_client_close(request->survey ? NULL : survey.client);
     return status;
 }

@@ -4,6 +4,7 @@
 
 #include "render/diff.h"
 #include "vhosts/earlier.h"
+#include "vhosts/survey.h"
 
 struct lq_diff_request {
     const struct lq_wanted *wanted; /* with a plan */
@@ -11,10 +12,15 @@ struct lq_diff_request {
     const struct lq_earlier *earlier; /* that of `source`, read; or NULL */
     /* What the caller has read from `source` already; or NULL. */
     const struct lq_live *live;
+    /* Of the source's connection, if the caller has opened it; or NULL. */
+    const struct lq_survey *survey;
     const struct lilyq_hooks *hooks; /* may be NULL */
     bool owns_vhost;
     bool partial_input; /* it lacks entries, so none is reported as gone */
 };
+
+/* What a comparison with a plan needs to read of its vhost. */
+struct lq_live_wants lq_diff_wants(const struct lq_topology *plan);
 
 /*
  * Compares all that is wanted with the source, and appends the commands that

@@ -97,6 +97,7 @@ static void suggest(const struct bound_alike *group, bool is_change,
                       group->may_be_foreign ? pair.new_name : pair.old_name)) {
         return;
     }
+    finding->suggests_rename = true;
     finding->advice = lq_format(
         arena,
         "queue '%s' has the bindings of queue '%s': if that was its name, "

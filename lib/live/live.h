@@ -66,7 +66,16 @@ struct lq_live_queue {
     uint64_t messages;
     uint64_t consumers;
     uint64_t bytes; /* of the messages' bodies; 0: unknown */
+    /* Only where `live` shows what steps will leave: see steps/deployed.h. */
+    const char *old_name; /* under which the broker has its messages; or NULL */
+    uint64_t shovels;     /* its consumers on the broker that are shovels */
 };
+
+/* The name under which the broker can count the messages of a queue now. */
+static inline const char *lq_present_name(const struct lq_live_queue *queue)
+{
+    return queue->old_name ? queue->old_name : queue->name;
+}
 
 struct lq_live_binding {
     const char *source;

@@ -106,11 +106,6 @@ void lq_disk_estimate(const struct lq_disk_load *loads, size_t count,
     }
 }
 
-uint64_t lq_disk_room(const struct lq_node_disk *node)
-{
-    return node->known ? node->free - lq_min(node->free, node->limit) : 0;
-}
-
 static bool lacks_room(const struct lq_node_disk *node)
 {
     return node->known && node->needed > lq_disk_room(node);
@@ -268,8 +263,8 @@ static const char *node_text(const struct lq_node_disk *node,
             : "the broker does not say what is free");
 }
 
-const char *lq_disk_text(const struct lq_disk_needs *needs,
-                         struct lq_arena *arena)
+static const char *needs_text(const struct lq_disk_needs *needs,
+                              struct lq_arena *arena)
 {
     const char *text = "moving the messages takes disk space, up to about";
 
@@ -281,7 +276,7 @@ const char *lq_disk_text(const struct lq_disk_needs *needs,
         text = lq_format(arena, "%s, and more for %s of unknown size", text,
                          lq_counted(arena, needs->unsized, "message"));
     }
-    return needs->count > 0 ? text : NULL;
+    return text;
 }
 
 static void judge(struct lq_session *session, const struct lq_disk_needs *needs)
@@ -332,6 +327,7 @@ enum lq_status lq_disk_check(struct lq_session *session,
         status = await_figures(&check);
     }
     if (status == LQ_OK) {
+        out->text = needs_text(out, flows->arena);
         judge(session, out);
     }
     return status;

@@ -17,8 +17,8 @@ struct lq_exchange_changes {
     /* Set by the caller, who zeroes the rest. */
     struct lq_session *session;
     const struct lq_migration_input *input;
-    bool removes_extras;          /* as in struct lq_migrate_request */
-    struct lq_array items;        /* struct lq_exchange_change * */
+    bool removes_extras;   /* a further argument is a reason to replace */
+    struct lq_array items; /* struct lq_exchange_change * */
     struct lq_queue_graph former; /* before the first change; or zeroed */
 };
 

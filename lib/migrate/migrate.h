@@ -1,10 +1,12 @@
-/* The command migrate. */
+/* The migration of one virtual host: its steps, and the work around them. */
 #ifndef LQ_MIGRATE_MIGRATE_H
 #define LQ_MIGRATE_MIGRATE_H
 
-#include "migrate/job.h"
+#include "apply/policies.h"
+#include "migrate/disk.h"
+#include "migrate/exchange_change.h"
 #include "migrate/rename.h"
-#include "policy/own_policies.h"
+#include "steps/execute.h"
 
 struct lq_migrate_request {
     const struct lq_policy_wants *policies; /* lilyq's own; NULL: none */
@@ -12,25 +14,73 @@ struct lq_migrate_request {
     uint64_t *dropped; /* `counted` of struct lq_drop_consent */
     bool publishers_stopped;
     /*
-     * Replaces an exchange for a further argument that is in nobody's way too.
-     * Not for the command migrate: in such a job, which releases have run,
-     * `publishers_stopped` has not meant the publishers of exchanges.
+     * As part of a sync, it changes the policies of definitions. With
+     * `publishers_stopped` it also replaces an exchange for a further argument
+     * that is in nobody's way. For the command migrate, releases have not taken
+     * `publishers_stopped` to mean the publishers of such an exchange.
      */
-    bool removes_extras;
-    bool updates_policies; /* of definitions, even without `policies` */
+    bool syncs;
+    bool dry_run;
     /* Of lq_renames_read(); those that apply to the plan are carried out. */
     struct lq_array renames;
-    /* Tells the user of the risks, just before the first step. */
-    void (*announce)(const struct lq_steps_document *about,
-                     const struct lilyq_hooks *hooks, struct lq_arena *arena);
+};
+
+/* Its functions return a status of transfer/session.h, or LQ_INVALID. */
+struct lq_migrate_job {
+    /* Set by the caller, who zeroes the rest. */
+    const struct lq_migrate_request *request;
+    struct lq_session *session; /* connected, with figures in its `live` */
+    const struct lq_vhost *vhost;
+    const char *holder;     /* of the locks; NULL: it takes none */
+    struct lq_steps *steps; /* an empty list, which gets the steps */
+    /* Set by lq_migrate_plan(). */
+    struct lq_disk_needs disk;
+    size_t extras; /* as in struct lilyq_steps_report */
+    /* Private to this folder. */
+    struct lq_migration_input input;
+    struct lq_exchange_changes exchanges;
+    size_t exchange_steps;         /* the first of `steps` */
+    struct lq_steps late_policies; /* of `input` */
+    struct lq_live future;         /* what is live once the policies are set */
+    struct lq_policies in_force;   /* there */
+    struct lq_migration migration;
+    struct lq_policy_job policies; /* has `policies` if there are any */
+    struct lq_cluster cluster;
+    struct lq_flows flows;
 };
 
 /*
- * Replaces the exchanges and queues that differ from the plan, and keeps their
- * bindings and messages.
- * Fills in the job's `document`, and returns as lilyq_migrate().
+ * Finds the steps that bring the vhost to its `plan`: they replace the
+ * exchanges and queues that differ, and keep their bindings and messages. Gives
+ * every reason why that is not safe. Changes nothing.
  */
-enum lq_status lq_migrate(struct lq_steps_job *job,
-                          const struct lq_migrate_request *request) LQ_CHECK;
+enum lq_status lq_migrate_plan(struct lq_migrate_job *job) LQ_CHECK;
+
+/*
+ * Counts the backlogs again, for a caller who has done other work since, and
+ * repeats the checks that depend on them. The steps make the same changes.
+ */
+enum lq_status lq_migrate_recount(struct lq_migrate_job *job) LQ_CHECK;
+
+/* Compares the policies of a plan with those of `live`, into `policies`. */
+enum lq_status lq_migrate_compare_policies(struct lq_migrate_job *job,
+                                           const struct lq_topology *plan,
+                                           const struct lq_live *live) LQ_CHECK;
+
+/*
+ * take.c: locks, does the checks and repairs that need to write, and gives
+ * `execution` what it needs beside its session and steps.
+ */
+enum lq_status lq_migrate_prepare(struct lq_migrate_job *job,
+                                  struct lq_execution *execution) LQ_CHECK;
+
+/*
+ * take.c: after an execution with that status, reads the result. On a failure,
+ * puts the queues back in service, and tells `plan` how that went.
+ */
+enum lq_status lq_migrate_finish(struct lq_migrate_job *job,
+                                 const struct lq_execution *execution,
+                                 enum lq_status status,
+                                 struct lq_change_plan *plan) LQ_CHECK;
 
 #endif

@@ -76,7 +76,6 @@ static void declare_target(const struct group *group, struct lq_replaced *item)
     }
     step.queue = item->planned[to];
     if (to == LQ_TEMPORARY) {
-        step.difference = item->why;
         step.why =
             lq_format(group->arena, "queue '%s' cannot change in place: %s",
                       lq_shown(group->arena, step.partner), item->why);

@@ -4,34 +4,28 @@
 
 #include <string.h>
 
-/* What a kind of step deletes; NULL: nothing. */
-static const char *const nouns[LQ_STEP_KIND_COUNT] = {
-    [LQ_STEP_UNBIND] = "binding",
-    [LQ_STEP_DELETE_QUEUE] = "queue",
-    [LQ_STEP_DELETE_EXCHANGE] = "exchange",
-    [LQ_STEP_DELETE_POLICY] = "policy",
-    [LQ_STEP_DELETE_RECORD] = "record"};
-
-void lq_deletions_count(struct lq_steps_document *document,
-                        struct lq_arena *arena)
+void lq_deletions_count(struct lq_change_plan *plan, struct lq_arena *arena)
 {
     size_t counts[LQ_STEP_KIND_COUNT] = {0};
     const char *text = NULL;
 
-    for (size_t i = 0; i < document->steps.items.count; ++i) {
-        ++counts[lq_step_at(&document->steps, i)->kind];
-    }
-    for (size_t kind = 0; kind < LQ_STEP_KIND_COUNT; ++kind) {
-        if (nouns[kind] && counts[kind] > 0) {
-            const char *const part =
-                lq_counted(arena, counts[kind], nouns[kind]);
+    for (size_t i = 0; i < plan->steps.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&plan->steps, i);
 
-            document->deletion_count += counts[kind];
+        counts[step->kind] +=
+            step->prunes || lq_str_equal(plan->command, "prune");
+    }
+    for (enum lq_step_kind kind = 0; kind < LQ_STEP_KIND_COUNT; ++kind) {
+        if (lq_step_deletes(kind) && counts[kind] > 0) {
+            const char *const part =
+                lq_counted(arena, counts[kind], lq_step_object(kind));
+
+            plan->deletion_count += counts[kind];
             text = text ? lq_format(arena, "%s, %s", text, part) : part;
         }
     }
-    document->deletions = text;
-    document->report.queues = counts[LQ_STEP_DELETE_QUEUE];
+    plan->deletions = text;
+    plan->report.queues = counts[LQ_STEP_DELETE_QUEUE];
 }
 
 void lq_deletions_add(struct lq_buffer *lines, const struct lq_step *step,
@@ -39,7 +33,7 @@ void lq_deletions_add(struct lq_buffer *lines, const struct lq_step *step,
 {
     const char *const text = lq_step_text_in_vhost(step, lines->arena);
 
-    if (nouns[step->kind]) {
+    if (lq_step_deletes(step->kind)) {
         /* the past tense takes the place of the step's first word */
         lq_buffer_add(lines, lq_format(lines->arena, "%s%s%s\n",
                                        is_certain ? "" : "may have ",

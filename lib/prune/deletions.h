@@ -2,12 +2,11 @@
 #ifndef LQ_PRUNE_DELETIONS_H
 #define LQ_PRUNE_DELETIONS_H
 
-#include "migrate/job.h"
+#include "steps/plan.h"
 
-/* Sets `deletions`, their count and `report.queues` of a document from its
+/* Sets `deletions`, their count and `report.queues` of a plan from its
  * steps. */
-void lq_deletions_count(struct lq_steps_document *document,
-                        struct lq_arena *arena);
+void lq_deletions_count(struct lq_change_plan *plan, struct lq_arena *arena);
 
 /* Adds a line such as "deleted queue 'a'", if the step deletes or unbinds. */
 void lq_deletions_add(struct lq_buffer *lines, const struct lq_step *step,

@@ -359,6 +359,35 @@ static enum lq_status check(const struct pruner *pruner)
     return status;
 }
 
+const char *lq_prune_unlisted(const struct lq_prune_case *about,
+                              const struct lq_step *deletion,
+                              struct lq_arena *arena)
+{
+    const char *const id =
+        about->listed || about->reviewed ? lq_step_id(deletion, arena) : NULL;
+    const struct lq_change *const change =
+        about->reviewed ? lq_map_get(&about->reviewed->by_id, id) : NULL;
+
+    return (change && change->after) ||
+                   (about->listed && !lq_map_get(about->listed, id))
+               ? "the steps that were agreed to lack that; the next run lists "
+                 "it"
+               : NULL;
+}
+
+void lq_prune_keep(const struct lq_prune_case *about,
+                   const struct lq_step *deletion, const char *why,
+                   struct lq_diags *diags)
+{
+    if (about->kept) {
+        lq_steps_add(about->kept, deletion, diags->arena);
+    }
+    if (!about->quiet) {
+        lq_warning(diags, NULL, "will not %s: %s",
+                   lq_step_text(deletion, diags->arena), why);
+    }
+}
+
 enum lq_status lq_prune(const struct lq_prune_case *about,
                         struct lq_diags *diags, struct lq_steps *out)
 {

@@ -6,7 +6,7 @@
 
 #include "base/diag.h"
 #include "live/live.h"
-#include "steps/step.h"
+#include "steps/change.h"
 
 struct lq_prune_case {
     const struct lq_topology *plan;
@@ -17,13 +17,27 @@ struct lq_prune_case {
     /* Names of the entries to prune, of either plan, ending with NULL; NULL:
        all. With definitions also of objects, and `plan` is their part. */
     const char *const *only;
-    /* For a dry run: steps that come first, and change `live`; or NULL. */
-    const struct lq_steps *earlier_steps;
+    const char *vhost; /* as in a step */
+    /* Saved changes: what they keep stays, though it could go now; or NULL. */
+    const struct lq_changes *reviewed;
+    /* The set of the lq_step_id() of all that may go; NULL: anything may. */
+    const struct lq_map *listed;
+    struct lq_steps *kept; /* gets the deletions that are not safe; or NULL */
     bool owns_vhost;    /* with definitions: what they lack is nobody else's */
     bool quiet;         /* no warnings about bindings that stay */
     bool moves_letters; /* of v1, to the present dead-letter queues */
     bool predicts;      /* for advice: a queue without a count is no error */
 };
+
+/* Why a deletion must wait for another review; NULL: it need not. */
+const char *lq_prune_unlisted(const struct lq_prune_case *about,
+                              const struct lq_step *deletion,
+                              struct lq_arena *arena);
+
+/* Warns that a deletion is not made, and lists it as `kept`. */
+void lq_prune_keep(const struct lq_prune_case *about,
+                   const struct lq_step *deletion, const char *why,
+                   struct lq_diags *diags);
 
 /*
  * Derives the steps. What others may use stays: a queue goes only when it is

@@ -20,6 +20,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Such an object is no drift. */
+static const char system_object[] = "it belongs to a plugin or to lilyq";
+
 struct unwanted_object {
     const struct lq_finding *finding;
     const char *stays; /* why; NULL: it goes */
@@ -181,7 +184,7 @@ static void keep_foreign_objects(struct unwanted_search *search)
                           ? lq_is_system_queue(live, found->name)
                           : found->resource == LQ_EXCHANGE &&
                                 lq_is_system_exchange(live, found->name))) {
-            keep(search, at, "it belongs to a plugin or to lilyq", NULL);
+            keep(search, at, system_object, NULL);
         }
         if (found && found->source_unplanned && !search->about->owns_vhost) {
             keep(search, at,
@@ -549,9 +552,26 @@ static struct lq_step step_of(const struct unwanted_search *search,
         .kind = lq_deletion_of(finding->resource),
         .name = finding->name,
         .binding = finding->binding,
+        .vhost = search->about->vhost,
         .role = node && node->purpose == LQ_PURPOSE_DLQ ? LQ_ROLE_DEAD_LETTER
                                                         : LQ_ROLE_MAIN,
         .type = node && lq_queue_is(node, "quorum") ? LQ_QUORUM : LQ_CLASSIC};
+}
+
+static void keep_unlisted(struct unwanted_search *search)
+{
+    for (size_t i = 0; i < search->count; ++i) {
+        struct unwanted_object *const at = &search->objects[i];
+
+        /* the others are judged with every policy gone, so none may stay */
+        if (at->finding && at->finding->resource != LQ_POLICY) {
+            const struct lq_step step = step_of(search, at->finding);
+
+            at->stays = at->stays ? at->stays
+                                  : lq_prune_unlisted(search->about, &step,
+                                                      search->arena);
+        }
+    }
 }
 
 static void add_steps(const struct unwanted_search *search,
@@ -570,9 +590,11 @@ static void add_steps(const struct unwanted_search *search,
         step = step_of(search, object->finding);
         if (!object->stays) {
             lq_steps_add(steps, &step, search->arena);
-        } else if (!search->about->quiet) {
-            lq_warning(diags, NULL, "will not %s: %s",
-                       lq_step_text(&step, search->arena), object->stays);
+        } else {
+            struct lq_prune_case about = *search->about;
+
+            about.kept = object->stays == system_object ? NULL : about.kept;
+            lq_prune_keep(&about, &step, object->stays, diags);
         }
     }
 }
@@ -646,6 +668,7 @@ enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
                              &search.before) != LQ_OK) {
         return LQ_NOMEM;
     }
+    keep_unlisted(&search);
     find_occupied(&search);
     do {
         if (run_round(&search, after) != LQ_OK || arena->failed) {

@@ -3,11 +3,9 @@
 #include "apply/policy_guard.h"
 #include "base/text.h"
 #include "live/planned.h"
-#include "live/status.h"
 #include "prune/deletions.h"
 #include "prune/links.h"
 #include "prune/unwanted.h"
-#include "steps/deployed.h"
 #include "steps/replicas.h"
 #include "transfer/depth.h"
 
@@ -15,18 +13,17 @@
 #define FIRST_PAUSE_MILLIS 300
 #define LAST_PAUSE_MILLIS 2400
 
-/* Observes a queue, unless it is missing or cannot be counted. */
+/* Lists a queue once, unless it is missing or cannot be counted. */
 static void list_queue(const struct lq_live *live, const char *name,
-                       struct lq_map *listed, struct lq_array *depths)
+                       struct lq_map *listed, struct lq_array *queues)
 {
     const struct lq_live_queue *const queue = lq_live_queue(live, name);
-    const struct lq_depth depth = lq_depth_of(name);
 
     if (queue && queue->exclusive != LQ_LIVE_YES &&
         lq_target_of_type(queue->type) != LQ_TARGET_STREAM &&
         !lq_map_get(listed, name)) {
         (void)lq_map_keep(listed, name, listed);
-        lq_array_add(depths, &depth, listed->arena);
+        lq_array_add(queues, &queue, listed->arena);
     }
 }
 
@@ -37,9 +34,18 @@ static void list_queue(const struct lq_live *live, const char *name,
 static enum lq_status count_messages(struct lq_session *session,
                                      const struct lq_array *list)
 {
-    struct lq_depth *const depths = list->items;
-    enum lq_status status = lq_depth_read(session, depths, list->count);
+    struct lq_live_queue *const *const queues = list->items;
+    struct lq_depth *const depths =
+        lq_alloc_array(session->diags->arena, list->count, sizeof(*depths));
+    enum lq_status status = LQ_OK;
 
+    if (!depths) {
+        return LQ_NOMEM;
+    }
+    for (size_t i = 0; i < list->count; ++i) {
+        depths[i] = lq_depth_of(lq_present_name(queues[i]));
+    }
+    status = lq_depth_read(session, depths, list->count);
     for (size_t i = 0; i < list->count && status == LQ_OK; ++i) {
         /* such a total may be outdated */
         if (depths[i].total.value > depths[i].ready) {
@@ -49,12 +55,12 @@ static enum lq_status count_messages(struct lq_session *session,
         }
     }
     for (size_t i = 0; i < list->count && status == LQ_OK; ++i) {
-        struct lq_live_queue *const queue =
-            lq_live_queue(&session->live, depths[i].queue);
+        struct lq_live_queue *const queue = queues[i];
 
         queue->counted = true;
         queue->messages = depths[i].total.value;
-        queue->consumers = depths[i].consumers;
+        queue->consumers =
+            depths[i].consumers - lq_min(depths[i].consumers, queue->shovels);
     }
     return lq_arena_status(session->diags->arena, status);
 }
@@ -63,14 +69,14 @@ static enum lq_status count_messages(struct lq_session *session,
  * Counts the queues that definitions may delete and, if a binding may go, those
  * whose messages may need it as dead letters.
  */
-static enum lq_status count_unwanted(struct lq_steps_job *job,
+static enum lq_status count_unwanted(struct lq_session *session,
                                      const struct lq_prune_case *about)
 {
     const struct lq_topology *const whole = lq_whole(about->plan);
-    struct lq_arena *const arena = job->diags->arena;
+    struct lq_arena *const arena = session->diags->arena;
     struct lq_diff files;
     struct lq_diff entries;
-    struct lq_array depths = {.item_size = sizeof(struct lq_depth)};
+    struct lq_array queues = {.item_size = sizeof(struct lq_live_queue *)};
     struct lq_map listed = {.arena = arena};
     const enum lq_status status =
         lq_unwanted_find(about, arena, &files, &entries);
@@ -82,15 +88,15 @@ static enum lq_status count_unwanted(struct lq_steps_job *job,
         unbinds |= finding->binding != NULL;
         if (finding->resource == LQ_QUEUE ||
             (finding->binding && !finding->to_exchange)) {
-            list_queue(about->live, finding->name, &listed, &depths);
+            list_queue(about->live, finding->name, &listed, &queues);
         }
     }
     for (size_t i = 0; unbinds && i < whole->queue_count; ++i) {
         if (whole->queues[i].ownership != LQ_EXTERNAL) {
-            list_queue(about->live, whole->queues[i].name, &listed, &depths);
+            list_queue(about->live, whole->queues[i].name, &listed, &queues);
         }
     }
-    return status == LQ_OK ? count_messages(&job->session, &depths) : status;
+    return status == LQ_OK ? count_messages(session, &queues) : status;
 }
 
 enum lq_status lq_prune_guard_policies(struct lq_session *session,
@@ -123,61 +129,49 @@ enum lq_status lq_prune_guard_policies(struct lq_session *session,
 }
 
 /* Plans once to know which queues matter, and once more with their figures. */
-static enum lq_status plan(struct lq_steps_job *job,
-                           const struct lq_prune_case *about)
+enum lq_status lq_prune_vhost_plan(struct lq_session *session,
+                                   const struct lq_prune_case *about,
+                                   struct lq_steps *out)
 {
     struct lq_diags unheard;
     struct lq_steps steps;
     struct lq_cluster cluster;
-    struct lq_array depths = {.item_size = sizeof(struct lq_depth)};
-    enum lq_status status = LQ_OK;
+    struct lq_map listed = {.arena = session->diags->arena};
+    struct lq_array queues = {.item_size = sizeof(struct lq_live_queue *)};
+    struct lq_prune_case first = *about;
+    enum lq_status status =
+        about->plan->entries ? count_unwanted(session, about) : LQ_OK;
 
-    lq_diags_init(&unheard, job->diags->arena);
-    status = lq_prune(about, &unheard, &steps);
+    if (status != LQ_OK) {
+        return status;
+    }
+    lq_diags_init(&unheard, session->diags->arena);
+    first.kept = NULL;
+    status = lq_prune(&first, &unheard, &steps);
     if (status != LQ_NOMEM) {
-        status = lq_replicas_check(&job->session, &steps, &cluster);
+        status = lq_replicas_check(session, &steps, &cluster);
     }
     for (size_t i = 0; status == LQ_OK && i < steps.items.count; ++i) {
         const struct lq_step *const step = lq_step_at(&steps, i);
-        const struct lq_depth depth = lq_depth_of(step->name);
 
         if (step->kind == LQ_STEP_DELETE_QUEUE) {
-            lq_array_add(&depths, &depth, job->diags->arena);
+            list_queue(about->live, step->name, &listed, &queues);
         }
     }
     if (status == LQ_OK) {
-        status = count_messages(&job->session, &depths);
+        status = count_messages(session, &queues);
     }
-    return status == LQ_OK ? lq_prune(about, job->diags, &job->document.steps)
+    if (status == LQ_OK) {
+        status = lq_prune(about, session->diags, out);
+    }
+    status = status == LQ_OK ? lq_prune_guard_links(session, out) : status;
+    return status == LQ_OK ? lq_prune_guard_policies(session, out, false)
                            : status;
 }
 
-enum lq_status lq_prune_vhost_plan(struct lq_steps_job *job,
-                                   const struct lq_prune_case *about)
+enum lq_status lq_prune_lock(struct lq_session *session,
+                             const struct lq_steps *steps, const char *holder)
 {
-    struct lq_session *const session = &job->session;
-    const struct lq_steps *const steps = &job->document.steps;
-    enum lq_status status =
-        lq_live_ask_shovels(session->management, &session->live);
-
-    if (status == LQ_OK && about->earlier_steps) {
-        status = lq_live_take_steps(&session->live, about->earlier_steps);
-    }
-    if (status == LQ_OK && about->plan->entries) {
-        status = count_unwanted(job, about);
-    }
-    status = status == LQ_OK ? plan(job, about) : status;
-    status = status == LQ_OK ? lq_prune_guard_links(session, steps) : status;
-    return status == LQ_OK ? lq_prune_guard_policies(session, steps, false)
-                           : status;
-}
-
-/* Keeps others from working on dead letters whose queue goes. Names
- * every lock that is taken. */
-static enum lq_status lock(struct lq_steps_job *job)
-{
-    const struct lq_steps *const steps = &job->document.steps;
-    const char *const holder = lq_steps_job_holder(job);
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; holder && i < steps->items.count &&
@@ -187,8 +181,8 @@ static enum lq_status lock(struct lq_steps_job *job)
 
         if (step->kind == LQ_STEP_DELETE_QUEUE &&
             step->role == LQ_ROLE_DEAD_LETTER) {
-            status = lq_worse(
-                status, lq_session_lock(&job->session, step->name, holder));
+            status =
+                lq_worse(status, lq_session_lock(session, step->name, holder));
         }
     }
     return status;
@@ -214,37 +208,42 @@ static bool remains(const struct lq_step *step, struct lq_binding_index *bound,
 }
 
 /* A broker also confirms an unbind that removes nothing. */
-enum lq_status lq_prune_verify(struct lq_steps_job *job,
-                               const struct lq_steps *steps)
+enum lq_status lq_prune_finish(struct lq_session *session,
+                               const struct lq_steps *steps, size_t done,
+                               enum lq_status status,
+                               struct lq_change_plan *plan)
 {
-    struct lq_session *const session = &job->session;
-    struct lq_arena *const arena = job->diags->arena;
-    enum lq_status status = LQ_OK;
+    struct lq_arena *const arena = session->diags->arena;
 
+    if (status != LQ_OK) {
+        lq_deletions_add_stopped(&plan->deleted, steps, done);
+        return status;
+    }
     session->figures = false;
-    for (uint64_t pause = FIRST_PAUSE_MILLIS; status == LQ_OK; pause *= 2) {
+    for (uint64_t pause = FIRST_PAUSE_MILLIS;; pause *= 2) {
         struct lq_binding_index bound = {&session->live, {.arena = arena}};
         struct lq_map policies;
         struct lq_records records = {.shown = 0};
+        struct lq_buffer deleted = {.arena = arena};
         size_t left = 0;
 
         status = session->control ? lq_session_survey(session)
                                   : lq_records_fetch(session->management,
-                                                     job->diags, &records);
+                                                     session->diags, &records);
         policies = lq_policy_index(&session->live, arena);
-        lq_buffer_init(&job->document.deleted, arena);
         for (size_t i = 0; i < steps->items.count; ++i) {
             const struct lq_step *const step = lq_step_at(steps, i);
 
             if (status != LQ_OK ||
                 !remains(step, &bound, &policies, &records)) {
-                lq_deletions_add(&job->document.deleted, step, true);
+                lq_deletions_add(&deleted, step, true);
                 continue;
             }
             ++left;
             if (pause > LAST_PAUSE_MILLIS) {
                 (void)lq_error(
-                    job->diags, NULL, "the step to %s has had no effect: %s",
+                    session->diags, NULL,
+                    "the step to %s has had no effect: %s",
                     lq_step_text(step, arena),
                     step->binding
                         ? "a client has bound it again, or the broker imported "
@@ -253,28 +252,13 @@ enum lq_status lq_prune_verify(struct lq_steps_job *job,
                         : "somebody has created it again");
             }
         }
-        if (left == 0 || pause > LAST_PAUSE_MILLIS) {
-            job->document.report.done -= left;
-            return left > 0 ? LQ_REFUSED : lq_arena_status(arena, status);
+        if (left > 0 && pause <= LAST_PAUSE_MILLIS &&
+            (status = lq_session_sleep(session, pause)) == LQ_OK) {
+            continue;
         }
-        status = lq_session_sleep(session, pause);
+        lq_buffer_add(&plan->deleted, lq_buffer_text(&deleted));
+        plan->report.done -= left;
+        return lq_arena_status(arena, left > 0 && status == LQ_OK ? LQ_REFUSED
+                                                                  : status);
     }
-    return status;
-}
-
-enum lq_status lq_prune_vhost_execute(struct lq_steps_job *job)
-{
-    struct lq_execution execution = {.policies = NULL};
-    enum lq_status status = lock(job);
-
-    if (status != LQ_OK) {
-        return status;
-    }
-    status = lq_steps_job_execute(job, &execution);
-    if (status == LQ_OK) {
-        return lq_prune_verify(job, &job->document.steps);
-    }
-    lq_deletions_add_stopped(&job->document.deleted, &job->document.steps,
-                             execution.done);
-    return status;
 }

@@ -1,20 +1,19 @@
-/* Prunes the topology of one virtual host: plans the steps, and takes them. */
+/* Prunes the topology of one virtual host: the work around its steps. */
 #ifndef LQ_PRUNE_VHOST_H
 #define LQ_PRUNE_VHOST_H
 
-#include "migrate/job.h"
 #include "prune/plan.h"
+#include "steps/plan.h"
+#include "transfer/session.h"
 
 /*
- * Sets the steps of a job whose session is open and has `about->live`, and
- * checks that no message depends on what they delete. Changes nothing. Returns
- * as in transfer/session.h, like the other functions here.
+ * Finds the steps for a connected session that has `about->live`, and checks
+ * that no message depends on what they delete. Changes nothing. Returns as in
+ * transfer/session.h, like the other functions here.
  */
-enum lq_status lq_prune_vhost_plan(struct lq_steps_job *job,
-                                   const struct lq_prune_case *about) LQ_CHECK;
-
-/* Locks, takes those steps, and verifies them. */
-enum lq_status lq_prune_vhost_execute(struct lq_steps_job *job) LQ_CHECK;
+enum lq_status lq_prune_vhost_plan(struct lq_session *session,
+                                   const struct lq_prune_case *about,
+                                   struct lq_steps *out) LQ_CHECK;
 
 /*
  * Refuses steps that delete policies, or operator policies, of the vhost that
@@ -26,12 +25,22 @@ enum lq_status lq_prune_guard_policies(struct lq_session *session,
                                        bool of_operator) LQ_CHECK;
 
 /*
- * Reads the session's vhost again or, if it is connected to none, the broker's
- * records. What remains is an error once lag no longer explains it,
- * and is taken off the steps that are done. The rest becomes
- * `document.deleted`.
+ * Keeps others from working on dead letters whose queue goes, unless `holder`
+ * is NULL. Names every lock that somebody else holds.
  */
-enum lq_status lq_prune_verify(struct lq_steps_job *job,
-                               const struct lq_steps *steps) LQ_CHECK;
+enum lq_status lq_prune_lock(struct lq_session *session,
+                             const struct lq_steps *steps,
+                             const char *holder) LQ_CHECK;
+
+/*
+ * Adds to `plan->deleted` what steps have deleted that ended with `status`,
+ * after `done` of them. After LQ_OK it reads the session's vhost again or, if
+ * the session is not connected, the broker's records. What remains is an error
+ * once lag no longer explains it, and is taken off the steps that are done.
+ */
+enum lq_status lq_prune_finish(struct lq_session *session,
+                               const struct lq_steps *steps, size_t done,
+                               enum lq_status status,
+                               struct lq_change_plan *plan) LQ_CHECK;
 
 #endif

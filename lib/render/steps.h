@@ -4,30 +4,25 @@
 
 #include "base/diag.h"
 #include "lilyq.h"
-#include "migrate/job.h"
+#include "steps/plan.h"
 
 /* Gives the `notice` hook the risks that nobody should miss without a dry run.
  */
-void lq_steps_announce(const struct lq_steps_document *about,
+void lq_steps_announce(const struct lq_change_plan *about,
                        const struct lilyq_hooks *hooks, struct lq_arena *arena);
 
 /*
- * For people: the steps with their numbers, how long they take at least, and
- * what may go wrong. If many neighbours are alike, they share a line unless
- * `whole`. `arena` is for scratch, here and below. LQ_OK, LQ_IO (the sink
+ * For people, in a `format` of text: the changes or the numbered steps, and what
+ * may go wrong. `arena` is for scratch, here and below. LQ_OK, LQ_IO (the sink
  * refused) or LQ_NOMEM.
  */
-enum lq_status lq_steps_text_render(const struct lq_steps_document *about,
-                                    bool whole, struct lq_arena *arena,
+enum lq_status lq_steps_text_render(const struct lq_change_plan *about,
+                                    enum lilyq_steps_format format,
+                                    struct lq_arena *arena,
                                     const struct lilyq_sink *sink) LQ_CHECK;
 
-/* The same with a few lines for each replaced queue in place of its steps. */
-enum lq_status lq_steps_summary_render(const struct lq_steps_document *about,
-                                       struct lq_arena *arena,
-                                       const struct lilyq_sink *sink) LQ_CHECK;
-
 /* The lilyq-steps document, format_version 1 (lilyq-steps.schema.json). */
-enum lq_status lq_steps_json_render(const struct lq_steps_document *about,
+enum lq_status lq_steps_json_render(const struct lq_change_plan *about,
                                     struct lq_arena *arena,
                                     const struct lilyq_sink *sink) LQ_CHECK;
 

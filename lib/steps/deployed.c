@@ -2,7 +2,9 @@
 
 #include "base/text.h"
 #include "live/planned.h"
+#include "live/shovel.h"
 #include "policy/transition.h"
+#include "steps/replaced.h"
 
 enum lq_status lq_live_deployed(const struct lq_topology *declared,
                                 const struct lq_live *live, struct lq_live *out)
@@ -35,6 +37,11 @@ struct last_steps {
     struct lq_map policies;
 };
 
+static bool is_in(const struct lq_step *step, const char *vhost)
+{
+    return !step->vhost || lq_str_equal(step->vhost, vhost);
+}
+
 static bool is_deleted(const struct lq_map *last, const char *name)
 {
     const struct lq_step *const step = lq_map_get(last, name);
@@ -65,7 +72,7 @@ static struct lq_topology find_declared(const struct lq_steps *steps,
         const struct lq_step *const step = lq_step_at(steps, i);
         const struct lq_binding *const binding = step->binding;
 
-        if (step->vhost && !lq_str_equal(step->vhost, vhost)) {
+        if (!is_in(step, vhost)) {
             continue;
         }
         if (binding &&
@@ -137,7 +144,22 @@ enum lq_status lq_live_take_steps(struct lq_live *live,
             lq_array_add(&rest.bindings, &bindings[i], arena);
         }
     }
-    return arena->failed ? LQ_NOMEM : lq_live_deployed(&declared, &rest, live);
+    if (arena->failed || lq_live_deployed(&declared, &rest, live) != LQ_OK) {
+        return LQ_NOMEM;
+    }
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(steps, i);
+        struct lq_live_queue *const queue =
+            step->to && lq_step_renames(step) && is_in(step, live->vhost)
+                ? lq_live_queue(live, step->to)
+                : NULL;
+
+        if (queue && step->messages >= queue->messages) {
+            queue->old_name = step->name;
+            queue->messages += step->messages;
+        }
+    }
+    return LQ_OK;
 }
 
 struct lq_records lq_records_after_steps(const struct lq_records *live,
@@ -147,21 +169,44 @@ struct lq_records lq_records_after_steps(const struct lq_records *live,
     struct lq_records after = {.items.item_size = sizeof(struct lq_record *),
                                .by_id.arena = arena,
                                .shown = live->shown};
+    struct lq_map written = {.arena = arena}; /* set of ids */
 
-    for (size_t i = 0; i < steps->items.count; ++i) {
-        const struct lq_record *const record = lq_step_at(steps, i)->record;
+    for (size_t i = 0; i < steps->items.count + live->items.count; ++i) {
+        const struct lq_step *const step =
+            i < steps->items.count ? lq_step_at(steps, i) : NULL;
+        const struct lq_record *const record =
+            step ? step->record : lq_record_at(live, i - steps->items.count);
 
-        if (record) {
+        if (record && !lq_map_get(&written, record->id) &&
+            lq_map_keep(&written, record->id, record) &&
+            !(step && lq_step_deletes(step->kind))) {
             (void)lq_map_keep(&after.by_id, record->id, record);
             lq_array_add(&after.items, &record, arena);
         }
     }
-    for (size_t i = 0; i < live->items.count; ++i) {
-        const struct lq_record *const record = lq_record_at(live, i);
+    return after;
+}
 
-        if (lq_map_keep(&after.by_id, record->id, record) == record) {
-            lq_array_add(&after.items, &record, arena);
+void lq_live_take_shovels(struct lq_live *live,
+                          const struct lq_records *records)
+{
+    const struct lq_live_shovel *const ends = live->shovels.items;
+
+    for (size_t i = 0; i < live->shovels.count; ++i) {
+        struct lq_live_queue *const queue = lq_live_queue(live, ends[i].queue);
+
+        if (queue && ends[i].is_source) {
+            ++queue->shovels;
+            queue->consumers -= queue->consumers > 0;
         }
     }
-    return after;
+    lq_array_init(&live->shovels, sizeof(*ends));
+    lq_map_init(&live->shovels_by_queue, live->arena);
+    for (size_t i = 0; i < records->items.count; ++i) {
+        const json_t *const fields = lq_record_at(records, i)->fields;
+
+        if (lq_str_equal(lq_json_get_text(fields, "component", ""), "shovel")) {
+            lq_live_add_shovel(live, fields);
+        }
+    }
 }

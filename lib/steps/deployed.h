@@ -1,4 +1,4 @@
-/* What a broker will hold after a deploy, to plan a prune beforehand. */
+/* What a broker will hold after steps, to check later steps against that. */
 #ifndef LQ_STEPS_DEPLOYED_H
 #define LQ_STEPS_DEPLOYED_H
 
@@ -22,5 +22,9 @@ enum lq_status lq_live_take_steps(struct lq_live *live,
 struct lq_records lq_records_after_steps(const struct lq_records *live,
                                          const struct lq_steps *steps,
                                          struct lq_arena *arena);
+
+/* Gives `live` the shovels of such records in place of the present shovels. */
+void lq_live_take_shovels(struct lq_live *live,
+                          const struct lq_records *records);
 
 #endif

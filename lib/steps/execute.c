@@ -1,6 +1,7 @@
 #include "steps/execute.h"
 
 #include "apply/policies.h"
+#include "base/hooks.h"
 #include "base/text.h"
 #include "broker/url.h"
 #include "steps/backup.h"
@@ -439,6 +440,25 @@ static void report_progress(const struct lq_execution *execution)
     }
 }
 
+/* Names each queue that a stage has put back in service, if there are several.
+ */
+static void report_finished(const struct lq_stage *stage, size_t total,
+                            size_t *finished)
+{
+    const struct lq_session *const session = stage->execution->session;
+    struct lq_arena *const arena = session->diags->arena;
+
+    for (size_t i = 0; i < stage->count && total > 1; ++i) {
+        if (lq_step_finishes(&stage->steps[i])) {
+            lq_hooks_notice(
+                session->hooks,
+                lq_format(arena, "queue '%s' is in service again (%zu of %zu)",
+                          lq_shown(arena, stage->steps[i].partner), ++*finished,
+                          total));
+        }
+    }
+}
+
 /* After a refusal, a rollback still restores other queues, but deletes none. */
 static bool may_run(const struct lq_stage *stage, enum lq_status status)
 {
@@ -494,7 +514,12 @@ static void choose_barrier(const struct lq_execution *execution)
 enum lq_status lq_execute(struct lq_execution *execution)
 {
     enum lq_status status = LQ_OK;
+    size_t replaced = 0;
+    size_t finished = 0;
 
+    for (size_t i = 0; i < execution->steps->items.count; ++i) {
+        replaced += lq_step_finishes(lq_step_at(execution->steps, i));
+    }
     choose_barrier(execution);
     status = track_queues(execution);
     report_progress(execution);
@@ -508,6 +533,9 @@ enum lq_status lq_execute(struct lq_execution *execution)
         next += stage.count;
         execution->done = status == LQ_OK ? next : execution->done;
         report_progress(execution);
+        if (status == LQ_OK && !execution->rollback) {
+            report_finished(&stage, replaced, &finished);
+        }
     }
     execution->in_service = is_in_service(execution);
     return status == LQ_OK && execution->has_loss ? LQ_REFUSED : status;

@@ -55,6 +55,13 @@ static inline bool lq_step_renames(const struct lq_step *step)
     return step->replaced && step->replaced->renames;
 }
 
+/* Whether a step gives a replaced or renamed queue the last of its messages. */
+static inline bool lq_step_finishes(const struct lq_step *step)
+{
+    return step->replaced && (step->overlaps || step->kind == LQ_STEP_DRAIN) &&
+           step->partner == step->planned->name;
+}
+
 /* Whether the temporary queue takes fewer messages than the old and the new. */
 static inline bool lq_has_lowest_length(const struct lq_replaced *item)
 {

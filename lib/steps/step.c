@@ -58,49 +58,49 @@ const char *lq_step_rollback(const struct lq_step *step)
                : "the new queue gets the bindings and messages";
 }
 
+/* The words for each kind of step. */
+static const struct {
+    const char *code;
+    const char *verb;
+    const char *object;
+} kinds[LQ_STEP_KIND_COUNT] = {
+    [LQ_STEP_DECLARE_EXCHANGE] = {"declare-exchange", "declare", "exchange"},
+    [LQ_STEP_DECLARE_QUEUE] = {"declare-queue", "declare", "queue"},
+    [LQ_STEP_BIND] = {"bind", "bind", "binding"},
+    [LQ_STEP_UNBIND] = {"unbind", "unbind", "binding"},
+    [LQ_STEP_MOVE] = {"move", "move", "queue"},
+    [LQ_STEP_DRAIN] = {"drain", "wait until", "queue"},
+    [LQ_STEP_DELETE_QUEUE] = {"delete-queue", "delete", "queue"},
+    [LQ_STEP_DELETE_EXCHANGE] = {"delete-exchange", "delete", "exchange"},
+    [LQ_STEP_SET_POLICY] = {"set-policy", "set", "policy"},
+    [LQ_STEP_DELETE_POLICY] = {"delete-policy", "delete", "policy"},
+    [LQ_STEP_DELETE_RECORD] = {"delete-record", "delete", "record"},
+    [LQ_STEP_SET_RECORD] = {"set-record", "set", "record"}};
+
 const char *lq_step_code(enum lq_step_kind kind)
 {
-    static const char *const codes[LQ_STEP_KIND_COUNT] = {
-        [LQ_STEP_DECLARE_EXCHANGE] = "declare-exchange",
-        [LQ_STEP_DECLARE_QUEUE] = "declare-queue",
-        [LQ_STEP_BIND] = "bind",
-        [LQ_STEP_UNBIND] = "unbind",
-        [LQ_STEP_MOVE] = "move",
-        [LQ_STEP_DRAIN] = "drain",
-        [LQ_STEP_DELETE_QUEUE] = "delete-queue",
-        [LQ_STEP_DELETE_EXCHANGE] = "delete-exchange",
-        [LQ_STEP_SET_POLICY] = "set-policy",
-        [LQ_STEP_DELETE_POLICY] = "delete-policy",
-        [LQ_STEP_DELETE_RECORD] = "delete-record",
-        [LQ_STEP_SET_RECORD] = "set-record"};
+    return kinds[kind].code;
+}
 
-    return codes[kind];
+const char *lq_step_object(enum lq_step_kind kind)
+{
+    return kinds[kind].object;
+}
+
+bool lq_step_deletes(enum lq_step_kind kind)
+{
+    return kind == LQ_STEP_UNBIND || lq_str_equal(kinds[kind].verb, "delete");
 }
 
 const char *lq_step_text(const struct lq_step *step, struct lq_arena *arena)
 {
-    static const char *const starts[LQ_STEP_KIND_COUNT] = {
-        [LQ_STEP_DECLARE_EXCHANGE] = "declare exchange",
-        [LQ_STEP_DECLARE_QUEUE] = "declare queue",
-        [LQ_STEP_DELETE_QUEUE] = "delete queue",
-        [LQ_STEP_DELETE_EXCHANGE] = "delete exchange",
-        [LQ_STEP_SET_POLICY] = "set policy",
-        [LQ_STEP_DELETE_POLICY] = "delete policy"};
     const struct lq_binding *const binding = step->binding;
+    const char *const verb = kinds[step->kind].verb;
     const char *const name = lq_shown(arena, step->name);
-    const bool binds = step->kind == LQ_STEP_BIND;
 
     if (step->record) {
-        return lq_format(arena, "%s the record (%s)%s",
-                         step->kind == LQ_STEP_SET_RECORD ? "set" : "delete",
-                         step->name,
+        return lq_format(arena, "%s the record (%s)%s", verb, step->name,
                          step->sets_password ? " and its password" : "");
-    }
-    if (starts[step->kind]) {
-        return lq_format(arena, "%s '%s'", starts[step->kind], name);
-    }
-    if (step->kind == LQ_STEP_DRAIN) {
-        return lq_format(arena, "wait until queue '%s' is empty", name);
     }
     if (step->kind == LQ_STEP_MOVE) {
         return lq_format(arena, "move %s queue '%s' to queue '%s'",
@@ -108,23 +108,31 @@ const char *lq_step_text(const struct lq_step *step, struct lq_arena *arena)
                                         : "the messages of",
                          name, lq_shown(arena, step->to));
     }
+    if (!binding) {
+        return lq_format(arena, "%s %s '%s'%s", verb, kinds[step->kind].object,
+                         name, step->kind == LQ_STEP_DRAIN ? " is empty" : "");
+    }
     return lq_format(arena, "%s %s '%s' %s exchange '%s' with key '%s'%s%s",
-                     binds ? "bind" : "unbind",
-                     binding->to_exchange ? "exchange" : "queue", name,
-                     binds ? "to" : "from", lq_shown(arena, binding->source),
+                     verb, binding->to_exchange ? "exchange" : "queue", name,
+                     step->kind == LQ_STEP_BIND ? "to" : "from",
+                     lq_shown(arena, binding->source),
                      lq_shown(arena, binding->routing_key),
                      binding->argument_count > 0 ? " and arguments " : "",
                      lq_binding_arguments_text(binding, arena));
 }
 
+const char *lq_text_in_vhost(const char *text, const char *vhost,
+                             struct lq_arena *arena)
+{
+    return vhost ? lq_format(arena, "%s in vhost '%s'", text,
+                             lq_shown(arena, vhost))
+                 : text;
+}
+
 const char *lq_step_text_in_vhost(const struct lq_step *step,
                                   struct lq_arena *arena)
 {
-    const char *const text = lq_step_text(step, arena);
-
-    return step->vhost ? lq_format(arena, "%s in vhost '%s'", text,
-                                   lq_shown(arena, step->vhost))
-                       : text;
+    return lq_text_in_vhost(lq_step_text(step, arena), step->vhost, arena);
 }
 
 uint64_t lq_steps_least_millis(const struct lq_steps *steps)

@@ -24,8 +24,8 @@ enum lq_step_kind {
     LQ_STEP_DELETE_EXCHANGE, /* only when no binding is lost with it */
     LQ_STEP_SET_POLICY,
     LQ_STEP_DELETE_POLICY,
-    LQ_STEP_DELETE_RECORD, /* of a whole file; prune takes it by itself */
-    LQ_STEP_SET_RECORD     /* the same of apply, which sync lists */
+    LQ_STEP_DELETE_RECORD, /* of a whole file; lq_execute() takes neither */
+    LQ_STEP_SET_RECORD
 };
 
 #define LQ_STEP_KIND_COUNT (LQ_STEP_SET_RECORD + 1)
@@ -52,7 +52,7 @@ struct lq_step {
     enum lq_queue_type type; /* of a queue to delete or move from */
     const char
         *why; /* why it is needed, printable; NULL: as the steps before */
-    const char *difference; /* the part of `why` that differs, or NULL */
+    const char *default_type; /* for a `queue` without a type; NULL: classic */
     uint64_t messages;      /* that the queue held when this was derived */
     uint64_t least_millis;  /* that it takes if nothing more arrives */
     /*
@@ -65,9 +65,9 @@ struct lq_step {
     bool reorders;       /* a move to a queue that may hold newer messages */
     bool amqp10;         /* a move of messages that may be AMQP 1.0's */
     bool fewer_replicas; /* declares a queue on fewer nodes than its former */
-    bool updates;        /* sets a policy or record that exists */
+    bool updates;        /* sets a record that exists */
     bool sets_password;  /* of a record that has another password */
-    bool prunes;         /* it is in the part of sync that prune does */
+    bool prunes;         /* in a sync, it deletes what is left over */
     bool late;           /* sets a policy that has waited for its routes */
     /* the temporary queue of a replaced queue, or the reverse; else NULL */
     const char *partner;
@@ -97,6 +97,12 @@ void lq_steps_add(struct lq_steps *steps, const struct lq_step *step,
 void lq_steps_add_all(struct lq_steps *steps, const struct lq_steps *more,
                       struct lq_arena *arena);
 
+/* What a kind of step is about: "queue", "binding", "record", ... */
+const char *lq_step_object(enum lq_step_kind kind);
+
+/* Whether it deletes or unbinds that object. */
+bool lq_step_deletes(enum lq_step_kind kind);
+
 /* What must hold just before a step runs; a constant. */
 const char *lq_step_precondition(const struct lq_step *step);
 
@@ -112,7 +118,11 @@ const char *lq_step_code(enum lq_step_kind kind);
  */
 const char *lq_step_text(const struct lq_step *step, struct lq_arena *arena);
 
-/* The same with " in vhost 'a'" for a step of a whole file. */
+/* Appends " in vhost 'a'" to a text, unless `vhost` is NULL. */
+const char *lq_text_in_vhost(const char *text, const char *vhost,
+                             struct lq_arena *arena);
+
+/* The text of a step, with its vhost if it is of a whole file. */
 const char *lq_step_text_in_vhost(const struct lq_step *step,
                                   struct lq_arena *arena);
 

@@ -1,8 +1,10 @@
-#include "sync/applied.h"
+/* What apply is about to write, in the form of steps. */
+#include "sync/run.h"
 
 /* The steps of one vhost while they are listed. */
 struct write_list {
     const char *vhost;
+    const char *default_type; /* of its queues */
     struct lq_arena *arena;
     struct lq_steps *steps;
 };
@@ -18,8 +20,8 @@ static void add_if_pending(const struct write_list *list,
         result == LQ_CONFLICT || result == LQ_FAILED ||
         result == LQ_UNCERTAIN) {
         step.vhost = list->vhost;
+        step.default_type = list->default_type;
         step.why = outcome->text;
-        step.updates |= step.policy && outcome->text;
         lq_steps_add(list->steps, &step, list->arena);
     }
 }
@@ -85,21 +87,20 @@ static void list_topology(const struct write_list *list,
     }
 }
 
-void lq_list_applied(const struct lq_apply_request *request,
-                     const struct lq_apply_report *report,
-                     const struct lq_records_job *records,
-                     struct lq_arena *arena, struct lq_steps *out)
+void lq_list_applied(const struct lq_run *run, struct lq_steps *out)
 {
-    const struct lq_vhost *vhost = &request->wanted->first;
-    const struct write_list all = {NULL, arena, out};
+    const struct lq_vhost *vhost = &run->wanted.first;
+    const struct write_list all = {.arena = run->diags->arena, .steps = out};
 
-    list_records(&all, records, LQ_RECORDS_EARLY);
-    for (size_t i = 0; i < lq_apply_part_count(report);
-         ++i, vhost = vhost->next) {
-        if (!lq_is_migrated(request, vhost)) {
-            list_topology(&(struct write_list){vhost->name, arena, out},
-                          vhost->plan, lq_apply_part(report, i));
+    list_records(&all, &run->survey.records, LQ_RECORDS_EARLY);
+    for (size_t i = 0; vhost; ++i, vhost = vhost->next) {
+        if (!lq_migrated(run->apply, vhost)) {
+            list_topology(
+                &(struct write_list){
+                    vhost->name, lq_run_reading(run, vhost)->default_queue_type,
+                    all.arena, out},
+                vhost->plan, lq_apply_part(&run->applied, i));
         }
     }
-    list_records(&all, records, LQ_RECORDS_LATE);
+    list_records(&all, &run->survey.records, LQ_RECORDS_LATE);
 }

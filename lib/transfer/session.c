@@ -34,7 +34,11 @@ enum lq_status lq_session_sleep(const struct lq_session *session,
         if (lq_session_is_cancelled(session)) {
             return LQ_REFUSED;
         }
-        status = lq_consumer_next(session->consumer, until, &delivery);
+        if (session->consumer) {
+            status = lq_consumer_next(session->consumer, until, &delivery);
+        } else {
+            (void)poll(NULL, 0, LOCK_PAUSE_MILLIS);
+        }
     }
     return status;
 }

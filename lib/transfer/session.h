@@ -145,7 +145,8 @@ struct lq_run_remedy lq_session_remedy(const struct lq_session *session);
 /* Whether the `stop` hook asks to end the run. */
 bool lq_session_is_cancelled(const struct lq_session *session);
 
-/* Sleeps, sending heartbeats. The consumer must not be consuming. */
+/* Sleeps, sending heartbeats if connected. The consumer must not be consuming.
+ */
 enum lq_status lq_session_sleep(const struct lq_session *session,
                                 uint64_t millis) LQ_CHECK;
 

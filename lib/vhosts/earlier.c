@@ -148,6 +148,56 @@ enum lq_status lq_earlier_read(struct lq_earlier *earlier,
     return status == LQ_OK ? read_plan(earlier, document) : status;
 }
 
+struct lq_array lq_vhost_pairs(const struct lq_wanted *wanted,
+                               const struct lq_earlier *earlier,
+                               struct lq_arena *arena)
+{
+    const char *const home = wanted->home_vhost;
+    const struct lq_topology *const before = earlier ? earlier->plan : NULL;
+    const bool several =
+        before && (before->listed || wanted->first.plan->listed);
+    struct lq_topology *const nothing =
+        several ? lq_alloc(arena, sizeof(*nothing)) : NULL;
+    struct lq_array pairs = {.item_size = sizeof(struct lq_vhost_pair)};
+    struct lq_map index = {.arena = arena};
+
+    for (const struct lq_vhost *at = &wanted->first; at; at = at->next) {
+        lq_array_add(&pairs,
+                     &(struct lq_vhost_pair){*at, several ? nothing : before},
+                     arena);
+    }
+    if (!nothing) {
+        return pairs;
+    }
+    *nothing = lq_wanted_nothing(wanted, NULL);
+    for (size_t i = 0; i < pairs.count; ++i) {
+        struct lq_vhost *const now =
+            &((struct lq_vhost_pair *)pairs.items)[i].now;
+
+        now->name = now->plan->vhost ? now->plan->vhost : home;
+        (void)lq_map_keep(&index, now->name,
+                          (struct lq_vhost_pair *)pairs.items + i);
+    }
+    for (const struct lq_topology *at = before; at; at = at->next) {
+        struct lq_vhost_pair *const pair =
+            lq_map_get(&index, at->vhost ? at->vhost : home);
+
+        if (pair) {
+            pair->before = at;
+        }
+    }
+    for (const struct lq_topology *at = before; at; at = at->next) {
+        const char *const name = at->vhost ? at->vhost : home;
+
+        if (!lq_map_get(&index, name)) {
+            lq_array_add(
+                &pairs, &(struct lq_vhost_pair){lq_vhost_of(nothing, name), at},
+                arena);
+        }
+    }
+    return pairs;
+}
+
 static enum lq_status skip(void *data, const struct lq_json_element *element)
 {
     (void)data;

@@ -23,6 +23,20 @@ struct lq_earlier {
 enum lq_status lq_earlier_read(struct lq_earlier *earlier,
                                const struct lilyq_earlier *source) LQ_CHECK;
 
+/* A vhost, and what an earlier plan had there; else NULL. */
+struct lq_vhost_pair {
+    struct lq_vhost now;
+    const struct lq_topology *before;
+};
+
+/*
+ * Lists the wanted vhosts, then those that only the earlier plan has, as struct
+ * lq_vhost_pair. `earlier` may be NULL.
+ */
+struct lq_array lq_vhost_pairs(const struct lq_wanted *wanted,
+                               const struct lq_earlier *earlier,
+                               struct lq_arena *arena);
+
 /* Whether a regular file is a plan saved as JSON. */
 bool lq_is_saved_plan(const char *path, struct lq_arena *arena);
 

@@ -35,6 +35,7 @@ enum lq_status lq_survey_open(struct lq_survey *survey,
         return status;
     }
     survey->home = survey->client->vhost;
+    lq_map_init(&survey->readings, diags->arena);
     if (!wanted->records) {
         return lq_wanted_check_vhost(wanted, survey->home, diags);
     }
@@ -45,12 +46,20 @@ enum lq_status lq_survey_open(struct lq_survey *survey,
     survey->records.client = survey->client;
     survey->client->route.check_writes =
         false; /* the vhost may not exist yet */
-    return lq_live_persist(survey->client, fetch_records, survey);
+    return lq_survey_again(survey);
+}
+
+enum lq_status lq_survey_again(struct lq_survey *survey)
+{
+    lq_map_init(&survey->readings, survey->client->diags->arena);
+    return survey->records.wanted
+               ? lq_live_persist(survey->client, fetch_records, survey)
+               : LQ_OK;
 }
 
 void lq_survey_enter(const struct lq_survey *survey, const char *vhost)
 {
-    if (survey->records.wanted) {
+    if (survey->client && survey->records.wanted) {
         survey->client->diags->vhost = vhost;
         lq_client_set_vhost(survey->client, vhost ? vhost : survey->home);
     }
@@ -58,7 +67,7 @@ void lq_survey_enter(const struct lq_survey *survey, const char *vhost)
 
 bool lq_survey_has_vhost(const struct lq_survey *survey)
 {
-    return !(survey->live.shown & 1U << LQ_RECORD_VHOST) ||
+    return !survey->client || !(survey->live.shown & 1U << LQ_RECORD_VHOST) ||
            lq_records_vhost(&survey->live, survey->client->vhost);
 }
 
@@ -124,9 +133,16 @@ enum lq_status lq_survey_read(struct lq_survey *survey,
 {
     struct lq_client *const client = survey->client;
     const bool exists = lq_survey_has_vhost(survey);
-    enum lq_status status = exists ? lq_live_fetch(client, wants, out)
-                                   : predict_new(survey, plan, out);
+    const struct lq_live *const known =
+        lq_map_get(&survey->readings, client->vhost);
+    enum lq_status status = LQ_OK;
 
+    if (known) {
+        *out = *known;
+        return LQ_OK;
+    }
+    status = exists ? lq_live_fetch(client, wants, out)
+                    : predict_new(survey, plan, out);
     if (status == LQ_OK && !out->default_queue_type &&
         survey->live.shown & 1U << LQ_RECORD_VHOST) {
         out->default_queue_type = lq_read_vhost_type(

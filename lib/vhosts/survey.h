@@ -1,4 +1,4 @@
-/* Reads what a broker holds in each wanted virtual host, for apply and diff. */
+/* Reads what a broker holds in each wanted virtual host. */
 #ifndef LQ_VHOSTS_SURVEY_H
 #define LQ_VHOSTS_SURVEY_H
 
@@ -11,6 +11,8 @@ struct lq_survey {
     struct lq_records live;        /* of the broker, for the whole file */
     struct lq_records_job records; /* has `wanted` only for the whole file */
     struct lq_live empty;          /* a new vhost, once one is needed */
+    /* By vhost, a struct lq_live that lq_survey_read() gives without asking. */
+    struct lq_map readings;
 };
 
 /*
@@ -24,6 +26,9 @@ enum lq_status lq_survey_open(struct lq_survey *survey,
                               const struct lilyq_connection *connection,
                               const struct lilyq_hooks *hooks, bool with_api,
                               struct lq_diags *diags) LQ_CHECK;
+
+/* After writes: drops the `readings`, and reads the records again, if any. */
+enum lq_status lq_survey_again(struct lq_survey *survey) LQ_CHECK;
 
 /* Turns the client and its diags to one of several vhosts; NULL: back to all.
  */

@@ -24,15 +24,15 @@ rooms=(
     'apply: vhosts records transfer compare graph policy live broker model json base'
     'steps: apply vhosts records transfer letter compare graph policy live broker model json base'
     'migrate: steps apply vhosts transfer letter compare graph policy live broker model json base'
-    'prune: migrate steps apply vhosts records transfer compare graph policy live broker model json base'
+    'prune: steps apply vhosts records transfer compare graph policy live broker model json base'
     'rehearse: apply transfer letter compare policy live broker plan model json base'
     'lint: vhosts compare graph policy live broker model json base'
     'explain: plan model json base'
-    'render: records rehearse migrate steps dlq transfer letter apply lint explain compare graph policy live broker plan model json base'
+    'render: records rehearse steps dlq transfer letter apply lint explain compare graph policy live broker plan model json base'
     'diff: render prune migrate steps apply lint vhosts transfer compare graph policy live broker model json base'
     'export: render rehearse steps apply records compare policy live broker model json base'
-    'sync: diff prune migrate steps apply vhosts records compare broker base'
-    'api: sync diff export prune vhosts records definitions import render rehearse migrate dlq transfer letter apply lint explain compare graph policy live broker plan config model json base'
+    'sync: diff render prune migrate steps apply vhosts compare live base'
+    'api: sync diff export prune vhosts records definitions import render rehearse migrate steps dlq transfer letter apply lint explain compare graph policy live broker plan config model json base'
 )
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"

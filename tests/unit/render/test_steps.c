@@ -2,7 +2,7 @@
 
 #include "base/buffer.h"
 #include "migrate/plan.h"
-#include "steps/saved_steps.h"
+#include "steps/saved.h"
 #include "plan/plan.h"
 
 #include "../migrate/world.h"
@@ -40,11 +40,13 @@ enum form { TEXT, WHOLE, SUMMARY, JSON };
 static const char *render(struct fixture *fixture,
                           const struct lq_migration *migration, enum form form)
 {
-    const struct lq_steps_document document = {.command = "migrate",
-                                               .source = "http://host:15672",
-                                               .vhost = "/",
-                                               .version = "3.10.8",
-                                               .steps = migration->steps};
+    static const enum lilyq_steps_format formats[] = {
+        LILYQ_STEPS_TEXT, LILYQ_STEPS_WHOLE, LILYQ_STEPS_SUMMARY};
+    const struct lq_change_plan document = {.command = "migrate",
+                                            .source = "http://host:15672",
+                                            .vhost = "/",
+                                            .version = "3.10.8",
+                                            .steps = migration->steps};
     struct lq_arena *const arena = &fixture->arena;
     struct lq_buffer buffer;
     const struct lilyq_sink sink = {keep, &buffer};
@@ -52,9 +54,7 @@ static const char *render(struct fixture *fixture,
     lq_buffer_init(&buffer, arena);
     assert_int_equal(
         form == JSON ? lq_steps_json_render(&document, arena, &sink)
-        : form == SUMMARY
-            ? lq_steps_summary_render(&document, arena, &sink)
-            : lq_steps_text_render(&document, form == WHOLE, arena, &sink),
+        : lq_steps_text_render(&document, formats[form], arena, &sink),
         LQ_OK);
     return lq_buffer_text(&buffer);
 }
@@ -239,10 +239,15 @@ static enum lq_status match(struct fixture *fixture,
                             const struct lq_migration *migration,
                             const char *saved)
 {
-    const struct lq_json_source source = {"saved.json", saved, strlen(saved)};
+    const struct lilyq_earlier source = {"saved.json", saved, strlen(saved)};
+    struct lq_saved_steps steps;
+    const enum lq_status status =
+        lq_saved_steps_read(&source, "migrate", &fixture->diags, &steps);
 
-    return lq_steps_match(render(fixture, migration, JSON), &source,
-                          &fixture->diags);
+    return status == LQ_OK
+               ? lq_saved_steps_match(&steps, render(fixture, migration, JSON),
+                                      false, &fixture->diags)
+               : status;
 }
 
 static void accepts_saved_steps_while_they_fit(void **state)
@@ -299,7 +304,7 @@ static void names_the_argument_that_differs(void **state)
     assert_one_reported(*state,
                         "something has changed since 'saved.json' was saved: "
                         "step 1 is to declare queue 'q.lilyq-migrate', but "
-                        "x-max-length was 7, and now is 8");
+                        "that step differs: x-max-length: 7 -> 8");
 }
 
 static void refuses_what_is_no_list_of_such_steps(void **state)

@@ -1,0 +1,104 @@
+#include "saved_options.h"
+
+#include "input.h"
+
+#include "base/file.h"
+#include "base/text.h"
+#include "json/dump.h"
+#include "json/parse.h"
+
+#include <string.h>
+
+/*
+ * A file can give no other option: not the broker, and not
+ * '--publishers-stopped', which speaks of the present moment. The library saves
+ * the file of '--against' by itself.
+ */
+static const char *const names[] = {"only",
+                                    "owns-vhost",
+                                    "no-owns-vhost",
+                                    "whole-file",
+                                    "from-vhost",
+                                    "rename",
+                                    "update-passwords",
+                                    "expect",
+                                    "policies",
+                                    "no-policies",
+                                    "policy-name",
+                                    "priority",
+                                    "dlq-delivery-limit",
+                                    "dlq-retention",
+                                    "move-letters",
+                                    NULL};
+
+/* The member "options" of saved steps, or NULL; the library reports bad steps.
+ */
+static const json_t *read_options(struct lilyq_earlier *steps,
+                                  struct lq_arena *arena)
+{
+    struct lq_file_text text = {steps->text, steps->length};
+    struct lq_diags unheard;
+
+    lq_diags_init(&unheard, arena);
+    if (!text.bytes && lq_read_file(steps->name, LQ_FILE_MAX_BYTES, &unheard,
+                                    &text) != LQ_OK) {
+        return NULL;
+    }
+    /* a pipe can be read only once */
+    steps->text = text.bytes;
+    steps->length = text.length;
+    return json_object_get(
+        lq_json_try(text.bytes, text.length, LQ_JSON_EXACT, arena), "options");
+}
+
+/* Whether the command line has an option, or its opposite. */
+static bool is_settled(const struct invocation *invocation, const char *name)
+{
+    return option_named(invocation, name) ||
+           option_named(invocation,
+                        lq_has_prefix(name, "no-")
+                            ? name + strlen("no-")
+                            : lq_format(invocation->arena, "no-%s", name));
+}
+
+enum exit_code saved_options_restore(struct invocation *invocation,
+                                     struct lilyq_earlier *steps)
+{
+    const json_t *const saved = read_options(steps, invocation->arena);
+    enum exit_code code = EXIT_DONE;
+
+    for (const char *const *name = names; *name && code == EXIT_DONE; ++name) {
+        const struct option_row *const row =
+            option_find(invocation->command, *name);
+        const json_t *const value = json_object_get(saved, *name);
+
+        if (row &&
+            (row->metavar ? json_is_string(value) : json_is_true(value)) &&
+            !is_settled(invocation, *name)) {
+            code = option_give(invocation, row, lq_json_as_text(value));
+        }
+    }
+    return code;
+}
+
+enum exit_code saved_options_pass(struct invocation *invocation)
+{
+    json_t *options = json_object();
+
+    for (const char *const *name = names; *name; ++name) {
+        const char *const text = option_named(invocation, *name);
+
+        if (text) {
+            options =
+                lq_json_with(options, *name,
+                             option_find(invocation->command, *name)->metavar
+                                 ? lq_json_string(text)
+                                 : json_true());
+        }
+    }
+    return input_conclude(
+        invocation,
+        lilyq_set_option_text(
+            invocation->run, LILYQ_OPTION_SAVED_OPTIONS,
+            lq_json_print(options, JSON_COMPACT, invocation->arena)));
+}

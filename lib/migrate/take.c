@@ -1,0 +1,244 @@
+/* What a migration does before and after its steps. */
+#include "migrate/migrate.h"
+
+#include "base/clock.h"
+#include "live/defaults.h"
+#include "live/source.h"
+#include "migrate/preflight.h"
+#include "migrate/rollback.h"
+#include "steps/leader.h"
+#include "transfer/members.h"
+
+#define POLL_MILLIS 250
+
+/*
+ * The queue that was declared last, so that nothing can have moved to it yet:
+ * the temporary one while its queue still has to go, and that queue once it is
+ * right.
+ */
+static const struct lq_queue *last_declared(const struct lq_replaced *item)
+{
+    return item->planned[item->why ? LQ_TEMPORARY : LQ_ORIGINAL];
+}
+
+/* Declares once more what a broker that was killed has forgotten. */
+static enum lq_status restore(struct lq_session *session,
+                              const struct lq_migration *migration)
+{
+    struct lq_replaced *const *const items = migration->replaced.items;
+    const struct lq_queue *const *const unbound = migration->unbound.items;
+    enum lq_status status = LQ_OK;
+    bool renewed = false;
+
+    for (size_t i = 0; i < migration->replaced.count && status == LQ_OK; ++i) {
+        /* a queue that is fed by name holds messages without any binding */
+        if (items[i]->why || items[i]->routes.count > 0) {
+            status =
+                lq_leader_restore(session, last_declared(items[i]), &renewed);
+        }
+    }
+    for (size_t i = 0; i < migration->unbound.count && status == LQ_OK; ++i) {
+        status = lq_leader_restore(session, unbound[i], &renewed);
+    }
+    return status == LQ_OK && renewed ? lq_leader_settle(session) : status;
+}
+
+/* An earlier run may have ended before it saw a replacement's members. */
+static enum lq_status renew_replacements(const struct lq_migrate_job *job)
+{
+    struct lq_replaced *const *const items = job->migration.replaced.items;
+    struct lq_arena *const arena = job->session->diags->arena;
+    struct lq_array queues;
+
+    lq_array_init(&queues, sizeof(const struct lq_queue *));
+    for (size_t i = 0; i < job->migration.replaced.count; ++i) {
+        const struct lq_queue *const queue = items[i]->planned[LQ_ORIGINAL];
+
+        if (!items[i]->why && !items[i]->renames &&
+            lq_cluster_members(&job->cluster, queue->name).quorum) {
+            lq_array_add(&queues, &queue, arena);
+        }
+    }
+    return arena->failed
+               ? LQ_NOMEM
+               : lq_leader_renew(job->session, queues.items, queues.count);
+}
+
+enum lq_status lq_migrate_prepare(struct lq_migrate_job *job,
+                                  struct lq_execution *execution)
+{
+    const struct lq_migration *const migration = &job->migration;
+    const char *const *const locks = migration->locks.items;
+    const char *const holder = job->holder;
+    struct lq_session *const session = job->session;
+    enum lq_status status = LQ_OK;
+
+    execution->policies = job->policies.policies ? &job->policies : NULL;
+    execution->check_backlog = lq_capacity_measured;
+    execution->flows = &job->flows;
+    for (size_t i = 0; holder && i < migration->locks.count && status == LQ_OK;
+         ++i) {
+        status = lq_session_lock(session, locks[i], holder);
+    }
+    if (status == LQ_OK) {
+        status = lq_exchanges_try(&job->exchanges);
+    }
+    /* a node that has lost its peers notices at this first write */
+    if (status == LQ_OK && migration->replaced.count > 0) {
+        status = lq_members_require(
+            session,
+            &(struct lq_members_check){.need = LQ_NEED_WHOLE,
+                                       .wait_millis = LQ_MEMBERS_WAIT_MILLIS});
+    }
+    /* if an earlier run's temporary queues take all room, that run has asked */
+    if (status == LQ_OK &&
+        (!job->input.limited ||
+         job->input.free_queues > (holder ? migration->locks.count : 0))) {
+        status = lq_preflight_successors(session, migration);
+    }
+    if (status == LQ_OK) {
+        status = restore(session, migration);
+    }
+    if (status == LQ_OK) {
+        status = renew_replacements(job);
+    }
+    /* with no early policy to set, this has the broker validate the others */
+    if (status == LQ_OK && job->policies.order.count > 0 &&
+        job->policies.order.early_count == 0) {
+        status = lq_policy_job_set(&job->policies);
+    }
+    return status;
+}
+
+/* A quorum queue that became classic has kept its policy until now. */
+static enum lq_status update_policies(struct lq_migrate_job *job)
+{
+    static const struct lq_live_wants wants = {.policies = true};
+    const struct lq_client *const client = job->session->client;
+    struct lq_live live;
+    enum lq_status status = lq_live_ask(client->management, client->vhost,
+                                        &wants, client->diags, &live);
+
+    if (status == LQ_OK) {
+        status = lq_migrate_compare_policies(job, job->vhost->entries, &live);
+    }
+    return status == LQ_OK ? lq_policy_job_set(&job->policies) : status;
+}
+
+/* The first step of a replacement that a fresh reading asks for, or NULL. */
+static enum lq_status find_undone(const struct lq_migrate_job *job,
+                                  const struct lq_step **out)
+{
+    struct lq_session *const session = job->session;
+    const struct lq_migration_input input = {.plan = job->vhost->plan,
+                                             .live = &session->live,
+                                             .renames = job->input.renames};
+    struct lq_migration rest = {.needed_queues = 0};
+    struct lq_steps exchanges = {.items.item_size = sizeof(struct lq_step)};
+    enum lq_status status = lq_session_survey(session);
+
+    if (status == LQ_OK) {
+        status =
+            lq_live_ask_types(session->management, input.plan, &session->live);
+    }
+    if (status == LQ_OK) {
+        lq_exchanges_plan_rest(&job->exchanges, &session->live, false,
+                               &exchanges);
+        status = lq_migration_plan(&input, session->diags->arena, &rest);
+    }
+    *out = exchanges.items.items;
+    for (size_t i = 0; i < rest.steps.items.count && !*out; ++i) {
+        const struct lq_step *const step = lq_step_at(&rest.steps, i);
+
+        if (step->planned &&
+            lq_map_get(&job->migration.replaced_index, step->planned->name)) {
+            *out = step;
+        }
+    }
+    return status;
+}
+
+/* Refuses unless the broker shows what was replaced as it is planned. */
+static enum lq_status read_result(const struct lq_migrate_job *job)
+{
+    struct lq_session *const session = job->session;
+    const uint64_t until = lq_now_millis() + LQ_STEP_LAG_MILLIS;
+    const struct lq_step *undone = NULL;
+    enum lq_status status = LQ_OK;
+
+    session->figures = false;
+    status = find_undone(job, &undone);
+    while (status == LQ_OK && undone && lq_now_millis() < until) {
+        status = lq_session_sleep(session, POLL_MILLIS);
+        status = status == LQ_OK ? find_undone(job, &undone) : status;
+    }
+    return status == LQ_OK && undone
+               ? lq_session_refuse(
+                     session,
+                     "all steps were taken, but the broker shows that one is "
+                     "still to do: %s",
+                     lq_step_text(undone, session->diags->arena))
+               : status;
+}
+
+static void roll_back(struct lq_migrate_job *job,
+                      const struct lq_execution *execution,
+                      struct lq_change_plan *plan)
+{
+    struct lq_rollback rollback = {.failed = job->session,
+                                   .migration = &job->migration,
+                                   .exchanges = &job->exchanges,
+                                   .unverified = execution->unverified,
+                                   .lock_holder = job->holder};
+
+    /* a rename that has begun goes on, since its new queue may be in use */
+    lq_map_init(&rollback.renames, job->session->diags->arena);
+    for (size_t i = 0; i <= execution->done && i < job->steps->items.count;
+         ++i) {
+        const struct lq_step *const step = lq_step_at(job->steps, i);
+
+        if (lq_step_renames(step) && !step->queue &&
+            execution->done < job->steps->items.count &&
+            !lq_map_get(&rollback.renames, step->planned->name)) {
+            const char *const old_name = lq_old_queue(step->replaced)->name;
+
+            (void)lq_map_keep(&rollback.renames, step->planned->name, old_name);
+            lq_warning(job->session->diags, NULL,
+                       "queue '%s' takes over from queue '%s', which the "
+                       "rollback does not delete: repeat the command to finish",
+                       step->planned->name, old_name);
+        }
+    }
+    lq_roll_back(&rollback);
+    if (!lq_exchanges_are_bound(&job->exchanges)) {
+        (void)lq_error(job->session->diags, NULL,
+                       "a replaced exchange may be missing or lack bindings: "
+                       "keep its publishers stopped until the next run has "
+                       "restored them");
+    }
+    plan->report.moved += rollback.moved;
+    plan->report.doubled += rollback.duplicates;
+    plan->rollback = rollback.complete     ? "complete"
+                     : rollback.in_service ? "in-service"
+                                           : "failed";
+}
+
+enum lq_status lq_migrate_finish(struct lq_migrate_job *job,
+                                 const struct lq_execution *execution,
+                                 enum lq_status status,
+                                 struct lq_change_plan *plan)
+{
+    const size_t queues = job->migration.replaced.count;
+
+    if (queues + job->exchanges.items.count == 0) {
+        return status;
+    }
+    status = status == LQ_OK ? read_result(job) : status;
+    if (status != LQ_OK && status != LQ_NOMEM) {
+        roll_back(job, execution, plan);
+    }
+    return status == LQ_OK && queues > 0 && job->request->policies &&
+                   lq_has_v2_part(job->vhost->plan)
+               ? update_policies(job)
+               : status;
+}

@@ -1,0 +1,61 @@
+/* The plan of a sync, a migrate or a prune: what is shown, saved and taken. */
+#ifndef LQ_STEPS_PLAN_H
+#define LQ_STEPS_PLAN_H
+
+#include "base/buffer.h"
+#include "base/quantity.h"
+#include "steps/change.h"
+#include "vhosts/earlier.h"
+
+/* The disk of a node, in bytes, while messages move. */
+struct lq_node_disk {
+    const char *name; /* printable; NULL: the user cannot list the nodes */
+    bool known;       /* `free` and `limit` */
+    uint64_t free;
+    uint64_t limit;  /* disk_free_limit */
+    uint64_t needed; /* for it and the nodes that share its disk */
+    uint64_t uptime; /* differs in each sample of the statistics; 0: none */
+    size_t sharers;  /* nodes on that disk, this one included */
+};
+
+struct lq_disk_needs {
+    struct lq_node_disk *nodes;
+    size_t count;     /* 0: no message moves */
+    uint64_t unsized; /* messages whose bodies are left out, being unknown */
+    const char *text; /* the needs in a sentence; NULL: there are none */
+};
+
+/* What a node can write before its alarm; 0 if that is not known. */
+static inline uint64_t lq_disk_room(const struct lq_node_disk *node)
+{
+    return node->known ? node->free - lq_min(node->free, node->limit) : 0;
+}
+
+/* It lives in the arena of the run. */
+struct lq_change_plan {
+    const char *command; /* "migrate", "prune" or "sync" */
+    /* Where it was learnt what is live, printable; NULL: there is no plan. */
+    const char *source;
+    const char *vhost;
+    const char *version; /* of the broker; NULL: not known */
+    /* What has shaped it, beside the files. */
+    const char *options;              /* LILYQ_OPTION_SAVED_OPTIONS, or NULL */
+    const struct lq_earlier *against; /* or NULL */
+    /* What it does. */
+    struct lq_changes changes;
+    struct lq_steps steps;    /* that make the changes */
+    struct lq_array warnings; /* const char *, printable */
+    bool lists_all; /* no steps share a line: sync, prune of definitions */
+    struct lq_disk_needs disk;
+    const char *deletions; /* LILYQ_INFO_DELETIONS */
+    size_t deletion_count; /* LILYQ_INFO_DELETION_COUNT */
+    /* What became of it. */
+    struct lilyq_steps_report report;
+    struct lq_array copies;   /* struct lq_queue_copy * */
+    const char *rollback;     /* LILYQ_INFO_ROLLBACK */
+    bool compared;            /* sync has compared the broker as it leaves it */
+    size_t drift;             /* then LILYQ_INFO_DRIFT_COUNT */
+    struct lq_buffer deleted; /* LILYQ_INFO_DELETED */
+};
+
+#endif

@@ -1,0 +1,331 @@
+#include "steps/saved.h"
+
+#include "base/file.h"
+#include "base/text.h"
+#include "json/check.h"
+#include "json/dump.h"
+
+#include <string.h>
+
+#define CHANGED "something has changed since '%s' was saved: "
+
+/* Members that may change without changing what a step does. */
+static bool is_remark(const char *key)
+{
+    return lq_str_equal(key, "messages") || lq_str_equal(key, "least_millis") ||
+           lq_str_equal(key, "why") || lq_str_equal(key, "precondition") ||
+           lq_str_equal(key, "on_failure");
+}
+
+/* The first member of `b` that `a` has otherwise; NULL: none. */
+static const char *first_difference(const json_t *a, json_t *b)
+{
+    for (void *at = json_object_iter(b); at;
+         at = json_object_iter_next(b, at)) {
+        const char *const key = json_object_iter_key(at);
+
+        /* steps that earlier releases saved lack the member "exchange" */
+        if (!is_remark(key) &&
+            (!lq_str_equal(key, "exchange") || json_object_get(a, key)) &&
+            !json_equal(json_object_get(a, key), json_object_iter_value(at))) {
+            return key;
+        }
+    }
+    return NULL;
+}
+
+/* " differs: x-max-length: 1 -> 2", of two states of an object or a step. */
+static const char *change_text(json_t *then, json_t *now,
+                               struct lq_arena *arena)
+{
+    const struct lq_array lines = lq_differences(then, now, arena);
+    const char *text = "";
+
+    if (!then || !now) {
+        return then ? " no longer exists" : " exists now";
+    }
+    for (size_t i = 0; i < lines.count; ++i) {
+        text = lq_format(arena, "%s%s%s", text, i > 0 ? "; " : " differs: ",
+                         ((const char **)lines.items)[i]);
+    }
+    return *text ? text : " is another";
+}
+
+/* Either step may be NULL: there is none of that number. */
+static enum lq_status refuse(struct lq_json_check *check, size_t number,
+                             json_t *then, json_t *now)
+{
+    struct lq_arena *const arena = check->diags->arena;
+    const char *const was = then ? lq_check_text(check, then, "text") : NULL;
+    const char *const is = lq_json_get_text(now, "text", NULL);
+    const char *change = NULL;
+
+    if (!lq_check_ok(check)) {
+        return lq_check_status(check);
+    }
+    if (was && is && lq_str_equal(was, is)) {
+        change = lq_format(arena, "is to %s, but that step%s", is,
+                           change_text(then, now, arena));
+    } else {
+        change = lq_format(arena, "%s%s, and now %s%s",
+                           was ? "was to " : "did not exist", was ? was : "",
+                           is ? "is to " : "is not needed", is ? is : "");
+    }
+    (void)lq_error(check->diags, NULL, CHANGED "step %zu %s", check->file,
+                   number, change);
+    return lq_arena_status(arena, LQ_REFUSED);
+}
+
+/* Moves the first step from `first` on that is like `step` to that index. */
+static bool bring_forward(json_t *steps, size_t first, json_t *step)
+{
+    for (size_t i = first; step && i < json_array_size(steps); ++i) {
+        json_t *const found = json_array_get(steps, i);
+
+        if (!first_difference(found, step)) {
+            return i == first || (json_array_insert(steps, first, found) == 0 &&
+                                  json_array_remove(steps, i + 1) == 0);
+        }
+    }
+    return false;
+}
+
+/* The first step from `first` on that has the text of `step`, or NULL. */
+static json_t *find_namesake(const json_t *steps, size_t first,
+                             const json_t *step)
+{
+    json_t *found = NULL;
+
+    while ((found = json_array_get(steps, first++)) &&
+           !json_equal(json_object_get(found, "text"),
+                       json_object_get(step, "text"))) {
+    }
+    return found;
+}
+
+/* The order may differ, since it depends on how long the queues are. */
+static enum lq_status compare(struct lq_json_check *check, json_t *saved,
+                              const json_t *present, bool allows_fewer)
+{
+    for (size_t i = 0; i < json_array_size(present) ||
+                       (!allows_fewer && i < json_array_size(saved));
+         ++i) {
+        json_t *const now = json_array_get(present, i);
+
+        if (!bring_forward(saved, i, now)) {
+            return refuse(check, i + 1,
+                          allows_fewer ? find_namesake(saved, i, now)
+                                       : json_array_get(saved, i),
+                          now);
+        }
+    }
+    return LQ_OK;
+}
+
+enum lq_status lq_saved_steps_match(const struct lq_saved_steps *saved,
+                                    const char *current, bool allows_fewer,
+                                    struct lq_diags *diags)
+{
+    struct lq_json_check check = {
+        .diags = diags, .file = saved->file, .document = saved->document};
+    const json_t *const present =
+        lq_json_try(current, strlen(current), LQ_JSON_EXACT, diags->arena);
+
+    return present ? compare(&check, json_object_get(saved->document, "steps"),
+                             json_object_get(present, "steps"), allows_fewer)
+                   : LQ_NOMEM;
+}
+
+/* Fails the check unless the document has that member; takes the reference. */
+static void expect_member(struct lq_json_check *check, const char *key,
+                          json_t *value)
+{
+    struct lq_arena *const arena = check->diags->arena;
+
+    if (lq_json_keep(value, arena)) {
+        (void)lq_check_expect(
+            check, json_equal(json_object_get(check->document, key), value),
+            check->document, key, lq_json_describe(value, arena));
+    }
+}
+
+static void read_change(struct lq_json_check *check, const json_t *item,
+                        struct lq_changes *out)
+{
+    struct lq_change change = {.kind = lq_check_text(check, item, "kind"),
+                               .name = lq_check_text(check, item, "name"),
+                               .text = lq_check_text(check, item, "text"),
+                               .vhost = lq_json_get_text(item, "vhost", NULL),
+                               .before = lq_json_optional(item, "before"),
+                               .after = lq_json_optional(item, "after")};
+
+    while (change.action < LQ_ACTION_KEEP &&
+           !lq_str_equal(lq_action_codes[change.action],
+                         lq_json_get_text(item, "action", ""))) {
+        ++change.action;
+    }
+    if ((!change.before || lq_check_type(check, change.before, JSON_OBJECT)) &&
+        (!change.after || lq_check_type(check, change.after, JSON_OBJECT)) &&
+        lq_check_ok(check) && (change.before || change.after)) {
+        (void)lq_changes_add(out, change);
+    }
+}
+
+enum lq_status lq_saved_steps_read(const struct lilyq_earlier *source,
+                                   const char *command, struct lq_diags *diags,
+                                   struct lq_saved_steps *out)
+{
+    struct lq_file_text text = {source->text, source->length};
+    struct lq_json_check check = {.diags = diags,
+                                  .file = lq_shown(diags->arena, source->name)};
+    const json_t *changes = NULL;
+
+    if (!text.bytes) {
+        check.status =
+            lq_read_file(source->name, LQ_FILE_MAX_BYTES, diags, &text);
+    }
+    if (check.status == LQ_OK) {
+        check.status = lq_json_parse(
+            &(struct lq_json_source){check.file, text.bytes, text.length},
+            LQ_JSON_EXACT, diags, &check.document);
+    }
+    if (!lq_check_ok(&check) ||
+        !lq_check_type(&check, check.document, JSON_OBJECT)) {
+        return lq_check_status(&check);
+    }
+    expect_member(&check, "format", json_string("lilyq-steps"));
+    expect_member(&check, "format_version", json_integer(1));
+    expect_member(&check, "command", json_string(command));
+    (void)lq_check_typed(&check, check.document, "steps", JSON_ARRAY);
+    changes = json_object_get(check.document, "changes");
+    *out = (struct lq_saved_steps){
+        .file = check.file,
+        .document = check.document,
+        .has_changes = changes && lq_check_type(&check, changes, JSON_ARRAY)};
+    lq_changes_init(&out->changes, diags->arena);
+    for (size_t i = 0; i < json_array_size(changes); ++i) {
+        read_change(&check, json_array_get(changes, i), &out->changes);
+    }
+    return lq_check_status(&check);
+}
+
+static bool is_same(const json_t *a, const json_t *b)
+{
+    return a == b || json_equal(a, b);
+}
+
+/*
+ * Whether a change is of a binding that a saved rename brings along, only to be
+ * unbound. A kill or a backlog leaves it, and the list has only its original.
+ */
+static bool is_left_by_rename(const struct lq_saved_steps *saved,
+                              const struct lq_change *change)
+{
+    const struct lq_change *const queue =
+        lq_map_get(&saved->changes.by_id,
+                   lq_step_id(&(struct lq_step){.kind = LQ_STEP_DELETE_QUEUE,
+                                                .name = change->name,
+                                                .vhost = change->vhost},
+                              saved->changes.by_id.arena));
+    struct lq_step old = *change->last;
+    const struct lq_change *binding = NULL;
+
+    if (!old.binding || !queue || queue->action != LQ_ACTION_RENAME) {
+        return false;
+    }
+    old.name = lq_json_get_text(queue->before, "name", "");
+    binding = lq_map_get(&saved->changes.by_id,
+                         lq_step_id(&old, saved->changes.by_id.arena));
+    return binding && !binding->after;
+}
+
+/* What speaks against a change of the plan; NULL: it was reviewed. */
+static const char *judge_planned(const struct lq_saved_steps *saved,
+                                 const struct lq_change *change,
+                                 struct lq_arena *arena)
+{
+    const struct lq_change *const then =
+        lq_map_get(&saved->changes.by_id, change->id);
+
+    if (!then || then->action == LQ_ACTION_KEEP) {
+        return !then && is_left_by_rename(saved, change) ? NULL
+                                                         : "that is not listed";
+    }
+    if (!change->resumes && !is_same(then->before, change->before)) {
+        return lq_format(arena, "the broker's %s%s", change->kind,
+                         change_text(then->before, change->before, arena));
+    }
+    if (!is_same(then->after, change->after)) {
+        return lq_format(arena, "the file's %s%s", change->kind,
+                         change_text(then->after, change->after, arena));
+    }
+    /* the states of a record lack its secrets */
+    return change->last->sets_password &&
+                   !lq_str_equal(then->text, change->text)
+               ? "a new password is not listed"
+               : NULL;
+}
+
+/* Whether a saved change is neither made, nor planned, nor put off. */
+static bool is_missed(const struct lq_changes *changes,
+                      const struct lq_change *then, struct lq_arena *arena)
+{
+    const struct lq_change *const now = lq_map_get(&changes->by_id, then->id);
+    const char *const id =
+        then->action == LQ_ACTION_RENAME
+            ? lq_step_id(&(struct lq_step){.kind = LQ_STEP_DELETE_QUEUE,
+                                           .name = lq_json_get_text(
+                                               then->before, "name", ""),
+                                           .vhost = then->vhost},
+                         arena)
+            : then->id;
+
+    return !(now && (now->action != LQ_ACTION_KEEP || !then->after)) &&
+           !is_same(then->before, then->after) &&
+           is_same(then->before, lq_map_get(&changes->present, id));
+}
+
+/* The policies of a migration come and go with its progress and backlogs. */
+static bool is_compared(const struct lq_change *change)
+{
+    return change->action != LQ_ACTION_KEEP &&
+           !(lq_str_equal(change->kind, "policy") &&
+             lq_name_is_migration_policy(change->name));
+}
+
+enum lq_status lq_saved_changes_match(const struct lq_saved_steps *saved,
+                                      const struct lq_change_plan *plan,
+                                      bool allows_fewer, struct lq_diags *diags)
+{
+    struct lq_arena *const arena = diags->arena;
+    const size_t errors = diags->error_count;
+    struct lq_json_check check = {
+        .diags = diags, .file = saved->file, .document = saved->document};
+
+    expect_member(&check, "vhost", lq_json_string(plan->vhost));
+    if (!lq_check_ok(&check) || !saved->has_changes) {
+        return lq_check_status(&check);
+    }
+    for (size_t i = 0; i < plan->changes.items.count; ++i) {
+        const struct lq_change *const change = lq_change_at(&plan->changes, i);
+        const char *const fault =
+            is_compared(change) ? judge_planned(saved, change, arena) : NULL;
+
+        if (fault) {
+            (void)lq_error(diags, NULL, CHANGED "the run would %s, but %s",
+                           saved->file, change->text, fault);
+        }
+    }
+    for (size_t i = 0; i < saved->changes.items.count && !allows_fewer; ++i) {
+        const struct lq_change *const then = lq_change_at(&saved->changes, i);
+
+        if (is_compared(then) && is_missed(&plan->changes, then, arena)) {
+            (void)lq_error(diags, NULL,
+                           CHANGED "the run would not %s; it needs the same "
+                                   "files, and '--publishers-stopped' again",
+                           saved->file, lq_shown(arena, then->text));
+        }
+    }
+    return lq_arena_status(arena,
+                           diags->error_count > errors ? LQ_REFUSED : LQ_OK);
+}

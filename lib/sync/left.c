@@ -1,0 +1,133 @@
+/* What a run leaves behind. */
+#include "sync/run.h"
+
+#include "base/text.h"
+#include "compare/chosen.h"
+#include "compare/defined.h"
+#include "prune/unwanted.h"
+#include "steps/deployed.h"
+
+/* The step that would delete the object of a finding, which is no vhost. */
+static struct lq_step deletion_of(const struct lq_finding *finding,
+                                  const char *vhost)
+{
+    return (struct lq_step){.kind = lq_deletion_of(finding->resource),
+                            .name = finding->name,
+                            .binding = finding->binding,
+                            .vhost = vhost};
+}
+
+/* Lists what differs in a vhost once all steps are taken. */
+static void list_differences(struct lq_run *run, const struct lq_vhost *vhost)
+{
+    struct lq_arena *const arena = run->diags->arena;
+    struct lq_live after = *lq_run_reading(run, vhost);
+    struct lq_diff diff;
+
+    if (lq_live_take_steps(&after, &run->plan.steps) != LQ_OK ||
+        lq_diff_all(lq_whole(vhost->plan), &after, NULL, arena, &diff) !=
+            LQ_OK) {
+        return;
+    }
+    if (vhost->plan->whole) {
+        lq_diff_keep_part(vhost->plan, NULL, arena, &diff);
+    }
+    for (size_t i = 0; i < diff.findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(&diff, i);
+        const char *const detail = lq_finding_detail(at, arena);
+
+        /* the queue or exchange of a neighbour stands for its bindings */
+        if (lq_finding_kind(at->code) < LILYQ_UNVERIFIED &&
+            at->resource != LQ_VHOST && at->code != LQ_BINDING_UNDEFINED &&
+            at->code != LQ_BINDING_OF_GONE_ENTRY) {
+            const struct lq_step step = deletion_of(at, vhost->name);
+
+            lq_changes_keep(&run->plan.changes, &step,
+                            lq_format(arena, "leave %s%s%s",
+                                      lq_finding_subject(at, arena),
+                                      *detail ? ": " : "", detail));
+        }
+    }
+}
+
+/* Passes on what diff would suggest, unless the run renames one of the queues.
+ */
+static void warn_of_renames(const struct lq_run *run)
+{
+    const struct lq_steps *const steps = &run->plan.steps;
+    const struct lq_diff *const diff = &run->drift->diff;
+
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(diff, i);
+        bool warns = at->suggests_rename;
+
+        for (size_t k = 0; warns && k < steps->items.count; ++k) {
+            warns = !lq_step_renames(lq_step_at(steps, k)) ||
+                    !lq_str_equal(lq_step_at(steps, k)->name, at->name);
+        }
+        if (warns) {
+            lq_warning(run->diags, NULL, "%s",
+                       lq_in_vhost(run->diags->arena, at->vhost, at->advice));
+        }
+    }
+}
+
+void lq_run_list_left(struct lq_run *run)
+{
+    struct lq_arena *const arena = run->diags->arena;
+
+    for (size_t i = 0; i < run->parts.count; ++i) {
+        const struct lq_steps *const kept = &lq_part_at(run, i)->kept;
+
+        for (size_t k = 0; k < kept->items.count; ++k) {
+            const struct lq_step *const step = lq_step_at(kept, k);
+
+            lq_changes_keep(
+                &run->plan.changes, step,
+                lq_format(arena, "do not %s", lq_step_text(step, arena)));
+        }
+    }
+    if (!run->apply) {
+        return;
+    }
+    warn_of_renames(run);
+    for (const struct lq_vhost *at = &run->wanted.first;
+         at && !run->refused &&
+         run->plan.steps.items.count + lq_diff_drift(&run->drift->diff) > 0;
+         at = at->next) {
+        if (!at->name || !lq_topology_is_empty(at->plan)) {
+            list_differences(run, at);
+        }
+    }
+}
+
+size_t lq_run_count_drift(const struct lq_run *run)
+{
+    const struct lq_diff *const diff = &run->drift->diff;
+    struct lq_arena *const arena = run->diags->arena;
+    struct lq_map found = {.arena = arena};
+    size_t count = lq_diff_drift(diff);
+
+    /* only the earlier file tells that what has stayed is no neighbour's */
+    if (!run->plan.against) {
+        return count;
+    }
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(diff, i);
+
+        if (lq_finding_kind(at->code) == LILYQ_UNEXPECTED) {
+            const struct lq_step step = deletion_of(at, at->vhost);
+
+            (void)lq_map_keep(&found, lq_step_id(&step, arena), at);
+        }
+    }
+    for (size_t i = 0; i < run->parts.count; ++i) {
+        const struct lq_steps *const kept = &lq_part_at(run, i)->kept;
+
+        for (size_t k = 0; k < kept->items.count; ++k) {
+            count +=
+                !lq_map_get(&found, lq_step_id(lq_step_at(kept, k), arena));
+        }
+    }
+    return count;
+}

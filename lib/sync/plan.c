@@ -1,0 +1,517 @@
+/* Makes the plan of a run. Each planner checks the state that earlier ones
+ * leave. */
+#include "sync/run.h"
+
+#include "base/text.h"
+#include "live/status.h"
+#include "prune/choose.h"
+#include "prune/deletions.h"
+#include "prune/records.h"
+#include "prune/vhost.h"
+#include "render/steps.h"
+#include "steps/amqp10.h"
+#include "steps/deployed.h"
+#include "vhosts/choose.h"
+
+/* Narrows the plan of a single vhost to the names that the caller has chosen.
+ */
+static enum lq_status choose(struct lq_run *run)
+{
+    struct lq_vhost *const vhost = &run->wanted.first;
+    const char *const *const names =
+        run->prune ? run->prune->only : run->options->queues;
+
+    if (run->wanted.records) {
+        return names || run->prune->moves_letters
+                   ? lq_error(run->diags, NULL,
+                              "'--whole-file' cannot be used with '--%s'",
+                              names ? "only" : "move-letters")
+                   : LQ_OK;
+    }
+    if (vhost->plan->next) {
+        return lq_error(
+            run->diags, NULL,
+            "%s takes one vhost at a time: choose it with '--vhost'",
+            run->plan.command);
+    }
+    if (!run->apply && !vhost->all->entries) {
+        vhost->plan = vhost->all;
+    }
+    if (!names || !run->migrate) {
+        return LQ_OK;
+    }
+    /* a prune checks the names, which may be those of what the files have left;
+       and an empty list of entries is no error */
+    if (run->prune || (!*names && !vhost->all->entries)) {
+        vhost->plan = lq_part_of(vhost->all, names, run->diags->arena);
+        return lq_arena_status(run->diags->arena, LQ_OK);
+    }
+    return lq_choose(vhost->all, names, run->diags, &vhost->plan);
+}
+
+enum lq_status lq_run_compare(const struct lq_run *run)
+{
+    const struct lq_diags before = *run->diags;
+    const enum lq_status status =
+        lq_find_drift(run->diff, run->diags, run->drift, NULL);
+
+    /* the planners give the warnings that matter here */
+    if (status == LQ_OK) {
+        lq_diags_rewind(run->diags, &before);
+    }
+    return status;
+}
+
+/* Reads each vhost once for both the comparison and apply, and compares. */
+static enum lq_status read_and_compare(struct lq_run *run)
+{
+    struct lq_survey *const survey = &run->survey;
+    struct lq_change_plan *const plan = &run->plan;
+    const struct lq_diff_document *const drift = run->drift;
+    enum lq_status status = LQ_OK;
+
+    for (const struct lq_vhost *at = &run->wanted.first; at && status == LQ_OK;
+         at = at->next) {
+        struct lq_live *const live = lq_alloc(run->diags->arena, sizeof(*live));
+        struct lq_live_wants wants = lq_diff_wants(at->plan);
+
+        wants.limits = at->plan->policy_count > 0 || run->wanted.records;
+        wants.limits_for = at->plan;
+        lq_survey_enter(survey, at->name);
+        status =
+            live ? lq_survey_read(survey, at->plan, &wants, live) : LQ_NOMEM;
+        if (status == LQ_OK) {
+            (void)lq_map_keep(&survey->readings, live->vhost, live);
+        }
+    }
+    status = lq_arena_status(run->diags->arena, status);
+    status = status == LQ_OK ? lq_run_compare(run) : status;
+    if (status == LQ_OK) {
+        plan->source = plan->report.broker = drift->source;
+        plan->version = drift->version;
+        plan->vhost = drift->vhost ? drift->vhost : run->wanted.home_vhost;
+        plan->report.vhost =
+            drift->vhost ? lq_shown(run->diags->arena, drift->vhost) : NULL;
+    }
+    return status;
+}
+
+/* Adds a part, and turns the client to its vhost. NULL when out of memory. */
+static struct lq_part *add_part(struct lq_run *run,
+                                const struct lq_vhost *vhost)
+{
+    struct lq_arena *const arena = run->diags->arena;
+    struct lq_part *const part = lq_alloc(arena, sizeof(*part));
+
+    if (!part || !lq_array_add(&run->parts, &part, arena)) {
+        return NULL;
+    }
+    part->vhost = *vhost;
+    part->session =
+        (struct lq_session){.rescue_directory = run->rescue_directory,
+                            .copy = &part->copy,
+                            .figures = true};
+    lq_session_use(&part->session, run->survey.client);
+    lq_private_copy_init(&part->copy, arena);
+    lq_array_init(&part->steps.items, sizeof(struct lq_step));
+    lq_survey_enter(&run->survey, vhost->name);
+    return part;
+}
+
+/* Reads a part's vhost with the figures of its queues. */
+static enum lq_status read_part(struct lq_run *run, struct lq_part *part)
+{
+    const enum lq_status status = lq_session_survey(&part->session);
+
+    if (status == LQ_OK && !part->about.listed) {
+        lq_changes_note_live(&run->plan.changes, &part->session.live,
+                             part->vhost.name);
+    }
+    return status;
+}
+
+/* Connects over AMQP, and proves that both URLs lead to one broker. */
+static enum lq_status connect_part(struct lq_run *run, struct lq_part *part)
+{
+    const struct lq_topology *const wanted = part->vhost.plan;
+    struct lq_change_plan *const plan = &run->plan;
+    struct lq_session *const session = &part->session;
+    enum lq_status status = lq_session_connect(session);
+
+    /* any lock will do, but the user may be allowed only those of the plan */
+    if (status == LQ_OK && (wanted->queue_count > 0 || wanted->entries)) {
+        status = lq_session_identify(session, wanted->queue_count > 0
+                                                  ? wanted->queues->locked
+                                                  : plan->command);
+    }
+    if (status == LQ_OK && !plan->source) {
+        plan->report.broker = session->address;
+        plan->report.vhost = lq_shown(run->diags->arena, session->live.vhost);
+        plan->source = session->live.source;
+        plan->vhost = session->live.vhost;
+        plan->version = session->live.version;
+    }
+    return status;
+}
+
+void lq_part_mark_steps(const struct lq_run *run, struct lq_part *part)
+{
+    struct lq_step *const steps = part->steps.items.items;
+
+    for (size_t i = 0; i < part->steps.items.count; ++i) {
+        steps[i].vhost = part->vhost.name;
+        steps[i].default_type = part->session.live.default_queue_type;
+        steps[i].prunes = run->apply && !part->migration;
+    }
+}
+
+/*
+ * Adds the steps of a part to the plan. Planning goes on after a refusal, so
+ * that one run gives all reasons.
+ */
+static enum lq_status add_steps(struct lq_run *run, struct lq_part *part,
+                                enum lq_status status)
+{
+    struct lq_session *const session = &part->session;
+
+    if (status == LQ_OK && session->control) {
+        status = lq_amqp10_mark_moves(session, &part->steps);
+    }
+    lq_part_mark_steps(run, part);
+    lq_steps_add_all(&run->plan.steps, &part->steps, run->diags->arena);
+    if (status == LQ_REFUSED && run->plan.source &&
+        !lq_session_is_cancelled(session)) {
+        run->refused = true;
+        status = LQ_OK;
+    }
+    /* it would miss its heartbeats while other parts are at work */
+    if (run->apply || run->wanted.records) {
+        lq_session_close(session);
+    }
+    lq_survey_enter(&run->survey, NULL);
+    return status;
+}
+
+static enum lq_status plan_migration(struct lq_run *run,
+                                     const struct lq_vhost *vhost)
+{
+    struct lq_migrate_job *const job =
+        lq_alloc(run->diags->arena, sizeof(*job));
+    struct lq_part *const part = add_part(run, vhost);
+    enum lq_status status = job && part ? read_part(run, part) : LQ_NOMEM;
+
+    status = status == LQ_OK ? connect_part(run, part) : status;
+    if (status != LQ_OK) {
+        return status;
+    }
+    *job = (struct lq_migrate_job){.request = run->migrate,
+                                   .session = &part->session,
+                                   .vhost = &part->vhost,
+                                   .holder = lq_run_holder(run),
+                                   .steps = &part->steps};
+    part->migration = job;
+    status = add_steps(run, part, lq_migrate_plan(job));
+    run->plan.disk = job->disk.count > 0 ? job->disk : run->plan.disk;
+    if (status != LQ_OK || !run->apply) {
+        run->plan.report.extras = job->extras;
+        return status;
+    }
+    part->dropped = run->apply->dropped;
+    part->after = part->session.live;
+    (void)lq_map_keep(&run->migrated, vhost->name ? vhost->name : "",
+                      &part->after);
+    return lq_live_take_steps(&part->after, &part->steps);
+}
+
+/* Whether a queue of a vhost is to be renamed, or the user is told why not. */
+static bool has_rename(const struct lq_run *run, const struct lq_vhost *vhost)
+{
+    const struct lq_array *const renames = &run->migrate->renames;
+    bool found = false;
+
+    lq_survey_enter(&run->survey, vhost->name);
+    for (size_t i = 0; i < renames->count && !found; ++i) {
+        found = lq_rename_applies((const struct lq_rename *)renames->items + i,
+                                  vhost->plan);
+    }
+    return found && lq_survey_has_vhost(&run->survey);
+}
+
+/* Plans a migration for each vhost in which apply alone cannot end the drift.
+ */
+static enum lq_status plan_migrations(struct lq_run *run)
+{
+    const struct lq_diff *const diff = &run->drift->diff;
+    struct lq_map in_conflict = {.arena = run->diags->arena};
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(diff, i);
+
+        /* a migration also says why it cannot replace something */
+        if (lq_finding_mender(at) == LILYQ_MENDS_MIGRATE || at->irreplaceable) {
+            (void)lq_map_keep(&in_conflict, at->vhost ? at->vhost : "", at);
+        }
+    }
+    for (const struct lq_vhost *at = &run->wanted.first; at && status == LQ_OK;
+         at = at->next) {
+        if (lq_map_get(&in_conflict, at->name ? at->name : "") ||
+            has_rename(run, at)) {
+            status = plan_migration(run, at);
+        }
+    }
+    lq_survey_enter(&run->survey, NULL);
+    return status;
+}
+
+/* Plans the records, and the topologies that need no migration. */
+static enum lq_status plan_apply(struct lq_run *run)
+{
+    struct lq_steps *const steps = &run->plan.steps;
+    const size_t earlier = steps->items.count;
+    const enum lq_status status =
+        lq_apply_check(run->apply, run->diags, &run->applied, &run->applying);
+    const bool conflict = run->applied.ending == LILYQ_ENDED_CONFLICT;
+
+    if (status != LQ_OK && !conflict) {
+        return status;
+    }
+    lq_list_applied(run, steps);
+    run->apply_steps = steps->items.count - earlier;
+    run->refused |= conflict;
+    return LQ_OK;
+}
+
+/* Whether a prune would neither delete nor say anything. Needs no AMQP. */
+static bool is_tidy(struct lq_prune_case about, struct lq_arena *arena)
+{
+    struct lq_diags unheard;
+    struct lq_steps steps;
+
+    lq_diags_init(&unheard, arena);
+    about.kept = NULL;
+    about.quiet = false;
+    return lq_prune(&about, &unheard, &steps) == LQ_NOMEM ||
+           steps.items.count + unheard.items.count == 0;
+}
+
+enum lq_status lq_plan_deletions(struct lq_run *run, struct lq_part *part,
+                                 const struct lq_steps *earlier)
+{
+    struct lq_session *const session = &part->session;
+    struct lq_prune_case *const about = &part->about;
+    enum lq_status status = LQ_OK;
+
+    lq_array_init(&part->steps.items, sizeof(struct lq_step));
+    part->kept = part->steps;
+    if (!part->vhost.all) {
+        return lq_prune_records_plan(
+            &(struct lq_prune_records){&run->survey, run->plan.against, about,
+                                       earlier},
+            &part->steps);
+    }
+    status = read_part(run, part);
+    if (status == LQ_OK && !run->wanted.records) {
+        status = connect_part(run, part);
+    }
+    if (status == LQ_OK && !run->wanted.records && !about->listed) {
+        status = lq_prune_choose(part->vhost.all, run->plan.against, run->diags,
+                                 about);
+    }
+    if (status == LQ_OK && earlier->items.count > 0) {
+        status = lq_live_take_steps(&session->live, earlier);
+    }
+    if (status == LQ_OK && run->wanted.records) {
+        if (is_tidy(*about, run->diags->arena)) {
+            return LQ_OK;
+        }
+        status = connect_part(run, part);
+    }
+    if (status == LQ_OK) {
+        status = lq_live_ask_shovels(session->management, &session->live);
+    }
+    if (status == LQ_OK && earlier->items.count > 0 && run->after.shown) {
+        lq_live_take_shovels(&session->live, &run->after);
+    }
+    return status == LQ_OK ? lq_prune_vhost_plan(session, about, &part->steps)
+                           : status;
+}
+
+/* Adds the deletions in a vhost or, for a zeroed pair, among the records. */
+static enum lq_status add_deletions(struct lq_run *run,
+                                    const struct lq_vhost_pair *pair)
+{
+    const struct lq_vhost *const vhost = &pair->now;
+    struct lq_part *const part = add_part(run, vhost);
+
+    if (!part) {
+        return LQ_NOMEM;
+    }
+    part->about = *run->prune;
+    part->about.plan =
+        vhost->all && vhost->all->entries ? vhost->plan : vhost->all;
+    part->about.live = &part->session.live;
+    part->about.before = pair->before;
+    part->about.vhost = vhost->name;
+    part->about.reviewed = run->saved ? &run->saved->changes : NULL;
+    part->about.kept = &part->kept;
+    /* the dry run that found these steps has warned already */
+    part->about.quiet = run->saved && !run->apply && !run->options->dry_run;
+    return add_steps(run, part, lq_plan_deletions(run, part, &run->plan.steps));
+}
+
+/* Records go first, while their backlogs are as they were counted. */
+static enum lq_status plan_prune(struct lq_run *run)
+{
+    const struct lq_earlier *const against = run->plan.against;
+    struct lq_array pairs;
+    enum lq_status status = LQ_OK;
+
+    if (!run->wanted.records) {
+        return add_deletions(
+            run, &(struct lq_vhost_pair){run->wanted.first,
+                                         against ? against->plan : NULL});
+    }
+    if (!run->plan.source) {
+        run->plan.source = run->plan.report.broker =
+            lq_client_api_address(run->survey.client);
+        run->plan.vhost = run->survey.home;
+    }
+    status = add_deletions(run, &(struct lq_vhost_pair){.before = NULL});
+    run->after = lq_records_after_steps(&run->survey.live, &run->plan.steps,
+                                        run->diags->arena);
+    pairs = lq_vhost_pairs(&run->wanted, against, run->diags->arena);
+    for (size_t i = 0; i < pairs.count && status == LQ_OK; ++i) {
+        const struct lq_vhost_pair *const pair =
+            (const struct lq_vhost_pair *)pairs.items + i;
+
+        lq_survey_enter(&run->survey, pair->now.name);
+        /* a permission alone does not make the topology of a vhost the file's
+         */
+        if (!lq_topology_is_empty(against ? pair->before : pair->now.plan) &&
+            lq_survey_has_vhost(&run->survey)) {
+            status = add_deletions(run, pair);
+        }
+    }
+    lq_survey_enter(&run->survey, NULL);
+    return status;
+}
+
+/*
+ * Whether a sync may find something to delete. A migration may bring bindings
+ * that the files lack: those of a renamed queue, or of a backup exchange.
+ */
+static bool may_prune(const struct lq_run *run)
+{
+    const struct lq_steps *const steps = &run->plan.steps;
+    bool may = run->drift->diff.counts[LILYQ_UNEXPECTED] > 0 ||
+               run->plan.against || run->prune->only;
+
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        may |= lq_step_at(steps, i)->change ||
+               lq_step_renames(lq_step_at(steps, i));
+    }
+    return may;
+}
+
+/* Completes a plan that has its steps: its changes, warnings and figures. */
+static void describe(struct lq_run *run, size_t first_diag)
+{
+    struct lq_change_plan *const plan = &run->plan;
+    struct lq_arena *const arena = run->diags->arena;
+    struct lq_map said = {.arena = arena};
+
+    for (const struct lq_vhost *at = &run->wanted.first;
+         at && run->apply && (run->saved || plan->steps.items.count > 0);
+         at = at->next) {
+        lq_changes_note_live(&plan->changes, lq_run_reading(run, at), at->name);
+    }
+    lq_changes_note_records(&plan->changes, &run->survey.live);
+    lq_changes_find(&plan->changes, &plan->steps);
+    lq_run_list_left(run);
+    lq_array_init(&plan->warnings, sizeof(const char *));
+    for (size_t i = first_diag; i < run->diags->items.count; ++i) {
+        const struct lq_diag *const diag = lq_diags_at(run->diags, i);
+        const char *const text = lq_in_vhost(arena, diag->vhost, diag->text);
+
+        if (diag->severity == LQ_WARNING &&
+            lq_map_keep(&said, text, diag) == diag) {
+            lq_array_add(&plan->warnings, &text, arena);
+        }
+    }
+    plan->lists_all =
+        run->apply || (run->prune && run->wanted.first.all->entries);
+    plan->report.steps = plan->steps.items.count;
+    plan->report.least_millis = lq_steps_least_millis(&plan->steps);
+    lq_deletions_count(plan, arena);
+}
+
+/*
+ * A sync agrees to changes, whichever steps they take by now. The other
+ * commands, and files that have no changes, agree to the very steps.
+ */
+static enum lq_status match_saved(const struct lq_run *run)
+{
+    const struct lq_saved_steps *const saved = run->saved;
+    struct lq_buffer current = {.arena = run->diags->arena};
+    enum lq_status status = LQ_OK;
+
+    if (!run->apply || !saved->has_changes) {
+        status = lq_steps_json_render(
+            &run->plan, current.arena,
+            &(struct lilyq_sink){lq_buffer_write, &current});
+        status = status == LQ_OK
+                     ? lq_saved_steps_match(saved, lq_buffer_text(&current),
+                                            run->apply, run->diags)
+                     : status;
+    }
+    return status == LQ_OK
+               ? lq_saved_changes_match(saved, &run->plan, run->options->queues,
+                                        run->diags)
+               : status;
+}
+
+/*
+ * Migrations come first, and also set the policies and declare what is missing
+ * in their vhosts: a shovel that apply starts needs its queues as planned.
+ * Deletions come last, when the successors of what they delete are in service.
+ */
+enum lq_status lq_run_plan(struct lq_run *run)
+{
+    const size_t first_diag = run->diags->items.count;
+    enum lq_status status = choose(run);
+
+    lq_array_init(&run->parts, sizeof(struct lq_part *));
+    lq_map_init(&run->migrated, run->diags->arena);
+    if (status == LQ_OK && !run->wanted.records &&
+        !lq_has_management(run->connection)) {
+        status = lq_error(run->diags, NULL,
+                          "%s: give its URL with '--management-url'",
+                          run->apply ? "sync needs the management API"
+                                     : "the management API is needed to list "
+                                       "the queues");
+    }
+    if (status == LQ_OK) {
+        status = lq_survey_open(&run->survey, &run->wanted, run->connection,
+                                run->hooks, true, run->diags);
+    }
+    if (status == LQ_OK && run->apply) {
+        status = read_and_compare(run);
+        status = status == LQ_OK ? plan_migrations(run) : status;
+        status = status == LQ_OK ? plan_apply(run) : status;
+    } else if (status == LQ_OK && run->migrate) {
+        status = plan_migration(run, &run->wanted.first);
+    }
+    if (status == LQ_OK && run->prune && (!run->apply || may_prune(run))) {
+        status = plan_prune(run);
+    }
+    if (status != LQ_OK) {
+        return status;
+    }
+    describe(run, first_diag);
+    if (run->refused) {
+        return LQ_REFUSED;
+    }
+    return lq_arena_status(run->diags->arena,
+                           run->saved ? match_saved(run) : LQ_OK);
+}

@@ -1,0 +1,118 @@
+/*
+ * The run of a sync, a migrate or a prune: one plan, which is checked, shown,
+ * compared with the saved plan, and taken. The commands differ in the planners
+ * that they ask.
+ */
+#ifndef LQ_SYNC_RUN_H
+#define LQ_SYNC_RUN_H
+
+#include "apply/apply.h"
+#include "diff/diff.h"
+#include "migrate/migrate.h"
+#include "prune/plan.h"
+#include "steps/private_copy.h"
+#include "steps/saved.h"
+
+/* The migration of a vhost, or the deletions in a vhost or among the records.
+ */
+struct lq_part {
+    struct lq_vhost vhost; /* zeroed for the records */
+    struct lq_session session;
+    struct lq_private_copy copy; /* of the session */
+    struct lq_steps steps;
+    /* Of a migration. */
+    struct lq_migrate_job *migration; /* NULL: the part deletes */
+    struct lq_live after;             /* the vhost as it leaves it */
+    uint64_t dropped; /* messages that its policies, and earlier ones, drop */
+    /* Of deletions. */
+    struct lq_prune_case about;
+    struct lq_steps kept; /* as in `about` */
+};
+
+struct lq_run {
+    /* Set by the caller, who zeroes the rest. */
+    struct lq_wanted wanted; /* with a plan */
+    const struct lilyq_connection *connection;
+    const struct lilyq_steps_options *options;
+    const struct lilyq_hooks *hooks; /* may be NULL */
+    const char *rescue_directory;    /* as in struct lq_session */
+    struct lq_diags *diags;
+    const struct lq_saved_steps *saved; /* those of `options`, or NULL */
+    bool is_reviewed; /* the user sees the risks before the first write */
+    struct lq_migrate_request *migrate; /* NULL: it replaces nothing */
+    /* Has `only`, `owns_vhost` and `moves_letters`. NULL: it deletes nothing.
+     */
+    const struct lq_prune_case *prune;
+    /* For a sync: what to declare and to compare, and the last comparison. */
+    struct lq_apply_request *apply;
+    struct lq_diff_request *diff;
+    struct lq_diff_document *drift;
+    /* The caller sets its `command`, `options` and `against`. */
+    struct lq_change_plan plan;
+    /* Private to this folder. */
+    struct lq_survey survey; /* its client serves the whole run */
+    struct lq_array parts;   /* struct lq_part *, migrations first */
+    struct lq_map migrated;  /* as in struct lq_apply_request */
+    struct lq_apply_run *applying;
+    struct lq_apply_report applied;
+    size_t apply_steps; /* how many of the plan's steps are of `applying` */
+    struct lq_records after; /* the records as all steps leave them */
+    bool refused;            /* a planner has found something in the way */
+};
+
+/*
+ * plan.c: connects, reads, plans and checks, and compares with the saved steps.
+ * Writes nothing. Refused steps are in the plan too. Returns as lilyq_sync().
+ */
+enum lq_status lq_run_plan(struct lq_run *run) LQ_CHECK;
+
+/* take.c: takes the steps of such a plan; a sync then compares again. */
+enum lq_status lq_run_take(struct lq_run *run) LQ_CHECK;
+
+/* take.c: disconnects, and completes the report. Returns the final status. */
+enum lq_status lq_run_end(struct lq_run *run, enum lq_status status) LQ_CHECK;
+
+/* The rest is shared by the files of this folder. */
+
+static inline struct lq_part *lq_part_at(const struct lq_run *run, size_t index)
+{
+    return ((struct lq_part **)run->parts.items)[index];
+}
+
+/* Who holds the locks of a run; NULL: it takes none. */
+static inline const char *lq_run_holder(const struct lq_run *run)
+{
+    const char *const actor = run->options->actor;
+
+    return run->options->no_lock ? NULL : actor ? actor : "lilyq";
+}
+
+/* What a sync has read of a wanted vhost, until its first write. */
+static inline const struct lq_live *lq_run_reading(const struct lq_run *run,
+                                                   const struct lq_vhost *vhost)
+{
+    return lq_map_get(&run->survey.readings,
+                      vhost->name ? vhost->name : run->survey.home);
+}
+
+/* plan.c: finds the steps of a part that deletes, once `earlier` are taken. */
+enum lq_status lq_plan_deletions(struct lq_run *run, struct lq_part *part,
+                                 const struct lq_steps *earlier) LQ_CHECK;
+
+/* plan.c: marks the steps of a part with its vhost and what else they share. */
+void lq_part_mark_steps(const struct lq_run *run, struct lq_part *part);
+
+/* plan.c: compares the broker with the files, into `drift`. */
+enum lq_status lq_run_compare(const struct lq_run *run) LQ_CHECK;
+
+/* applied.c: appends the writes that apply has left to do, as steps. */
+void lq_list_applied(const struct lq_run *run, struct lq_steps *out);
+
+/* left.c: adds to the plan what it leaves behind, and warns of likely renames.
+ */
+void lq_run_list_left(struct lq_run *run);
+
+/* left.c: counts the findings of `drift`, and the other objects that stayed. */
+size_t lq_run_count_drift(const struct lq_run *run);
+
+#endif
