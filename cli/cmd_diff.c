@@ -15,6 +15,7 @@ static const char *const formats[] = {
     [LILYQ_DIFF_JSON] = "json",
     [LILYQ_DIFF_JUNIT] = "junit",
     [LILYQ_DIFF_GITHUB] = "github",
+    [LILYQ_DIFF_MARKDOWN] = "markdown",
     NULL,
 };
 

@@ -13,10 +13,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#define STEPS_JSON 1U
 #define MOST_DAYS 7
 
-static const char *const formats[] = {"text", [STEPS_JSON] = "json", NULL};
+static const char *const formats[] = {"text", "json", "markdown", NULL};
 
 static const struct option_row format_option =
     OPTION_FORM("steps", formats, "text");
@@ -220,21 +219,21 @@ static enum lilyq_steps_format text_format(const struct invocation *invocation)
                                         : LILYQ_STEPS_SUMMARY;
 }
 
-/* The steps are what a dry run is for, and what JSON has in any case. */
+/* The steps are what a dry run is for, and what a document has in any case. */
 static enum exit_code print_steps(struct invocation *invocation,
                                   const struct lilyq_steps_report *report)
 {
-    const bool json = option_number(invocation, &format_option) == STEPS_JSON;
+    const enum lilyq_steps_format forms[] = {
+        text_format(invocation), LILYQ_STEPS_JSON, LILYQ_STEPS_MARKDOWN};
+    const unsigned form = option_number(invocation, &format_option);
 
     if (report->ending == LILYQ_STEPS_UNTOUCHED ||
-        (!json && (!steps_dry(invocation) || report->steps == 0))) {
+        (form == 0 && (!steps_dry(invocation) || report->steps == 0))) {
         return EXIT_DONE;
     }
     return output_rendered(
         invocation,
-        lilyq_render_steps(invocation->run,
-                           json ? LILYQ_STEPS_JSON : text_format(invocation),
-                           &invocation->sink));
+        lilyq_render_steps(invocation->run, forms[form], &invocation->sink));
 }
 
 /* Calls the library, and says what went wrong, if it cannot report. */

@@ -901,7 +901,8 @@ enum lilyq_diff_format {
     LILYQ_DIFF_TEXT,  /* for people */
     LILYQ_DIFF_JSON,  /* the lilyq-diff document */
     LILYQ_DIFF_JUNIT, /* a JUnit report, a test for each entry */
-    LILYQ_DIFF_GITHUB /* annotations for GitHub Actions */
+    LILYQ_DIFF_GITHUB, /* annotations for GitHub Actions */
+    LILYQ_DIFF_MARKDOWN /* for a pull request's comment */
 };
 
 /* How findings are shown; zeroed fields mean the default. */
@@ -1491,7 +1492,8 @@ enum lilyq_steps_format {
     LILYQ_STEPS_TEXT,   /* neighbours that are alike share a line */
     LILYQ_STEPS_WHOLE,  /* the changes, then a line for each step */
     LILYQ_STEPS_JSON,   /* the lilyq-steps document, format_version 1 */
-    LILYQ_STEPS_SUMMARY /* a few lines for each object that changes */
+    LILYQ_STEPS_SUMMARY, /* a few lines for each object that changes */
+    LILYQ_STEPS_MARKDOWN /* the same for a pull request's comment */
 };
 
 /*

@@ -93,6 +93,8 @@ static enum lq_status render(struct lilyq *run, enum lilyq_diff_format format,
         return lq_diff_text_render(&run->drift, style, &run->arena, sink);
     case LILYQ_DIFF_JSON:
         return lq_diff_json_render(&run->drift, style, &run->arena, sink);
+    case LILYQ_DIFF_MARKDOWN:
+        return lq_diff_markdown_render(&run->drift, &run->arena, sink);
     case LILYQ_DIFF_JUNIT:
         return lq_diff_suite_render(&run->drift, style, &run->arena, sink,
                                     lq_junit_render);

@@ -278,6 +278,8 @@ static enum lq_status render(struct lilyq *run, enum lilyq_steps_format format,
             shown.warnings.count = 0;
         }
         return lq_steps_text_render(&shown, format, &run->arena, sink);
+    case LILYQ_STEPS_MARKDOWN:
+        return lq_steps_markdown_render(&shown, &run->arena, sink);
     case LILYQ_STEPS_JSON:
         return lq_steps_json_render(&shown, &run->arena, sink);
     }

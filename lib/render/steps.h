@@ -21,6 +21,11 @@ enum lq_status lq_steps_text_render(const struct lq_change_plan *about,
                                     struct lq_arena *arena,
                                     const struct lilyq_sink *sink) LQ_CHECK;
 
+/* The counts, the risks and the changes, in at most 65536 bytes of Markdown. */
+enum lq_status lq_steps_markdown_render(const struct lq_change_plan *about,
+                                        struct lq_arena *arena,
+                                        const struct lilyq_sink *sink) LQ_CHECK;
+
 /* The lilyq-steps document, format_version 1 (lilyq-steps.schema.json). */
 enum lq_status lq_steps_json_render(const struct lq_change_plan *about,
                                     struct lq_arena *arena,

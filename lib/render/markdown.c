@@ -1,0 +1,194 @@
+/*
+ * Plans and diffs for a pull request's comment. All that may hold a name is in
+ * a code block: elsewhere, no escape keeps GitHub from linking "@team" or
+ * "#12". No line of a block can end the block, since a sign or four spaces
+ * begin it.
+ */
+#include "render/diff.h"
+#include "render/review.h"
+#include "render/steps.h"
+#include "render/text.h"
+
+#include "base/text.h"
+
+#include <string.h>
+
+/* GitHub takes 65536 characters; the rest is for headings and the last note. */
+#define MOST_BYTES 60000
+#define MOST_NOTE_BYTES 2000 /* a risk may name thousands of queues */
+#define NOTE_COLUMNS 100
+
+struct markdown {
+    struct lq_writer writer;
+    struct lq_arena *arena;
+    const char *heading; /* of the block that the next item begins; or NULL */
+    bool in_block;
+    size_t room;    /* bytes left for items */
+    size_t omitted; /* items without room */
+};
+
+static void end_block(struct markdown *page)
+{
+    lq_write_text(&page->writer, page->in_block ? "```\n" : "");
+    page->in_block = false;
+}
+
+/* Adds whole lines to the present block, if they fit in `room` - `reserved`. */
+static void add_item(struct markdown *page, const char *lines, size_t reserved)
+{
+    if (strlen(lines) + reserved > page->room) {
+        ++page->omitted;
+        return;
+    }
+    if (page->heading) {
+        end_block(page);
+        lq_write_texts(&page->writer, "\n**", page->heading, "**\n\n```diff\n",
+                       NULL);
+    }
+    page->heading = NULL;
+    page->in_block = true;
+    page->room -= strlen(lines);
+    lq_write_text(&page->writer, lines);
+}
+
+/* Adds a risk or a piece of advice; they leave half the room to the changes. */
+static void add_note(struct markdown *page, const char *text)
+{
+    struct lq_buffer lines = {.arena = page->arena};
+    const struct lilyq_sink sink = {lq_buffer_write, &lines};
+    struct lq_writer writer;
+
+    if (strlen(text) > MOST_NOTE_BYTES) {
+        text = lq_format(page->arena, "%s ... (the rest is left out)",
+                         lq_printable(page->arena, text, MOST_NOTE_BYTES));
+    }
+    lq_writer_init(&writer, &sink);
+    lq_write_text(&writer, "! ");
+    lq_write_prose(&writer, text, 4, NOTE_COLUMNS);
+    lq_arena_note(page->arena, lq_writer_end(&writer));
+    add_item(page, lq_buffer_text(&lines), MOST_BYTES / 2);
+}
+
+/* Writes the title: each count that is not 0 before its word, or `none`. */
+static void write_title(struct markdown *page, const char *command,
+                        const size_t *counts, const char *const *words,
+                        const char *none)
+{
+    const char *text = NULL;
+
+    for (size_t i = 0; words[i]; ++i) {
+        if (counts[i] > 0) {
+            text = lq_format(page->arena, "%s%s%zu %s", text ? text : "",
+                             text ? ", " : "", counts[i], words[i]);
+        }
+    }
+    lq_write_texts(&page->writer, "### lilyq ", command, ": ",
+                   text ? text : none, "\n", NULL);
+}
+
+static enum lq_status end_page(struct markdown *page)
+{
+    end_block(page);
+    if (page->omitted > 0) {
+        lq_write_format(&page->writer,
+                        "\n**%zu more items are left out for lack of room.** "
+                        "The text and JSON forms have all.\n",
+                        page->omitted);
+    }
+    lq_writer_fail(&page->writer, lq_arena_status(page->arena, LQ_OK));
+    return lq_writer_end(&page->writer);
+}
+
+enum lq_status lq_steps_markdown_render(const struct lq_change_plan *about,
+                                        struct lq_arena *arena,
+                                        const struct lilyq_sink *sink)
+{
+    static const char *const words[LQ_ACTION_COUNT + 1] = {
+        "to create", "to change", "to replace",
+        "to rename", "to delete", "left as they are"};
+    const struct lq_changes *const changes = &about->changes;
+    const struct lq_array notes = lq_plan_notes(about, false, arena);
+    struct markdown page = {.arena = arena, .room = MOST_BYTES};
+    size_t counts[LQ_ACTION_COUNT] = {0};
+
+    for (size_t i = 0; i < changes->items.count; ++i) {
+        ++counts[lq_change_at(changes, i)->action];
+    }
+    lq_writer_init(&page.writer, sink);
+    write_title(&page, about->command, counts, words, "nothing to do");
+    if (about->report.ending == LILYQ_STEPS_REFUSED) {
+        lq_write_text(&page.writer,
+                      "\n**lilyq refuses this plan.** Its errors say why.\n");
+    } else if (about->steps.items.count > 0) {
+        lq_write_texts(&page.writer, "\n",
+                       lq_duration_text(&about->steps, arena), "\n", NULL);
+    }
+    page.heading = "What to know";
+    for (size_t i = 0; i < notes.count; ++i) {
+        add_note(&page, ((const char **)notes.items)[i]);
+    }
+    page.heading = "Changes";
+    for (size_t i = 0; i < changes->items.count; ++i) {
+        const struct lq_change *const change = lq_change_at(changes, i);
+        const struct lq_array details = lq_change_details(change, arena);
+        const char *lines =
+            lq_format(arena, "%s%s\n", lq_change_sign(change), change->text);
+
+        for (size_t k = 0; k < details.count; ++k) {
+            lines = lq_format(arena, "%s    %s\n", lines,
+                              ((const char **)details.items)[k]);
+        }
+        add_item(&page, lines, 0);
+    }
+    return end_page(&page);
+}
+
+static void add_finding(struct markdown *page, enum lilyq_finding kind,
+                        const char *text)
+{
+    add_item(page, lq_format(page->arena, "%c %s\n", "+~-!?*"[kind], text), 0);
+}
+
+enum lq_status lq_diff_markdown_render(const struct lq_diff_document *about,
+                                       struct lq_arena *arena,
+                                       const struct lilyq_sink *sink)
+{
+    static const char *const words[LILYQ_FINDING_COUNT + 1] = {
+        "missing",  "different",  "unexpected",
+        "shadowed", "unverified", "noted"};
+    const struct lq_diff *const diff = &about->diff;
+    const struct lq_record_finding *const records = about->records.items;
+    struct markdown page = {
+        .arena = arena, .heading = "What to do", .room = MOST_BYTES};
+    struct lq_map said = {.arena = arena};
+
+    lq_writer_init(&page.writer, sink);
+    write_title(&page, "diff", diff->counts, words, "in sync");
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(diff, i);
+        const char *const advice =
+            at->remark ? at->remark : lq_finding_advice(at);
+
+        if (*advice && lq_map_keep(&said, advice, at) == at) {
+            add_note(&page,
+                     lq_format(arena, "%s: %s",
+                               lq_finding_kind_name(lq_finding_kind(at->code)),
+                               advice));
+        }
+    }
+    page.heading = "Findings";
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(diff, i);
+        const char *const detail = lq_finding_detail(at, arena);
+
+        add_finding(&page, lq_finding_kind(at->code),
+                    lq_format(arena, "%s%s%s",
+                              lq_text_in_vhost(lq_finding_subject(at, arena),
+                                               at->vhost, arena),
+                              *detail ? ": " : "", detail));
+    }
+    for (size_t i = 0; i < about->records.count; ++i) {
+        add_finding(&page, records[i].kind, records[i].text);
+    }
+    return end_page(&page);
+}
