@@ -3,6 +3,7 @@
 #include "base/map.h"
 #include "base/text.h"
 #include "compare/defined.h"
+#include "compare/index.h"
 #include "compare/weights.h"
 #include "live/planned.h"
 #include "model/names.h"
@@ -11,9 +12,8 @@
 struct change {
     const struct lq_topology *before;
     const struct lq_topology *after;
-    struct lq_map old_exchanges; /* struct lq_exchange by name */
-    struct lq_map old_queues;    /* struct lq_queue by name */
-    struct lq_map new_logicals;  /* struct lq_logical by name */
+    struct lq_plan_index old;   /* of `before` */
+    struct lq_map new_logicals; /* struct lq_logical by name */
     struct lq_arena *arena;
     struct lq_diff *diff;
 };
@@ -67,16 +67,10 @@ static void add_differences(const struct change *change,
 
     for (size_t i = 0; i < found.findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(&found, i);
-        const struct lq_exchange *const exchange =
-            at->resource == LQ_EXCHANGE
-                ? lq_map_get(&change->old_exchanges, at->name)
-                : NULL;
-        const struct lq_queue *const queue =
-            at->resource == LQ_QUEUE ? lq_map_get(&change->old_queues, at->name)
-                                     : NULL;
+        const struct lq_indexed *const before =
+            lq_map_get(&change->old.maps[at->resource], at->name);
 
-        if ((exchange && exchange->ownership == LQ_EXTERNAL) ||
-            (queue && queue->ownership == LQ_EXTERNAL)) {
+        if (before && before->ownership == LQ_EXTERNAL) {
             continue;
         }
         /* an entry's exchange can only differ from what it finds there */
@@ -104,8 +98,8 @@ static void compare_owners(const struct change *change)
 {
     for (size_t i = 0; i < change->after->exchange_count; ++i) {
         const struct lq_exchange *const after = &change->after->exchanges[i];
-        const struct lq_exchange *const before =
-            lq_map_get(&change->old_exchanges, after->name);
+        const struct lq_indexed *const before =
+            lq_map_get(&change->old.maps[LQ_EXCHANGE], after->name);
 
         if (before) {
             add_owner(change, lq_about_exchange(after), before->ownership,
@@ -114,8 +108,8 @@ static void compare_owners(const struct change *change)
     }
     for (size_t i = 0; i < change->after->queue_count; ++i) {
         const struct lq_queue *const after = &change->after->queues[i];
-        const struct lq_queue *const before =
-            lq_map_get(&change->old_queues, after->name);
+        const struct lq_indexed *const before =
+            lq_map_get(&change->old.maps[LQ_QUEUE], after->name);
 
         /* the main queue stands for all queues of its group */
         if (before && (after->role == LQ_ROLE_MAIN ||
@@ -175,8 +169,7 @@ enum lq_status lq_change(const struct lq_topology *before,
 {
     struct change change = {.before = before,
                             .after = after,
-                            .old_exchanges.arena = arena,
-                            .old_queues.arena = arena,
+                            .old = lq_plan_index_of(before, arena),
                             .new_logicals.arena = arena,
                             .arena = arena,
                             .diff = out};
@@ -187,14 +180,6 @@ enum lq_status lq_change(const struct lq_topology *before,
     if (lq_live_of(before, arena, &old) != LQ_OK ||
         lq_live_of(after, arena, &new) != LQ_OK) {
         return LQ_NOMEM;
-    }
-    for (size_t i = 0; i < before->exchange_count; ++i) {
-        (void)lq_map_keep(&change.old_exchanges, before->exchanges[i].name,
-                          &before->exchanges[i]);
-    }
-    for (size_t i = 0; i < before->queue_count; ++i) {
-        (void)lq_map_keep(&change.old_queues, before->queues[i].name,
-                          &before->queues[i]);
     }
     for (size_t i = 0; i < after->logical_count; ++i) {
         (void)lq_map_keep(&change.new_logicals, after->logicals[i].entry->name,

@@ -2,6 +2,7 @@
 
 #include "compare/advice.h"
 #include "compare/defined.h"
+#include "compare/index.h"
 
 /* `names` has a set for each enum lq_resource; for bindings, of sources. */
 static bool is_in_part(const struct lq_topology *part,
@@ -31,21 +32,11 @@ void lq_diff_keep_part(const struct lq_topology *part,
                        struct lq_diff *diff)
 {
     struct lq_finding *const findings = diff->findings.items;
-    struct lq_map names[LQ_VHOST];
+    struct lq_plan_index index = lq_plan_index_of(part, arena);
+    struct lq_map *const names = index.maps;
     size_t kept = 0;
 
-    for (size_t i = 0; i < LQ_VHOST; ++i) {
-        lq_map_init(&names[i], arena);
-    }
-    for (size_t i = 0; i < part->exchange_count; ++i) {
-        (void)lq_map_keep(&names[LQ_EXCHANGE], part->exchanges[i].name, names);
-    }
-    for (size_t i = 0; i < part->queue_count; ++i) {
-        (void)lq_map_keep(&names[LQ_QUEUE], part->queues[i].name, names);
-    }
-    for (size_t i = 0; i < part->policy_count; ++i) {
-        (void)lq_map_keep(&names[LQ_POLICY], part->policies[i].name, names);
-    }
+    lq_map_init(&names[LQ_BINDING], arena);
     for (; others && *others; ++others) {
         if (!lq_map_get(&names[LQ_EXCHANGE], *others)) {
             (void)lq_map_keep(&names[LQ_BINDING], *others, names);

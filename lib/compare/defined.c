@@ -2,21 +2,13 @@
 
 #include "base/text.h"
 #include "compare/compare.h"
+#include "compare/index.h"
 #include "live/planned.h"
 #include "live/system.h"
 #include "model/names.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-/* An object that is planned, or has a finding already. */
-struct known_object {
-    const struct lq_place *place; /* where a definitions file has it, or NULL */
-    bool planned;
-    bool managed;  /* planned, and not external */
-    bool leftover; /* not planned: the checks of v2 found it, and say what to do
-                    */
-};
 
 /* A finding with its name or lq_planned_binding_id(), to sort by. */
 struct keyed_finding {
@@ -28,8 +20,11 @@ struct undefined_search {
     const struct lq_topology *plan;
     const struct lq_live *live;
     struct lq_arena *arena;
-    struct lq_map known[LQ_VHOST + 1]; /* by enum lq_resource, then id */
-    struct lq_array found;             /* struct keyed_finding */
+    struct lq_plan_index planned;
+    /* What needs no finding here: objects that the plan spares, and those that
+       the checks of v2 found. Only the keys count. */
+    struct lq_plan_index settled;
+    struct lq_array found; /* struct keyed_finding */
 };
 
 void lq_diff_defined_policies(const struct lq_topology *plan,
@@ -45,74 +40,15 @@ void lq_diff_defined_policies(const struct lq_topology *plan,
     }
 }
 
-/* Notes a planned object. One of an entry is left to the checks of v2. */
-static void note(struct undefined_search *search, enum lq_resource resource,
-                 const char *id, const struct lq_logical *logical,
-                 const struct lq_place *place, enum lq_ownership ownership)
+/* A planned object that is not external, or NULL. */
+static const struct lq_indexed *managed(const struct undefined_search *search,
+                                        enum lq_resource resource,
+                                        const char *id)
 {
-    struct known_object *const known = lq_alloc(search->arena, sizeof(*known));
+    const struct lq_indexed *const object =
+        lq_map_get(&search->planned.maps[resource], id);
 
-    if (known) {
-        known->planned = true;
-        known->place = logical ? NULL : place;
-        known->managed = ownership != LQ_EXTERNAL;
-        (void)lq_map_keep(&search->known[resource], id, known);
-    }
-}
-
-static void note_planned(struct undefined_search *search)
-{
-    const struct lq_topology *const plan = search->plan;
-
-    for (size_t i = 0; i < plan->exchange_count; ++i) {
-        const struct lq_exchange *const at = &plan->exchanges[i];
-
-        note(search, LQ_EXCHANGE, at->name, at->logical, at->place,
-             at->ownership);
-    }
-    for (size_t i = 0; i < plan->queue_count; ++i) {
-        const struct lq_queue *const at = &plan->queues[i];
-
-        note(search, LQ_QUEUE, at->name, at->logical, at->place, at->ownership);
-    }
-    for (size_t i = 0; i < plan->binding_count; ++i) {
-        const struct lq_binding *const at = &plan->bindings[i];
-
-        note(search, LQ_BINDING, lq_planned_binding_id(at, search->arena),
-             at->logical, at->place, LQ_FRAMEWORK_MANAGED);
-    }
-}
-
-/* Notes the objects of the plan's `spared`, so that none becomes a finding. */
-static void note_spared(struct undefined_search *search)
-{
-    static const struct known_object spared;
-    const struct lq_topology *const plan = search->plan->spared;
-
-    for (size_t i = 0; i < plan->exchange_count; ++i) {
-        (void)lq_map_keep(&search->known[LQ_EXCHANGE], plan->exchanges[i].name,
-                          &spared);
-    }
-    for (size_t i = 0; i < plan->queue_count; ++i) {
-        (void)lq_map_keep(&search->known[LQ_QUEUE], plan->queues[i].name,
-                          &spared);
-    }
-    for (size_t i = 0; i < plan->binding_count; ++i) {
-        (void)lq_map_keep(
-            &search->known[LQ_BINDING],
-            lq_planned_binding_id(&plan->bindings[i], search->arena), &spared);
-    }
-}
-
-static const struct known_object *find(const struct undefined_search *search,
-                                       enum lq_resource resource,
-                                       const char *id)
-{
-    static const struct known_object unknown;
-    const struct known_object *const known =
-        lq_map_get(&search->known[resource], id);
-
-    return known ? known : &unknown;
+    return object && object->ownership != LQ_EXTERNAL ? object : NULL;
 }
 
 /* Where a file defines an object, or NULL. */
@@ -120,15 +56,14 @@ static const struct lq_place *place_of(const struct undefined_search *search,
                                        enum lq_resource resource,
                                        const char *id)
 {
-    const struct known_object *const known = find(search, resource, id);
+    const struct lq_indexed *const object = managed(search, resource, id);
 
-    return known->managed ? known->place : NULL;
+    return object ? object->place : NULL;
 }
 
 /* Drops what is unexpected to v2, but the files' concern; notes the rest. */
 static void drop_defined(struct undefined_search *search, struct lq_diff *diff)
 {
-    static const struct known_object leftover = {.leftover = true};
     struct lq_finding *const findings = diff->findings.items;
     size_t kept = 0;
 
@@ -139,16 +74,20 @@ static void drop_defined(struct undefined_search *search, struct lq_diff *diff)
             const char *const id =
                 at->binding ? lq_planned_binding_id(at->binding, search->arena)
                             : at->name;
+            const struct lq_indexed *const planned =
+                lq_map_get(&search->planned.maps[at->resource], id);
 
-            if (place_of(search, at->resource, id) ||
-                (at->resource == LQ_EXCHANGE &&
-                 find(search, LQ_EXCHANGE, id)->place) ||
+            if ((planned && planned->place &&
+                 (planned->ownership != LQ_EXTERNAL ||
+                  at->resource == LQ_EXCHANGE)) ||
                 (at->binding && !at->to_exchange &&
                  place_of(search, LQ_QUEUE, at->name))) {
                 --diff->counts[LILYQ_UNEXPECTED];
                 continue;
             }
-            (void)lq_map_keep(&search->known[at->resource], id, &leftover);
+            if (!planned) {
+                (void)lq_map_keep(&search->settled.maps[at->resource], id, at);
+            }
         }
         findings[kept++] = *at;
     }
@@ -166,7 +105,8 @@ static struct lq_finding *add(struct undefined_search *search,
         [LQ_BINDING] = {LQ_BINDING_UNDEFINED, LQ_BINDING_UNPLANNED},
         [LQ_POLICY] = {LQ_POLICY_UNDEFINED, LQ_POLICY_UNPLANNED}};
     struct keyed_finding *const item =
-        lq_map_get(&search->known[resource], id)
+        lq_map_get(&search->planned.maps[resource], id) ||
+                lq_map_get(&search->settled.maps[resource], id)
             ? NULL
             : lq_array_push(&search->found, search->arena);
 
@@ -186,29 +126,32 @@ static bool is_stand_in(const struct undefined_search *search,
 {
     const char *const original = lq_original_name(queue, search->arena);
 
-    return original && find(search, LQ_QUEUE, original)->managed;
+    return original && managed(search, LQ_QUEUE, original);
 }
 
 /*
- * The place in a file that a further binding contradicts, or NULL: that of its
- * queue, or of one of its ends if it leads from what is planned or predeclared
- * to a managed exchange.
+ * Makes an extra binding of one that contradicts a file: it leads to a managed
+ * queue, or from what is planned or predeclared to a managed exchange.
  */
-static const struct lq_place *
-contradicted_place(const struct undefined_search *search,
-                   const struct lq_live_binding *binding)
+static void mark_extra(const struct undefined_search *search,
+                       struct lq_finding *finding)
 {
-    const struct known_object *const source =
-        find(search, LQ_EXCHANGE, binding->source);
-    const struct known_object *const destination =
-        find(search, binding->to_exchange ? LQ_EXCHANGE : LQ_QUEUE,
-             binding->destination);
+    const char *const from = finding->binding->source;
+    const struct lq_indexed *const source =
+        lq_map_get(&search->planned.maps[LQ_EXCHANGE], from);
+    const struct lq_indexed *const destination = managed(
+        search, finding->to_exchange ? LQ_EXCHANGE : LQ_QUEUE, finding->name);
 
-    if (!destination->managed || (binding->to_exchange && !source->planned &&
-                                  !lq_name_is_reserved(binding->source))) {
-        return NULL;
+    if (!destination ||
+        (finding->to_exchange && !source && !lq_name_is_reserved(from))) {
+        return;
     }
-    return destination->place ? destination->place : source->place;
+    finding->place =
+        destination->place || !source ? destination->place : source->place;
+    if (finding->place) {
+        finding->code = LQ_BINDING_EXTRA;
+        finding->source_unplanned = !source;
+    }
 }
 
 static void check_binding(struct undefined_search *search,
@@ -220,8 +163,8 @@ static void check_binding(struct undefined_search *search,
         (!binding->to_exchange &&
          (lq_is_connection_queue(search->live, binding->destination) ||
           is_stand_in(search, binding->destination) ||
-          (!search->plan->entries &&
-           find(search, LQ_QUEUE, binding->destination)->leftover)))) {
+          (!search->plan->entries && lq_map_get(&search->settled.maps[LQ_QUEUE],
+                                                binding->destination))))) {
         return;
     }
     finding =
@@ -230,11 +173,9 @@ static void check_binding(struct undefined_search *search,
         finding->name = binding->destination;
         finding->binding = lq_planned_binding_of(binding, search->arena);
         finding->to_exchange = binding->to_exchange;
-        finding->place = contradicted_place(search, binding);
-        finding->code = finding->place ? LQ_BINDING_EXTRA : finding->code;
-        finding->source_unplanned =
-            finding->place &&
-            !find(search, LQ_EXCHANGE, binding->source)->planned;
+    }
+    if (finding && finding->binding) {
+        mark_extra(search, finding);
     }
 }
 
@@ -286,27 +227,21 @@ void lq_diff_undefined(const struct lq_topology *plan,
                        const struct lq_live *live, bool policies_only,
                        struct lq_arena *arena, struct lq_diff *diff)
 {
+    static const struct lq_topology nothing;
+    const struct lq_topology policies_alone = {
+        .policies = plan->policies, .policy_count = plan->policy_count};
     const struct lq_array *const policies = &live->policies;
-    struct undefined_search search = {.plan = plan,
-                                      .live = live,
-                                      .arena = arena,
-                                      .found.item_size =
-                                          sizeof(struct keyed_finding)};
+    struct undefined_search search = {
+        .plan = plan,
+        .live = live,
+        .arena = arena,
+        .planned =
+            lq_plan_index_of(policies_only ? &policies_alone : plan, arena),
+        .settled =
+            lq_plan_index_of(plan->spared ? plan->spared : &nothing, arena),
+        .found.item_size = sizeof(struct keyed_finding)};
     struct keyed_finding *found = NULL;
 
-    for (size_t i = 0; i <= LQ_VHOST; ++i) {
-        lq_map_init(&search.known[i], arena);
-    }
-    for (size_t i = 0; i < plan->policy_count; ++i) {
-        note(&search, LQ_POLICY, plan->policies[i].name, NULL,
-             plan->policies[i].place, LQ_FRAMEWORK_MANAGED);
-    }
-    if (!policies_only) {
-        note_planned(&search);
-    }
-    if (plan->spared) {
-        note_spared(&search);
-    }
     drop_defined(&search, diff);
     if (!policies_only) {
         check_objects(&search);
