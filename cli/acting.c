@@ -110,14 +110,13 @@ static void list_destinations(const struct invocation *invocation)
     const char *lines = info_text(invocation, LILYQ_INFO_DESTINATIONS);
 
     while (lines && *lines) {
-        const size_t length = strcspn(lines, "\n");
+        const char *const line = lq_next_part(&lines, "\n", invocation->arena);
 
         if (invocation->reporter.agent) {
-            report_note(invocation, "%.*s", (int)length, lines);
+            report_note(invocation, "%s", line);
         } else {
-            report_paragraph(invocation, "  %.*s", (int)length, lines);
+            report_paragraph(invocation, "  %s", line);
         }
-        lines += length + 1;
     }
 }
 

@@ -270,14 +270,12 @@ static enum exit_code print_report(struct invocation *invocation)
             invocation->run, is_json ? LILYQ_REPORT_JSON : of_text,
             !is_json && columns > strlen(INDENT) ? &kept : &invocation->sink);
     }
-    for (const char *at = lq_buffer_text(&text); *at; at += *at == '\n') {
-        const char *const line =
-            lq_strndup(invocation->arena, at, strcspn(at, "\n"));
+    for (const char *at = lq_buffer_text(&text); at;) {
+        const char *const line = lq_next_part(&at, "\n", invocation->arena);
 
         if (*line) {
             output_within(&invocation->output, columns, "", INDENT, line);
         }
-        at += strcspn(at, "\n");
     }
     return output_rendered(invocation, text.failed ? LILYQ_NOMEM : status);
 }

@@ -38,17 +38,14 @@ static const struct {
 static void print_paragraphs(struct output *output, struct lq_arena *arena,
                              const char *text)
 {
-    while (*text) {
-        const char *const end = strchr(text, '\n');
-        const size_t length = end ? (size_t)(end - text) : strlen(text);
-        const char *const line = lq_strndup(arena, text, length);
+    while (text && *text) {
+        const char *const line = lq_next_part(&text, "\n", arena);
 
-        if (*text == ' ') {
+        if (*line == ' ') {
             output_format(output, "%s\n", line);
         } else {
             output_wrapped(output, "", "", line);
         }
-        text += length + (end != NULL);
     }
 }
 

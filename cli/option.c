@@ -209,16 +209,14 @@ static bool check_value(const struct invocation *invocation,
         return read_choice(invocation, row, text, &value->number);
     case OPTION_CHOICES:
         for (const char *at = text; at;) {
-            const size_t length = strcspn(at, ",");
             unsigned choice = 0;
 
             if (!read_choice(invocation, row,
-                             lq_strndup(invocation->arena, at, length),
+                             lq_next_part(&at, ",", invocation->arena),
                              &choice)) {
                 return false;
             }
             value->number |= 1U << choice;
-            at = at[length] ? at + length + 1 : NULL;
         }
         return true;
     case OPTION_SECONDS:
@@ -629,11 +627,8 @@ bool option_names(const struct invocation *invocation,
     }
     *out = names =
         lq_alloc_array(invocation->arena, strlen(list) + 2, sizeof(*names));
-    while (names && *list) {
-        const size_t length = strcspn(list, joint_of(row));
-
-        *names++ = lq_strndup(invocation->arena, list, length);
-        list += length + (list[length] != '\0');
+    while (names && list && *list) {
+        *names++ = lq_next_part(&list, joint_of(row), invocation->arena);
     }
     return names != NULL;
 }

@@ -102,9 +102,9 @@ static void add_option(struct command_line *line,
         return;
     }
     do {
-        const size_t length = strcspn(text, has_lines ? "\n" : "");
-        const char *const word =
-            without_passwords(arena, lq_strndup(arena, text, length));
+        const char *const given =
+            lq_next_part(&text, has_lines ? "\n" : "", arena);
+        const char *const word = without_passwords(arena, given);
 
         add_word(line, lq_format(arena, "--%s", row->name));
         if (row->kind == OPTION_INPUT_FILE) {
@@ -112,9 +112,8 @@ static void add_option(struct command_line *line,
         } else if (row->metavar) {
             add_word(line, word);
         }
-        line->lacks_password |= strlen(word) < length;
-        text += length + (text[length] != '\0');
-    } while (*text);
+        line->lacks_password |= strlen(word) < strlen(given);
+    } while (text && *text);
 }
 
 /*

@@ -274,13 +274,10 @@ static void add_lines(const struct tool_result *out, json_t *list,
 {
     struct lq_arena *const arena = out->call->arena;
 
-    while (*text) {
-        const size_t length = strcspn(text, "\n");
-
+    while (text && *text) {
         arena->failed |=
             json_array_append_new(
-                list, lq_json_string(lq_strndup(arena, text, length))) != 0;
-        text += length + 1;
+                list, lq_json_string(lq_next_part(&text, "\n", arena))) != 0;
     }
 }
 

@@ -450,6 +450,16 @@ bool lq_str_equal_or_null(const char *a, const char *b)
     return a && b ? lq_str_equal(a, b) : a == b;
 }
 
+const char *lq_next_part(const char **rest, const char *separators,
+                         struct lq_arena *arena)
+{
+    const char *const part = *rest;
+    const size_t length = strcspn(part, separators);
+
+    *rest = part[length] ? part + length + 1 : NULL;
+    return lq_strndup(arena, part, length);
+}
+
 bool lq_has_prefix(const char *text, const char *prefix)
 {
     return text && strncmp(text, prefix, strlen(prefix)) == 0;

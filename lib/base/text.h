@@ -98,6 +98,14 @@ bool lq_str_equal(const char *a, const char *b);
 /* The same for texts that may be NULL, which equals only NULL. */
 bool lq_str_equal_or_null(const char *a, const char *b);
 
+/*
+ * Returns a copy of `*rest` up to the first of the `separators`, and moves
+ * `*rest` behind that, or to NULL if there is none. As strsep(), but leaves the
+ * text as it is.
+ */
+const char *lq_next_part(const char **rest, const char *separators,
+                         struct lq_arena *arena);
+
 /* Whether a text begins with `prefix`; false if the text is NULL. */
 bool lq_has_prefix(const char *text, const char *prefix);
 

@@ -270,13 +270,11 @@ static enum lq_status read_rewrite(struct lq_dlq_job *job)
 
     lq_array_init(&mends, sizeof(struct lq_mend));
     while (rest && status == LQ_OK) {
-        const size_t length = strcspn(rest, "\n");
         struct lq_mend *const mend = lq_array_push(&mends, diags->arena);
 
-        status = mend ? lq_mend_read(lq_strndup(diags->arena, rest, length),
+        status = mend ? lq_mend_read(lq_next_part(&rest, "\n", diags->arena),
                                      diags, mend)
                       : LQ_NOMEM;
-        rest = rest[length] ? rest + length + 1 : NULL;
     }
     job->how = (struct lq_replay_how){
         .exchange = job->logical->entry->exchange_name,

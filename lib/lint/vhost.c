@@ -53,12 +53,11 @@ enum lq_status lq_accepted_parse(const char *lines, struct lq_diags *diags,
 
     lq_array_init(out, sizeof(struct lq_accepted));
     while (lines && *lines) {
-        const size_t length = strcspn(lines, "\r\n");
+        const char *const line = lq_next_part(&lines, "\r\n", diags->arena);
 
-        if (length > 0) {
-            parse_line(lq_strndup(diags->arena, lines, length), diags, out);
+        if (*line) {
+            parse_line(line, diags, out);
         }
-        lines += length + (lines[length] != '\0');
     }
     return lq_diags_status(diags, errors);
 }

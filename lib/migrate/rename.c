@@ -60,8 +60,7 @@ enum lq_status lq_renames_read(const char *text, const struct lq_vhost *vhosts,
 
     lq_array_init(out, sizeof(struct lq_rename));
     while (text && *text) {
-        const size_t length = strcspn(text, "\n");
-        const char *const line = lq_strndup(arena, text, length);
+        const char *const line = lq_next_part(&text, "\n", arena);
         struct lq_rename pair = {NULL, NULL};
         const char *fault = split(line, vhosts, arena, &pair);
 
@@ -75,7 +74,6 @@ enum lq_status lq_renames_read(const char *text, const struct lq_vhost *vhosts,
         } else {
             lq_array_add(out, &pair, arena);
         }
-        text += length + (text[length] != '\0');
     }
     return lq_arena_status(arena, status);
 }

@@ -95,16 +95,6 @@ static void add(struct record_problems *problems, const char *text)
     }
 }
 
-/* Takes the next word off a list such as "a, b"; NULL at its end. */
-static const char *next_word(const char **list, struct lq_arena *arena)
-{
-    const char *const word = *list + strspn(*list, ", ");
-    const size_t length = strcspn(word, ",");
-
-    *list = word + length;
-    return length > 0 ? lq_strndup(arena, word, length) : NULL;
-}
-
 static bool is_pattern(const char *text, struct lq_arena *arena)
 {
     const struct lq_matcher *const matcher = lq_pcre_matcher(arena);
@@ -190,9 +180,11 @@ static void check_members(struct record_problems *problems, const char *of,
 
     for (const struct member_rule *rule = rules;
          rule < rules + sizeof(rules) / sizeof(*rules); ++rule) {
-        const char *list = lq_is_listed(rule->of, of) ? rule->members : "";
+        const char *list = lq_is_listed(rule->of, of) ? rule->members : NULL;
 
-        for (const char *key; (key = next_word(&list, arena));) {
+        while (list) {
+            const char *const part = lq_next_part(&list, ",", arena);
+            const char *const key = part + strspn(part, " ");
             const json_t *const value = lq_json_optional(object, key);
 
             if (!value && rule->required) {
