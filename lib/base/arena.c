@@ -258,3 +258,11 @@ void *lq_array_add(struct lq_array *array, const void *item,
 
     return slot ? memcpy(slot, item, array->item_size) : NULL;
 }
+
+void lq_array_sort(const struct lq_array *array,
+                   int (*compare)(const void *left, const void *right))
+{
+    if (array->count > 1) {
+        qsort(array->items, array->count, array->item_size, compare);
+    }
+}

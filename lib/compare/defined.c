@@ -7,7 +7,6 @@
 #include "live/system.h"
 #include "model/names.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* A finding with its name or lq_planned_binding_id(), to sort by. */
@@ -259,9 +258,7 @@ void lq_diff_undefined(const struct lq_topology *plan,
     }
     /* a broker lists its objects in no particular order */
     found = search.found.items;
-    if (search.found.count > 1) {
-        qsort(found, search.found.count, sizeof(*found), compare_ids);
-    }
+    lq_array_sort(&search.found, compare_ids);
     for (size_t i = 0; i < search.found.count; ++i) {
         lq_diff_add(diff, &found[i].finding, arena);
     }

@@ -6,7 +6,6 @@
 #include "live/planned.h"
 #include "model/names.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* A list of the topology, with an index of its items. */
@@ -319,10 +318,7 @@ void lq_objects_merge(const struct lq_objects *objects, struct lq_diags *diags,
     lq_map_init(&merge.weights, merge.arena);
     add_entries(&merge, out->entries);
     add_objects(&merge, objects);
-    if (policies->count > 1) {
-        qsort(policies->items, policies->count, policies->item_size,
-              compare_policies);
-    }
+    lq_array_sort(policies, compare_policies);
     out->exchanges = merge.lists[LQ_OBJECT_EXCHANGE].items.items;
     out->exchange_count = merge.lists[LQ_OBJECT_EXCHANGE].items.count;
     out->queues = merge.lists[LQ_OBJECT_QUEUE].items.items;

@@ -1,6 +1,5 @@
 #include "dlq/histogram.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 void lq_histogram_init(struct lq_histogram *histogram, struct lq_arena *arena)
@@ -43,8 +42,5 @@ static int largest_first(const void *left, const void *right)
 
 void lq_histogram_sort(struct lq_histogram *histogram)
 {
-    if (histogram->rows.count > 0) {
-        qsort(histogram->rows.items, histogram->rows.count,
-              histogram->rows.item_size, largest_first);
-    }
+    lq_array_sort(&histogram->rows, largest_first);
 }

@@ -17,7 +17,6 @@
 #include "steps/temporary.h"
 #include "json/value.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* A broker while it is read. */
@@ -55,10 +54,7 @@ static void *sort(struct lq_array *list, size_t size, struct lq_arena *arena)
     void *const room = lq_alloc_array(arena, list->count, size);
 
     list->count = room ? list->count : 0;
-    if (list->count > 1) {
-        qsort(list->items, list->count, sizeof(struct sorted_object),
-              compare_keys);
-    }
+    lq_array_sort(list, compare_keys);
     return room;
 }
 

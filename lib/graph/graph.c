@@ -160,9 +160,7 @@ static void route_node(const struct lq_queue_graph *graph,
     scratch->count = 0;
     collect_keys(graph, node, scratch);
     keys = scratch->items;
-    if (scratch->count > 1) {
-        qsort(keys, scratch->count, sizeof(*keys), compare_keys);
-    }
+    lq_array_sort(scratch, compare_keys);
     for (size_t i = scratch->count; i-- > 0;) {
         if (i == 0 || compare_keys(&keys[i - 1], &keys[i]) != 0) {
             add_edges(graph, node, keys[i]);

@@ -486,10 +486,7 @@ static struct lq_routing result_of(const struct lq_router *router)
                              .partial =
                                  router->partial || router->arena->failed};
 
-    if (router->destinations.count > 1) {
-        qsort(items, router->destinations.count, sizeof(*items),
-              compare_destinations);
-    }
+    lq_array_sort(&router->destinations, compare_destinations);
     for (size_t i = 0; i < router->destinations.count; ++i) {
         if (out.count == 0 || items[out.count - 1].queue != items[i].queue) {
             items[out.count++] = items[i];

@@ -56,14 +56,6 @@ static int compare_stations(const void *left, const void *right)
                                 : (a->delay > b->delay) - (a->delay < b->delay);
 }
 
-static void sort(const struct lq_array *stations)
-{
-    if (stations->count > 1) {
-        qsort(stations->items, stations->count, sizeof(void *),
-              compare_stations);
-    }
-}
-
 /* The delays of sorted stations, each once. */
 static struct lq_delay_set delays_of(const struct lq_array *waits,
                                      struct lq_arena *arena)
@@ -127,7 +119,7 @@ static void set_waits(struct lq_import *import, struct lq_import_entry *entry,
 {
     struct lq_delay_set delays;
 
-    sort(station->waits);
+    lq_array_sort(station->waits, compare_stations);
     delays = delays_of(station->waits, import->arena);
     lq_import_remark(&entry->remarks, import->arena,
                      "its messages wait for a retry in %s",
@@ -168,7 +160,7 @@ static void tell_dead(struct lq_import *import, struct lq_import_entry *entry,
     struct lq_arena *const arena = import->arena;
 
     if (station->dead->count > 0) {
-        sort(station->dead);
+        lq_array_sort(station->dead, compare_stations);
         /* after a migration, nothing on the broker ties them to the entry */
         lq_array_init(&entry->dlqs, sizeof(const char *));
         for (size_t i = 0; i < station->dead->count; ++i) {

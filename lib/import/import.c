@@ -8,7 +8,6 @@
 #include "import/v2.h"
 #include "plan/plan.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 static int compare_entries(const void *left, const void *right)
@@ -139,10 +138,7 @@ enum lq_status lq_import_find(const struct lq_live *live,
     if (status != LQ_OK) {
         return status;
     }
-    if (out->entries.count > 1) {
-        qsort(out->entries.items, out->entries.count, sizeof(void *),
-              compare_entries);
-    }
+    lq_array_sort(&out->entries, compare_entries);
     lq_map_init(&planned, arena);
     for (size_t i = 0; i < out->entries.count; ++i) {
         struct lq_import_entry *const entry =

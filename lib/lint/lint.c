@@ -3,7 +3,6 @@
 #include "base/text.h"
 #include "model/entry.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 static void add(struct lq_lint_run *run, struct lq_lint_finding finding,
@@ -140,9 +139,7 @@ static int compare(const void *left, const void *right)
 
 void lq_lint_sort(struct lq_array *findings)
 {
-    if (findings->count > 1) {
-        qsort(findings->items, findings->count, findings->item_size, compare);
-    }
+    lq_array_sort(findings, compare);
 }
 
 static bool is_chosen(const struct lq_lint_run *run,

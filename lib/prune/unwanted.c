@@ -17,7 +17,6 @@
 #include "prune/renamed.h"
 #include "records/records.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* Such an object is no drift. */
@@ -622,9 +621,7 @@ static void add_policy_steps(const struct unwanted_search *search,
             lq_array_add(&list, all[i], search->arena);
         }
     }
-    if (list.count > 1) {
-        qsort(list.items, list.count, list.item_size, compare_priorities);
-    }
+    lq_array_sort(&list, compare_priorities);
     for (size_t i = 0; i < list.count; ++i) {
         lq_steps_add(steps,
                      &(struct lq_step){
