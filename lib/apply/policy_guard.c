@@ -471,13 +471,14 @@ enum lq_status lq_policy_guard(struct lq_policy_job *job,
     return lq_arena_status(job->diags->arena, status);
 }
 
-/* Refuses the record at `index` for each loss, or warns of it. */
-static void judge_record(struct lq_records_job *records, size_t index,
+/* Refuses the step for each loss, or warns of it. */
+static void judge_record(struct lq_records_job *records,
+                         struct lq_record_step *step,
                          const struct lq_drop_consent *consent,
                          const struct lq_array *losses)
 {
     struct lq_arena *const arena = records->diags->arena;
-    const struct lq_record *const record = lq_record_at(records->wanted, index);
+    const struct lq_record *const record = step->record;
 
     for (size_t i = 0; i < losses->count; ++i) {
         struct lq_link_backlog *const loss =
@@ -489,7 +490,7 @@ static void judge_record(struct lq_records_job *records, size_t index,
 
         if (advice) {
             lq_records_refuse(
-                records, index,
+                records, step,
                 lq_format(arena, "writing it %s; %s", loss->text, advice));
         } else if (!loss->reported) {
             lq_warning(records->diags, &record->place, "%s: writing it %s",
@@ -505,14 +506,12 @@ enum lq_status lq_parameter_guard(struct lq_records_job *records,
                                   const struct lq_live *live)
 {
     struct lq_arena *const arena = records->diags->arena;
-    const struct lq_array *const pending = lq_map_get(&records->pending, "");
     struct lq_live after = {.arena = NULL};
     enum lq_status status = LQ_OK;
 
-    for (size_t n = 0; status == LQ_OK && pending && n < pending->count; ++n) {
-        const size_t i = ((const size_t *)pending->items)[n];
-        const struct lq_record *const record = lq_record_at(records->wanted, i);
-        const struct lq_record_step *const step = &records->steps[i];
+    for (struct lq_record_step *step = lq_map_get(&records->pending, "");
+         step && status == LQ_OK; step = step->next) {
+        const struct lq_record *const record = step->record;
         const json_t *const value = json_object_get(step->body, "value");
         struct lq_array losses = {.item_size =
                                       sizeof(struct lq_link_backlog *)};
@@ -532,7 +531,7 @@ enum lq_status lq_parameter_guard(struct lq_records_job *records,
                 lq_worse(status, lq_shovel_discards(consent->backlogs, value,
                                                     &after, &losses));
         }
-        judge_record(records, i, consent, &losses);
+        judge_record(records, step, consent, &losses);
     }
     return lq_arena_status(arena, status);
 }
@@ -543,10 +542,7 @@ enum lq_status lq_operator_policy_guard(struct lq_records_job *records,
                                         const struct lq_live *live)
 {
     struct lq_arena *const arena = records->diags->arena;
-    const struct lq_array *const pending =
-        lq_map_get(&records->pending, live->vhost);
-    struct lq_array indexes = {.item_size =
-                                   sizeof(size_t)}; /* of the records */
+    struct lq_array steps = {.item_size = sizeof(struct lq_record_step *)};
     struct lq_array list = {.item_size = sizeof(struct lq_policy)};
     struct lq_own_policies policies = {.count = 0};
     struct lq_policy_job job = {.diags = records->diags,
@@ -556,16 +552,15 @@ enum lq_status lq_operator_policy_guard(struct lq_records_job *records,
     struct lq_live before;
     enum lq_status status = LQ_OK;
 
-    for (size_t n = 0; pending && n < pending->count; ++n) {
-        const size_t i = ((const size_t *)pending->items)[n];
-        const struct lq_record *const record = lq_record_at(records->wanted, i);
-
-        if (record->kind == LQ_RECORD_OPERATOR_POLICY &&
-            records->steps[i].outcome.result == LQ_PENDING) {
+    for (struct lq_record_step *step =
+             lq_map_get(&records->pending, live->vhost);
+         step; step = step->next) {
+        if (step->record->kind == LQ_RECORD_OPERATOR_POLICY &&
+            step->outcome.result == LQ_PENDING) {
             struct lq_policy *const policy = lq_array_push(&list, arena);
 
-            if (!policy || !lq_array_add(&indexes, &i, arena) ||
-                !lq_record_policy(record, arena, policy)) {
+            if (!policy || !lq_array_add(&steps, &step, arena) ||
+                !lq_record_policy(step->record, arena, policy)) {
                 return LQ_NOMEM; /* its shape was checked */
             }
         }
@@ -587,7 +582,7 @@ enum lq_status lq_operator_policy_guard(struct lq_records_job *records,
     for (size_t i = 0; status == LQ_OK && i < list.count; ++i) {
         if (job.steps[i].conflict) {
             lq_records_mark_conflict(records,
-                                     ((const size_t *)indexes.items)[i],
+                                     ((struct lq_record_step **)steps.items)[i],
                                      job.steps[i].conflict);
         }
     }

@@ -15,23 +15,20 @@ struct record_check {
     bool root_is_empty; /* vhost "/" has no queue */
 };
 
-void lq_records_mark_conflict(struct lq_records_job *job, size_t index,
-                              const char *reason)
+void lq_records_mark_conflict(struct lq_records_job *job,
+                              struct lq_record_step *step, const char *reason)
 {
-    job->steps[index].outcome =
-        (struct lq_outcome){.result = LQ_CONFLICT, .text = reason};
+    step->outcome = (struct lq_outcome){.result = LQ_CONFLICT, .text = reason};
     job->conflict = true;
 }
 
-void lq_records_refuse(struct lq_records_job *job, size_t index,
+void lq_records_refuse(struct lq_records_job *job, struct lq_record_step *step,
                        const char *reason)
 {
-    const struct lq_record *const record = lq_record_at(job->wanted, index);
-
     if (reason) {
-        lq_error(job->diags, &record->place, "%s: %s",
-                 lq_record_label(record, job->diags->arena), reason);
-        lq_records_mark_conflict(job, index, reason);
+        lq_error(job->diags, &step->record->place, "%s: %s",
+                 lq_record_label(step->record, job->diags->arena), reason);
+        lq_records_mark_conflict(job, step, reason);
     }
 }
 
@@ -350,11 +347,11 @@ static void keep_settings(json_t *body, const struct lq_record *vhost,
 }
 
 /* LQ_INVALID: a variable is needed and not set, or a secret is a template. */
-static enum lq_status decide(const struct record_check *check, size_t index)
+static enum lq_status decide(const struct record_check *check,
+                             struct lq_record_step *step)
 {
     struct lq_records_job *const job = check->job;
-    struct lq_record_step *const step = &job->steps[index];
-    struct lq_record record = *lq_record_at(job->wanted, index);
+    struct lq_record record = *step->record;
     const struct lq_record *const actual =
         lq_map_get(&job->live->by_id, record.id);
     const struct lq_record_match match = lq_record_match(job, &record, actual);
@@ -398,23 +395,23 @@ static enum lq_status decide(const struct record_check *check, size_t index)
         keep_settings(step->body, actual, unused, check->arena);
     }
     if (protection) {
-        lq_records_refuse(job, index, protection);
+        lq_records_refuse(job, step, protection);
     } else if (lq_own_password(job, lq_record_user(&record)) &&
                locks_out(job, &record, new_password)) {
-        lq_records_refuse(job, index, lockout);
+        lq_records_refuse(job, step, lockout);
     } else if (match.erased) {
         lq_records_refuse(
-            job, index,
+            job, step,
             lq_format(check->arena,
                       "the new '%s' would erase a password that the broker "
                       "has there: write it into the URI as ${env:NAME}",
                       lq_shown(check->arena, match.erased)));
     } else if (change && !job->update && !unused) {
         lq_records_refuse(
-            job, index,
+            job, step,
             lq_format(check->arena, "%s; change it with '--update'", change));
     } else {
-        lq_records_refuse(job, index, find_obstacle(check, &record));
+        lq_records_refuse(job, step, find_obstacle(check, &record));
     }
     return LQ_OK;
 }
@@ -461,22 +458,24 @@ static enum lq_status ask_broker(struct record_check *check,
     return status;
 }
 
-/* Adds a pending step to the job's index. */
-static void note_pending(struct lq_records_job *job, size_t index)
+/* Appends a step with a body to the pending ones of its vhost. */
+static void note_pending(struct lq_records_job *job,
+                         struct lq_record_step *step)
 {
-    struct lq_arena *const arena = job->diags->arena;
-    const struct lq_record *const record = lq_record_at(job->wanted, index);
-    struct lq_array *list = lq_alloc(arena, sizeof(*list));
+    const struct lq_record *const record = step->record;
+    struct lq_record_step *const first =
+        record->vhost && step->body
+            ? lq_map_keep(&job->pending,
+                          record->kind == LQ_RECORD_PARAMETER ? ""
+                                                              : record->vhost,
+                          step)
+            : NULL;
 
-    list = list && record->vhost && job->steps[index].body
-               ? lq_map_keep(
-                     &job->pending,
-                     record->kind == LQ_RECORD_PARAMETER ? "" : record->vhost,
-                     list)
-               : NULL;
-    if (list) {
-        list->item_size = sizeof(index);
-        lq_array_add(list, &index, arena);
+    if (first && first != step) {
+        first->last->next = step;
+    }
+    if (first) {
+        first->last = step;
     }
 }
 
@@ -492,8 +491,11 @@ enum lq_status lq_records_check(struct lq_records_job *job)
     for (size_t i = 0; status == LQ_OK && !check.arena->failed &&
                        i < job->wanted->items.count;
          ++i) {
-        decided = lq_worse(decided, decide(&check, i));
-        note_pending(job, i);
+        struct lq_record_step *const step = &job->steps[i];
+
+        step->record = lq_record_at(job->wanted, i);
+        decided = lq_worse(decided, decide(&check, step));
+        note_pending(job, step);
     }
     return lq_arena_status(check.arena, status == LQ_OK ? decided : status);
 }
@@ -557,12 +559,13 @@ static void check_new_policy(struct lq_records_job *job,
 }
 
 /* A declaration without a type then means another than the queue has. */
-static void warn_default_type(const struct lq_records_job *job, size_t index,
+static void warn_default_type(const struct lq_records_job *job,
+                              const struct lq_record_step *step,
                               const struct lq_live *live)
 {
     const char *const former = live->default_queue_type;
     const char *const type =
-        lq_json_get_text(job->steps[index].body, "default_queue_type", former);
+        lq_json_get_text(step->body, "default_queue_type", former);
 
     for (size_t i = 0;
          former && !strstr(type, former) && i < live->queues.count; ++i) {
@@ -570,7 +573,7 @@ static void warn_default_type(const struct lq_records_job *job, size_t index,
 
         if (queue->exclusive != LQ_LIVE_YES &&
             lq_target_of_type(queue->type) == lq_target_of_type(former)) {
-            lq_warning(job->diags, &lq_record_at(job->wanted, index)->place,
+            lq_warning(job->diags, &step->record->place,
                        "with the default type '%s', the broker refuses to "
                        "declare an existing %s queue, such as '%s', without "
                        "'x-queue-type': give applications that argument first",
@@ -584,14 +587,15 @@ static void warn_default_type(const struct lq_records_job *job, size_t index,
  * A topic permission waits for its exchange. So does the user's permission,
  * without which the user would be unrestricted meanwhile.
  */
-static void await_exchange(struct lq_records_job *job, size_t index,
+static void await_exchange(struct lq_records_job *job,
+                           struct lq_record_step *step,
                            const struct lq_topology *plan,
                            const struct lq_live *live)
 {
-    const struct lq_record *const record = lq_record_at(job->wanted, index);
-    const char *const exchange = lq_record_text(record, "exchange");
-    const struct lq_record *const permission = lq_records_find(
-        job->wanted, LQ_RECORD_PERMISSION, live->vhost, lq_record_user(record));
+    const char *const exchange = lq_record_text(step->record, "exchange");
+    const struct lq_record *const permission =
+        lq_records_find(job->wanted, LQ_RECORD_PERMISSION, live->vhost,
+                        lq_record_user(step->record));
     bool planned = false;
 
     if (!lq_broker_does(lq_version_of(live->version),
@@ -602,11 +606,11 @@ static void await_exchange(struct lq_records_job *job, size_t index,
     for (size_t i = 0; i < plan->exchange_count; ++i) {
         planned |= lq_str_equal(plan->exchanges[i].name, exchange);
     }
-    lq_records_refuse(job, index,
+    lq_records_refuse(job, step,
                       planned ? NULL
                               : "the exchange is neither on the broker nor in "
                                 "'exchanges'");
-    job->steps[index].phase = LQ_RECORDS_LATE;
+    step->phase = LQ_RECORDS_LATE;
     if (permission) {
         job->steps[permission->index].phase = LQ_RECORDS_LATE;
     }
@@ -618,8 +622,6 @@ enum lq_status lq_records_check_vhost(struct lq_records_job *job,
 {
     struct lq_arena *const arena = job->diags->arena;
     const struct lq_map policies = lq_policy_index(live, arena);
-    const struct lq_array *const pending =
-        lq_map_get(&job->pending, live->vhost);
 
     if (!exists(job, LQ_RECORD_VHOST, live->vhost, "")) {
         lq_error(job->diags, NULL,
@@ -631,15 +633,14 @@ enum lq_status lq_records_check_vhost(struct lq_records_job *job,
             check_new_policy(job, &plan->policies[i]);
         }
     }
-    for (size_t n = 0; pending && n < pending->count; ++n) {
-        const size_t i = ((const size_t *)pending->items)[n];
-        const struct lq_record *const record = lq_record_at(job->wanted, i);
-        const struct lq_record_step *const step = &job->steps[i];
+    for (struct lq_record_step *step = lq_map_get(&job->pending, live->vhost);
+         step; step = step->next) {
+        const struct lq_record *const record = step->record;
 
         if (record->kind == LQ_RECORD_VHOST) {
-            warn_default_type(job, i, live);
+            warn_default_type(job, step, live);
         } else if (record->kind == LQ_RECORD_TOPIC_PERMISSION) {
-            await_exchange(job, i, plan, live);
+            await_exchange(job, step, plan, live);
         } else if (record->kind == LQ_RECORD_VHOST_LIMIT &&
                    lq_str_equal(lq_record_text(record, "name"), "max-queues")) {
             live->has_max_queues = lq_json_as_count(
@@ -650,7 +651,7 @@ enum lq_status lq_records_check_vhost(struct lq_records_job *job,
                    live->queues.count > 0 &&
                    lq_own_password(job, lq_record_user(record)) &&
                    loses_objects(step, plan, arena)) {
-            lq_records_refuse(job, i, lockout);
+            lq_records_refuse(job, step, lockout);
         }
     }
     return lq_arena_status(arena, LQ_OK);

@@ -122,11 +122,14 @@ enum lq_record_phase {
 
 /* What apply does about a wanted record. */
 struct lq_record_step {
+    const struct lq_record *record;
     const struct lq_record *actual; /* NULL: it is missing */
     json_t *body;                   /* to be written; NULL: nothing is */
     bool replaces_password;         /* that `actual` has */
     enum lq_record_phase phase;
-    struct lq_outcome outcome; /* LQ_PENDING until `body` is sent */
+    struct lq_record_step *next; /* among those that are `pending` */
+    struct lq_record_step *last; /* of them; only the first has it */
+    struct lq_outcome outcome;   /* LQ_PENDING until `body` is sent */
 };
 
 struct lq_records_job {
@@ -145,8 +148,8 @@ struct lq_records_job {
     size_t counts[LILYQ_FINDING_COUNT];
     /* set by lq_records_check() */
     struct lq_record_step *steps; /* parallel to `wanted` */
-    /* By vhost, a struct lq_array of the size_t indexes of the steps with a
-       body. Parameters are all under "", as they concern other vhosts too. */
+    /* By vhost, the first step with a body; each leads to the `next`.
+       Parameters are all under "", as they concern other vhosts too. */
     struct lq_map pending;
     const char *user; /* as the API names its login */
     json_t *overview; /* its version and switches; NULL: not shown */
@@ -194,13 +197,13 @@ enum lq_status lq_records_write(struct lq_records_job *job,
 bool lq_record_policy(const struct lq_record *record, struct lq_arena *arena,
                       struct lq_policy *out);
 
-/* Makes a conflict of a wanted record, and reports it. NULL: none. */
-void lq_records_refuse(struct lq_records_job *job, size_t index,
+/* Makes a conflict of a step, and reports it. NULL: none. */
+void lq_records_refuse(struct lq_records_job *job, struct lq_record_step *step,
                        const char *reason);
 
-/* Makes a conflict of the wanted record at `index`, without an error. */
-void lq_records_mark_conflict(struct lq_records_job *job, size_t index,
-                              const char *reason);
+/* Makes a conflict of a step, without an error. */
+void lq_records_mark_conflict(struct lq_records_job *job,
+                              struct lq_record_step *step, const char *reason);
 
 /* Output. The arena owns the JSON, which is NULL when out of memory. */
 

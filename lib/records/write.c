@@ -105,11 +105,11 @@ static const char *body_of(const struct lq_record_step *step,
 }
 
 static enum lq_status write_record(struct lq_records_job *job,
-                                   struct lq_management *api, size_t index)
+                                   struct lq_management *api,
+                                   struct lq_record_step *step)
 {
     struct lq_arena *const arena = job->diags->arena;
-    const struct lq_record *const record = lq_record_at(job->wanted, index);
-    struct lq_record_step *const step = &job->steps[index];
+    const struct lq_record *const record = step->record;
     const char *const path = lq_record_path(record, arena);
     const char *const body = body_of(step, arena);
     struct lq_response response = {.status = 0};
@@ -156,7 +156,7 @@ enum lq_status lq_records_write(struct lq_records_job *job,
             lq_error(job->diags, NULL, "stopped");
             status = LQ_REFUSED;
         } else {
-            status = write_record(job, api, i);
+            status = write_record(job, api, &job->steps[i]);
         }
     }
     return lq_arena_status(job->diags->arena, status);
