@@ -151,8 +151,7 @@ static bool names_tls(const struct search *search)
            (found->read_management_url && found->read_management_url->tls);
 }
 
-/* The value of an environment variable, or NULL if it is not set or empty. */
-static const char *variable(const char *name)
+const char *connection_variable(const char *name)
 {
     const char *const value = getenv(name);
 
@@ -163,9 +162,10 @@ bool connection_is_named(const struct invocation *invocation)
 {
     return option_text(invocation, &url_option) ||
            option_text(invocation, &option_management_url) ||
-           variable(URL_VARIABLE) || variable(MANAGEMENT_VARIABLE) ||
-           variable(application_variables[0]) ||
-           variable(application_variables[1]);
+           connection_variable(URL_VARIABLE) ||
+           connection_variable(MANAGEMENT_VARIABLE) ||
+           connection_variable(application_variables[0]) ||
+           connection_variable(application_variables[1]);
 }
 
 /* The value of a key of [broker], if any; `*source` is its place. */
@@ -214,7 +214,8 @@ static enum exit_code find_parts(struct search *search)
         parts[SOURCE_OPTION] |=
             option_text(invocation, rows[i].option) ? part : 0;
         parts[SOURCE_VARIABLE] |=
-            rows[i].variable && variable(rows[i].variable) ? part : 0;
+            rows[i].variable && connection_variable(rows[i].variable) ? part
+                                                                      : 0;
         parts[SOURCE_SECTION] |= rows[i].setting->place ? part : 0;
     }
     search->environment = input_environment(invocation);
@@ -241,7 +242,7 @@ static const char *application_url(const struct search *search,
     return search->environment && url->kind == LILYQ_SETTING_VARIABLE &&
                    lq_str_equal(url->text, name)
                ? NULL
-               : variable(name);
+               : connection_variable(name);
 }
 
 /* The URL of '--url' or LILYQ_URL, which win over everything; or NULL. */
@@ -249,7 +250,7 @@ static const char *own_url(const struct search *search)
 {
     const char *const url = option_text(search->invocation, &url_option);
 
-    return url ? url : variable(URL_VARIABLE);
+    return url ? url : connection_variable(URL_VARIABLE);
 }
 
 /* Finds the addresses and vhost of a URL (NULL: the default); shows nothing. */
@@ -291,8 +292,9 @@ static enum exit_code check_variable(const struct search *search,
         code = secret_resolve(invocation, &search->file_vhost, &wanted.vhost);
     }
     if (code == EXIT_DONE) {
-        code = input_conclude(invocation,
-                              locate(search, variable(name), name, &given));
+        code =
+            input_conclude(invocation, locate(search, connection_variable(name),
+                                              name, &given));
     }
     if (code != EXIT_DONE) {
         return code;
@@ -426,8 +428,9 @@ static enum exit_code check_shared_vhost(const struct search *search)
 
 static enum exit_code choose(struct search *search)
 {
-    const char *const url =
-        search->application ? variable(search->application) : own_url(search);
+    const char *const url = search->application
+                                ? connection_variable(search->application)
+                                : own_url(search);
     const struct lilyq_setting *const management = &search->file_management;
 
     if (url && management->place) {
@@ -463,7 +466,7 @@ static enum exit_code find_url_text(struct search *search)
         break;
     case SOURCE_APPLICATION:
         search->source = search->application;
-        search->url = variable(search->application);
+        search->url = connection_variable(search->application);
         break;
     case SOURCE_SECTION:
         search->source = search->file_url.place;
@@ -566,7 +569,7 @@ static enum exit_code find_password(struct search *search)
         return EXIT_DONE;
     }
     if (source == SOURCE_VARIABLE) {
-        search->found->password = variable(PASSWORD_VARIABLE);
+        search->found->password = connection_variable(PASSWORD_VARIABLE);
         return EXIT_DONE;
     }
     if (!needs_password(search) &&
@@ -594,7 +597,8 @@ static void note_management_variable(const struct search *search)
     const struct lilyq_setting *const setting = &search->file_management;
     const struct target_choice *const choice = &search->choice;
 
-    if (!variable(MANAGEMENT_VARIABLE) || choice->management == SOURCE_OPTION ||
+    if (!connection_variable(MANAGEMENT_VARIABLE) ||
+        choice->management == SOURCE_OPTION ||
         (choice->section_matches && setting->place &&
          lq_str_equal(setting->text, MANAGEMENT_VARIABLE))) {
         return;
@@ -617,7 +621,7 @@ static enum exit_code find_management(struct search *search)
 {
     const struct lilyq_url *url = NULL;
     const enum target_source source = search->choice.management;
-    const char *text = variable(MANAGEMENT_VARIABLE);
+    const char *text = connection_variable(MANAGEMENT_VARIABLE);
     enum exit_code code = EXIT_DONE;
 
     note_management_variable(search);

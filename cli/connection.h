@@ -59,4 +59,7 @@ enum exit_code connection_vhost(struct invocation *invocation,
 enum exit_code connection_named_vhost(struct invocation *invocation,
                                       const char **out);
 
+/* The value of an environment variable, or NULL if it is not set or empty. */
+const char *connection_variable(const char *name);
+
 #endif

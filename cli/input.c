@@ -248,12 +248,11 @@ static bool exists(const char *path)
 }
 
 /* The file that Lily would read. */
-static char *framework_file(void)
+static const char *framework_file(void)
 {
-    static char usual[] = FRAMEWORK_FILE;
-    char *const named = getenv("LILY_CONFIG_PATH");
+    const char *const named = connection_variable("LILY_CONFIG_PATH");
 
-    return named && *named ? named : usual;
+    return named ? named : FRAMEWORK_FILE;
 }
 
 /* One that the variable names counts even if it is missing. */
@@ -263,11 +262,10 @@ static bool has_framework_file(void)
            exists(FRAMEWORK_FILE);
 }
 
-static char *default_file(void)
+static const char *default_file(void)
 {
-    static char own[] = DEFAULT_FILE;
-
-    return !exists(own) && has_framework_file() ? framework_file() : own;
+    return !exists(DEFAULT_FILE) && has_framework_file() ? framework_file()
+                                                         : DEFAULT_FILE;
 }
 
 /* A run that reads TOML too; NULL: out of memory. */
@@ -281,17 +279,32 @@ static struct lilyq *new_run(void)
     return run;
 }
 
-/* Whether Lily's file is valid and has entries. Reports nothing. */
-static bool framework_has_entries(void)
+/* What a file has, as bits. */
+enum { HAS_ENTRIES = 1, HAS_DEFINITIONS = 2, HAS_MANAGEMENT_URL = 4 };
+
+/* Loads a file apart from the run, and reports nothing. 0 unless it is valid.
+ */
+static unsigned contents_of(const char *file, enum lilyq_input input)
 {
     struct lilyq *const run = new_run();
-    const bool found =
-        run &&
-        lilyq_load_file(run, framework_file(), LILYQ_INPUT_TOML) == LILYQ_OK &&
-        lilyq_name_at(run, LILYQ_NAME_QUEUE, 0);
+    struct lilyq_setting api = {.text = NULL};
+    const char *name = NULL;
+    unsigned contents = 0;
 
+    if (run && lilyq_load_file(run, file, input) == LILYQ_OK) {
+        (void)lilyq_get_info_text(run, LILYQ_INFO_DEFINITIONS_FILE, &name);
+        (void)lilyq_broker_setting(run, "management_url", &api);
+        contents = (lilyq_name_at(run, LILYQ_NAME_QUEUE, 0) ? HAS_ENTRIES : 0) |
+                   (name ? HAS_DEFINITIONS : 0) |
+                   (api.text ? HAS_MANAGEMENT_URL : 0);
+    }
     lilyq_free(run);
-    return found;
+    return contents;
+}
+
+static bool framework_has_entries(void)
+{
+    return contents_of(framework_file(), LILYQ_INPUT_TOML) & HAS_ENTRIES;
 }
 
 /*
@@ -318,41 +331,21 @@ static void add_framework_file(const struct invocation *invocation,
     }
 }
 
-/* Whether a file has definitions. Reports nothing. */
 static bool has_definitions(const char *file)
 {
-    struct lilyq *const run = lilyq_new();
-    const char *name = NULL;
-    bool found = false;
-
-    if (run && exists(file) &&
-        lilyq_load_file(run, file, LILYQ_INPUT_AUTO) == LILYQ_OK) {
-        (void)lilyq_get_info_text(run, LILYQ_INFO_DEFINITIONS_FILE, &name);
-        found = name != NULL;
-    }
-    lilyq_free(run);
-    return found;
+    return contents_of(file, LILYQ_INPUT_AUTO) & HAS_DEFINITIONS;
 }
 
 /* Whether lint without a file has entries or a broker to check. */
 static bool has_other_subject(void)
 {
-    const char *const variable = getenv("LILYQ_MANAGEMENT_URL");
-    struct lilyq *run = NULL;
-    struct lilyq_setting api;
-    bool found = false;
-
-    if (has_framework_file() || !exists(DEFAULT_FILE)) {
-        return has_framework_file() || (variable && *variable);
+    if (has_framework_file()) {
+        return true;
     }
-    run = lilyq_new();
-    found = run &&
-            lilyq_load_file(run, DEFAULT_FILE, LILYQ_INPUT_AUTO) == LILYQ_OK &&
-            (lilyq_name_at(run, LILYQ_NAME_QUEUE, 0) ||
-             (lilyq_broker_setting(run, "management_url", &api) == LILYQ_OK &&
-              api.text));
-    lilyq_free(run);
-    return found;
+    return exists(DEFAULT_FILE)
+               ? (contents_of(DEFAULT_FILE, LILYQ_INPUT_AUTO) &
+                  (HAS_ENTRIES | HAS_MANAGEMENT_URL)) != 0
+               : connection_variable("LILYQ_MANAGEMENT_URL") != NULL;
 }
 
 /* Puts definitions.json, and lilyq.ini if it is here, in place of operands. */
@@ -447,9 +440,9 @@ const char *input_environment(const struct invocation *invocation)
     const char *name = option_text(invocation, &option_env);
 
     if (!name && option_applies(invocation->command, &option_env)) {
-        name = getenv(ENVIRONMENT_VARIABLE);
+        name = connection_variable(ENVIRONMENT_VARIABLE);
     }
-    return name && *name ? name : NULL;
+    return name;
 }
 
 enum exit_code input_set_environment(struct invocation *invocation)
@@ -541,18 +534,21 @@ static struct loading load_all(const struct invocation *invocation,
             ? (enum lilyq_input)(option_number(invocation, &option_input) +
                                  LILYQ_INPUT_INI)
             : LILYQ_INPUT_AUTO;
-    char *const defaults[] = {default_file()};
-    char *const *const files =
-        given->operand_count > 0 ? given->operands : defaults;
-    const size_t count = given->operand_count > 0 ? given->operand_count : 1;
     struct loading loading = {.status = LILYQ_OK};
 
-    for (size_t i = 0; i < count && loading.status != LILYQ_NOMEM; ++i) {
+    if (given->operand_count == 0) {
+        load_file(invocation->run, default_file(), input, &loading);
+        add_framework_file(invocation, needs_entries, &loading);
+        add_definitions_file(invocation, &loading);
+        return loading;
+    }
+    for (size_t i = 0;
+         i < given->operand_count && loading.status != LILYQ_NOMEM; ++i) {
         const char *text = NULL;
         size_t length = 0;
 
-        if (!is_stdin(files[i])) {
-            load_file(invocation->run, files[i], input, &loading);
+        if (!is_stdin(given->operands[i])) {
+            load_file(invocation->run, given->operands[i], input, &loading);
         } else if ((text = read_stdin(invocation->arena, &length))) {
             loading.status = lilyq_load_text(invocation->run, STDIN_NAME, text,
                                              length, input);
@@ -561,11 +557,8 @@ static struct loading load_all(const struct invocation *invocation,
             loading.stdin_fault = strerror(errno);
         }
     }
-    if (files == defaults) {
-        add_framework_file(invocation, needs_entries, &loading);
-        add_definitions_file(invocation, &loading);
-    } else if (input_environment(invocation)) {
-        add_environments(invocation, files[0], &loading);
+    if (input_environment(invocation)) {
+        add_environments(invocation, given->operands[0], &loading);
     }
     return loading;
 }
