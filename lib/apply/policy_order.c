@@ -1,5 +1,6 @@
 #include "apply/policy_order.h"
 
+#include "apply/policy_risk.h"
 #include "base/text.h"
 
 #include <stdlib.h>
@@ -28,16 +29,6 @@ static const char *next_exchange(const struct lq_queue_facts *facts)
         .text;
 }
 
-static bool is_same_route(const struct lq_queue_facts *a,
-                          const struct lq_queue_facts *b)
-{
-    static const char key[] = "x-dead-letter-routing-key";
-
-    return lq_str_equal_or_null(next_exchange(a), next_exchange(b)) &&
-           lq_str_equal_or_null(lq_setting_of(a, key).text,
-                                lq_setting_of(b, key).text);
-}
-
 /* Whether an object may end up with a policy, or none, that it has not now. */
 static bool takes_over(const struct lq_affected *object,
                        const struct lq_candidate *candidate)
@@ -56,7 +47,7 @@ static enum write_rank rank_for(const struct lq_affected *object,
         return RANK_KEEPS_ROUTES;
     }
     if (facts.target != LQ_TARGET_EXCHANGE) {
-        return next && !is_same_route(&facts, &object->facts)
+        return next && lq_rerouted_by(&object->facts, &facts)
                    ? RANK_SETS_DEAD_LETTER_ROUTE
                    : RANK_KEEPS_ROUTES;
     }

@@ -244,16 +244,15 @@ static bool loses_route(const struct risk_search *search,
     return was_kept;
 }
 
-/* The key by which a dead-letter route changes, or NULL. */
-static const char *rerouted_by(const struct queue_change *change)
+const char *lq_rerouted_by(const struct lq_queue_facts *before,
+                           const struct lq_queue_facts *after)
 {
-    const char *const exchange = exchange_of(&change->facts[0]);
+    const char *const exchange = exchange_of(before);
 
-    if (!lq_str_equal_or_null(exchange, exchange_of(&change->facts[1]))) {
+    if (!lq_str_equal_or_null(exchange, exchange_of(after))) {
         return "dead-letter-exchange";
     }
-    return exchange && !lq_str_equal_or_null(key_of(&change->facts[0]),
-                                             key_of(&change->facts[1]))
+    return exchange && !lq_str_equal_or_null(key_of(before), key_of(after))
                ? "dead-letter-routing-key"
                : NULL;
 }
@@ -272,7 +271,8 @@ static void check_settings(struct risk_search *search,
                            const struct queue_change *change)
 {
     const unsigned risks = lq_risks_between(&change->before, &change->after);
-    const char *const rerouted = rerouted_by(change);
+    const char *const rerouted =
+        lq_rerouted_by(&change->facts[0], &change->facts[1]);
     const char *flow = rerouted;
 
     if (!flow && (risks & (LQ_RISK_TTL | LQ_RISK_HELD))) {

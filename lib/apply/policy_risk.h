@@ -30,6 +30,10 @@ struct lq_policy_risk {
     const char *exchange;
 };
 
+/* The policy key by which the dead-letter route of a queue changes, or NULL. */
+const char *lq_rerouted_by(const struct lq_queue_facts *before,
+                           const struct lq_queue_facts *after);
+
 /*
  * Lists the risks of a transition, as struct lq_policy_risk, for every queue of
  * the virtual host. Each policy that may win a tie counts. The states in

@@ -1,26 +1,17 @@
 #include "migrate/rename.h"
 
 #include "base/text.h"
+#include "compare/unfinished.h"
 #include "graph/graph.h"
 #include "policy/transition.h"
 
 #include <string.h>
 
-static bool declares(const struct lq_topology *plan, const char *queue)
-{
-    for (size_t i = 0; i < plan->queue_count; ++i) {
-        if (lq_str_equal(plan->queues[i].name, queue)) {
-            return plan->queues[i].ownership != LQ_EXTERNAL;
-        }
-    }
-    return false;
-}
-
 bool lq_rename_applies(const struct lq_rename *pair,
                        const struct lq_topology *plan)
 {
-    return declares(plan, pair->new_name) &&
-           !declares(lq_whole(plan), pair->old_name);
+    return lq_managed_queue(plan, pair->new_name) &&
+           !lq_managed_queue(lq_whole(plan), pair->old_name);
 }
 
 /*
@@ -43,7 +34,7 @@ static const char *split(const char *line, const struct lq_vhost *vhosts,
                     return "more than one '=' is followed by a queue's name";
                 }
                 *out = pair;
-            } else if (declares(vhost->all, pair.new_name)) {
+            } else if (lq_managed_queue(vhost->all, pair.new_name)) {
                 fault = "the file still has the old queue";
             }
         }
