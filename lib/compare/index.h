@@ -7,8 +7,8 @@
 /* What exchanges, queues, bindings and policies of a plan have in common. */
 struct lq_indexed {
     const struct lq_place *place; /* in a definitions file; NULL: of an entry */
-    const char *group; /* of an exchange or queue */
-    enum lq_ownership ownership; /* likewise; others count as managed */
+    const char *group;            /* of an exchange or queue */
+    enum lq_ownership ownership;  /* likewise; others count as managed */
 };
 
 struct lq_plan_index {
