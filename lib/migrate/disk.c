@@ -263,8 +263,8 @@ static const char *node_text(const struct lq_node_disk *node,
             : "the broker does not say what is free");
 }
 
-static const char *needs_text(const struct lq_disk_needs *needs,
-                              struct lq_arena *arena)
+const char *lq_disk_text(const struct lq_disk_needs *needs,
+                         struct lq_arena *arena)
 {
     const char *text = "moving the messages takes disk space, up to about";
 
@@ -276,7 +276,7 @@ static const char *needs_text(const struct lq_disk_needs *needs,
         text = lq_format(arena, "%s, and more for %s of unknown size", text,
                          lq_counted(arena, needs->unsized, "message"));
     }
-    return text;
+    return needs->count > 0 ? text : NULL;
 }
 
 static void judge(struct lq_session *session, const struct lq_disk_needs *needs)
@@ -327,7 +327,6 @@ enum lq_status lq_disk_check(struct lq_session *session,
         status = await_figures(&check);
     }
     if (status == LQ_OK) {
-        out->text = needs_text(out, flows->arena);
         judge(session, out);
     }
     return status;

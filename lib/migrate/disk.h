@@ -36,4 +36,8 @@ enum lq_status lq_disk_check(struct lq_session *session,
                              const struct lq_cluster *cluster,
                              struct lq_disk_needs *out) LQ_CHECK;
 
+/* The needs in a sentence; NULL if there are none. */
+const char *lq_disk_text(const struct lq_disk_needs *needs,
+                         struct lq_arena *arena);
+
 #endif

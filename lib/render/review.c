@@ -316,7 +316,7 @@ struct lq_array lq_plan_notes(const struct lq_change_plan *plan, bool brief,
     for (size_t i = 0; i < list.count; ++i) {
         add_text(&notes, brief ? items[i].brief : items[i].text, arena);
     }
-    add_text(&notes, plan->disk.text, arena);
+    add_text(&notes, plan->disk_text, arena);
     return notes;
 }
 

@@ -22,7 +22,6 @@ struct lq_disk_needs {
     struct lq_node_disk *nodes;
     size_t count;     /* 0: no message moves */
     uint64_t unsized; /* messages whose bodies are left out, being unknown */
-    const char *text; /* the needs in a sentence; NULL: there are none */
 };
 
 /* What a node can write before its alarm; 0 if that is not known. */
@@ -47,6 +46,7 @@ struct lq_change_plan {
     struct lq_array warnings; /* const char *, printable */
     bool lists_all; /* no steps share a line: sync, prune of definitions */
     struct lq_disk_needs disk;
+    const char *disk_text; /* the same in a sentence, or NULL */
     const char *deletions; /* LILYQ_INFO_DELETIONS */
     size_t deletion_count; /* LILYQ_INFO_DELETION_COUNT */
     /* What became of it. */

@@ -441,6 +441,7 @@ static void describe(struct lq_run *run, size_t first_diag)
     }
     plan->lists_all =
         run->apply || (run->prune && run->wanted.first.all->entries);
+    plan->disk_text = lq_disk_text(&plan->disk, arena);
     plan->report.steps = plan->steps.items.count;
     plan->report.least_millis = lq_steps_least_millis(&plan->steps);
     lq_deletions_count(plan, arena);
