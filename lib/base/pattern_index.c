@@ -124,15 +124,45 @@ static void read_run(struct pattern_reader *reader, struct literal_set *best)
     offer(reader, run, length - is_quantifier(*reader->at), best);
 }
 
+/* Reads \Q...\E in the same way; of a long text, only its beginning. */
+static void read_quoted(struct pattern_reader *reader, struct literal_set *best)
+{
+    const char *const text = reader->at + 2;
+    const char *const end = strstr(text, "\\E");
+    char run[LITERAL_MAX];
+    size_t length = 0;
+
+    /* after an empty text, a quantifier would take what came before it */
+    reader->failed = !end || end == text;
+    if (reader->failed) {
+        return;
+    }
+    for (; length < LITERAL_MAX && text + length < end; ++length) {
+        run[length] = fold(text[length]);
+    }
+    reader->at = end + 2;
+    offer(reader, run, length - is_quantifier(*reader->at), best);
+}
+
+/* Bytes of a name such as [:alpha:] at `at`, or 0 for none. */
+static size_t named_class_width(const char *at)
+{
+    const char *const end =
+        at[1] == ':' ? at + 2 + strspn(at + 2, "^abcdefghijklmnopqrstuvwxyz")
+                     : at;
+
+    return lq_has_prefix(end, ":]") ? (size_t)(end - at) + 2 : 0;
+}
+
 static void skip_class(struct pattern_reader *reader)
 {
     const char *at = reader->at + 1;
 
     at += *at == '^';
     at += *at == ']';
-    while (*at && *at != ']' && *at != '[' &&
+    while (*at && *at != ']' && (*at != '[' || named_class_width(at) > 0) &&
            !(*at == '\\' && (!at[1] || is_one_of(at[1], "cEQ")))) {
-        at += *at == '\\' ? 2 : 1;
+        at += *at == '[' ? named_class_width(at) : *at == '\\' ? 2 : 1;
     }
     reader->failed = *at != ']';
     reader->at = at + !reader->failed;
@@ -146,7 +176,7 @@ static void skip_other(struct pattern_reader *reader)
     if (first == '[') {
         skip_class(reader);
     } else if (first == '\\') {
-        reader->failed = !is_one_of(reader->at[1], "AbBdDsSwWzZ");
+        reader->failed = !is_one_of(reader->at[1], "AbBdDhHsSvVwWzZ");
         reader->at += reader->failed ? 0 : 2;
     } else {
         ++reader->at;
@@ -195,6 +225,8 @@ static struct literal_set read_sequence(struct pattern_reader *reader)
     while (!reader->failed && *reader->at && !is_one_of(*reader->at, "|)")) {
         if (literal_width(reader->at) > 0) {
             read_run(reader, &best);
+        } else if (lq_has_prefix(reader->at, "\\Q")) {
+            read_quoted(reader, &best);
         } else if (*reader->at == '(') {
             read_group(reader, &best);
         } else {
@@ -268,7 +300,8 @@ void lq_pattern_index_add(struct lq_pattern_index *index, const char *pattern)
         literal = read_alternatives(&reader).first;
         literal = reader.failed || *reader.at ? NULL : literal;
     }
-    if (!literal) {
+    /* "(?!)" matches nothing, and stands for a policy that is deleted */
+    if (!literal && !lq_str_equal_or_null(pattern, "(?!)")) {
         index->unfiled[index->unfiled_count++] = index->count;
     }
     for (; literal; literal = literal->next) {

@@ -95,6 +95,7 @@ static const struct lq_topology *narrow(struct adviser *it)
     const struct lq_topology *const all = it->advice->vhost->all;
     struct lq_array names = {.item_size = sizeof(const char *)};
     struct lq_map listed = {.arena = it->arena};
+    struct lq_map in_part = listed;
     const struct lq_topology *part = NULL;
 
     for (size_t i = 0; i < it->diff->findings.count; ++i) {
@@ -113,12 +114,15 @@ static const struct lq_topology *narrow(struct adviser *it)
         it->only = names.items;
         part = lq_part_of(all, it->only, it->arena);
     }
+    if (part) {
+        in_part = lq_topology_names(part, it->arena);
+    }
     for (size_t i = 0; part && i < it->diff->findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(it->diff, i);
 
         if (blocks(at) &&
             (at->resource == LQ_POLICY ||
-             lq_topology_has(part, lq_finding_planned_name(at, it->arena)))) {
+             lq_map_get(&in_part, lq_finding_planned_name(at, it->arena)))) {
             return NULL;
         }
     }

@@ -441,22 +441,27 @@ static void check_by_name(struct replacement *it, bool bound)
 }
 
 /* Whether an exchange may route a message nowhere because of its key. */
-static bool needs_key(const struct lq_live *live, const char *name)
+static bool needs_key(struct lq_replace_query *query, const char *name)
 {
+    const struct lq_live *const live = query->live;
     const struct lq_live_exchange *const exchange =
         lq_live_exchange(live, name);
     const char *const type = exchange ? exchange->type : "direct";
-    const bool is_topic = lq_str_equal_or_null(type, "topic");
 
-    for (size_t i = 0; is_topic && i < live->bindings.count; ++i) {
-        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
+    if (!query->catch_all_sources.arena) {
+        lq_map_init(&query->catch_all_sources, query->arena);
+        for (size_t i = 0; i < live->bindings.count; ++i) {
+            const struct lq_live_binding *const at =
+                lq_live_binding_at(live, i);
 
-        if (lq_str_equal(at->source, name) &&
-            lq_str_equal(at->routing_key, "#")) {
-            return false;
+            if (lq_str_equal(at->routing_key, "#")) {
+                (void)lq_map_keep(&query->catch_all_sources, at->source, at);
+            }
         }
     }
-    return is_topic || lq_str_equal_or_null(type, "direct");
+    return lq_str_equal_or_null(type, "topic")
+               ? !lq_map_get(&query->catch_all_sources, name)
+               : lq_str_equal_or_null(type, "direct");
 }
 
 /* The new queue must not lose its dead-letter route by ignoring a policy. */
@@ -481,7 +486,7 @@ static void check_ignored_policy(struct replacement *it)
         !lq_live_argument(&policy->definition, key) ||
         lq_policy_applies(it->query->live, policy, it->after.target) !=
             LQ_MATCH_NO ||
-        (exchange && !needs_key(it->query->live, exchange))) {
+        (exchange && !needs_key(it->query, exchange))) {
         return;
     }
     keys = lq_unsupported_keys(policy, it->after.target, it->after.broker,

@@ -43,8 +43,9 @@ struct lq_replace_query {
     const char *tag_advice;  /* how to change that; NULL: not known */
     bool publishers_stopped; /* the user says so */
     struct lq_arena *arena;
-    /* Private and zero at first: who dead-letters to a queue by its name. */
-    struct lq_map dead_letter_sources;
+    /* Private and zero at first. */
+    struct lq_map dead_letter_sources; /* who dead-letters to a queue by name */
+    struct lq_map catch_all_sources;   /* exchanges with a binding of "#" */
 };
 
 /*

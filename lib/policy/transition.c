@@ -1,5 +1,6 @@
 #include "policy/transition.h"
 
+#include "base/pattern_index.h"
 #include "live/planned.h"
 
 #include <math.h>
@@ -184,9 +185,9 @@ struct compiled_policy {
 struct candidate_search {
     struct lq_transition *transition;
     struct lq_policies present;
-    struct lq_array
-        compiled;          /* struct compiled_policy; those of writes first */
-    size_t written_count;  /* of those */
+    /* struct compiled_policy; those of writes first */
+    struct lq_array compiled;
+    struct lq_pattern_index *index; /* of their patterns */
     struct lq_array found; /* struct lq_candidate, of the current object */
 };
 
@@ -201,6 +202,8 @@ static void compile(struct candidate_search *search,
                       matcher->compile(matcher->context, item.policy->pattern,
                                        &item.pattern));
         lq_array_add(&search->compiled, &item, arena);
+        lq_pattern_index_add(search->index,
+                             item.pattern ? item.policy->pattern : NULL);
     }
 }
 
@@ -212,6 +215,11 @@ static void compile_all(struct candidate_search *search)
     const struct lq_map index = lq_policy_index(&side, transition->arena);
     struct lq_map written;
 
+    search->index = lq_pattern_index_new(
+        present->count + 2 * transition->write_count, transition->arena);
+    if (!search->index) {
+        return;
+    }
     lq_map_init(&written, transition->arena);
     for (size_t i = 0; i < transition->write_count; ++i) {
         struct lq_policy_write *const write = &transition->writes[i];
@@ -226,7 +234,6 @@ static void compile_all(struct candidate_search *search)
         compile(search,
                 (struct compiled_policy){write->replaced, write, false, NULL});
     }
-    search->written_count = search->compiled.count;
     for (size_t i = 0; i < present->count; ++i) {
         const struct lq_live_policy *const policy =
             lq_live_policy_at(present, i);
@@ -237,31 +244,38 @@ static void compile_all(struct candidate_search *search)
     }
 }
 
-/* Adds the policies from `first` up to `end` that may match an object. */
+/* Adds the policies that may match an object, if one of a write is among them.
+ */
 static void match(struct candidate_search *search,
-                  const struct lq_affected *object, size_t first, size_t end)
+                  const struct lq_affected *object)
 {
     const struct lq_transition *const transition = search->transition;
     const struct lq_matcher *const matcher = transition->matcher;
     const struct compiled_policy *const items = search->compiled.items;
+    const size_t *numbers = NULL;
+    const size_t count =
+        lq_pattern_index_find(search->index, object->name, &numbers);
 
-    for (size_t i = first; i < end; ++i) {
+    for (size_t i = 0;
+         i < count && (items[numbers[i]].write || search->found.count > 0);
+         ++i) {
+        const struct compiled_policy *const item = &items[numbers[i]];
         enum lq_match found = LQ_MATCH_UNKNOWN;
         enum lq_match applies = LQ_MATCH_NO;
 
-        if (items[i].pattern) {
+        if (item->pattern) {
             lq_arena_note(transition->arena,
-                          matcher->match(matcher->context, items[i].pattern,
+                          matcher->match(matcher->context, item->pattern,
                                          object->name, &found));
         }
         if (found != LQ_MATCH_NO) {
-            applies = lq_policy_applies(transition->before, items[i].policy,
+            applies = lq_policy_applies(transition->before, item->policy,
                                         object->facts.target);
         }
         if (applies != LQ_MATCH_NO) {
             lq_array_add(&search->found,
                          &(struct lq_candidate){
-                             items[i].policy, items[i].write, items[i].is_new,
+                             item->policy, item->write, item->is_new,
                              applies == LQ_MATCH_YES && found == LQ_MATCH_YES},
                          search->transition->arena);
         }
@@ -302,11 +316,10 @@ static void check_object(struct candidate_search *search, const char *name,
                   .policies_known = true}};
 
     lq_array_init(&search->found, sizeof(struct lq_candidate));
-    match(search, &object, 0, search->written_count);
+    match(search, &object);
     if (search->found.count == 0) {
         return;
     }
-    match(search, &object, search->written_count, search->compiled.count);
     lq_array_add(&search->found, &(struct lq_candidate){.certain = true},
                  search->transition->arena);
     lq_arena_note(search->transition->arena,

@@ -4,6 +4,37 @@
 #include "graph/part.h"
 #include "plan/plan.h"
 
+/* The names of a plan's queues, exchanges and policies: const char *. */
+static struct lq_array list_names(const struct lq_topology *plan,
+                                  struct lq_arena *arena)
+{
+    struct lq_array names = {.item_size = sizeof(const char *)};
+
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        lq_array_add(&names, &plan->queues[i].name, arena);
+    }
+    for (size_t i = 0; i < plan->exchange_count; ++i) {
+        lq_array_add(&names, &plan->exchanges[i].name, arena);
+    }
+    for (size_t i = 0; i < plan->policy_count; ++i) {
+        lq_array_add(&names, &plan->policies[i].name, arena);
+    }
+    return names;
+}
+
+struct lq_map lq_topology_names(const struct lq_topology *plan,
+                                struct lq_arena *arena)
+{
+    const struct lq_array list = list_names(plan, arena);
+    const char *const *const items = list.items;
+    struct lq_map names = {.arena = arena};
+
+    for (size_t i = 0; i < list.count; ++i) {
+        (void)lq_map_keep(&names, items[i], plan);
+    }
+    return names;
+}
+
 bool lq_topology_has(const struct lq_topology *plan, const char *name)
 {
     bool found = false;
@@ -51,28 +82,14 @@ enum lq_status lq_find_entry(const struct lq_topology *plan, const char *name,
                 : lq_error(diags, NULL, "no entry is named '%s'", name);
 }
 
-/* LQ_OK, or LQ_INVALID with an error that names a likely object. */
-static enum lq_status find_object(const struct lq_topology *plan,
-                                  const char *name, struct lq_diags *diags)
+/* Reports a name that no object has, with a likely one. LQ_INVALID. */
+static enum lq_status report_unknown(const struct lq_topology *plan,
+                                     const char *name, struct lq_diags *diags)
 {
     struct lq_arena *const arena = diags->arena;
-    const char *near = NULL;
-    struct lq_array known;
+    const struct lq_array known = list_names(plan, arena);
+    const char *const near = lq_suggest(name, known.items, known.count);
 
-    if (lq_topology_has(plan, name)) {
-        return LQ_OK;
-    }
-    lq_array_init(&known, sizeof(name));
-    for (size_t i = 0; i < plan->queue_count; ++i) {
-        lq_array_add(&known, &plan->queues[i].name, arena);
-    }
-    for (size_t i = 0; i < plan->exchange_count; ++i) {
-        lq_array_add(&known, &plan->exchanges[i].name, arena);
-    }
-    for (size_t i = 0; i < plan->policy_count; ++i) {
-        lq_array_add(&known, &plan->policies[i].name, arena);
-    }
-    near = lq_suggest(name, known.items, known.count);
     return lq_error(diags, NULL, "no queue, exchange or policy is named '%s'%s",
                     name,
                     near ? lq_format(arena, "; did you mean '%s'?", near) : "");
@@ -288,6 +305,7 @@ enum lq_status lq_choose(const struct lq_topology *all,
                          const char *const *names, struct lq_diags *diags,
                          const struct lq_topology **out)
 {
+    const struct lq_map known = lq_topology_names(all, diags->arena);
     const struct lq_logical *logical = NULL;
     const struct lq_topology *part = NULL;
     enum lq_status status = LQ_OK;
@@ -301,9 +319,12 @@ enum lq_status lq_choose(const struct lq_topology *all,
                         all->entries ? "nothing" : "no entry");
     }
     for (const char *const *name = names; *name; ++name) {
-        status = lq_worse(
-            status, all->entries ? find_object(all, *name, diags)
-                                 : lq_find_entry(all, *name, diags, &logical));
+        if (!all->entries) {
+            status =
+                lq_worse(status, lq_find_entry(all, *name, diags, &logical));
+        } else if (!lq_map_get(&known, *name)) {
+            status = lq_worse(status, report_unknown(all, *name, diags));
+        }
     }
     part = status == LQ_OK ? lq_part_of(all, names, diags->arena) : NULL;
     *out = part ? part : *out;

@@ -2,9 +2,14 @@
 #ifndef LQ_VHOSTS_CHOOSE_H
 #define LQ_VHOSTS_CHOOSE_H
 
+#include "base/map.h"
 #include "model/topology.h"
 
-/* Whether a queue, an exchange or a policy of a plan has this name. */
+/* The set of the names of a plan's queues, exchanges and policies. */
+struct lq_map lq_topology_names(const struct lq_topology *plan,
+                                struct lq_arena *arena);
+
+/* Whether one name is in that set; takes linear time. */
 bool lq_topology_has(const struct lq_topology *plan, const char *name);
 
 /* Finds an entry. LQ_OK, or LQ_INVALID with an error that names a likely one.

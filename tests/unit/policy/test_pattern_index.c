@@ -29,17 +29,49 @@ static const char *draw_text(uint32_t *seed, const char *const *pieces,
 
 static void leaves_out_no_pattern_that_matches(void **state)
 {
-    static const char *const syntax[] = {
-        "a",      "b",     "ab",      "1",
-        "\\.",    ".",     "^",       "$",
-        "|",      "(",     ")",       "(a|b1)",
-        "(?:ba)", "?",     "*",       "+",
-        "{0,1}",  "{",     "}",       "[ab]",
-        "[^]a]",  "\\d",   "(?i)",    "(?!a)",
-        "\\x61",  "\\Qa|", "[\\]b]",  "[[:alpha:]1]",
-        "(b|)",   "]",     "[\\w-.]", "B",
-        "(?i:A)", "(?-i)", "(?=ab)",  "(?<!b)",
-        "(?<=a)"};
+    static const char *const syntax[] = {"a",
+                                         "b",
+                                         "ab",
+                                         "1",
+                                         "\\.",
+                                         ".",
+                                         "^",
+                                         "$",
+                                         "|",
+                                         "(",
+                                         ")",
+                                         "(a|b1)",
+                                         "(?:ba)",
+                                         "?",
+                                         "*",
+                                         "+",
+                                         "{0,1}",
+                                         "{",
+                                         "}",
+                                         "[ab]",
+                                         "[^]a]",
+                                         "\\d",
+                                         "(?i)",
+                                         "(?!a)",
+                                         "\\x61",
+                                         "\\Qa|",
+                                         "[\\]b]",
+                                         "[[:alpha:]1]",
+                                         "(b|)",
+                                         "]",
+                                         "[\\w-.]",
+                                         "B",
+                                         "(?i:A)",
+                                         "(?-i)",
+                                         "(?=ab)",
+                                         "(?<!b)",
+                                         "(?<=a)",
+                                         "\\Qa.\\E",
+                                         "\\Q\\E",
+                                         "\\E",
+                                         "[^[:digit:]]",
+                                         "[[:]",
+                                         "\\H"};
     static const char *const letters[] = {"a", "b", "1", ".",
                                           "A", "B", "]", "{"};
     struct lq_arena *const arena = &((struct fixture *)*state)->arena;
@@ -87,11 +119,10 @@ static void leaves_out_no_pattern_that_matches(void **state)
 
 static void tells_patterns_apart_by_any_part(void **state)
 {
-    static const char *const ends[][2] = {{"^production\\.(?:s", ")$"},
-                                          {"^production\\..*\\.s", "$"},
-                                          {"(s", "|other)$"},
-                                          {"(?i)^[a-z]+[.]S", "$"},
-                                          {"^(?!amq\\.)(?si:.*S", ")"}};
+    static const char *const ends[][2] = {
+        {"^production\\.(?:s", ")$"}, {"^production\\..*\\.s", "$"},
+        {"(s", "|other)$"},           {"^[[:alpha:]]+\\Q.s", "\\E$"},
+        {"(?i)^[a-z]+[.]S", "$"},     {"^(?!amq\\.)(?si:.*S", ")"}};
     struct lq_arena *const arena = &((struct fixture *)*state)->arena;
 
     for (size_t i = 0; i < COUNT(ends); ++i) {
@@ -106,6 +137,18 @@ static void tells_patterns_apart_by_any_part(void **state)
         assert_in_range(lq_pattern_index_find(index, "production.s123", &found),
                         1, 2);
     }
+}
+
+static void never_offers_the_pattern_that_matches_nothing(void **state)
+{
+    struct lq_pattern_index *const index =
+        lq_pattern_index_new(2, &((struct fixture *)*state)->arena);
+    const size_t *found = NULL;
+
+    lq_pattern_index_add(index, "(?!)");
+    lq_pattern_index_add(index, NULL);
+    assert_int_equal(lq_pattern_index_find(index, "jobs", &found), 1);
+    assert_int_equal(found[0], 1);
 }
 
 static void spells_what_only_pcre_1_takes(void **state)
@@ -134,6 +177,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(leaves_out_no_pattern_that_matches),
         TEST(tells_patterns_apart_by_any_part),
+        TEST(never_offers_the_pattern_that_matches_nothing),
         TEST(spells_what_only_pcre_1_takes),
     };
 
