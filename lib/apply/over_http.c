@@ -1,20 +1,23 @@
 #include "apply/over_http.h"
 
 #include "base/buffer.h"
+#include "base/clock.h"
 #include "base/map.h"
-#include "base/text.h"
-#include "broker/url.h"
+#include "base/quantity.h"
+#include "live/planned.h"
+#include "live/source.h"
 
 #include <poll.h>
 
 /* Objects in one request: it stays well within the API's size and time. */
 #define IMPORT_MAX 100
-#define REPEATS_MOST 2   /* further imports of a queue that did not appear */
+#define REPEATS_MOST 2   /* further imports of what did not appear */
 #define PAUSE_MILLIS 500 /* before the second: another node may lag */
 
-/* Imports the declarations among the requests. The others only wait. */
+/* Imports the unanswered declarations from `first` up to `end` of a batch. */
 static enum lq_status import(const struct lq_http_broker *api,
-                             const struct lq_request *requests, size_t count)
+                             const struct lq_batch *batch, size_t first,
+                             size_t end)
 {
     struct lq_exchange exchanges[IMPORT_MAX];
     struct lq_queue queues[IMPORT_MAX];
@@ -27,13 +30,20 @@ static enum lq_status import(const struct lq_http_broker *api,
     struct lq_response response;
     enum lq_status status = LQ_OK;
 
-    for (size_t i = 0; i < count; ++i) {
-        if (requests[i].kind == LQ_DECLARE_EXCHANGE) {
-            exchanges[part.exchange_count++] = *requests[i].of.exchange;
-        } else if (requests[i].kind == LQ_DECLARE_QUEUE) {
-            queues[part.queue_count++] = *requests[i].of.queue;
-        } else if (requests[i].kind == LQ_BIND_QUEUE) {
-            bindings[part.binding_count++] = *requests[i].of.binding;
+    for (size_t i = first; i < end; ++i) {
+        const struct lq_request *const request = &batch->requests[i];
+
+        if (batch->answers[i].kind == LQ_DONE) {
+            continue;
+        }
+        batch->answers[i] =
+            (struct lq_answer){.kind = LQ_UNKNOWN, .sent_at = lq_now_millis()};
+        if (request->kind == LQ_DECLARE_EXCHANGE) {
+            exchanges[part.exchange_count++] = *request->of.exchange;
+        } else if (request->kind == LQ_DECLARE_QUEUE) {
+            queues[part.queue_count++] = *request->of.queue;
+        } else if (request->kind == LQ_BIND_QUEUE) {
+            bindings[part.binding_count++] = *request->of.binding;
         }
     }
     lq_arena_init(&arena);
@@ -51,85 +61,85 @@ static enum lq_status import(const struct lq_http_broker *api,
     return status;
 }
 
-/* Whether a queue may be a quorum queue, and does not expire by itself. */
-static bool needs_check(const struct lq_request *request)
+/* Whether a queue may have come and gone since its import. */
+static bool may_have_expired(const struct lq_queue *queue, uint64_t sent_at)
 {
-    const struct lq_queue *const queue = request->of.queue;
+    const struct lq_argument *const expires =
+        lq_argument_find(queue->arguments, queue->argument_count, "x-expires");
 
-    return request->kind == LQ_DECLARE_QUEUE && queue->durable &&
-           (!lq_queue_type_name(queue) || lq_queue_is_quorum(queue)) &&
-           !lq_argument_find(queue->arguments, queue->argument_count,
-                             "x-expires");
+    return expires && (uint64_t)expires->number <= lq_now_millis() - sent_at;
 }
 
-/* Reads the names of all queues of the virtual host, or one queue's name. */
-static enum lq_status read_queues(const struct lq_client *client,
-                                  const char *name, json_t **out)
+/* Whether the broker has what a request declares. `bindings` is a set of ids.
+ */
+static bool is_declared(const struct lq_request *request, uint64_t sent_at,
+                        const struct lq_live *live,
+                        const struct lq_map *bindings)
 {
-    struct lq_arena *const arena = client->diags->arena;
-
-    return lq_management_json(
-        client->management,
-        lq_format(arena, "queues/%s%s%s?disable_stats=true&columns=name",
-                  lq_url_encode(arena, client->vhost), name ? "/" : "",
-                  name ? lq_url_encode(arena, name) : ""),
-        name ? LQ_JSON_IF_OK : LQ_JSON_REQUIRED, out);
-}
-
-/* Imports a missing queue until it appears, and answers its request. */
-static enum lq_status import_again(const struct lq_http_broker *api,
-                                   const struct lq_request *request,
-                                   struct lq_answer *answer)
-{
-    enum lq_status status = LQ_OK;
-    json_t *found = NULL;
-
-    for (int i = 0; status == LQ_OK && !found && i < REPEATS_MOST; ++i) {
-        (void)poll(NULL, 0, i * PAUSE_MILLIS);
-        status = import(api, request, 1);
-        if (status == LQ_OK) {
-            status = read_queues(api->client, request->of.queue->name, &found);
-        }
+    if (request->kind == LQ_DECLARE_EXCHANGE) {
+        return lq_live_exchange(live, request->of.exchange->name) != NULL;
     }
-    if (status == LQ_OK) {
-        answer->kind = found ? LQ_DONE : LQ_DENIED;
-        answer->text = found ? NULL
-                             : "its import did not create the queue; the "
-                               "broker's log has the cause";
+    if (request->kind == LQ_DECLARE_QUEUE) {
+        return lq_live_queue(live, request->of.queue->name) ||
+               may_have_expired(request->of.queue, sent_at);
     }
-    return status;
+    return request->kind != LQ_BIND_QUEUE ||
+           lq_map_get(bindings,
+                      lq_planned_binding_id(request->of.binding, live->arena));
 }
 
 /*
- * An import succeeds even if the broker gives up a quorum queue that does not
- * start, so such a request stays LQ_UNKNOWN until the API shows the queue.
+ * An import succeeds even if the broker skips its objects, as a cluster does
+ * while it forms, or gives up a quorum queue that does not start. So a request
+ * stays LQ_UNKNOWN until the API lists its object. Counts those in `*missing`.
  */
-static enum lq_status check_queues(const struct lq_http_broker *api,
-                                   const struct lq_batch *batch)
+static enum lq_status confirm(const struct lq_client *client,
+                              const struct lq_batch *batch, size_t *missing)
 {
-    struct lq_map names = {.arena = api->client->diags->arena};
-    json_t *rows = NULL;
-    enum lq_status status = read_queues(api->client, NULL, &rows);
+    struct lq_arena *const arena = client->diags->arena;
+    struct lq_map bindings = {.arena = arena};
+    struct lq_live live;
+    const enum lq_status status = lq_live_ask_list(
+        client,
+        lq_is_about_binding(batch->requests)    ? LQ_DOCUMENT_BINDINGS
+        : lq_is_about_exchange(batch->requests) ? LQ_DOCUMENT_EXCHANGES
+                                                : LQ_DOCUMENT_QUEUES,
+        &live);
 
-    for (size_t i = 0; i < json_array_size(rows); ++i) {
-        json_t *const row = json_array_get(rows, i);
+    for (size_t i = 0; i < live.bindings.count; ++i) {
+        const struct lq_live_binding *const at = lq_live_binding_at(&live, i);
 
-        (void)lq_map_keep(&names, lq_json_get_text(row, "name", ""), row);
+        (void)lq_map_keep(&bindings, lq_live_binding_id(at, arena), at);
     }
-    status = lq_arena_status(names.arena, status);
+    *missing = 0;
     for (size_t i = 0; status == LQ_OK && i < batch->count; ++i) {
         struct lq_answer *const answer = &batch->answers[i];
 
-        if (answer->kind != LQ_UNKNOWN) {
-            continue;
-        }
-        if (lq_map_get(&names, batch->requests[i].of.queue->name)) {
+        if (answer->kind == LQ_UNKNOWN &&
+            is_declared(&batch->requests[i], answer->sent_at, &live,
+                        &bindings)) {
             answer->kind = LQ_DONE;
-        } else {
-            status = import_again(api, &batch->requests[i], answer);
+        }
+        *missing += answer->kind == LQ_UNKNOWN;
+    }
+    return lq_arena_status(arena, status);
+}
+
+static void deny_missing(const struct lq_batch *batch, struct lq_arena *arena)
+{
+    const char *const text = lq_format(
+        arena,
+        "its import did not create the %s; the broker's log has the cause",
+        lq_is_about_binding(batch->requests)    ? "binding"
+        : lq_is_about_exchange(batch->requests) ? "exchange"
+                                                : "queue");
+
+    for (size_t i = 0; i < batch->count; ++i) {
+        if (batch->answers[i].kind == LQ_UNKNOWN) {
+            batch->answers[i] =
+                (struct lq_answer){.kind = LQ_DENIED, .text = text};
         }
     }
-    return status;
 }
 
 enum lq_status lq_http_broker_run(struct lq_broker *broker,
@@ -137,25 +147,33 @@ enum lq_status lq_http_broker_run(struct lq_broker *broker,
 {
     const struct lq_http_broker *const api = (struct lq_http_broker *)broker;
     enum lq_status status = LQ_OK;
-    size_t done = 0;
-    bool checks = false;
+    size_t missing = batch->count;
+    size_t sent = 0;
+    bool stopped = false;
 
     for (size_t i = 0; i < batch->count; ++i) {
         batch->answers[i] = (struct lq_answer){.kind = LQ_UNSENT};
     }
-    while (status == LQ_OK && done < batch->count &&
-           !(batch->tick && batch->tick(batch->data, done))) {
-        const size_t left = batch->count - done;
-        const size_t end = done + (left < IMPORT_MAX ? left : IMPORT_MAX);
+    for (int round = 0;
+         status == LQ_OK && missing > 0 && !stopped && round <= REPEATS_MOST;
+         ++round) {
+        (void)poll(NULL, 0, round > 1 ? PAUSE_MILLIS : 0);
+        for (size_t first = 0;
+             status == LQ_OK && !stopped && first < batch->count;
+             first += IMPORT_MAX) {
+            const size_t end = lq_min(first + IMPORT_MAX, batch->count);
 
-        status = import(api, batch->requests + done, end - done);
-        for (; done < end; ++done) {
-            const bool is_sure =
-                status == LQ_OK && !needs_check(&batch->requests[done]);
-
-            batch->answers[done].kind = is_sure ? LQ_DONE : LQ_UNKNOWN;
-            checks |= !is_sure;
+            status = import(api, batch, first, end);
+            sent = round == 0 ? end : sent;
+            stopped = end < batch->count && batch->tick &&
+                      batch->tick(batch->data, sent);
+        }
+        if (status == LQ_OK) {
+            status = confirm(api->client, batch, &missing);
         }
     }
-    return status == LQ_OK && checks ? check_queues(api, batch) : status;
+    if (status == LQ_OK && missing > 0 && !stopped) {
+        deny_missing(batch, api->client->diags->arena);
+    }
+    return status;
 }

@@ -19,7 +19,8 @@ struct lq_http_broker {
 };
 
 /*
- * Takes only the requests that lq_job_declare() sends. An import that fails
+ * Takes only the batches that lq_job_declare() sends, whose requests are of one
+ * kind. A request is done once the API lists its object. An import that fails
  * does not say what it has declared.
  */
 enum lq_status lq_http_broker_run(struct lq_broker *broker,

@@ -384,18 +384,28 @@ enum lq_status lq_live_count(struct lq_management *management,
     return api.status;
 }
 
-enum lq_status lq_live_check_path(const struct lq_client *client)
+enum lq_status lq_live_ask_list(const struct lq_client *client,
+                                enum lq_live_document list, struct lq_live *out)
 {
-    struct lq_live live;
     struct api api = {.management = client->management,
                       .diags = client->diags,
                       .vhost =
                           lq_url_encode(client->diags->arena, client->vhost),
-                      .live = &live};
+                      .live = out};
 
-    lq_live_init(&live, client->vhost, client->diags->arena);
-    if (strchr(client->vhost, '/')) {
-        ask(&api, &exchanges); /* no virtual host is without any */
-    }
+    lq_live_init(out, client->vhost, client->diags->arena);
+    ask(&api, list == LQ_DOCUMENT_EXCHANGES ? &exchanges
+              : list == LQ_DOCUMENT_QUEUES  ? &queues
+                                            : &bindings);
     return api.status;
+}
+
+enum lq_status lq_live_check_path(const struct lq_client *client)
+{
+    struct lq_live live;
+
+    /* no virtual host is without exchanges */
+    return strchr(client->vhost, '/')
+               ? lq_live_ask_list(client, LQ_DOCUMENT_EXCHANGES, &live)
+               : LQ_OK;
 }

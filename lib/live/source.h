@@ -4,7 +4,7 @@
 
 #include "broker/client.h"
 #include "lilyq.h"
-#include "live/live.h"
+#include "live/read.h"
 
 /* What to read beyond exchanges, queues and bindings. */
 struct lq_live_wants {
@@ -44,6 +44,14 @@ enum lq_status lq_live_ask(struct lq_management *management, const char *vhost,
 enum lq_status lq_live_count(struct lq_management *management,
                              struct lq_diags *diags,
                              struct lq_live *live) LQ_CHECK;
+
+/*
+ * Reads only the exchanges, the queues or the bindings of the client's virtual
+ * host. As lq_live_ask().
+ */
+enum lq_status lq_live_ask_list(const struct lq_client *client,
+                                enum lq_live_document list,
+                                struct lq_live *out) LQ_CHECK;
 
 /*
  * Fails if a proxy lets another virtual host answer for the client's, for a

@@ -172,6 +172,35 @@ class Delay(Link):
         super().finish(side)
 
 
+class Heads(Delay):
+    """heads MILLIS: a delay, which gives each connection and GET a line in the file `heads`."""
+
+    def run(self):
+        with open("heads", "ab") as log:
+            log.write(b"CONNECTION\n")
+        super().run()
+
+    def forward(self, side, data):
+        if side == CLIENT and data.startswith(b"GET "):
+            with open("heads", "ab") as log:
+                log.write(data.replace(b"\r\n", b" ") + b"\n")
+        super().forward(side, data)
+
+
+class Skipping(Link):
+    """skipping LIST TIMES: so many imports lose their list of that name, unless it is empty."""
+
+    def __init__(self, name, times):
+        self.pattern = re.compile(rb'"%s"(?=:\s*\[\s*\{)' % name.encode())
+        self.left = int(times)
+
+    def forward(self, side, data):
+        if side == CLIENT and self.left > 0:
+            data, count = self.pattern.subn(lambda name: name[0].upper(), data)
+            self.left -= count
+        super().forward(side, data)
+
+
 class Throttle(Link):
     """throttle BYTES_PER_SECOND [BYTES]: a slow link; it ends after BYTES in one direction."""
 
@@ -303,7 +332,7 @@ class HttpProxy(Link):
 
 MODES = {"record": Record, "foreign": Foreign, "unavailable": Unavailable, "decoding": Decoding,
          "delay": Delay, "throttle": Throttle, "gate": Gate, "faults": Faults,
-         "http-proxy": HttpProxy}
+         "heads": Heads, "skipping": Skipping, "http-proxy": HttpProxy}
 
 
 def main(port, mode="record", *arguments):
