@@ -15,6 +15,9 @@ struct lq_client {
     struct lq_management_settings api;
     struct lq_management *management; /* NULL: the run does without the API */
     bool checked;                     /* lq_check_broker() has passed */
+    /* Of live/cluster.c: the management URL that last saw all nodes run. */
+    size_t whole_node;
+    uint64_t whole_until; /* lq_now_millis() until which that is trusted */
 };
 
 /*

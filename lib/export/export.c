@@ -365,8 +365,7 @@ enum lq_status lq_export(struct lq_client *client, bool whole,
     enum lq_status status = lq_live_persist(client, read_broker, &job);
 
     if (status == LQ_OK) {
-        status =
-            lq_cluster_warn(&client->api, &nothing, topology.vhost, job.diags);
+        status = lq_cluster_check(client, &nothing, topology.vhost);
     }
     return status == LQ_OK
                ? lq_whole_definitions_render(

@@ -15,6 +15,11 @@
 /* A node waits seven seconds for each peer that it cannot reach. */
 #define WARNING_MILLIS 45000
 #define STALLED_MILLIS 10000 /* a failure after so long is a sign of that */
+/*
+ * So long, a run of many virtual hosts does not ask again whether all nodes
+ * run. It is less than a node takes to give up a peer.
+ */
+#define WHOLE_MILLIS 5000
 
 #define NODES_PATH "nodes?disable_stats=true&columns=name,running,being_drained"
 #define MEMBERS_QUERY                                                          \
@@ -440,46 +445,52 @@ static void warn(const struct lq_cluster *cluster,
     }
 }
 
-/* Reads over a connection of its own, for a limited time, without errors. */
-static enum lq_status
-read_quietly(const struct lq_management_settings *settings, const char *vhost,
-             struct lq_arena *arena, struct lq_cluster *out)
+/*
+ * Asks one management URL, for a limited time and without errors: another
+ * node's verdict says nothing of this one. `out` stays empty if that URL has
+ * just seen all nodes run.
+ */
+static enum lq_status read_quietly(struct lq_client *client, size_t node,
+                                   const char *vhost, struct lq_cluster *out)
 {
     const struct lq_cluster_query query = {.vhost = vhost, .partition = true};
-    struct lq_management_settings brief = *settings;
-    struct lq_management *management = NULL;
+    struct lq_management *const management = client->management;
+    const uint64_t began = lq_now_millis();
     struct lq_diags ignored;
+    struct lq_diags *diags = NULL;
     enum lq_status status = LQ_OK;
 
     *out = (struct lq_cluster){.nodes = 0};
-    lq_diags_init(&ignored, arena);
-    brief.peer.deadline = lq_connection_deadline(&settings->peer);
-    if (lq_millis_until(brief.peer.deadline) > WARNING_MILLIS) {
-        brief.peer.deadline = lq_now_millis() + WARNING_MILLIS;
+    if (node == client->whole_node && began < client->whole_until) {
+        return LQ_OK;
     }
-    status = lq_management_open(&brief, &ignored, &management);
-    if (status == LQ_OK) {
-        status = lq_cluster_read(management, &query, &ignored, out);
+    lq_diags_init(&ignored, client->diags->arena);
+    diags = lq_management_tell(management, &ignored);
+    lq_management_confine(management, node, began + WARNING_MILLIS);
+    status = lq_cluster_read(management, &query, &ignored, out);
+    lq_management_release(management);
+    lq_management_tell(management, diags);
+    if (status == LQ_OK && out->nodes > 0 && !out->down) {
+        client->whole_node = node;
+        client->whole_until = began + WHOLE_MILLIS;
     }
-    lq_management_close(management);
-    lq_arena_note(arena, status);
+    lq_arena_note(ignored.arena, status);
     return status;
 }
 
-void lq_cluster_skip_minority(const struct lq_management_settings *settings,
-                              struct lq_diags *diags)
+void lq_cluster_skip_minority(struct lq_client *client)
 {
-    struct lq_api_nodes *const nodes = settings->nodes;
+    struct lq_api_nodes *const nodes = client->api.nodes;
+    struct lq_diags *const diags = client->diags;
     const size_t first = nodes ? nodes->current : 0;
 
     for (size_t i = 0; nodes && i + 1 < nodes->count; ++i) {
         const size_t node = (first + i) % nodes->count;
-        struct lq_management_settings one = lq_management_at(settings, node);
         struct lq_cluster cluster;
-        enum lq_status status = LQ_OK;
+        /* a node that is down gets its warning from the caller's request */
+        const enum lq_status status =
+            read_quietly(client, node, NULL, &cluster);
 
-        one.nodes = NULL; /* one that is down gets its warning from the read */
-        status = read_quietly(&one, NULL, diags->arena, &cluster);
         if (cluster.partition.state == LQ_CLUSTER_MINORITY) {
             lq_warning(diags, NULL, "%s; using the next management URL",
                        lq_partition_text(&cluster.partition, diags->arena));
@@ -490,20 +501,17 @@ void lq_cluster_skip_minority(const struct lq_management_settings *settings,
     }
 }
 
-enum lq_status lq_cluster_warn(const struct lq_management_settings *settings,
-                               const struct lq_topology *plan,
-                               const char *vhost, struct lq_diags *diags)
+enum lq_status lq_cluster_check(struct lq_client *client,
+                                const struct lq_topology *plan,
+                                const char *vhost)
 {
-    struct lq_management_settings asked = *settings;
+    const struct lq_api_nodes *const nodes = client->api.nodes;
+    struct lq_diags *const diags = client->diags;
     const uint64_t began = lq_now_millis();
     struct lq_cluster cluster;
-    enum lq_status status = LQ_OK;
+    const enum lq_status status =
+        read_quietly(client, nodes ? nodes->current : 0, vhost, &cluster);
 
-    if (settings->nodes) { /* another node's verdict says nothing of this one */
-        asked = lq_management_at(settings, settings->nodes->current);
-        asked.nodes = NULL;
-    }
-    status = read_quietly(&asked, vhost, diags->arena, &cluster);
     if (status != LQ_NOMEM && cluster.partition.state == LQ_CLUSTER_MINORITY) {
         (void)lq_error(diags, NULL,
                        "%s, and what it holds may be outdated: use a node of "

@@ -2,7 +2,7 @@
 #ifndef LQ_LIVE_CLUSTER_H
 #define LQ_LIVE_CLUSTER_H
 
-#include "broker/http/management.h"
+#include "broker/client.h"
 #include "live/live.h"
 #include "live/partition.h"
 
@@ -80,17 +80,27 @@ const char *lq_offline_text(const struct lq_cluster *cluster, const char *queue,
  * Moves a list of management URLs on, with a warning, while the current one is
  * in a minority and another is left. A single URL takes no request.
  */
-void lq_cluster_skip_minority(const struct lq_management_settings *settings,
-                              struct lq_diags *diags);
+void lq_cluster_skip_minority(struct lq_client *client);
 
 /*
  * Warns of a partition, or of offline members of the plan's queues, present or
  * future. LQ_REFUSED, with an error, if the node that answers is in a minority,
  * as what it says may be outdated. An API that does not tell is no failure.
  */
-enum lq_status lq_cluster_warn(const struct lq_management_settings *settings,
-                               const struct lq_topology *plan,
-                               const char *vhost,
-                               struct lq_diags *diags) LQ_CHECK;
+enum lq_status lq_cluster_check(struct lq_client *client,
+                                const struct lq_topology *plan,
+                                const char *vhost) LQ_CHECK;
+
+/* The same for vhosts/survey.c, which passes the `api` of its client. */
+static inline enum lq_status lq_cluster_warn(struct lq_management_settings *api,
+                                             const struct lq_topology *plan,
+                                             const char *vhost,
+                                             const struct lq_diags *diags)
+{
+    void *const client = (char *)api - offsetof(struct lq_client, api);
+
+    (void)diags;
+    return lq_cluster_check(client, plan, vhost);
+}
 
 #endif

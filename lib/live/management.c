@@ -8,7 +8,10 @@
 
 #include <string.h>
 
-/* From so many queues on, counting them takes longer than a new connection. */
+/*
+ * From so many queues on, counting them takes longer than a new connection, and
+ * compressing them longer than a request.
+ */
 #define MANY_QUEUES 500
 
 /* One request: what to ask for, and what the answer is. */
@@ -319,6 +322,9 @@ static void ask_all(struct api *api, const struct lq_live_wants *wants)
 
     /* definitions leave out amq.…, and from 4.3 on what is internal */
     ask(api, &exchanges);
+    if (api->status == LQ_OK && wants->expected_queues >= MANY_QUEUES) {
+        api->status = lq_management_tune(api->management);
+    }
     if (wants->exclusive && wants->expected_queues >= MANY_QUEUES) {
         count_queues_early(api);
     }

@@ -17,7 +17,7 @@ static enum lq_status read_majority(void *data)
 {
     const struct attempt *const attempt = data;
 
-    lq_cluster_skip_minority(&attempt->client->api, attempt->client->diags);
+    lq_cluster_skip_minority(attempt->client);
     return attempt->read(attempt->data);
 }
 

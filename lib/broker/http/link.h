@@ -34,12 +34,16 @@ struct lq_management {
     size_t target_count;
     const struct lq_api_target *target; /* the one that requests go to */
     const char *proxy; /* "http://HOST:PORT", without user; "": none */
-    uint64_t deadline; /* of the whole run: lq_now_millis() or LQ_NEVER */
+    uint64_t deadline; /* of the next request: lq_now_millis() or LQ_NEVER */
+    uint64_t run_deadline;       /* the same, unless `is_confined` */
+    bool is_confined;            /* to `target`, by lq_management_confine() */
     char error[CURL_ERROR_SIZE]; /* of the last request */
-    bool answered; /* a request has succeeded, so the API is at this URL */
+    bool answered;    /* a request has succeeded, so the API is at this URL */
     bool has_token;   /* the password is a JSON Web Token */
     bool needs_basic; /* the API takes that token only as a password */
     const struct lq_api_target *keeps_slashes; /* is known to pass %2F on */
+    /* Is on this machine, as lq_management_tune() has found; or NULL. */
+    const struct lq_api_target *local;
     bool uncompressed; /* a proxy mislabels compressed answers */
     /* the current request */
     const char *method;  /* NULL: GET */

@@ -1,6 +1,7 @@
 #include "broker/http/management.h"
 
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "broker/http/link.h"
 #include "broker/url.h"
@@ -32,7 +33,11 @@ static CURLcode set_request(const struct lq_management *management)
     return curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, method) ||
                    /* "": all that libcurl can decode */
                    curl_easy_setopt(easy, CURLOPT_ACCEPT_ENCODING,
-                                    management->uncompressed ? NULL : "") ||
+                                    management->uncompressed ||
+                                            management->local ==
+                                                management->target
+                                        ? NULL
+                                        : "") ||
                    curl_easy_setopt(easy, CURLOPT_HTTPHEADER,
                                     management->needs_basic ? headers->next
                                                             : headers) ||
@@ -313,6 +318,14 @@ static enum lq_status check_slashes(struct lq_management *management,
     return status;
 }
 
+static enum lq_status ask_target(struct lq_management *management,
+                                 const char *path, struct lq_response *out)
+{
+    const enum lq_status status = check_slashes(management, path, out);
+
+    return status == LQ_OK ? ask_logged_in(management, path, out) : status;
+}
+
 /* A sink cannot take a document again once it has a part of it. */
 static bool can_ask_elsewhere(const struct lq_management *management)
 {
@@ -339,10 +352,7 @@ static enum lq_status ask_any_node(struct lq_management *management,
 
         management->answered &= i == 0;
         management->target = &management->targets[node];
-        status = check_slashes(management, path, out);
-        if (status == LQ_OK) {
-            status = ask_logged_in(management, path, out);
-        }
+        status = ask_target(management, path, out);
         if (status == LQ_OK && nodes && out->is_foreign) {
             page = gateway ? page : *out;
             gateway = gateway ? gateway : management->target;
@@ -381,7 +391,36 @@ enum lq_status lq_management_pass(struct lq_management *management,
             "a virtual host or queue named '.' or '..' cannot be addressed in "
             "a URL path, only over AMQP");
     }
-    return ask_any_node(management, path, out);
+    return management->is_confined ? ask_target(management, path, out)
+                                   : ask_any_node(management, path, out);
+}
+
+/* A tunnel to a distant broker has a local address too, but a longer round
+ * trip. */
+#define LOCAL_ROUND_TRIP_MICROS 5000
+
+enum lq_status lq_management_tune(struct lq_management *management)
+{
+    CURL *const easy = management->easy;
+    struct lq_response response;
+    enum lq_status status = LQ_OK;
+    char *peer = NULL;
+    char *own = NULL;
+    curl_off_t micros = 0;
+
+    if (management->local == management->target ||
+        curl_easy_getinfo(easy, CURLINFO_PRIMARY_IP, &peer) ||
+        curl_easy_getinfo(easy, CURLINFO_LOCAL_IP, &own) || !peer ||
+        !lq_str_equal_or_null(own, peer)) {
+        return LQ_OK;
+    }
+    status = lq_management_get(management, "whoami", &response);
+    if (status == LQ_OK && !response.is_foreign &&
+        !curl_easy_getinfo(easy, CURLINFO_TOTAL_TIME_T, &micros) &&
+        micros < LOCAL_ROUND_TRIP_MICROS) {
+        management->local = management->target;
+    }
+    return status;
 }
 
 /* Sends a request with a method and a body; the next is a GET again. */
@@ -592,7 +631,8 @@ enum lq_status lq_management_open(const struct lq_management_settings *settings,
     management->settings = settings;
     management->peer = settled.peer;
     management->has_token = is_token(settled.peer.password);
-    management->deadline = lq_connection_deadline(&settings->peer);
+    management->run_deadline = lq_connection_deadline(&settings->peer);
+    management->deadline = management->run_deadline;
     status = start(management);
     if (status != LQ_OK) {
         lq_management_close(management);
@@ -617,6 +657,23 @@ struct lq_diags *lq_management_tell(struct lq_management *management,
     diags->logins = former->logins; /* hidden there too */
     management->diags = diags;
     return former;
+}
+
+void lq_management_confine(struct lq_management *management, size_t node,
+                           uint64_t deadline)
+{
+    management->is_confined = true;
+    management->target = &management->targets[node];
+    management->deadline = lq_min(deadline, management->run_deadline);
+}
+
+void lq_management_release(struct lq_management *management)
+{
+    const struct lq_api_nodes *const nodes = management->settings->nodes;
+
+    management->is_confined = false;
+    management->target = &management->targets[nodes ? nodes->current : 0];
+    management->deadline = management->run_deadline;
 }
 
 void lq_management_set_vhost(struct lq_management *management,

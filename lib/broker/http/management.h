@@ -98,6 +98,15 @@ lq_management_open_another(const struct lq_management *management,
 struct lq_diags *lq_management_tell(struct lq_management *management,
                                     struct lq_diags *diags);
 
+/*
+ * Until lq_management_release(), sends requests to one of the `nodes` only, and
+ * ends them at `deadline` if the run has more time. Without `nodes`, `node` is
+ * 0.
+ */
+void lq_management_confine(struct lq_management *management, size_t node,
+                           uint64_t deadline);
+void lq_management_release(struct lq_management *management);
+
 /* Names another virtual host in messages from now on. */
 void lq_management_set_vhost(struct lq_management *management,
                              const char *vhost);
@@ -151,6 +160,13 @@ enum lq_status lq_management_pass(struct lq_management *management,
                                   const char *path,
                                   const struct lilyq_sink *sink,
                                   struct lq_response *out) LQ_CHECK;
+
+/*
+ * To be called between a first request and a large answer. Stops asking for
+ * compression if the broker is on this machine, where that costs more time than
+ * it saves. May time a small request; returns as lq_management_get().
+ */
+enum lq_status lq_management_tune(struct lq_management *management) LQ_CHECK;
 
 /*
  * Sends a GET without waiting for its answer, so that the broker can work on it

@@ -31,7 +31,8 @@ static uint64_t pause_millis(const struct lq_management *management,
 
 /*
  * An API that has never answered gets the time of a connection attempt. One
- * that has gets the time of an answer, since a run may be half done.
+ * that has gets the time of an answer, since a run may be half done. The run
+ * does not depend on a confined request.
  */
 static bool has_time(const struct lq_management *management,
                      const struct lq_http_retry *retry, uint64_t next)
@@ -40,7 +41,7 @@ static bool has_time(const struct lq_management *management,
 
     return next < management->deadline &&
            next - retry->begun < peer->answer_timeout_millis &&
-           (management->answered ||
+           ((management->answered && !management->is_confined) ||
             lq_now_millis() - retry->begun < peer->connect_timeout_millis);
 }
 

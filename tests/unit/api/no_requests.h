@@ -34,22 +34,19 @@ enum lq_status lq_live_ask_types(struct lq_management *management,
     return LQ_OK;
 }
 
-enum lq_status lq_cluster_warn(const struct lq_management_settings *settings,
-                               const struct lq_topology *plan,
-                               const char *vhost, struct lq_diags *diags)
+enum lq_status lq_cluster_check(struct lq_client *client,
+                                const struct lq_topology *plan,
+                                const char *vhost)
 {
-    (void)settings;
+    (void)client;
     (void)plan;
     (void)vhost;
-    (void)diags;
     return LQ_OK;
 }
 
-void lq_cluster_skip_minority(const struct lq_management_settings *settings,
-                              struct lq_diags *diags)
+void lq_cluster_skip_minority(struct lq_client *client)
 {
-    (void)settings;
-    (void)diags;
+    (void)client;
 }
 
 enum lq_status lq_check_broker(struct lq_client *client)
