@@ -11,8 +11,8 @@ RELEASE_TREE := $(BUILD)/release-$(LAST_RELEASE)
 .PHONY: bench bench-build bench-instructions bench-plan bench-broker
 
 # The names are those of tests/bench/all.
-PLAN_BENCHMARKS := plan lint
-BROKER_BENCHMARKS := migrate mcp list definitions replay broker
+PLAN_BENCHMARKS := plan lint growth
+BROKER_BENCHMARKS := migrate management mcp list definitions replay broker
 run_benchmarks = MAKE='$(MAKE)' BENCH_RUNS=$(BENCH_RUNS) BENCH_BROKER_RUNS=$(BENCH_BROKER_RUNS) \
 	tests/bench/all $(BUILD)
 

@@ -1,11 +1,12 @@
 """Times migrations, each beside its baseline. The limits are those for RabbitMQ 4.2.
 
 A goal is what lilyq should reach. A limit guards against a slowdown. Exits with 1 if a
-figure is over its limit. Arguments choose among the parts: backlog, empty and many.
+figure is over its limit. Arguments choose among the parts: backlog, sync, empty and many.
 """
 
 import json
 import os
+import statistics
 import subprocess
 import sys
 import time
@@ -40,8 +41,8 @@ def run(test: Fixture, command: str, text: str) -> tuple[float, float]:
     user, port, api_port = (broker.setting(name) for name in ("USER", "PORT", "API_PORT"))
     start = time.monotonic()
     subprocess.run(
-        ["/usr/bin/time", "-o", peak, "-f", "%M", os.environ["LILYQ"], command, "-q", file,
-         "--url", f"amqp://{user}@{broker.HOST}:{port}/{test.vhost.name}",
+        ["/usr/bin/time", "-o", peak, "-f", "%M", os.environ["LILYQ"], *command.split(), "-q",
+         file, "--url", f"amqp://{user}@{broker.HOST}:{port}/{test.vhost.name}",
          "--management-url", f"http://{broker.HOST}:{api_port}"],
         env={**os.environ, "LILYQ_PASSWORD": broker.setting("PASSWORD")},
         stdout=subprocess.DEVNULL, check=True)
@@ -61,12 +62,12 @@ def fill(test: Fixture, names: list[str], messages: int, keys: int, queue_type: 
 
 
 def migrate(queues: int, messages: int, keys: int = 1, old: str = "classic",
-            new: str = "quorum") -> tuple[float, float]:
+            new: str = "quorum", command: str = "migrate") -> tuple[float, float]:
     """Return the seconds and peak MiB of a migration, which must keep every message."""
     names = [f"jobs{number}" for number in range(queues)]
     with fixture() as test:
         fill(test, names, messages, keys, old)
-        figures = run(test, "migrate", definitions(names, new, revision=2))
+        figures = run(test, command, definitions(names, new, revision=2))
         queues_now = test.vhost.topology().queues
         assert queues_now == dict.fromkeys(names, {"x-queue-type": new, "revision": 2}), queues_now
         assert all(test.take(name) == list(range(messages)) for name in names)
@@ -133,6 +134,14 @@ def backlog() -> Iterator[bool]:
         yield report(f"{name}, MiB", mebibytes, 50, 50)
 
 
+def sync() -> Iterator[bool]:
+    """Compare sync with migrate for a long queue: the medians of three runs in turns."""
+    rounds = [[migrate(1, BACKLOG, command=command)[0] for command in ("sync --yes", "migrate")]
+              for _ in range(3)]
+    synced, migrated = (statistics.median(column) for column in zip(*rounds))
+    yield compare(f"{BACKLOG} messages, sync to migrate", synced, migrated, 1.15, 1.15)
+
+
 def empty() -> Iterator[bool]:
     """Time the whole run for an empty queue: its consumers are stopped for that long."""
     for old, limit in ("classic", 8), ("quorum", 14):
@@ -151,7 +160,7 @@ def many() -> Iterator[bool]:
 
 def main() -> bool:
     """Measure the chosen parts, or all; return whether a figure is over its limit."""
-    parts = {part.__name__: part for part in (backlog, empty, many)}
+    parts = {part.__name__: part for part in (backlog, sync, empty, many)}
     chosen = [parts[name] for name in sys.argv[1:] or parts]
     print(f"{'':60} {'figure':>7} {'goal':>5} {'limit':>5}")
     return any([over for part in chosen for over in part()])
