@@ -40,7 +40,7 @@ void lilyq_set_steps_check(
 }
 
 /* Reads the earlier plan of the options, or else that of the saved steps. */
-static enum lq_status read_against(struct lilyq *run, struct lq_run *job)
+static enum lq_status read_against(struct lilyq *run, struct lq_steps_run *job)
 {
     const json_t *const saved =
         job->saved ? lq_json_optional(job->saved->document, "against") : NULL;
@@ -61,7 +61,7 @@ static enum lq_status read_against(struct lilyq *run, struct lq_run *job)
 }
 
 /* Reads what the options of the call and of the run name, for the planners. */
-static enum lq_status read_request(struct lilyq *run, struct lq_run *job,
+static enum lq_status read_request(struct lilyq *run, struct lq_steps_run *job,
                                    struct lq_saved_steps *saved)
 {
     enum lq_status status = LQ_OK;
@@ -124,7 +124,7 @@ static enum lilyq_status publish(struct lilyq *run, size_t since, size_t own,
 
 /* Plans a job that has its planners, lets the caller agree, and takes it. */
 static enum lilyq_status run_steps(struct lilyq *run, const char *command,
-                                   struct lq_run *job,
+                                   struct lq_steps_run *job,
                                    struct lilyq_steps_report *out)
 {
     static const struct lilyq_steps_options no_options;
@@ -192,7 +192,7 @@ enum lilyq_status lilyq_migrate(struct lilyq *run,
                                 struct lilyq_steps_report *out)
 {
     struct lq_migrate_request migrate = {.syncs = false};
-    struct lq_run job = {.wanted = run->wanted,
+    struct lq_steps_run job = {.wanted = run->wanted,
                          .connection = connection,
                          .options = options,
                          .hooks = hooks,
@@ -211,7 +211,7 @@ enum lilyq_status lilyq_prune(struct lilyq *run,
 {
     const struct lq_prune_case prune = prune_case(
         run, options, lq_option_number(run, LILYQ_OPTION_PRUNE_ONLY));
-    struct lq_run job = {.wanted = run->wanted,
+    struct lq_steps_run job = {.wanted = run->wanted,
                          .connection = connection,
                          .options = options,
                          .hooks = hooks,
@@ -239,7 +239,7 @@ enum lilyq_status lilyq_sync(struct lilyq *run,
         lq_session_apply_request(run, connection, &applied, hooks);
     struct lq_migrate_request migrate = {.syncs = true,
                                          .dropped = &apply.dropped};
-    struct lq_run job = {.wanted = run->wanted,
+    struct lq_steps_run job = {.wanted = run->wanted,
                          .connection = connection,
                          .options = options,
                          .hooks = hooks,

@@ -9,12 +9,17 @@
 
 #define CHANGED "something has changed since '%s' was saved: "
 
-/* Members that may change without changing what a step does. */
-static bool is_remark(const char *key)
+/* Deletes the members that may change without changing what a step does. */
+static void drop_remarks(const json_t *steps)
 {
-    return lq_str_equal(key, "messages") || lq_str_equal(key, "least_millis") ||
-           lq_str_equal(key, "why") || lq_str_equal(key, "precondition") ||
-           lq_str_equal(key, "on_failure");
+    static const char *const keys[] = {"messages",     "least_millis", "why",
+                                       "precondition", "on_failure",   NULL};
+
+    for (size_t i = 0; i < json_array_size(steps); ++i) {
+        for (const char *const *key = keys; *key; ++key) {
+            (void)json_object_del(json_array_get(steps, i), *key);
+        }
+    }
 }
 
 /* The first member of `b` that `a` has otherwise; NULL: none. */
@@ -25,8 +30,7 @@ static const char *first_difference(const json_t *a, json_t *b)
         const char *const key = json_object_iter_key(at);
 
         /* steps that earlier releases saved lack the member "exchange" */
-        if (!is_remark(key) &&
-            (!lq_str_equal(key, "exchange") || json_object_get(a, key)) &&
+        if ((!lq_str_equal(key, "exchange") || json_object_get(a, key)) &&
             !json_equal(json_object_get(a, key), json_object_iter_value(at))) {
             return key;
         }
@@ -107,6 +111,8 @@ static json_t *find_namesake(const json_t *steps, size_t first,
 static enum lq_status compare(struct lq_json_check *check, json_t *saved,
                               const json_t *present, bool allows_fewer)
 {
+    drop_remarks(saved);
+    drop_remarks(present);
     for (size_t i = 0; i < json_array_size(present) ||
                        (!allows_fewer && i < json_array_size(saved));
          ++i) {

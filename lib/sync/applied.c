@@ -87,7 +87,7 @@ static void list_topology(const struct write_list *list,
     }
 }
 
-void lq_list_applied(const struct lq_run *run, struct lq_steps *out)
+void lq_list_applied(const struct lq_steps_run *run, struct lq_steps *out)
 {
     const struct lq_vhost *vhost = &run->wanted.first;
     const struct write_list all = {.arena = run->diags->arena, .steps = out};

@@ -18,7 +18,8 @@ static struct lq_step deletion_of(const struct lq_finding *finding,
 }
 
 /* Lists what differs in a vhost once all steps are taken. */
-static void list_differences(struct lq_run *run, const struct lq_vhost *vhost)
+static void list_differences(struct lq_steps_run *run,
+                             const struct lq_vhost *vhost)
 {
     struct lq_arena *const arena = run->diags->arena;
     struct lq_live after = *lq_run_reading(run, vhost);
@@ -52,7 +53,7 @@ static void list_differences(struct lq_run *run, const struct lq_vhost *vhost)
 
 /* Passes on what diff would suggest, unless the run renames one of the queues.
  */
-static void warn_of_renames(const struct lq_run *run)
+static void warn_of_renames(const struct lq_steps_run *run)
 {
     const struct lq_steps *const steps = &run->plan.steps;
     const struct lq_diff *const diff = &run->drift->diff;
@@ -72,7 +73,7 @@ static void warn_of_renames(const struct lq_run *run)
     }
 }
 
-void lq_run_list_left(struct lq_run *run)
+void lq_run_list_left(struct lq_steps_run *run)
 {
     struct lq_arena *const arena = run->diags->arena;
 
@@ -101,7 +102,7 @@ void lq_run_list_left(struct lq_run *run)
     }
 }
 
-size_t lq_run_count_drift(const struct lq_run *run)
+size_t lq_run_count_drift(const struct lq_steps_run *run)
 {
     const struct lq_diff *const diff = &run->drift->diff;
     struct lq_arena *const arena = run->diags->arena;

@@ -15,7 +15,7 @@
 
 /* Narrows the plan of a single vhost to the names that the caller has chosen.
  */
-static enum lq_status choose(struct lq_run *run)
+static enum lq_status choose(struct lq_steps_run *run)
 {
     struct lq_vhost *const vhost = &run->wanted.first;
     const char *const *const names =
@@ -49,7 +49,7 @@ static enum lq_status choose(struct lq_run *run)
     return lq_choose(vhost->all, names, run->diags, &vhost->plan);
 }
 
-enum lq_status lq_run_compare(const struct lq_run *run)
+enum lq_status lq_run_compare(const struct lq_steps_run *run)
 {
     const struct lq_diags before = *run->diags;
     const enum lq_status status =
@@ -63,7 +63,7 @@ enum lq_status lq_run_compare(const struct lq_run *run)
 }
 
 /* Reads each vhost once for both the comparison and apply, and compares. */
-static enum lq_status read_and_compare(struct lq_run *run)
+static enum lq_status read_and_compare(struct lq_steps_run *run)
 {
     struct lq_survey *const survey = &run->survey;
     struct lq_change_plan *const plan = &run->plan;
@@ -97,11 +97,11 @@ static enum lq_status read_and_compare(struct lq_run *run)
 }
 
 /* Adds a part, and turns the client to its vhost. NULL when out of memory. */
-static struct lq_part *add_part(struct lq_run *run,
-                                const struct lq_vhost *vhost)
+static struct lq_run_part *add_part(struct lq_steps_run *run,
+                                    const struct lq_vhost *vhost)
 {
     struct lq_arena *const arena = run->diags->arena;
-    struct lq_part *const part = lq_alloc(arena, sizeof(*part));
+    struct lq_run_part *const part = lq_alloc(arena, sizeof(*part));
 
     if (!part || !lq_array_add(&run->parts, &part, arena)) {
         return NULL;
@@ -119,7 +119,8 @@ static struct lq_part *add_part(struct lq_run *run,
 }
 
 /* Reads a part's vhost with the figures of its queues. */
-static enum lq_status read_part(struct lq_run *run, struct lq_part *part)
+static enum lq_status read_part(struct lq_steps_run *run,
+                                struct lq_run_part *part)
 {
     const enum lq_status status = lq_session_survey(&part->session);
 
@@ -131,7 +132,8 @@ static enum lq_status read_part(struct lq_run *run, struct lq_part *part)
 }
 
 /* Connects over AMQP, and proves that both URLs lead to one broker. */
-static enum lq_status connect_part(struct lq_run *run, struct lq_part *part)
+static enum lq_status connect_part(struct lq_steps_run *run,
+                                   struct lq_run_part *part)
 {
     const struct lq_topology *const wanted = part->vhost.plan;
     struct lq_change_plan *const plan = &run->plan;
@@ -154,7 +156,8 @@ static enum lq_status connect_part(struct lq_run *run, struct lq_part *part)
     return status;
 }
 
-void lq_part_mark_steps(const struct lq_run *run, struct lq_part *part)
+void lq_part_mark_steps(const struct lq_steps_run *run,
+                        struct lq_run_part *part)
 {
     struct lq_step *const steps = part->steps.items.items;
 
@@ -169,8 +172,8 @@ void lq_part_mark_steps(const struct lq_run *run, struct lq_part *part)
  * Adds the steps of a part to the plan. Planning goes on after a refusal, so
  * that one run gives all reasons.
  */
-static enum lq_status add_steps(struct lq_run *run, struct lq_part *part,
-                                enum lq_status status)
+static enum lq_status add_steps(struct lq_steps_run *run,
+                                struct lq_run_part *part, enum lq_status status)
 {
     struct lq_session *const session = &part->session;
 
@@ -192,12 +195,12 @@ static enum lq_status add_steps(struct lq_run *run, struct lq_part *part,
     return status;
 }
 
-static enum lq_status plan_migration(struct lq_run *run,
+static enum lq_status plan_migration(struct lq_steps_run *run,
                                      const struct lq_vhost *vhost)
 {
     struct lq_migrate_job *const job =
         lq_alloc(run->diags->arena, sizeof(*job));
-    struct lq_part *const part = add_part(run, vhost);
+    struct lq_run_part *const part = add_part(run, vhost);
     enum lq_status status = job && part ? read_part(run, part) : LQ_NOMEM;
 
     status = status == LQ_OK ? connect_part(run, part) : status;
@@ -224,7 +227,8 @@ static enum lq_status plan_migration(struct lq_run *run,
 }
 
 /* Whether a queue of a vhost is to be renamed, or the user is told why not. */
-static bool has_rename(const struct lq_run *run, const struct lq_vhost *vhost)
+static bool has_rename(const struct lq_steps_run *run,
+                       const struct lq_vhost *vhost)
 {
     const struct lq_array *const renames = &run->migrate->renames;
     bool found = false;
@@ -239,7 +243,7 @@ static bool has_rename(const struct lq_run *run, const struct lq_vhost *vhost)
 
 /* Plans a migration for each vhost in which apply alone cannot end the drift.
  */
-static enum lq_status plan_migrations(struct lq_run *run)
+static enum lq_status plan_migrations(struct lq_steps_run *run)
 {
     const struct lq_diff *const diff = &run->drift->diff;
     struct lq_map in_conflict = {.arena = run->diags->arena};
@@ -265,7 +269,7 @@ static enum lq_status plan_migrations(struct lq_run *run)
 }
 
 /* Plans the records, and the topologies that need no migration. */
-static enum lq_status plan_apply(struct lq_run *run)
+static enum lq_status plan_apply(struct lq_steps_run *run)
 {
     struct lq_steps *const steps = &run->plan.steps;
     const size_t earlier = steps->items.count;
@@ -295,7 +299,8 @@ static bool is_tidy(struct lq_prune_case about, struct lq_arena *arena)
            steps.items.count + unheard.items.count == 0;
 }
 
-enum lq_status lq_plan_deletions(struct lq_run *run, struct lq_part *part,
+enum lq_status lq_plan_deletions(struct lq_steps_run *run,
+                                 struct lq_run_part *part,
                                  const struct lq_steps *earlier)
 {
     struct lq_session *const session = &part->session;
@@ -338,11 +343,11 @@ enum lq_status lq_plan_deletions(struct lq_run *run, struct lq_part *part,
 }
 
 /* Adds the deletions in a vhost or, for a zeroed pair, among the records. */
-static enum lq_status add_deletions(struct lq_run *run,
+static enum lq_status add_deletions(struct lq_steps_run *run,
                                     const struct lq_vhost_pair *pair)
 {
     const struct lq_vhost *const vhost = &pair->now;
-    struct lq_part *const part = add_part(run, vhost);
+    struct lq_run_part *const part = add_part(run, vhost);
 
     if (!part) {
         return LQ_NOMEM;
@@ -361,7 +366,7 @@ static enum lq_status add_deletions(struct lq_run *run,
 }
 
 /* Records go first, while their backlogs are as they were counted. */
-static enum lq_status plan_prune(struct lq_run *run)
+static enum lq_status plan_prune(struct lq_steps_run *run)
 {
     const struct lq_earlier *const against = run->plan.against;
     struct lq_array pairs;
@@ -401,7 +406,7 @@ static enum lq_status plan_prune(struct lq_run *run)
  * Whether a sync may find something to delete. A migration may bring bindings
  * that the files lack: those of a renamed queue, or of a backup exchange.
  */
-static bool may_prune(const struct lq_run *run)
+static bool may_prune(const struct lq_steps_run *run)
 {
     const struct lq_steps *const steps = &run->plan.steps;
     bool may = run->drift->diff.counts[LILYQ_UNEXPECTED] > 0 ||
@@ -415,7 +420,7 @@ static bool may_prune(const struct lq_run *run)
 }
 
 /* Completes a plan that has its steps: its changes, warnings and figures. */
-static void describe(struct lq_run *run, size_t first_diag)
+static void describe(struct lq_steps_run *run, size_t first_diag)
 {
     struct lq_change_plan *const plan = &run->plan;
     struct lq_arena *const arena = run->diags->arena;
@@ -451,7 +456,7 @@ static void describe(struct lq_run *run, size_t first_diag)
  * A sync agrees to changes, whichever steps they take by now. The other
  * commands, and files that have no changes, agree to the very steps.
  */
-static enum lq_status match_saved(const struct lq_run *run)
+static enum lq_status match_saved(const struct lq_steps_run *run)
 {
     const struct lq_saved_steps *const saved = run->saved;
     struct lq_buffer current = {.arena = run->diags->arena};
@@ -477,12 +482,12 @@ static enum lq_status match_saved(const struct lq_run *run)
  * in their vhosts: a shovel that apply starts needs its queues as planned.
  * Deletions come last, when the successors of what they delete are in service.
  */
-enum lq_status lq_run_plan(struct lq_run *run)
+enum lq_status lq_run_plan(struct lq_steps_run *run)
 {
     const size_t first_diag = run->diags->items.count;
     enum lq_status status = choose(run);
 
-    lq_array_init(&run->parts, sizeof(struct lq_part *));
+    lq_array_init(&run->parts, sizeof(struct lq_run_part *));
     lq_map_init(&run->migrated, run->diags->arena);
     if (status == LQ_OK && !run->wanted.records &&
         !lq_has_management(run->connection)) {

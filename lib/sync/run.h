@@ -15,7 +15,7 @@
 
 /* The migration of a vhost, or the deletions in a vhost or among the records.
  */
-struct lq_part {
+struct lq_run_part {
     struct lq_vhost vhost; /* zeroed for the records */
     struct lq_session session;
     struct lq_private_copy copy; /* of the session */
@@ -29,7 +29,7 @@ struct lq_part {
     struct lq_steps kept; /* as in `about` */
 };
 
-struct lq_run {
+struct lq_steps_run {
     /* Set by the caller, who zeroes the rest. */
     struct lq_wanted wanted; /* with a plan */
     const struct lilyq_connection *connection;
@@ -51,7 +51,7 @@ struct lq_run {
     struct lq_change_plan plan;
     /* Private to this folder. */
     struct lq_survey survey; /* its client serves the whole run */
-    struct lq_array parts;   /* struct lq_part *, migrations first */
+    struct lq_array parts;   /* struct lq_run_part *, migrations first */
     struct lq_map migrated;  /* as in struct lq_apply_request */
     struct lq_apply_run *applying;
     struct lq_apply_report applied;
@@ -64,23 +64,25 @@ struct lq_run {
  * plan.c: connects, reads, plans and checks, and compares with the saved steps.
  * Writes nothing. Refused steps are in the plan too. Returns as lilyq_sync().
  */
-enum lq_status lq_run_plan(struct lq_run *run) LQ_CHECK;
+enum lq_status lq_run_plan(struct lq_steps_run *run) LQ_CHECK;
 
 /* take.c: takes the steps of such a plan; a sync then compares again. */
-enum lq_status lq_run_take(struct lq_run *run) LQ_CHECK;
+enum lq_status lq_run_take(struct lq_steps_run *run) LQ_CHECK;
 
 /* take.c: disconnects, and completes the report. Returns the final status. */
-enum lq_status lq_run_end(struct lq_run *run, enum lq_status status) LQ_CHECK;
+enum lq_status lq_run_end(struct lq_steps_run *run,
+                          enum lq_status status) LQ_CHECK;
 
 /* The rest is shared by the files of this folder. */
 
-static inline struct lq_part *lq_part_at(const struct lq_run *run, size_t index)
+static inline struct lq_run_part *lq_part_at(const struct lq_steps_run *run,
+                                             size_t index)
 {
-    return ((struct lq_part **)run->parts.items)[index];
+    return ((struct lq_run_part **)run->parts.items)[index];
 }
 
 /* Who holds the locks of a run; NULL: it takes none. */
-static inline const char *lq_run_holder(const struct lq_run *run)
+static inline const char *lq_run_holder(const struct lq_steps_run *run)
 {
     const char *const actor = run->options->actor;
 
@@ -88,31 +90,33 @@ static inline const char *lq_run_holder(const struct lq_run *run)
 }
 
 /* What a sync has read of a wanted vhost, until its first write. */
-static inline const struct lq_live *lq_run_reading(const struct lq_run *run,
-                                                   const struct lq_vhost *vhost)
+static inline const struct lq_live *
+lq_run_reading(const struct lq_steps_run *run, const struct lq_vhost *vhost)
 {
     return lq_map_get(&run->survey.readings,
                       vhost->name ? vhost->name : run->survey.home);
 }
 
 /* plan.c: finds the steps of a part that deletes, once `earlier` are taken. */
-enum lq_status lq_plan_deletions(struct lq_run *run, struct lq_part *part,
+enum lq_status lq_plan_deletions(struct lq_steps_run *run,
+                                 struct lq_run_part *part,
                                  const struct lq_steps *earlier) LQ_CHECK;
 
 /* plan.c: marks the steps of a part with its vhost and what else they share. */
-void lq_part_mark_steps(const struct lq_run *run, struct lq_part *part);
+void lq_part_mark_steps(const struct lq_steps_run *run,
+                        struct lq_run_part *part);
 
 /* plan.c: compares the broker with the files, into `drift`. */
-enum lq_status lq_run_compare(const struct lq_run *run) LQ_CHECK;
+enum lq_status lq_run_compare(const struct lq_steps_run *run) LQ_CHECK;
 
 /* applied.c: appends the writes that apply has left to do, as steps. */
-void lq_list_applied(const struct lq_run *run, struct lq_steps *out);
+void lq_list_applied(const struct lq_steps_run *run, struct lq_steps *out);
 
 /* left.c: adds to the plan what it leaves behind, and warns of likely renames.
  */
-void lq_run_list_left(struct lq_run *run);
+void lq_run_list_left(struct lq_steps_run *run);
 
 /* left.c: counts the findings of `drift`, and the other objects that stayed. */
-size_t lq_run_count_drift(const struct lq_run *run);
+size_t lq_run_count_drift(const struct lq_steps_run *run);
 
 #endif

@@ -13,13 +13,14 @@
 
 #define POLL_MILLIS 1000
 
-static bool has_written(const struct lq_run *run)
+static bool has_written(const struct lq_steps_run *run)
 {
     return run->plan.report.ending == LILYQ_STEPS_PARTLY;
 }
 
 /* Takes the steps of a part in its vhost, and adds them to the report. */
-static enum lq_status execute(struct lq_run *run, struct lq_part *part,
+static enum lq_status execute(struct lq_steps_run *run,
+                              struct lq_run_part *part,
                               struct lq_execution *execution)
 {
     struct lilyq_steps_report *const report = &run->plan.report;
@@ -36,7 +37,8 @@ static enum lq_status execute(struct lq_run *run, struct lq_part *part,
     return status;
 }
 
-static enum lq_status take_migration(struct lq_run *run, struct lq_part *part)
+static enum lq_status take_migration(struct lq_steps_run *run,
+                                     struct lq_run_part *part)
 {
     struct lq_execution execution = {.done = 0};
     enum lq_status status =
@@ -65,7 +67,7 @@ static enum lq_status take_migration(struct lq_run *run, struct lq_part *part)
     return status;
 }
 
-static enum lq_status take_apply(struct lq_run *run)
+static enum lq_status take_apply(struct lq_steps_run *run)
 {
     struct lq_steps rest = {.items.item_size = sizeof(struct lq_step)};
     enum lq_status status =
@@ -84,7 +86,8 @@ static enum lq_status take_apply(struct lq_run *run)
  * Checks the deletions of a part against the broker as it is by now, and leaves
  * out those that a message has come to need.
  */
-static enum lq_status check_deletions(struct lq_run *run, struct lq_part *part)
+static enum lq_status check_deletions(struct lq_steps_run *run,
+                                      struct lq_run_part *part)
 {
     static const struct lq_steps none;
     struct lq_arena *const arena = run->diags->arena;
@@ -113,7 +116,8 @@ static enum lq_status check_deletions(struct lq_run *run, struct lq_part *part)
     return status;
 }
 
-static enum lq_status take_deletions(struct lq_run *run, struct lq_part *part)
+static enum lq_status take_deletions(struct lq_steps_run *run,
+                                     struct lq_run_part *part)
 {
     struct lq_session *const session = &part->session;
     struct lq_execution execution = {.done = 0};
@@ -139,12 +143,12 @@ static enum lq_status take_deletions(struct lq_run *run, struct lq_part *part)
 }
 
 /* Takes the parts that migrate, or else those that delete. */
-static enum lq_status take_parts(struct lq_run *run, bool migrations)
+static enum lq_status take_parts(struct lq_steps_run *run, bool migrations)
 {
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < run->parts.count && status == LQ_OK; ++i) {
-        struct lq_part *const part = lq_part_at(run, i);
+        struct lq_run_part *const part = lq_part_at(run, i);
 
         if ((part->migration != NULL) == migrations &&
             part->steps.items.count > 0) {
@@ -160,7 +164,7 @@ static enum lq_status take_parts(struct lq_run *run, bool migrations)
 }
 
 /* Behind a load balancer, the next answer may come from a node that lags. */
-static enum lq_status compare_again(struct lq_run *run)
+static enum lq_status compare_again(struct lq_steps_run *run)
 {
     const uint64_t until = lq_now_millis() + LQ_STEP_LAG_MILLIS;
 
@@ -176,7 +180,7 @@ static enum lq_status compare_again(struct lq_run *run)
     }
 }
 
-enum lq_status lq_run_take(struct lq_run *run)
+enum lq_status lq_run_take(struct lq_steps_run *run)
 {
     enum lq_status status = LQ_OK;
 
@@ -197,7 +201,7 @@ enum lq_status lq_run_take(struct lq_run *run)
     return status == LQ_INVALID && has_written(run) ? LQ_REFUSED : status;
 }
 
-enum lq_status lq_run_end(struct lq_run *run, enum lq_status status)
+enum lq_status lq_run_end(struct lq_steps_run *run, enum lq_status status)
 {
     struct lq_change_plan *const plan = &run->plan;
     struct lilyq_steps_report *const report = &plan->report;
@@ -215,7 +219,7 @@ enum lq_status lq_run_end(struct lq_run *run, enum lq_status status)
     }
     lq_array_init(&plan->copies, sizeof(struct lq_queue_copy *));
     for (size_t i = 0; i < run->parts.count; ++i) {
-        struct lq_part *const part = lq_part_at(run, i);
+        struct lq_run_part *const part = lq_part_at(run, i);
 
         lq_session_close(&part->session);
         lq_private_copy_end(&part->copy, part->session.connection.vhost,

@@ -28,7 +28,7 @@ refuses() {
 refuses "give its URL with '--management-url'"
 refuses "give its URL with '--management-url'" --dry-run -o json
 refuses "'--drain-timeout' must be" --drain-timeout soon
-refuses "'--output' must be text or json, not 'tree'" -o tree
+refuses "'--output' must be text, json or markdown, not 'tree'" -o tree
 refuses 'nobody can confirm without a terminal' --confirm
 refuses "needs '--policies'" --priority 1
 printf '[broker]\nconfirm = yes\n' | cat - lilyq.ini >confirm.ini

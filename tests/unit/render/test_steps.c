@@ -198,7 +198,9 @@ static void sums_up_each_risk_that_applies_once(void **state)
     assert_string_equal(
         strstr(render(*state, &migration, SUMMARY), "What to know"),
         "What to know\n"
-        "  ! there must be no consumers until everything is done: queue 'q'\n"
+        "  ! there must be no consumers until everything is done: 2 queues, "
+        "'q.dlq.v2'\n"
+        "    and 'q'\n"
         "  ! clients that declare the old arguments fail with 406 "
         "PRECONDITION_FAILED\n"
         "  ! a message is duplicated if it arrives while the bindings are "
