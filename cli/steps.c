@@ -27,8 +27,7 @@ static const struct option_row steps_option = {
     .name = "steps",
     .kind = OPTION_INPUT_FILE,
     .metavar = "FILE",
-    .help = "do nothing unless the steps are still in this file, which a "
-            "dry run with '--output json' printed"};
+    .help = "do only what this file lists, with its options; a dry run with '--output json' prints it"};
 static const struct option_row drain_option = {
     .name = "drain-timeout",
     .metavar = "DURATION",

@@ -5,6 +5,7 @@ Only the URLs in a command are changed, so that they lead to the test's broker.
 
 import json
 import os
+import pathlib
 import pty
 import re
 import shlex
@@ -94,11 +95,14 @@ class Reader:
         own = {name: broker.setting("PASSWORD") if "secrets." in value else self.localized(value)
                for name, value in variables.items()}
         assert "LILYQ_URL" in own, "the step would connect to the default broker"
+        summary = pathlib.Path(self.shop.directory, "summary.md")
+        summary.write_text("")
+        own["GITHUB_STEP_SUMMARY"] = str(summary)
         process = broker.Process(["bash", "-ec", script], cwd=self.shop.directory,
                                  env=os.environ | own, stdin=subprocess.DEVNULL,
                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         output = process.communicate()[0]
-        return process.returncode, output
+        return process.returncode, output + summary.read_text()
 
     def prepare(self, script):
         """Run a script that the documents take for granted."""
@@ -190,11 +194,11 @@ def the_readme_for_entries(shop):
 def deploy_by_pipeline(reader, change):
     """Deploy the file, then `change` it and deploy again; each must end in sync."""
     heading, merged = "CONTINUOUS INTEGRATION", slice(2, None)
-    reader.follow(heading, DONE, (0, "drift"), DONE, IN_SYNC)
+    reader.follow(heading, DONE, (0, "### lilyq diff: "), DONE, (0, "**Changes**"), IN_SYNC)
     change()
     reader.follow("Check for drift each night", (3, "::error"))
-    reader.follow(heading, DONE, (0, "drift"), DONE, IN_SYNC)
-    reader.follow(heading, DONE, IN_SYNC, part=merged)
+    reader.follow(heading, DONE, (0, "### lilyq diff: "), DONE, (0, "**Changes**"), IN_SYNC)
+    reader.follow(heading, DONE, (0, "sync: nothing to do"), IN_SYNC, part=merged)
     reader.follow("A deployment that only adds", DONE, DONE)
     reader.follow("Check for drift each night", DONE)
 

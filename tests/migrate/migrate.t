@@ -44,10 +44,13 @@ migrate -n new.ini
 exits 3 'a dry run finds something to do'
 has "$out" "declare queue 'orders.retry.v2.4000ms'" 'such as a bucket that is missing'
 has "$out" "~ replace queue 'orders'
-    x-max-length is 1000 there, plan says 91000
+    x-max-length: 1000 -> 91000
+    x-max-length-bytes: 1000000 -> 91000000
+    x-single-active-consumer: true -> not set
     move 20 messages through a temporary queue; keep 1 binding
-~ replace 2 buckets of 'orders'" 'and the queues that differ'
-has "$out" "there must be no consumers until everything is done: queue 'orders'" \
+~ replace queue 'orders.retry.v2.1000ms'" 'and the queues that differ'
+has "$out" "there must be no consumers until everything is done: 2 queues,
+    'orders.dlq.v2' and 'orders'" \
     'and says what to know'
 hasnt "$err" 'at least' 'but promises no time'
 migrate -n -v new.ini
