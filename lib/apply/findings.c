@@ -311,6 +311,44 @@ static void warn_default_type(const struct lq_job *job)
                lq_finding_advice(finding));
 }
 
+/* Whether the broker has a queue, or does not deny that. */
+static bool may_have_queue(const struct lq_job *job, const char *name)
+{
+    const struct lq_queue queue = {.name = name};
+    const struct lq_request request = {LQ_CHECK_QUEUE, {.queue = &queue}};
+    struct lq_stages stages = {.broker = job->stages.broker,
+                               .diags = job->stages.diags,
+                               .hooks = {.stop = job->stages.hooks.stop,
+                                         .data = job->stages.hooks.data}};
+    struct lq_answer answer = {.kind = LQ_UNSENT};
+
+    if (job->options->live) {
+        return lq_live_queue(job->options->live, name);
+    }
+    if (lq_stages_reserve(&stages, 1) == LQ_OK) {
+        lq_stages_add(&stages, request, &answer);
+        lq_arena_note(stages.diags->arena, lq_stages_run(&stages, false));
+    }
+    return lq_reason_of(&request, &answer) != LQ_REASON_MISSING;
+}
+
+/* Apply declares a renamed queue beside the old one. */
+static void warn_former_names(const struct lq_job *job)
+{
+    for (size_t i = 0; !job->options->is_migrated && i < job->plan->queue_count;
+         ++i) {
+        const struct lq_queue *const queue = &job->plan->queues[i];
+
+        if (queue->renamed_from && may_have_queue(job, queue->renamed_from)) {
+            lq_warning(
+                job->stages.diags, queue->place,
+                "queue '%s' keeps its messages and bindings, as apply does not "
+                "rename it to '%s': use 'lilyq sync' or 'lilyq migrate'",
+                queue->renamed_from, queue->name);
+        }
+    }
+}
+
 enum lq_status lq_job_compare(struct lq_job *job)
 {
     const enum lq_status status =
@@ -318,6 +356,7 @@ enum lq_status lq_job_compare(struct lq_job *job)
 
     if (status == LQ_OK) {
         warn_default_type(job);
+        warn_former_names(job);
         lq_job_check_limits(job);
     }
     return status == LQ_OK && (job->conflict || job->failed) ? LQ_REFUSED

@@ -64,8 +64,14 @@ static void advise_on_queue(const struct lq_topology *plan,
         finding->declared
             ? finding->declared
             : lq_managed_queue(plan, lq_finding_planned_name(finding, arena));
+    /* the live queue of a rename has another name */
+    const char *const old_name = lq_str_equal_or_null(finding->field, "name") &&
+                                         queue && queue->renamed_from
+                                     ? queue->renamed_from
+                                     : lq_finding_planned_name(finding, arena);
     const struct lq_array found =
-        queue ? lq_replace_obstacles(query, queue) : (struct lq_array){0};
+        queue ? lq_rename_obstacles(query, queue, old_name, false)
+              : (struct lq_array){0};
     const struct lq_obstacle *const obstacles = found.items;
 
     for (size_t i = 0; i < found.count && !finding->irreplaceable; ++i) {

@@ -81,6 +81,23 @@ static bool is_all_planned(const struct lq_topology *plan,
            count_exchanges(live) == count_planned_exchanges(plan);
 }
 
+/* A renamed queue differs in its name for as long as the old queue exists. */
+static void add_former_names(const struct lq_topology *plan,
+                             const struct lq_live *live, struct lq_arena *arena,
+                             struct lq_diff *diff)
+{
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        const struct lq_queue *const queue = &plan->queues[i];
+
+        if (queue->renamed_from && lq_live_queue(live, queue->renamed_from)) {
+            lq_differ_add_field(
+                &(struct lq_differ){live, arena, diff, lq_about_queue(queue)},
+                LQ_QUEUE_PROPERTY_DIFFERENT, "name", lq_text_value(queue->name),
+                lq_text_value(queue->renamed_from));
+        }
+    }
+}
+
 enum lq_status lq_diff_complete(const struct lq_topology *plan,
                                 const struct lq_live *live,
                                 const struct lq_own_policies *own,
@@ -117,6 +134,7 @@ enum lq_status lq_diff_complete(const struct lq_topology *plan,
         lq_diff_default_type(plan, live, arena, diff);
     }
     lq_diff_unfinished(plan, live, arena, diff);
+    add_former_names(plan, live, arena, diff);
     lq_diff_notes(plan, live, arena, diff);
     return lq_diff_order(plan, arena, diff);
 }

@@ -421,6 +421,7 @@ static void note_queue_key(const struct lq_json_scan *scan,
 {
     static const char *const entries[] = {"exchange_name", "retention", NULL};
     static const char *const definitions[] = {"arguments", "vhost", NULL};
+    static const char *const names[] = {"name", "renamed_from", NULL};
     static const char *const shared[] = {"durable", "auto_delete", "type",
                                          NULL};
 
@@ -430,7 +431,7 @@ static void note_queue_key(const struct lq_json_scan *scan,
         seen->definitions = true;
     } else if (is_any_key(scan, shared)) {
         seen->shared = true;
-    } else if (!lq_json_scan_is_key(scan, "name")) {
+    } else if (!is_any_key(scan, names)) {
         seen->unknown = true;
     }
 }

@@ -215,6 +215,9 @@ static void check_queue(const struct object_check *check,
                         const struct lq_queue *queue)
 {
     check_name(check, "name", queue->name);
+    if (queue->renamed_from) {
+        check_name(check, "renamed_from", queue->renamed_from);
+    }
     if (check_table(check, queue->arguments, queue->argument_count)) {
         report(check,
                lq_queue_violations(lq_version_of(NULL), queue,

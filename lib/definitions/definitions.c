@@ -226,6 +226,9 @@ static void add_objects(const struct lq_definitions_input *input,
         lq_objects_check(objects, diags);
     }
     lq_objects_merge(objects, diags, plan);
+    if (!input->earlier) {
+        lq_check_former_names(plan, diags);
+    }
 }
 
 /* One virtual host among several. */

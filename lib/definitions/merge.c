@@ -101,6 +101,11 @@ static const char *queue_difference(const struct lq_queue *a,
     if (a->durable != b->durable) {
         return "durable";
     }
+    /* `plan -o definitions` prints the queue of an entry without it */
+    if (b->renamed_from &&
+        !lq_str_equal_or_null(a->renamed_from, b->renamed_from)) {
+        return "renamed_from";
+    }
     return a->auto_delete != b->auto_delete
                ? "auto_delete"
                : table_difference(a->arguments, a->argument_count, b->arguments,

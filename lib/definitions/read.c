@@ -28,11 +28,12 @@ enum { LIST_VHOSTS = LQ_OBJECT_KINDS, LIST_COUNT = COUNT_OF(lists) };
 
 /* The members of objects of any kind. The last are those of a saved plan. */
 static const char *const members[] = {
-    "name",           "vhost",     "arguments",   "durable",
-    "auto_delete",    "source",    "destination", "destination_type",
-    "routing_key",    "type",      "internal",    "exclusive",
-    "pattern",        "apply-to",  "priority",    "definition",
-    "properties_key", "ownership", "role",        "logical_queue"};
+    "name",           "vhost",        "arguments",   "durable",
+    "auto_delete",    "source",       "destination", "destination_type",
+    "routing_key",    "type",         "internal",    "exclusive",
+    "pattern",        "apply-to",     "priority",    "definition",
+    "properties_key", "renamed_from", "ownership",   "role",
+    "logical_queue"};
 
 /* A file while its elements come in. */
 struct file_reader {
@@ -110,6 +111,7 @@ static void read_queue(struct file_reader *reader, json_t *value,
 {
     struct lq_live_queue found = {0};
     const char *type = NULL;
+    const char *former = NULL;
 
     lq_read_queue(&reader->intake, value, &found);
     out->as.queue = lq_planned_queue_of(&found, reader->arena);
@@ -117,8 +119,15 @@ static void read_queue(struct file_reader *reader, json_t *value,
     if (is_external(value)) {
         out->as.queue.ownership = LQ_EXTERNAL;
     }
+    former =
+        lq_check_text_or(&reader->intake.check, value, "renamed_from", NULL);
     if (!lq_check_ok(&reader->intake.check)) {
         return;
+    }
+    if (former) {
+        out->as.queue.renamed_from = lq_strdup(reader->arena, former);
+        out->as.queue.renamed_line =
+            lq_json_scan_line(out->text, "renamed_from");
     }
     type = lq_queue_type_name(&out->as.queue);
     if (found.type && !strstr(found.type, type ? type : "classic")) {
@@ -177,6 +186,11 @@ static void check_members(struct file_reader *reader, json_t *value,
         const char *const key = json_object_iter_key(at);
         const char *meant = NULL;
 
+        if (object->kind != LQ_OBJECT_QUEUE &&
+            lq_str_equal(key, "renamed_from")) {
+            warn(reader, object, key,
+                 "'renamed_from' is ignored: only a queue can be renamed");
+        }
         if (index_of(key, members, COUNT_OF(members)) < COUNT_OF(members) ||
             lq_str_equal(key, "description")) {
             continue;

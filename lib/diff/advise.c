@@ -129,6 +129,14 @@ static const struct lq_topology *narrow(struct adviser *it)
     return part;
 }
 
+/* Whether a rename needs an option. Those of the file come first. */
+static bool suggests_rename(const struct adviser *it)
+{
+    const struct lq_rename *const renames = it->renames.items;
+
+    return it->renames.count > 0 && !renames[it->renames.count - 1].in_file;
+}
+
 /* Appends an option, and its value unless that is NULL. */
 static void add_option(struct lq_array *arguments, const char *option,
                        const char *value, struct lq_arena *arena)
@@ -160,10 +168,12 @@ static void add_command(const struct adviser *it, const char *name,
         add_option(&arguments, "--update-passwords", NULL, arena);
     }
     for (size_t i = 0; i < it->renames.count; ++i) {
-        add_option(
-            &arguments, "--rename",
-            lq_format(arena, "%s=%s", renames[i].old_name, renames[i].new_name),
-            arena);
+        if (!renames[i].in_file) {
+            add_option(&arguments, "--rename",
+                       lq_format(arena, "%s=%s", renames[i].old_name,
+                                 renames[i].new_name),
+                       arena);
+        }
     }
     if (it->vhost) {
         add_option(&arguments, "--vhost", it->vhost, arena);
@@ -180,8 +190,9 @@ static void add_command(const struct adviser *it, const char *name,
         &(struct lilyq_command){
             lq_format(arena, "%s%s%s%s", purpose,
                       it->work.passwords ? ", passwords too" : "",
-                      it->renames.count ? ", taking new queues for renamed ones"
-                                        : "",
+                      suggests_rename(it)
+                          ? ", taking new queues for renamed ones"
+                          : "",
                       it->work.by_name
                           ? ", once the publishers of what is replaced have "
                             "stopped"
@@ -511,7 +522,7 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
     total->deletions += it.work.deletions;
     total->queues += it.work.queues;
     /* for a whole file, a rename would also apply to other vhosts */
-    advice->is_split |= !syncs || it.only || it.renames.count > 0;
+    advice->is_split |= !syncs || it.only || suggests_rename(&it);
     if (advice->is_missing || is_emptied) {
         return;
     }

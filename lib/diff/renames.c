@@ -23,7 +23,10 @@ struct groups {
     struct lq_map by_queue;
 };
 
-/* Leaves out a queue without bindings, and one that cannot be moved. */
+/*
+ * Leaves out a queue without bindings, one that cannot be moved, and one that
+ * has a group already.
+ */
 static void add_queue(struct groups *groups, const struct lq_live *live,
                       const char *name, enum queue_state state,
                       bool may_be_foreign)
@@ -47,6 +50,7 @@ static void add_queue(struct groups *groups, const struct lq_live *live,
         }
     }
     if (!group || !queue || ids.count == 0 ||
+        lq_map_get(&groups->by_queue, name) ||
         queue->auto_delete == LQ_LIVE_YES ||
         lq_str_equal_or_null(queue->type, "stream")) {
         return;
@@ -88,7 +92,8 @@ static void suggest(const struct bound_alike *group, bool is_change,
 {
     const enum queue_state state =
         is_change || group->count[MISSING] > 0 ? MISSING : PRESENT;
-    const struct lq_rename pair = {group->name[LEFT_OVER], group->name[state]};
+    const struct lq_rename pair = {group->name[LEFT_OVER], group->name[state],
+                                   false};
     const bool is_taken = state == MISSING && !group->may_be_foreign;
 
     /* a neighbour's queue has no finding to carry the advice */
@@ -101,7 +106,8 @@ static void suggest(const struct bound_alike *group, bool is_change,
     finding->advice = lq_format(
         arena,
         "queue '%s' has the bindings of queue '%s': if that was its name, "
-        "sync with --rename %s, which moves the messages%s",
+        "give it 'renamed_from' or sync with --rename %s, which moves the "
+        "messages%s",
         lq_shown(arena, pair.new_name), lq_shown(arena, pair.old_name),
         lq_shell_quoted(
             arena, lq_format(arena, "%s=%s", pair.old_name, pair.new_name)),
@@ -119,8 +125,19 @@ struct lq_array lq_suggest_renames(struct lq_diff_document *drift,
     struct lq_finding *const findings = drift->diff.findings.items;
     struct lq_array renames = {.item_size = sizeof(struct lq_rename)};
     struct groups groups = {{.arena = arena}, {.arena = arena}};
+    struct bound_alike settled = {.may_be_foreign = false}; /* has no pair */
     struct lq_live planned;
 
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        const struct lq_rename pair = {plan->queues[i].renamed_from,
+                                       plan->queues[i].name, true};
+
+        if (pair.old_name && lq_live_queue(live, pair.old_name)) {
+            lq_array_add(&renames, &pair, arena);
+            (void)lq_map_keep(&groups.by_queue, pair.old_name, &settled);
+            (void)lq_map_keep(&groups.by_queue, pair.new_name, &settled);
+        }
+    }
     add_leftovers(&groups, live, &drift->diff, false);
     add_leftovers(&groups, live, &drift->neighbours, true);
     if (groups.by_queue.count == 0 ||

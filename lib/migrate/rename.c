@@ -10,7 +10,11 @@
 bool lq_rename_applies(const struct lq_rename *pair,
                        const struct lq_topology *plan)
 {
-    return lq_managed_queue(plan, pair->new_name) &&
+    const struct lq_queue *const queue = lq_managed_queue(plan, pair->new_name);
+
+    return queue &&
+           (!pair->in_file ||
+            lq_str_equal_or_null(queue->renamed_from, pair->old_name)) &&
            !lq_managed_queue(lq_whole(plan), pair->old_name);
 }
 
@@ -25,7 +29,7 @@ static const char *split(const char *line, const struct lq_vhost *vhosts,
 
     for (const char *at = strchr(line, '='); at; at = strchr(at + 1, '=')) {
         const struct lq_rename pair = {
-            lq_strndup(arena, line, (size_t)(at - line)), at + 1};
+            lq_strndup(arena, line, (size_t)(at - line)), at + 1, false};
 
         for (const struct lq_vhost *vhost = vhosts; vhost && at > line;
              vhost = vhost->next) {
@@ -42,17 +46,41 @@ static const char *split(const char *line, const struct lq_vhost *vhosts,
     return out->new_name ? NULL : fault;
 }
 
+/* Appends the `renamed_from` of a queue to the `given` pairs of the option. */
+static void add_from_file(const struct lq_topology *plan,
+                          const struct lq_queue *queue, size_t given,
+                          struct lq_diags *diags, struct lq_array *pairs)
+{
+    const struct lq_rename *const items = pairs->items;
+
+    for (size_t i = 0; i < given; ++i) {
+        if (lq_str_equal(items[i].old_name, queue->renamed_from) !=
+                lq_str_equal(items[i].new_name, queue->name) &&
+            lq_rename_applies(&items[i], plan)) {
+            lq_refuse_former_name(
+                queue,
+                lq_format(diags->arena, "which contradicts '--rename %s=%s'",
+                          items[i].old_name, items[i].new_name),
+                diags);
+        }
+    }
+    lq_array_add(pairs,
+                 &(struct lq_rename){queue->renamed_from, queue->name, true},
+                 diags->arena);
+}
+
 enum lq_status lq_renames_read(const char *text, const struct lq_vhost *vhosts,
                                struct lq_diags *diags, struct lq_array *out)
 {
     struct lq_arena *const arena = diags->arena;
     struct lq_map names = {.arena = arena};
-    enum lq_status status = LQ_OK;
+    const size_t errors = diags->error_count;
+    size_t given = 0;
 
     lq_array_init(out, sizeof(struct lq_rename));
     while (text && *text) {
         const char *const line = lq_next_part(&text, "\n", arena);
-        struct lq_rename pair = {NULL, NULL};
+        struct lq_rename pair = {.old_name = NULL};
         const char *fault = split(line, vhosts, arena, &pair);
 
         if (!fault && (lq_map_keep(&names, pair.old_name, line) != line ||
@@ -60,13 +88,22 @@ enum lq_status lq_renames_read(const char *text, const struct lq_vhost *vhosts,
             fault = "another '--rename' names one of these queues";
         }
         if (fault) {
-            status = lq_error(diags, NULL, "cannot take '--rename %s': %s",
-                              line, fault);
+            (void)lq_error(diags, NULL, "cannot take '--rename %s': %s", line,
+                           fault);
         } else {
             lq_array_add(out, &pair, arena);
         }
     }
-    return lq_arena_status(arena, status);
+    given = out->count;
+    for (; vhosts; vhosts = vhosts->next) {
+        for (size_t i = 0; i < vhosts->all->queue_count; ++i) {
+            if (vhosts->all->queues[i].renamed_from) {
+                add_from_file(vhosts->all, &vhosts->all->queues[i], given,
+                              diags, out);
+            }
+        }
+    }
+    return lq_diags_status(diags, errors);
 }
 
 /* Whether the broker has the old queue of a pair that applies. */
@@ -87,9 +124,11 @@ void lq_renames_find(const struct lq_array *pairs,
 
     lq_map_init(&input->renames, arena);
     for (size_t i = 0; i < pairs->count; ++i) {
+        if (!lq_rename_applies(&items[i], lq_whole(input->plan))) {
+            continue;
+        }
         (void)lq_map_keep(&old_names, items[i].old_name, items);
-        if (!add_rename(input, &items[i]) &&
-            lq_rename_applies(&items[i], lq_whole(input->plan))) {
+        if (!add_rename(input, &items[i]) && !items[i].in_file) {
             lq_warning(diags, NULL, "queue '%s' is not renamed: %s",
                        items[i].old_name,
                        lq_live_queue(input->live, items[i].old_name)
@@ -100,8 +139,8 @@ void lq_renames_find(const struct lq_array *pairs,
     for (size_t i = 0; i < pairs->count; ++i) {
         const struct lq_rename dead_letters = {
             lq_name_join(arena, items[i].old_name, LQ_DEAD_LETTER_QUEUE_SUFFIX),
-            lq_name_join(arena, items[i].new_name,
-                         LQ_DEAD_LETTER_QUEUE_SUFFIX)};
+            lq_name_join(arena, items[i].new_name, LQ_DEAD_LETTER_QUEUE_SUFFIX),
+            false};
 
         if (lq_rename_applies(&items[i], input->plan) &&
             !lq_map_get(&old_names, dead_letters.old_name)) {
@@ -177,9 +216,9 @@ void lq_rename_check(const struct lq_migration_input *input,
                                                 LQ_TEMPORARY_SUFFIX))) {
         (void)lq_error(diags, queue->place,
                        "queue '%s' must be replaced before it takes the "
-                       "messages of queue '%s': migrate without '--rename' "
-                       "first",
-                       queue->name, old_name);
+                       "messages of queue '%s': migrate without '%s' first",
+                       queue->name, old_name,
+                       queue->renamed_from ? "renamed_from" : "--rename");
     }
     if (lq_live_queue(input->live, lq_name_join(diags->arena, old_name,
                                                 LQ_TEMPORARY_SUFFIX))) {

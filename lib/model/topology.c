@@ -1,5 +1,6 @@
 #include "model/topology.h"
 
+#include "base/map.h"
 #include "base/text.h"
 #include "json/parse.h"
 #include "json/write.h"
@@ -21,7 +22,10 @@ struct lq_queue lq_entry_queue(const struct lq_logical *logical,
         .max_work_millis =
             role == LQ_ROLE_MAIN
                 ? logical->entry->delivery_execution_timeout_millis
-                : 0};
+                : 0,
+        .renamed_from =
+            role == LQ_ROLE_MAIN ? logical->entry->renamed_from : NULL,
+        .renamed_line = logical->entry->lines[LQ_RENAMED_FROM]};
 }
 
 struct lq_binding lq_entry_binding(const struct lq_queue *queue,
@@ -152,6 +156,55 @@ json_t *lq_policy_json(const struct lq_policy *policy)
     object = lq_json_with(object, "priority", json_integer(policy->priority));
     return lq_json_with(object, "definition",
                         lq_arguments_json(policy->keys, policy->key_count));
+}
+
+void lq_refuse_former_name(const struct lq_queue *queue, const char *reason,
+                           struct lq_diags *diags)
+{
+    struct lq_place place = *queue->place;
+
+    place.line = queue->renamed_line;
+    (void)lq_error(diags, &place, "queue '%s': 'renamed_from' is '%s', %s",
+                   queue->name, queue->renamed_from, reason);
+}
+
+void lq_check_former_names(const struct lq_topology *plan,
+                           struct lq_diags *diags)
+{
+    struct lq_map renamed = {.arena =
+                                 diags->arena}; /* queues, by former name */
+
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        const struct lq_queue *const queue = &plan->queues[i];
+        const struct lq_queue *const first =
+            queue->renamed_from
+                ? lq_map_keep(&renamed, queue->renamed_from, queue)
+                : NULL;
+
+        if (first && first != queue) {
+            lq_refuse_former_name(queue,
+                                  lq_format(diags->arena,
+                                            "as is that of queue '%s'",
+                                            first->name),
+                                  diags);
+        } else if (first && queue->ownership == LQ_EXTERNAL) {
+            lq_refuse_former_name(
+                queue, "but lilyq does not rename an external queue", diags);
+        }
+    }
+    for (size_t i = 0; renamed.count > 0 && i < plan->queue_count; ++i) {
+        const struct lq_queue *const queue =
+            lq_map_get(&renamed, plan->queues[i].name);
+
+        if (queue) {
+            lq_refuse_former_name(
+                queue,
+                queue == &plan->queues[i]
+                    ? "which is its own name"
+                    : "but the files still define or bind a queue of that name",
+                diags);
+        }
+    }
 }
 
 bool lq_queue_is_grouped(const struct lq_queue *queue)

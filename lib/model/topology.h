@@ -79,6 +79,8 @@ struct lq_queue {
     uint64_t max_message_bytes; /* of one that it may get; 0: unknown */
     uint64_t max_work_millis;   /* of a consumer on one message; 0: unknown */
     bool default_typed; /* x-queue-type is the default of the file's vhost */
+    const char *renamed_from; /* its former name, or NULL; never declared */
+    unsigned renamed_line;    /* of that member; 0: not known */
 };
 
 struct lq_binding {
@@ -278,6 +280,17 @@ void lq_json_arguments(struct lq_json *json, const char *key,
 
 /* Returns a policy as a new JSON object, as in the export of a virtual host. */
 struct json_t *lq_policy_json(const struct lq_policy *policy);
+
+/* Adds an error at the `renamed_from` of a queue, which ends with `reason`. */
+void lq_refuse_former_name(const struct lq_queue *queue, const char *reason,
+                           struct lq_diags *diags);
+
+/*
+ * Adds an error for each `renamed_from` that is the name of a planned queue, is
+ * that of an earlier queue too, or is of an external queue.
+ */
+void lq_check_former_names(const struct lq_topology *plan,
+                           struct lq_diags *diags);
 
 /* Whether a queue shares its group with others, as those of an entry do. */
 bool lq_queue_is_grouped(const struct lq_queue *queue);

@@ -110,6 +110,7 @@ enum lq_status lq_plan_build(const struct lq_entry *entries, size_t count,
                              up_to_excess, plan->bucket_count, LQ_MAX_BUCKETS);
     }
     lq_plan_declare(plan, diags);
+    lq_check_former_names(plan, diags);
     status = lq_worse(status, lq_diags_status(diags, errors));
     if (status == LQ_OK) {
         plan->capacity = lq_capacity_total(logicals, count, diags);

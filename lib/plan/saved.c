@@ -385,6 +385,7 @@ static void read_queue(struct plan_reader *reader, const json_t *object,
     *out = take_queue(reader, object, name);
     out->durable = take_flag(check, object, "durable");
     out->auto_delete = take_flag(check, object, "auto_delete");
+    out->renamed_from = lq_check_text_or(check, object, "renamed_from", NULL);
     read_arguments(check, object, out);
     note(reader, &reader->queues, object, name, out);
 }

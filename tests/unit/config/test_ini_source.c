@@ -31,6 +31,7 @@ static void reads_every_key_of_a_queue(void **state)
         "delivery_execution_timeout_millis = 17000\n"
         "settlement_timeout_millis = 18\n"
         "max_message_size_bytes = 19\n"
+        "renamed_from = p\n"
         "transactional_inbox.table = inbox\n");
 
     assert_string_equal(entry->name, "q");
@@ -60,6 +61,7 @@ static void reads_every_key_of_a_queue(void **state)
     assert_int_equal(entry->delivery_execution_timeout_millis, 17000);
     assert_int_equal(entry->settlement_timeout_millis, 18);
     assert_int_equal(entry->max_message_size_bytes, 19);
+    assert_string_equal(entry->renamed_from, "p");
     assert_int_equal(entry->given, lq_field_bit(LQ_FIELD_COUNT) - 1);
     assert_int_equal(entry->broken, 0);
 }

@@ -36,7 +36,7 @@ static void reads_every_field_of_a_queue(void **state)
                         "\"prefetch_count\":15,\"delivery_buffer_capacity\":16,"
                         "\"delivery_execution_timeout_millis\":17000,"
                         "\"settlement_timeout_millis\":18,"
-                        "\"max_message_size_bytes\":19,"
+                        "\"max_message_size_bytes\":19,\"renamed_from\":\"p\","
                         "\"transactional_inbox\":{\"any\":[1.5,null]}"));
 
     assert_string_equal(entry->name, "q");
@@ -66,6 +66,7 @@ static void reads_every_field_of_a_queue(void **state)
     assert_int_equal(entry->delivery_execution_timeout_millis, 17000);
     assert_int_equal(entry->settlement_timeout_millis, 18);
     assert_int_equal(entry->max_message_size_bytes, 19);
+    assert_string_equal(entry->renamed_from, "p");
     assert_int_equal(entry->given, lq_field_bit(LQ_FIELD_COUNT) - 1);
     assert_int_equal(entry->broken, 0);
 }
