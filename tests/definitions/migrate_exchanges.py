@@ -164,7 +164,8 @@ def is_named_and_kept_while_unfinished(test):
     assert "exchange 'shop' is unfinished" in run(test, shop(), "apply").stderr
     assert "exchange-unfinished" in run(test, shop(), "diff", "-o", "json", status=3).stdout
     other = {"queues": [queue("jobs")]}
-    assert "exchange 'shop' is unfinished" in run(test, other, "diff").stderr
+    # apply has bound 'jobs' to the exchange, which this file lacks
+    assert "exchange 'shop' is unfinished" in run(test, other, "diff", status=3).stderr
     assert "lilyq.migrate" not in test.lilyq.require("export").stdout
     run(test, plus(shop(), queues=[queue("theirs")], exchanges=[
         before[0]["front"], before[0]["audit"]]), "prune", "--owns-vhost", "--expect", "0")
