@@ -24,4 +24,31 @@ static inline struct lq_bytes lq_bytes_of(const char *text)
     return (struct lq_bytes){(const uint8_t *)text, strlen(text)};
 }
 
+/* An unsigned integer as it is on the wire, of at most eight bytes. */
+static inline uint64_t lq_big_endian(struct lq_bytes bytes)
+{
+    uint64_t value = 0;
+
+    for (size_t i = 0; i < bytes.length; ++i) {
+        value = value << 8 | bytes.at[i];
+    }
+    return value;
+}
+
+/* Whether the bytes are those of a text. */
+static inline bool lq_bytes_are(struct lq_bytes bytes, const char *text)
+{
+    return lq_bytes_equal(bytes, lq_bytes_of(text));
+}
+
+/* The same for any of several texts, up to a NULL. */
+static inline bool lq_bytes_among(struct lq_bytes bytes,
+                                  const char *const *texts)
+{
+    while (*texts && !lq_bytes_are(bytes, *texts)) {
+        ++texts;
+    }
+    return *texts != NULL;
+}
+
 #endif

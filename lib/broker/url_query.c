@@ -1,5 +1,6 @@
 #include "broker/url_query.h"
 
+#include "base/bytes.h"
 #include "base/text.h"
 
 #include <string.h>
@@ -74,14 +75,6 @@ static const char *const ignored[] = {
     "connection_name", "frameMax", "heartbeat_interval", "locale", "name",
     "retry_delay", "socket_timeout", "stack_timeout", NULL};
 
-static bool is_among(const char *const *names, const char *name)
-{
-    while (*names && !lq_str_equal(*names, name)) {
-        ++names;
-    }
-    return *names != NULL;
-}
-
 static enum lq_status refuse(const struct lq_url *url, const char *name,
                              const char *problem)
 {
@@ -95,11 +88,11 @@ static enum lq_status apply(struct url_query *query, const char *name,
     const char *problem = NULL;
     uint64_t millis = 0;
 
-    if (is_among(of_tls, name)) {
+    if (lq_bytes_among(lq_bytes_of(name), of_tls)) {
         problem = read_tls(query->connection, name, value);
     } else if (lq_str_equal(name, "auth_mechanism")) {
         read_mechanism(query, value);
-    } else if (is_among(ignored, name)) {
+    } else if (lq_bytes_among(lq_bytes_of(name), ignored)) {
         lq_warning(query->url->diags, NULL, "%s parameter '%s' is ignored",
                    query->url->what, name);
     } else if (!lq_str_equal(name, "connection_timeout")) {

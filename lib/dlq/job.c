@@ -75,8 +75,7 @@ static enum lq_status admit(struct lq_dlq_job *job, struct lq_letter *letter,
     if (queue) {
         /* a selection or journal repeats the inference; the user does not */
         letter->origin.inferred &=
-            !job->to_queue &&
-            lq_bytes_equal(letter->origin.queue, lq_bytes_of(queue));
+            !job->to_queue && lq_bytes_are(letter->origin.queue, queue);
         lq_origin_use_queue(&letter->origin, lq_bytes_of(queue));
     }
     return lq_targets_add(job->targets, letter, out);

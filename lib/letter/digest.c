@@ -31,8 +31,8 @@ static int compare_headers(const void *left, const void *right)
 
 static bool is_of_broker(struct lq_bytes name)
 {
-    return lq_bytes_equal(name, lq_bytes_of("x-delivery-count")) ||
-           lq_bytes_equal(name, lq_bytes_of("x-acquired-count"));
+    return lq_bytes_are(name, "x-delivery-count") ||
+           lq_bytes_are(name, "x-acquired-count");
 }
 
 /* The headers that count, in order; returns how many there are. */

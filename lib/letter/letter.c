@@ -71,8 +71,7 @@ static void take_deaths(struct lq_letter *letter, struct lq_bytes headers,
             letter->died_millis = millis;
         }
         if (newest && *main_queue &&
-            lq_bytes_equal(lq_header_text(entry.value, "queue"),
-                           lq_bytes_of(main_queue))) {
+            lq_bytes_are(lq_header_text(entry.value, "queue"), main_queue)) {
             letter->origin.queue = lq_header_text(entry.value, "queue");
             letter->reason = lq_header_text(entry.value, "reason");
         }

@@ -87,7 +87,7 @@ static const struct lq_bytes absent = {NULL, 0};
 static bool equals(struct lq_bytes bytes, const char *text)
 {
     return text && bytes.length > 0 && bytes.at[0] == (uint8_t)text[0] &&
-           lq_bytes_equal(bytes, lq_bytes_of(text));
+           lq_bytes_are(bytes, text);
 }
 
 /* The value of a field of that type, as it is on the wire. */

@@ -135,16 +135,6 @@ struct lq_bytes lq_header_text(struct lq_bytes headers, const char *name)
                                                  : (struct lq_bytes){NULL, 0};
 }
 
-uint64_t lq_big_endian(struct lq_bytes bytes)
-{
-    uint64_t value = 0;
-
-    for (size_t i = 0; i < bytes.length; ++i) {
-        value = value << 8 | bytes.at[i];
-    }
-    return value;
-}
-
 double lq_big_endian_real(struct lq_bytes bytes)
 {
     const uint64_t bits = lq_big_endian(bytes);

@@ -56,10 +56,7 @@ bool lq_header_find(const struct lq_message *message, const char *name,
 /* The text of a header that is a long string; no bytes for anything else. */
 struct lq_bytes lq_header_text(struct lq_bytes headers, const char *name);
 
-/* An unsigned integer as it is on the wire, of at most eight bytes. */
-uint64_t lq_big_endian(struct lq_bytes bytes);
-
-/* The same for a float or a double. */
+/* A float or a double as it is on the wire. */
 double lq_big_endian_real(struct lq_bytes bytes);
 
 #endif

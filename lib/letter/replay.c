@@ -17,25 +17,17 @@ static const char *const removed[] = {
     "x-delivery-count", "x-acquired-count", "CC", "BCC",
     LQ_REPLAY_ID,       LQ_REPLAY_COUNT,    NULL};
 
-static bool is_one_of(struct lq_bytes name, const char *const *names)
-{
-    while (*names && !lq_bytes_equal(name, lq_bytes_of(*names))) {
-        ++names;
-    }
-    return *names != NULL;
-}
-
 /* Whether no replay keeps a header. */
 static bool is_removed(struct lq_bytes name)
 {
-    return is_one_of(name, removed) || lq_is_death_header(name);
+    return lq_bytes_among(name, removed) || lq_is_death_header(name);
 }
 
 static bool is_mended(const struct lq_replay_how *how, struct lq_bytes name)
 {
     for (size_t i = 0; i < how->mend_count; ++i) {
-        if (lq_bytes_equal(name, lq_bytes_of(how->mends[i].name))) {
-            return !lq_bytes_equal(name, lq_bytes_of(LQ_EVENT_ID));
+        if (lq_bytes_are(name, how->mends[i].name)) {
+            return !lq_bytes_are(name, LQ_EVENT_ID);
         }
     }
     return false;
@@ -44,7 +36,7 @@ static bool is_mended(const struct lq_replay_how *how, struct lq_bytes name)
 static bool stays(const struct lq_replay_how *how, struct lq_bytes name)
 {
     return !is_removed(name) && !is_mended(how, name) &&
-           (how->continues || !is_one_of(name, of_failure));
+           (how->continues || !lq_bytes_among(name, of_failure));
 }
 
 static enum lq_status refuse(struct lq_diags *diags, const char *text,
@@ -75,7 +67,7 @@ enum lq_status lq_mend_read(const char *text, struct lq_diags *diags,
                       "be NAME=VALUE, with a name of 1 to 128 visible ASCII "
                       "characters");
     }
-    if (is_removed(name) || is_one_of(name, of_failure)) {
+    if (is_removed(name) || lq_bytes_among(name, of_failure)) {
         return refuse(diags, text,
                       "not be one that a replay sets or removes itself");
     }
@@ -111,7 +103,7 @@ static bool copy_headers(const struct lq_replay_how *how,
 
         if (stays(how, field.name)) {
             *to = lq_origin_copy_header(&origin, &field, *to);
-        } else if (lq_bytes_equal(field.name, lq_bytes_of(LQ_REPLAY_COUNT)) &&
+        } else if (lq_bytes_are(field.name, LQ_REPLAY_COUNT) &&
                    lq_field_integer(&field, &count) && count > 0 &&
                    count < INT32_MAX) {
             *replays = count;
@@ -125,7 +117,7 @@ static bool needs(struct lq_bytes headers, const struct lq_mend *mend)
 {
     struct lq_field field;
 
-    return !lq_bytes_equal(lq_bytes_of(mend->name), lq_bytes_of(LQ_EVENT_ID)) ||
+    return !lq_bytes_are(lq_bytes_of(mend->name), LQ_EVENT_ID) ||
            !lq_fields_find(headers, LQ_EVENT_ID, &field);
 }
 
@@ -162,8 +154,7 @@ static struct lq_bytes make_headers(const struct lq_replay_how *how,
     }
     to = lq_put_text(to, LQ_REPLAY_ID, how->run_id);
     to = lq_put_int32(to, LQ_REPLAY_COUNT, (int32_t)replays + 1);
-    (void)lq_put_u32(bytes, (uint32_t)(to - bytes) - 4);
-    return (struct lq_bytes){bytes, (size_t)(to - bytes)};
+    return lq_close_table(bytes, to);
 }
 
 /* The bucket that a retried message came from; NULL: it was not retried. */
@@ -211,8 +202,8 @@ bool lq_replay_message(const struct lq_replay_how *how,
         make_headers(how, properties.parts[LQ_HEADERS], arena);
     properties.parts[LQ_DELIVERY_MODE] = (struct lq_bytes){&persistent, 1};
     properties.parts[LQ_EXPIRATION] = (struct lq_bytes){NULL, 0};
-    if (!how->user || !lq_bytes_equal(lq_property_text(&properties, LQ_USER_ID),
-                                      lq_bytes_of(how->user))) {
+    if (!how->user ||
+        !lq_bytes_are(lq_property_text(&properties, LQ_USER_ID), how->user)) {
         properties.parts[LQ_USER_ID] = (struct lq_bytes){NULL, 0};
     }
     if (how->continues) {
@@ -257,5 +248,5 @@ bool lq_replay_is_of_run(const struct lq_message *message, const char *run_id)
     struct lq_field field;
 
     return lq_header_find(message, LQ_REPLAY_ID, &field) &&
-           lq_bytes_equal(lq_field_text(&field), lq_bytes_of(run_id));
+           lq_bytes_are(lq_field_text(&field), run_id);
 }

@@ -168,7 +168,7 @@ enum lq_status lq_select_read(const struct lilyq_letters *asked,
 static bool has_one(const struct lq_array *words, struct lq_bytes text)
 {
     for (size_t i = 0; i < words->count; ++i) {
-        if (lq_bytes_equal(text, lq_bytes_of(word_at(words, i)))) {
+        if (lq_bytes_are(text, word_at(words, i))) {
             return true;
         }
     }

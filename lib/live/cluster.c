@@ -1,5 +1,6 @@
 #include "live/cluster.h"
 
+#include "base/bytes.h"
 #include "base/clock.h"
 #include "base/text.h"
 #include "broker/url.h"
@@ -237,16 +238,11 @@ static enum lq_status read_queues(struct cluster_reader *reader,
 /* Others are "noproc", "timeout", and those of a start or a deletion. */
 static bool is_running(const char *raft_state)
 {
-    static const char *const states[] = {"leader",          "follower",
-                                         "pre_vote",        "candidate",
-                                         "await_condition", "receive_snapshot"};
+    static const char *const states[] = {
+        "leader",          "follower",         "pre_vote", "candidate",
+        "await_condition", "receive_snapshot", NULL};
 
-    for (size_t i = 0; i < sizeof(states) / sizeof(states[0]); ++i) {
-        if (lq_str_equal(raft_state, states[i])) {
-            return true;
-        }
-    }
-    return false;
+    return lq_bytes_among(lq_bytes_of(raft_state), states);
 }
 
 /* A member that has applied more than the leader's log holds, or NULL. */

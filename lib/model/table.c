@@ -269,8 +269,7 @@ uint8_t *lq_put_bytes(uint8_t *to, struct lq_bytes bytes)
     return to + bytes.length;
 }
 
-/* A name with its length in front of it, and a type behind it. */
-static uint8_t *put_name(uint8_t *to, const char *name, char type)
+uint8_t *lq_put_name(uint8_t *to, const char *name, enum lq_field_type type)
 {
     const struct lq_bytes bytes = lq_bytes_of(name);
 
@@ -280,15 +279,24 @@ static uint8_t *put_name(uint8_t *to, const char *name, char type)
     return to;
 }
 
+uint8_t *lq_put_string(uint8_t *to, const char *name, struct lq_bytes bytes)
+{
+    to = lq_put_name(to, name, LQ_FIELD_LONG_STRING);
+    return lq_put_bytes(lq_put_u32(to, (uint32_t)bytes.length), bytes);
+}
+
 uint8_t *lq_put_text(uint8_t *to, const char *name, const char *value)
 {
-    const struct lq_bytes bytes = lq_bytes_of(value);
-
-    to = put_name(to, name, LQ_FIELD_LONG_STRING);
-    return lq_put_bytes(lq_put_u32(to, (uint32_t)bytes.length), bytes);
+    return lq_put_string(to, name, lq_bytes_of(value));
 }
 
 uint8_t *lq_put_int32(uint8_t *to, const char *name, int32_t value)
 {
-    return lq_put_u32(put_name(to, name, LQ_FIELD_INT32), (uint32_t)value);
+    return lq_put_u32(lq_put_name(to, name, LQ_FIELD_INT32), (uint32_t)value);
+}
+
+struct lq_bytes lq_close_table(uint8_t *start, const uint8_t *end)
+{
+    (void)lq_put_u32(start, (uint32_t)(end - start) - 4);
+    return (struct lq_bytes){start, (size_t)(end - start)};
 }

@@ -115,7 +115,13 @@ bool lq_table_measure(struct lq_bytes table, struct lq_extent *out);
  */
 uint8_t *lq_put_u32(uint8_t *to, uint32_t value);
 uint8_t *lq_put_bytes(uint8_t *to, struct lq_bytes bytes);
+uint8_t *lq_put_name(uint8_t *to, const char *name, enum lq_field_type type);
+uint8_t *lq_put_string(uint8_t *to, const char *name, struct lq_bytes bytes);
 uint8_t *lq_put_text(uint8_t *to, const char *name, const char *value);
 uint8_t *lq_put_int32(uint8_t *to, const char *name, int32_t value);
+
+/* Writes the length of a table into the four bytes at `start`. Returns the
+ * table. */
+struct lq_bytes lq_close_table(uint8_t *start, const uint8_t *end);
 
 #endif

@@ -53,9 +53,8 @@ static void judge_route(struct lq_part *part, const struct lq_letter *letter,
 {
     const struct lq_message *const message = &letter->message;
 
-    if (!lq_bytes_equal(message->exchange, lq_bytes_of(planned.exchange)) ||
-        !lq_bytes_equal(message->routing_key,
-                        lq_bytes_of(planned.routing_key))) {
+    if (!lq_bytes_are(message->exchange, planned.exchange) ||
+        !lq_bytes_are(message->routing_key, planned.routing_key)) {
         lq_part_fault(part,
                       "a message came by exchange '%s' with key '%s', not by "
                       "'%s' with '%s'",
@@ -149,10 +148,10 @@ void lq_judge_stray(struct lq_part *part, const struct lq_letter *letter,
                            ? "a replayed message"
                            : "a message that is retried";
 
-    if (lq_bytes_equal(exchange, lq_bytes_of(logical->dead_letter_exchange))) {
+    if (lq_bytes_are(exchange, logical->dead_letter_exchange)) {
         what = "a dead letter";
     } else if (logical->retry_exchange &&
-               lq_bytes_equal(exchange, lq_bytes_of(logical->retry_exchange))) {
+               lq_bytes_are(exchange, logical->retry_exchange)) {
         what = "a message that waits for its retry";
     }
     if (!part->strayed) {

@@ -38,13 +38,6 @@ static struct lq_message make_message(const struct lq_target *to,
         lq_properties_write(properties, arena), lq_bytes_of("{}")};
 }
 
-/* Writes the length in front of a table that ends at `end`. */
-static struct lq_bytes close_table(uint8_t *begin, const uint8_t *end)
-{
-    (void)lq_put_u32(begin, (uint32_t)(end - begin) - 4);
-    return (struct lq_bytes){begin, (size_t)(end - begin)};
-}
-
 static uint8_t *put_retries(uint8_t *to, uint32_t retries)
 {
     return retries > 0 ? lq_put_int32(to, LQ_RETRY_COUNT, (int32_t)retries)
@@ -78,7 +71,7 @@ struct lq_message lq_probe_message(const struct lq_probe *probe,
     end = lq_put_text(end, IDENTITY,
                       lq_format(arena, "%zu%c", probe->proof, probe->kind));
     end = put_retries(end, probe->retries);
-    properties.parts[LQ_HEADERS] = close_table(table, end);
+    properties.parts[LQ_HEADERS] = lq_close_table(table, end);
     properties.parts[LQ_CONTENT_TYPE] = short_text("application/json", arena);
     properties.parts[LQ_DELIVERY_MODE] = (struct lq_bytes){&persistent, 1};
     properties.parts[LQ_MESSAGE_ID] = short_text(probe->event_id, arena);
@@ -116,14 +109,9 @@ bool lq_probe_read(const struct lq_letter *letter, struct lq_probe *out)
 static bool is_replaced(struct lq_bytes name)
 {
     static const char *const replaced[] = {LQ_RETRY_COUNT, LQ_FAILED_ATTEMPT,
-                                           LQ_REJECTION_CODE, TRACE};
+                                           LQ_REJECTION_CODE, TRACE, NULL};
 
-    for (size_t i = 0; i < sizeof(replaced) / sizeof(replaced[0]); ++i) {
-        if (lq_bytes_equal(name, lq_bytes_of(replaced[i]))) {
-            return true;
-        }
-    }
-    return false;
+    return lq_bytes_among(name, replaced);
 }
 
 struct lq_message lq_probe_hand_off(const struct lq_letter *letter,
@@ -151,6 +139,6 @@ struct lq_message lq_probe_hand_off(const struct lq_letter *letter,
     end = lq_put_text(end, LQ_REJECTION_CODE, code);
     end = lq_put_text(
         end, TRACE, "00-11111111111111111111111111111111-1111111111111111-01");
-    properties.parts[LQ_HEADERS] = close_table(table, end);
+    properties.parts[LQ_HEADERS] = lq_close_table(table, end);
     return make_message(to, &properties, arena);
 }

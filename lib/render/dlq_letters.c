@@ -68,7 +68,7 @@ static const char *origin_cell(const struct lq_look *look,
 {
     const struct lq_bytes origin = lq_origin_label(letter, arena);
 
-    return lq_bytes_equal(origin, lq_bytes_of(look->logical->entry->name))
+    return lq_bytes_are(origin, look->logical->entry->name)
                ? LQ_CELL_UNKNOWN
                : lq_format(arena, "%s%s", text_cell(origin, arena),
                            letter->origin.inferred ? " (inferred)" : "");

@@ -84,29 +84,6 @@ size_t lq_copy_mark_bytes(const char *queue, const struct lq_message *message)
            message->routing_key.length;
 }
 
-static uint8_t *put_name(uint8_t *to, const char *name, enum lq_field_type type)
-{
-    *to++ = (uint8_t)strlen(name);
-    to = lq_put_bytes(to, lq_bytes_of(name));
-    *to++ = (uint8_t)type;
-    return to;
-}
-
-static uint8_t *put_text(uint8_t *to, const char *name, struct lq_bytes text)
-{
-    to = put_name(to, name, LQ_FIELD_LONG_STRING);
-    return lq_put_bytes(lq_put_u32(to, (uint32_t)text.length), text);
-}
-
-/* Writes the length of the table from `start` to `end`, and returns it all. */
-static struct lq_bytes close_table(uint8_t *start, const uint8_t *end)
-{
-    const size_t length = (size_t)(end - start);
-
-    (void)lq_put_u32(start, (uint32_t)(length - sizeof(uint32_t)));
-    return (struct lq_bytes){start, length};
-}
-
 /* Writes all headers but the marks; NULL if they are malformed. */
 static uint8_t *put_other_headers(uint8_t *to, struct lq_bytes headers)
 {
@@ -114,7 +91,7 @@ static uint8_t *put_other_headers(uint8_t *to, struct lq_bytes headers)
     struct lq_field field;
 
     while (lq_fields_next(&fields, &field)) {
-        if (!lq_bytes_equal(field.name, lq_bytes_of(HEADER))) {
+        if (!lq_bytes_are(field.name, HEADER)) {
             to = lq_put_bytes(to, field.whole);
         }
     }
@@ -144,18 +121,20 @@ static struct lq_bytes digits_of(int64_t number, struct lq_arena *arena)
 static uint8_t *put_marks(uint8_t *to, const struct lq_copy_marks *marks,
                           struct lq_bytes expiration, struct lq_arena *arena)
 {
-    uint8_t *const table = put_name(to, HEADER, LQ_FIELD_TABLE);
+    uint8_t *const table = lq_put_name(to, HEADER, LQ_FIELD_TABLE);
 
-    to = put_text(table + sizeof(uint32_t), "queue", lq_bytes_of(marks->queue));
+    to = lq_put_string(table + sizeof(uint32_t), "queue",
+                       lq_bytes_of(marks->queue));
     if (marks->original) {
-        to = put_text(to, "exchange", marks->original->exchange);
-        to = put_text(to, "routing-key", marks->original->routing_key);
+        to = lq_put_string(to, "exchange", marks->original->exchange);
+        to = lq_put_string(to, "routing-key", marks->original->routing_key);
     }
     if (marks->expires_at > 0) {
-        to = put_text(to, "expires-at", digits_of(marks->expires_at, arena));
-        to = put_text(to, "expiration", expiration);
+        to = lq_put_string(to, "expires-at",
+                           digits_of(marks->expires_at, arena));
+        to = lq_put_string(to, "expiration", expiration);
     }
-    (void)close_table(table, to);
+    (void)lq_close_table(table, to);
     return to;
 }
 
@@ -182,7 +161,7 @@ void lq_copy_mark(const struct lq_copy_marks *marks, struct lq_message *copy,
     }
     at = put_marks(at, marks, lq_property_text(&properties, LQ_EXPIRATION),
                    arena);
-    properties.parts[LQ_HEADERS] = close_table(table, at);
+    properties.parts[LQ_HEADERS] = lq_close_table(table, at);
     if (marks->expires_at > 0) {
         properties.parts[LQ_EXPIRATION] = short_string(
             digits_of(marks->expires_at - marks->now, arena), arena);
@@ -246,10 +225,10 @@ int64_t lq_copy_unmark(const char *queue, struct lq_message *message,
         return 0;
     }
     if (find_text(marks.value, "queue", &marked_in) &&
-        lq_bytes_equal(marked_in, lq_bytes_of(queue))) {
+        lq_bytes_are(marked_in, queue)) {
         expires_at = restore(marks.value, message, &properties, arena);
     }
-    *headers = close_table(table, end);
+    *headers = lq_close_table(table, end);
     message->properties = lq_properties_write(&properties, arena);
     return expires_at;
 }

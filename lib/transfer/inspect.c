@@ -24,8 +24,7 @@ bool lq_is_amqp10(const struct lq_message *message)
     struct lq_field field;
 
     return lq_properties_read(message->properties, &properties) &&
-           (lq_bytes_equal(lq_property_text(&properties, LQ_TYPE),
-                           lq_bytes_of("amqp-1.0")) ||
+           (lq_bytes_are(lq_property_text(&properties, LQ_TYPE), "amqp-1.0") ||
             lq_fields_find(properties.parts[LQ_HEADERS], "x-opt-jms-msg-type",
                            &field));
 }

@@ -5,7 +5,7 @@
 
 static bool is_named(const struct lq_field *field, const char *name)
 {
-    return lq_bytes_equal(field->name, lq_bytes_of(name));
+    return lq_bytes_are(field->name, name);
 }
 
 static bool is_dropped(const struct lq_republish *how,
@@ -61,8 +61,8 @@ bool lq_republish(const struct lq_republish *how, struct lq_message *message,
     if (how->drop_expiration) {
         properties.parts[LQ_EXPIRATION] = (struct lq_bytes){NULL, 0};
     }
-    if (!how->user || !lq_bytes_equal(lq_property_text(&properties, LQ_USER_ID),
-                                      lq_bytes_of(how->user))) {
+    if (!how->user ||
+        !lq_bytes_are(lq_property_text(&properties, LQ_USER_ID), how->user)) {
         properties.parts[LQ_USER_ID] = (struct lq_bytes){NULL, 0};
     }
     message->properties = lq_properties_write(&properties, arena);

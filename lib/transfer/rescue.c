@@ -384,15 +384,14 @@ static bool has_private_route(const struct rescue_run *run,
     const struct lq_live_binding *const route = run->route;
 
     if (message->exchange.length == 0) {
-        return lq_bytes_equal(message->routing_key, lq_bytes_of(queue));
+        return lq_bytes_are(message->routing_key, queue);
     }
     if (session->graph) {
         return session->reaches_only(session->graph, message, queue);
     }
-    return route &&
-           lq_bytes_equal(message->exchange, lq_bytes_of(route->source)) &&
-           (run->keeps_key || lq_bytes_equal(message->routing_key,
-                                             lq_bytes_of(route->routing_key)));
+    return route && lq_bytes_are(message->exchange, route->source) &&
+           (run->keeps_key ||
+            lq_bytes_are(message->routing_key, route->routing_key));
 }
 
 /*
@@ -532,8 +531,8 @@ static bool is_altered(struct lq_rescue *rescue,
     return lq_is_amqp10(&message) ||
            lq_fields_find(properties.parts[LQ_HEADERS], "CC", &field) ||
            (properties.parts[LQ_USER_ID].length > 0 &&
-            !lq_bytes_equal(lq_property_text(&properties, LQ_USER_ID),
-                            lq_bytes_of(user ? user : "")));
+            !lq_bytes_are(lq_property_text(&properties, LQ_USER_ID),
+                          user ? user : ""));
 }
 
 static enum lq_status ack(void *data, size_t first, size_t count)

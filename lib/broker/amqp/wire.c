@@ -19,12 +19,7 @@
 
 static uint64_t read_number(const uint8_t *at, size_t length)
 {
-    uint64_t number = 0;
-
-    for (size_t i = 0; i < length; ++i) {
-        number = number << 8 | at[i];
-    }
-    return number;
+    return lq_big_endian((struct lq_bytes){at, length});
 }
 
 static enum lq_cut cut(struct lq_bytes bytes, size_t limit, bool any,
@@ -172,7 +167,7 @@ bool lq_table_text(struct lq_bytes table, const char *key, struct lq_bytes *out)
 
     while (lq_fields_next(&fields, &field)) {
         if (field.type == LQ_FIELD_LONG_STRING &&
-            lq_bytes_equal(field.name, lq_bytes_of(key))) {
+            lq_bytes_are(field.name, key)) {
             *out = lq_field_text(&field);
             return true;
         }
