@@ -1,9 +1,11 @@
 #include "base/buffer.h"
 
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define FIRST_CAPACITY ((size_t)64)
+#define ROOM_LEAST 65536 /* bytes, of lq_grow() */
 
 void lq_buffer_init(struct lq_buffer *buffer, struct lq_arena *arena)
 {
@@ -71,4 +73,22 @@ int lq_buffer_write(void *data, const char *bytes, size_t length)
 const char *lq_buffer_text(const struct lq_buffer *buffer)
 {
     return buffer->bytes && !buffer->failed ? buffer->bytes : "";
+}
+
+bool lq_grow(uint8_t **bytes, size_t *room, size_t size)
+{
+    size_t larger = *room > ROOM_LEAST / 2 ? *room * 2 : ROOM_LEAST;
+    uint8_t *moved = NULL;
+
+    if (size <= *room) {
+        return true;
+    }
+    larger = larger < size ? size : larger;
+    moved = realloc(*bytes, larger);
+    if (!moved) {
+        return false;
+    }
+    *bytes = moved;
+    *room = larger;
+    return true;
 }

@@ -5,6 +5,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 /*
  * A text that grows in an arena. A failed allocation sticks: what is added
@@ -35,5 +36,11 @@ int lq_buffer_write(void *data, const char *bytes, size_t length);
  * remembers. Valid until more is added.
  */
 const char *lq_buffer_text(const struct lq_buffer *buffer);
+
+/*
+ * Makes room for `size` bytes in all, and more to come, in memory that the
+ * caller frees with free(). False when out of memory.
+ */
+bool lq_grow(uint8_t **bytes, size_t *room, size_t size) LQ_CHECK;
 
 #endif

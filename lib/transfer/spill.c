@@ -1,5 +1,7 @@
 #include "transfer/spill.h"
 
+#include "base/buffer.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,20 +26,7 @@ static uint64_t size_of(const struct head *head)
 
 static enum lq_status make_room(struct lq_heap *heap, uint64_t size)
 {
-    const size_t doubled = heap->room * 2;
-    const size_t room = doubled > size ? doubled : (size_t)size;
-    uint8_t *moved = NULL;
-
-    if (size <= heap->room) {
-        return LQ_OK;
-    }
-    moved = realloc(heap->at, room);
-    if (!moved) {
-        return LQ_NOMEM;
-    }
-    heap->at = moved;
-    heap->room = room;
-    return LQ_OK;
+    return lq_grow(&heap->at, &heap->room, (size_t)size) ? LQ_OK : LQ_NOMEM;
 }
 
 static void add(struct lq_heap *heap, const void *bytes, size_t length)

@@ -1,27 +1,11 @@
 #include "broker/amqp/carrier.h"
 
+#include "base/buffer.h"
+
 #include <stdlib.h>
 #include <string.h>
 
-#define ROOM_LEAST 65536 /* bytes of a buffer */
-
-bool lq_grow(uint8_t **bytes, size_t *room, size_t size)
-{
-    size_t larger = *room > ROOM_LEAST / 2 ? *room * 2 : ROOM_LEAST;
-    uint8_t *moved = NULL;
-
-    if (size <= *room) {
-        return true;
-    }
-    larger = larger < size ? size : larger;
-    moved = realloc(*bytes, larger);
-    if (!moved) {
-        return false;
-    }
-    *bytes = moved;
-    *room = larger;
-    return true;
-}
+/* bytes of a buffer */
 
 static int add(struct lq_parcel *parcel, struct lq_bytes bytes)
 {

@@ -72,14 +72,14 @@ struct lq_link {
     struct lq_broker broker;         /* first, so that it can be cast back */
     struct lq_connection connection; /* to open it again */
     struct lq_diags *diags;
-    const char *name; /* "broker HOST:PORT (vhost 'V', user 'U')" */
+    const char *name;      /* "broker HOST:PORT (vhost 'V', user 'U')" */
     struct lq_link *next;  /* in `connection.links` */
     struct lq_link *alone; /* that list, if the connection names none */
     int fd;                /* does not block; -1: not connected */
-    struct ssl_st *tls; /* of that connection; NULL without TLS */
+    struct ssl_st *tls;    /* of that connection; NULL without TLS */
     struct bio_method_st *tls_writer;
     struct lq_output output;
-    uint8_t *input;     /* unused bytes are from start to end */
+    uint8_t *input; /* unused bytes are from start to end */
     size_t input_room;
     size_t input_start;
     size_t input_end;
@@ -107,11 +107,11 @@ struct lq_link {
 
     bool needs_passphrase; /* a key file turned out to */
     struct lq_channel channels[LQ_CHANNELS];
-    size_t channel_count;        /* usable ones */
-    bool overloaded; /* the peer closed it, but may do less at once */
-    size_t channel_limit;        /* what the peer allows; 0: it did not say */
-    bool limited;                /* it was overloaded at some time */
-    size_t reopened;             /* times since the last answer */
+    size_t channel_count; /* usable ones */
+    bool overloaded;      /* the peer closed it, but may do less at once */
+    size_t channel_limit; /* what the peer allows; 0: it did not say */
+    bool limited;         /* it was overloaded at some time */
+    size_t reopened;      /* times since the last answer */
     amqp_table_entry_t *entries; /* scratch for arguments */
     size_t entry_capacity;
 };
@@ -134,12 +134,6 @@ enum lq_status lq_amqp_reopen(struct lq_link *link) LQ_CHECK;
 amqp_queue_unbind_t lq_unbind_method(const struct lq_binding *binding);
 
 /* carrier_io.c */
-
-/*
- * Makes room for `size` bytes in all, and more to come, in memory that the
- * caller frees with free(). False when out of memory.
- */
-bool lq_grow(uint8_t **bytes, size_t *room, size_t size) LQ_CHECK;
 
 /* login.c */
 
@@ -323,9 +317,9 @@ struct lq_flight {
     size_t next; /* the first request not given to a channel yet */
     size_t answered;
     size_t in_flight;
-    bool sending;  /* false once nothing more is to be sent */
-    bool quiet;    /* requests ask for no answer of their own */
-    size_t doubts; /* channels with requests in doubt */
+    bool sending;      /* false once nothing more is to be sent */
+    bool quiet;        /* requests ask for no answer of their own */
+    size_t doubts;     /* channels with requests in doubt */
     unsigned unformed; /* how often the broker said LQ_NOT_FORMED */
 };
 

@@ -1,4 +1,5 @@
 /* What a link writes. Nothing here waits for the peer. */
+#include "base/buffer.h"
 #include "base/clock.h"
 #include "broker/amqp/amqp.h"
 #include "broker/amqp/link.h"

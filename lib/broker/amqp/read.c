@@ -5,6 +5,7 @@
  * arrives. It also fails on a content header above frame_max, which real
  * brokers send, and a failed read counts towards a message's delivery limit.
  */
+#include "base/buffer.h"
 #include "base/clock.h"
 #include "base/text.h"
 #include "base/version.h"

@@ -52,7 +52,7 @@ struct lq_management {
     const struct lilyq_sink *sink; /* for a document; NULL: the body has it */
     bool passed_on;                /* the sink has a part of the answer */
     size_t got;                    /* bytes of the answer */
-    char *body;
+    uint8_t *body;
     size_t length;
     size_t capacity;
     uint64_t asked;      /* when its request began: lq_now_millis() */

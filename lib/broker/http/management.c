@@ -106,7 +106,7 @@ enum lq_status lq_management_describe(const struct lq_management *management,
         return LQ_NOMEM;
     }
     out->status = (int)status;
-    out->body = management->length > 0 ? management->body : "";
+    out->body = management->length > 0 ? (const char *)management->body : "";
     out->length = management->length;
     out->location =
         location ? lq_shown(management->diags->arena, location) : NULL;

@@ -1,3 +1,4 @@
+#include "base/buffer.h"
 #include "base/clock.h"
 #include "base/text.h"
 #include "broker/amqp/amqp.h"
@@ -33,29 +34,6 @@ lq_management_at(const struct lq_management_settings *settings, size_t node)
     }
     lq_management_settle(&at);
     return at;
-}
-
-/* Room for `more` bytes of the body. */
-static bool reserve(struct lq_management *management, size_t more)
-{
-    const size_t needed = management->length + more;
-    size_t capacity = management->capacity ? management->capacity : 65536;
-    char *body = NULL;
-
-    if (needed <= management->capacity) {
-        return true;
-    }
-    while (capacity < needed) {
-        capacity *= 2;
-    }
-    body = realloc(management->body, capacity);
-    if (!body) {
-        management->out_of_memory = true;
-        return false;
-    }
-    management->body = body;
-    management->capacity = capacity;
-    return true;
 }
 
 bool lq_management_is_json(const char *type)
@@ -99,7 +77,9 @@ static size_t take_body(char *bytes, size_t size, size_t count, void *data)
         management->passed_on = true;
         return sink->write(sink->data, bytes, length) ? 0 : length;
     }
-    if (length > 0 && !reserve(management, length)) {
+    if (!lq_grow(&management->body, &management->capacity,
+                 management->length + length)) {
+        management->out_of_memory = true;
         return 0;
     }
     if (length > 0) {
