@@ -96,8 +96,7 @@ static enum connection_evidence find_connection(struct lq_identity_check *check,
         const json_t *const item = json_array_get(list, i);
         const char *const name = lq_json_get_text(item, "name", "");
 
-        if (lq_str_equal(lq_json_get_text(item, "vhost", ""),
-                         check->connection->vhost) &&
+        if (lq_json_text_is(item, "vhost", check->connection->vhost) &&
             !lq_map_get(&check->earlier, name)) {
             (void)lq_map_keep(&check->arrived, name, check);
             found = lq_str_equal(name, wanted) ? CONNECTION_LISTED
@@ -236,8 +235,7 @@ static bool is_held_by(const json_t *queue, const char *holder)
     const json_t *const arguments = json_object_get(queue, "arguments");
 
     return !lq_utf8_valid(holder, strlen(holder)) ||
-           lq_str_equal(lq_json_get_text(arguments, "x-lilyq-holder", ""),
-                        holder);
+           lq_json_text_is(arguments, "x-lilyq-holder", holder);
 }
 
 enum lq_status lq_identity_verify_lock(struct lq_management *management,
@@ -251,20 +249,13 @@ enum lq_status lq_identity_verify_lock(struct lq_management *management,
                                        lq_url_encode(arena, lock->queue));
 
     for (int i = 0; i < ATTEMPTS && !broker->identified; ++i) {
-        struct lq_response response;
         json_t *queue = NULL;
         enum lq_status status = LQ_OK;
 
         (void)poll(NULL, 0, i * PAUSE_STEP_MILLIS);
-        status = lq_management_get(management, path, &response);
-        if (status == LQ_OK && response.status != 404) {
-            status = lq_management_expect(management, &response);
-        }
-        if (status == LQ_OK && response.status == 200) {
-            status = lq_response_json(&response, diags, &queue);
-        }
+        status = lq_management_json(management, path, LQ_JSON_IF_FOUND, &queue);
         if (status != LQ_OK) {
-            return status == LQ_INVALID ? LQ_REFUSED : status;
+            return status;
         }
         broker->identified = queue && is_held_by(queue, lock->holder);
     }

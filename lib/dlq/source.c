@@ -38,7 +38,7 @@ static bool is_journal_header(const struct lq_log_lines *lines)
             : NULL;
 
     return lq_has_prefix(lines->text, JOURNAL) ||
-           lq_str_equal(lq_json_get_text(header, "format", ""), JOURNAL_FORMAT);
+           lq_json_text_is(header, "format", JOURNAL_FORMAT);
 }
 
 /* Tells a journal from an export, and finds the entry or queue of an export. */

@@ -203,3 +203,8 @@ json_t *lq_json_map(json_t *value, json_t *(*map)(json_t *scalar, void *data),
     json_decref(value);
     return result;
 }
+
+bool lq_json_text_is(const json_t *object, const char *key, const char *text)
+{
+    return lq_str_equal(lq_json_get_text(object, key, ""), text);
+}

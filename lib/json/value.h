@@ -72,4 +72,7 @@ bool lq_has_word(const json_t *list, const char *word);
 json_t *lq_json_map(json_t *value, json_t *(*map)(json_t *scalar, void *data),
                     void *data);
 
+/* Whether a member is this text; a member that is no text counts as "". */
+bool lq_json_text_is(const json_t *object, const char *key, const char *text);
+
 #endif

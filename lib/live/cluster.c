@@ -110,8 +110,7 @@ static void take_members(struct cluster_reader *reader, const json_t *queue,
     const char *const home = lq_json_get_text(queue, "node", NULL);
 
     members->home = home ? lq_shown(reader->diags->arena, home) : NULL;
-    reader->has_classic |=
-        lq_str_equal(lq_json_get_text(queue, "type", ""), "classic");
+    reader->has_classic |= lq_json_text_is(queue, "type", "classic");
     if (json_array_size(nodes) > 0) {
         members->quorum = json_array_size(nodes) > 1;
         members->count = json_array_size(nodes);
@@ -254,8 +253,7 @@ static const json_t *find_ahead(const json_t *states, const json_t *later)
         const json_t *const member = json_array_get(later, i);
         uint64_t index = 0;
 
-        if (lq_str_equal(lq_json_get_text(member, "Raft State", ""),
-                         "leader") &&
+        if (lq_json_text_is(member, "Raft State", "leader") &&
             lq_json_as_count(json_object_get(member, "Last Log Index"),
                              &index)) {
             last = index;

@@ -65,7 +65,7 @@ static void take_default(const json_t *vhosts, struct lq_live *live)
     for (size_t i = 0; i < json_array_size(vhosts); ++i) {
         const json_t *const vhost = json_array_get(vhosts, i);
 
-        if (lq_str_equal(lq_json_get_text(vhost, "name", ""), live->vhost)) {
+        if (lq_json_text_is(vhost, "name", live->vhost)) {
             live->default_queue_type = lq_read_vhost_type(vhost, live->arena);
         }
     }

@@ -31,7 +31,7 @@ static enum lq_live_flag take_flag(struct lq_intake *intake,
     const json_t *const node = lq_json_optional(object, key);
 
     /* an import stores "undefined" for what its file leaves out */
-    if (!node || lq_str_equal(lq_json_get_text(object, key, ""), "undefined")) {
+    if (!node || lq_json_text_is(object, key, "undefined")) {
         return missing;
     }
     lq_check_expect(&intake->check, json_is_boolean(node), object, key,
@@ -305,12 +305,10 @@ static uint64_t take_count(struct lq_intake *intake, const json_t *object,
 /* Whether a queue's state or its members show that it cannot work. */
 static bool is_down(const json_t *object)
 {
-    const json_t *const state = lq_json_optional(object, "state");
     const json_t *const members = lq_json_optional(object, "members");
     const json_t *const online = lq_json_optional(object, "online");
 
-    return (lq_json_as_text(state) &&
-            lq_str_equal(lq_json_as_text(state), "down")) ||
+    return lq_json_text_is(object, "state", "down") ||
            (members && online && json_array_size(members) > 0 &&
             json_array_size(online) <= json_array_size(members) / 2);
 }

@@ -72,8 +72,7 @@ static void gather_for_others(struct gathering *gathering, const char *vhost)
     if (json_object_size(evidence->reachable) == 1) {
         const json_t *const verdict = get(gathering, QUORUM_PATH);
 
-        evidence->single = lq_str_equal(lq_json_get_text(verdict, "reason", ""),
-                                        SINGLE_REASON);
+        evidence->single = lq_json_text_is(verdict, "reason", SINGLE_REASON);
         evidence->clustered =
             !evidence->single && json_object_get(verdict, "status");
     } else if (json_object_size(evidence->reachable) > 1) {

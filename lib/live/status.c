@@ -14,24 +14,19 @@
  */
 #define ASK_EACH_MAX 100
 
-static bool member_is(const json_t *object, const char *key, const char *text)
-{
-    return lq_str_equal(lq_json_get_text(object, key, ""), text);
-}
-
 /* RabbitMQ 4.0 has no "state", and its configuration can override the phase. */
 static void take_feature(const json_t *element, struct lq_live *live)
 {
     enum lq_live_flag permitted = LQ_LIVE_UNKNOWN;
 
-    if (member_is(element, "state", "permitted")) {
+    if (lq_json_text_is(element, "state", "permitted")) {
         permitted = LQ_LIVE_YES;
-    } else if (member_is(element, "state", "denied")) {
+    } else if (lq_json_text_is(element, "state", "denied")) {
         permitted = LQ_LIVE_NO;
     }
-    if (member_is(element, "name", "transient_nonexcl_queues")) {
+    if (lq_json_text_is(element, "name", "transient_nonexcl_queues")) {
         live->permits_transient = permitted;
-    } else if (member_is(element, "name", "queue_master_locator")) {
+    } else if (lq_json_text_is(element, "name", "queue_master_locator")) {
         live->permits_locator = permitted;
     }
 }
@@ -148,8 +143,8 @@ static enum lq_status ask_members(struct lq_management *management,
         const json_t *const member = json_array_get(members, i);
 
         if (json_object_get(member, "Raft State")) {
-            *out = member_is(member, "Raft State", "leader") ? LQ_LIVE_YES
-                                                             : LQ_LIVE_NO;
+            *out = lq_json_text_is(member, "Raft State", "leader") ? LQ_LIVE_YES
+                                                                   : LQ_LIVE_NO;
         }
     }
     return status;

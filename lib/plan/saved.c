@@ -317,7 +317,7 @@ static void read_logical(struct plan_reader *reader, const json_t *object,
 
 bool lq_plan_is_saved(const json_t *document)
 {
-    return lq_str_equal(lq_json_get_text(document, "format", ""), "lilyq-plan");
+    return lq_json_text_is(document, "format", "lilyq-plan");
 }
 
 /* The owner of a resource, by "logical_queue". */
@@ -341,7 +341,7 @@ static enum lq_role take_role(struct plan_reader *reader, const json_t *object,
     struct lq_json_check *const check = &reader->check;
     const char *const words[] = {"main", "dead_letter"};
 
-    if (lq_str_equal(lq_json_get_text(object, "role", ""), retry)) {
+    if (lq_json_text_is(object, "role", retry)) {
         return LQ_ROLE_RETRY;
     }
     return take_word(check, object, "role", words) ? LQ_ROLE_DEAD_LETTER

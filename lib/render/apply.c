@@ -445,10 +445,10 @@ enum lq_status lq_apply_json_render(const struct lq_topology *topology,
 
     lq_json_begin_format(json, sink, "lilyq-apply");
     lq_json_text(json, "ending", endings[report->ending]);
-    lq_json_text_or_null(json, "cause", causes[report->cause]);
-    lq_json_text_or_null(json, "broker", report->broker);
-    lq_json_text_or_null(json, "vhost", report->broker ? report->vhost : NULL);
-    lq_json_text_or_null(json, "management", report->management);
+    lq_json_text(json, "cause", causes[report->cause]);
+    lq_json_text(json, "broker", report->broker);
+    lq_json_text(json, "vhost", report->broker ? report->vhost : NULL);
+    lq_json_text(json, "management", report->management);
     write_summary(json, &tallies);
     write_framework_counts(json, &tallies);
     for (enum tally_row row = EXCHANGES; row < RECORDS; ++row) {

@@ -42,9 +42,9 @@ void lq_json_time(struct lq_json *json, const char *key,
 {
     char text[LQ_TIME_TEXT];
 
-    lq_json_text_or_null(
-        json, key,
-        source != LQ_AGE_UNKNOWN && lq_time_text(millis, text) ? text : NULL);
+    lq_json_text(json, key,
+                 source != LQ_AGE_UNKNOWN && lq_time_text(millis, text) ? text
+                                                                        : NULL);
 }
 
 struct lq_bytes lq_origin_label(const struct lq_letter *letter,

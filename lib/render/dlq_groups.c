@@ -210,8 +210,7 @@ static enum lq_status write_json(const struct message_groups *groups,
         const struct message_group *const group = group_at(groups, i);
 
         lq_json_object_begin(&json, NULL);
-        lq_json_text_or_null(&json, "key",
-                             *group->row.text ? group->row.text : NULL);
+        lq_json_text(&json, "key", *group->row.text ? group->row.text : NULL);
         lq_json_count(&json, "messages", group->row.count);
         lq_json_count(&json, "origin_inferred", group->inferred);
         lq_json_time(&json, "oldest", group->oldest.source,

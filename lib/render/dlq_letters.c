@@ -303,9 +303,9 @@ static enum lq_status write_table(const struct lq_letters *letters,
 static void write_route(struct lq_json *json, const char *key,
                         struct lq_bytes name, struct lq_arena *arena)
 {
-    lq_json_text_or_null(
-        json, key,
-        name.at ? lq_strndup(arena, (const char *)name.at, name.length) : NULL);
+    lq_json_text(json, key,
+                 name.at ? lq_strndup(arena, (const char *)name.at, name.length)
+                         : NULL);
 }
 
 /* Empty text is null. */
@@ -376,7 +376,7 @@ static enum lq_status write_letter(struct lq_json *json,
     write_text(json, "message_id", letter.message_id, arena);
 
     lq_json_object_begin(json, "origin");
-    lq_json_text_or_null(json, "source", origin->source);
+    lq_json_text(json, "source", origin->source);
     write_text(json, "queue", origin->queue, arena);
     lq_json_bool(json, "inferred", origin->inferred);
     write_route(json, "exchange", origin->exchange, arena);

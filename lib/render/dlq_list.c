@@ -347,7 +347,7 @@ static void write_row(struct lq_json *json, const struct lq_stock *row)
     write_figure(json, "max_bytes", byte_bound_of(row));
     write_figure(json, "consumers", row->consumers);
     write_limit(json, row);
-    lq_json_text_or_null(json, "refusal", row->refusal);
+    lq_json_text(json, "refusal", row->refusal);
     write_scan(json, row->scan);
     if (!row->logical && !row->former) {
         write_feeders(json, row);

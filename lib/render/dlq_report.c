@@ -47,8 +47,7 @@ static void write_targets(struct lq_json *json,
             lq_json_count(json, "consumers", at->info.stats.consumers);
             lq_json_count(json, "origin_inferred", at->inferred);
             lq_json_count(json, "routing_key_changed", at->rekeyed);
-            lq_json_text_or_null(json, "replay_exchange",
-                                 lq_target_exchange(at));
+            lq_json_text(json, "replay_exchange", lq_target_exchange(at));
             lq_json_object_end(json);
         }
     }
@@ -62,7 +61,7 @@ static void write_obstacle(struct lq_json *json,
     if (target->conflict) {
         lq_json_array_begin(json, "candidates");
         lq_json_text(json, NULL, target->candidates[0]);
-        lq_json_text_or_null(json, NULL, target->candidates[1]);
+        lq_json_text(json, NULL, target->candidates[1]);
         lq_json_array_end(json);
     }
 }
@@ -74,7 +73,7 @@ static void write_not_returned(struct lq_json *json,
     for (const struct lq_target_queue *at = targets->first; at; at = at->next) {
         if (at->obstacle != LQ_OBSTACLE_NONE && at->messages > 0) {
             lq_json_object_begin(json, NULL);
-            lq_json_text_or_null(json, "queue", at->queue);
+            lq_json_text(json, "queue", at->queue);
             lq_json_count(json, "messages", at->messages);
             write_obstacle(json, at);
             lq_json_object_end(json);
@@ -92,8 +91,8 @@ static void write_left_messages(struct lq_json *json,
     for (size_t i = 0; i < targets->left.count; ++i) {
         lq_json_object_begin(json, NULL);
         lq_json_text(json, "digest", left[i].digest);
-        lq_json_text_or_null(json, "id", left[i].id);
-        lq_json_text_or_null(json, "queue", left[i].target->queue);
+        lq_json_text(json, "id", left[i].id);
+        lq_json_text(json, "queue", left[i].target->queue);
         write_obstacle(json, left[i].target);
         lq_json_object_end(json);
     }
@@ -109,11 +108,11 @@ static void write_reasons(struct lq_json *json,
             lq_histogram_at(&result->reasons, i);
 
         lq_json_object_begin(json, NULL);
-        lq_json_text_or_null(json, "reason",
-                             *row->text ? lq_cell_text(lq_bytes_of(row->text),
-                                                       LQ_GROUP_KEY_COLUMNS,
-                                                       result->diags->arena)
-                                        : NULL);
+        lq_json_text(json, "reason",
+                     *row->text ? lq_cell_text(lq_bytes_of(row->text),
+                                               LQ_GROUP_KEY_COLUMNS,
+                                               result->diags->arena)
+                                : NULL);
         lq_json_count(json, "messages", row->count);
         lq_json_object_end(json);
     }
@@ -156,13 +155,13 @@ enum lq_status lq_dlq_report_render(const struct lq_dlq_result *result,
     lq_json_begin_format(&json, sink, "lilyq-dlq-report");
     lq_json_text(&json, "verb", report->verb);
     lq_json_text(&json, "run", report->run);
-    lq_json_text_or_null(&json, "broker", report->broker);
-    lq_json_text_or_null(&json, "vhost", report->vhost);
+    lq_json_text(&json, "broker", report->broker);
+    lq_json_text(&json, "vhost", report->vhost);
     lq_json_text(&json, "from", report->from);
-    lq_json_text_or_null(&json, "to", report->to);
+    lq_json_text(&json, "to", report->to);
     lq_json_text(&json, "ending", endings[report->ending]);
-    lq_json_text_or_null(&json, "stop", stops[report->stop]);
-    lq_json_text_or_null(&json, "words", report->words);
+    lq_json_text(&json, "stop", stops[report->stop]);
+    lq_json_text(&json, "words", report->words);
     write_counts(&json, report);
     lq_json_count(&json, "left", report->chosen - report->done);
     lq_json_count(&json, "replaced", result->replaced);
@@ -179,9 +178,9 @@ enum lq_status lq_dlq_report_render(const struct lq_dlq_result *result,
     }
     lq_json_count(&json, "millis", report->millis);
     lq_json_count(&json, "retry_millis", report->retry_millis);
-    lq_json_text_or_null(&json, "journal", report->journal);
-    lq_json_text_or_null(&json, "audit", report->audit);
-    lq_json_text_or_null(&json, "copy", result->copy);
+    lq_json_text(&json, "journal", report->journal);
+    lq_json_text(&json, "audit", report->audit);
+    lq_json_text(&json, "copy", result->copy);
     write_problems(&json, "errors", result, LQ_ERROR);
     write_problems(&json, "warnings", result, LQ_WARNING);
     return lq_json_end(&json);

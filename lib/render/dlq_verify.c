@@ -49,7 +49,7 @@ enum lq_status lq_verdict_render(const struct lq_verdict *verdict,
     lq_json_begin_format(&json, sink, "lilyq-dlq-verify");
     lq_json_text(&json, "file", verdict->audit.file);
     lq_json_count(&json, "lines", verdict->audit.lines);
-    lq_json_text_or_null(&json, "last_hash", verdict->audit.last_hash);
+    lq_json_text(&json, "last_hash", verdict->audit.last_hash);
     lq_json_count_or_null(&json, "known_line", verdict->audit.known_line);
     lq_json_lines_begin(&json, "flaws");
     for (size_t i = 0; i < verdict->flaws.count; ++i) {

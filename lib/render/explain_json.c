@@ -25,7 +25,7 @@ static void write_headers(struct lq_json *json, const struct lq_life *life,
             lq_json_count(json, name, attempt);
             break;
         case LQ_HEADER_EVENT_ID:
-            lq_json_text_or_null(json, name, life->event_id);
+            lq_json_text(json, name, life->event_id);
             break;
         case LQ_HEADER_REJECTION_CODE:
         case LQ_HEADER_OWN:
@@ -248,8 +248,8 @@ static void write_course(struct lq_json *json, const struct lq_logical *logical,
     lq_json_text(json, "bound", lq_bound_word(course->level->bound));
     write_whole(json, "consumer_stops_after_millis", course->stop_millis);
     write_whole(json, "main_full_after_millis", course->main_millis);
-    lq_json_text_or_null(json, "main_bound",
-                         full ? lq_bound_word(load->levels[0].bound) : NULL);
+    lq_json_text(json, "main_bound",
+                 full ? lq_bound_word(load->levels[0].bound) : NULL);
     write_decimal(json, "refused_per_second",
                   full ? load->given.rate_per_second : 0, RATE_DECIMALS);
     write_messages(json, "refused_messages", course->refused);
@@ -318,9 +318,8 @@ enum lq_status lq_explain_json_render(const struct lq_explanation *explanation,
     lq_json_object_begin(&json, "queue");
     lq_json_main_queue(&json, life->logical->entry);
     lq_json_object_end(&json);
-    lq_json_text_or_null(&json, "event_id", life->event_id);
-    lq_json_text_or_null(&json, "retry_exchange",
-                         life->logical->retry_exchange);
+    lq_json_text(&json, "event_id", life->event_id);
+    lq_json_text(&json, "retry_exchange", life->logical->retry_exchange);
     write_retries(&json, life);
     write_dead_letter(&json, life);
     write_header_types(&json);

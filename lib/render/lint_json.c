@@ -32,19 +32,19 @@ static void write_finding(struct lq_json *json,
     if (finding->vhost) {
         lq_json_text(json, "vhost", finding->vhost);
     }
-    lq_json_text_or_null(json, "queue", finding->group);
-    lq_json_text_or_null(
-        json, "key",
-        finding->field < LQ_FIELD_COUNT ? lq_field_name(finding->field) : NULL);
-    lq_json_text_or_null(json, "file", finding->place.file);
+    lq_json_text(json, "queue", finding->group);
+    lq_json_text(json, "key",
+                 finding->field < LQ_FIELD_COUNT ? lq_field_name(finding->field)
+                                                 : NULL);
+    lq_json_text(json, "file", finding->place.file);
     lq_json_count_or_null(json, "line", finding->place.line);
     lq_json_count_or_null(json, "column", finding->place.column);
-    lq_json_text_or_null(json, "path", finding->place.path);
+    lq_json_text(json, "path", finding->place.path);
     lq_json_text(json, "text", finding->text);
     lq_json_text(json, "advice", finding->advice);
     write_version(json, "since", lq_lint_rule_range(rule).since);
     write_version(json, "before", lq_lint_rule_range(rule).before);
-    lq_json_text_or_null(json, "ignored", finding->reason);
+    lq_json_text(json, "ignored", finding->reason);
     lq_json_object_end(json);
 }
 

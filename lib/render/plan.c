@@ -38,7 +38,7 @@ static void write_logical(struct lq_json *json,
 {
     lq_json_object_begin(json, NULL);
     lq_json_main_queue(json, logical->entry);
-    lq_json_text_or_null(json, "retry_exchange", logical->retry_exchange);
+    lq_json_text(json, "retry_exchange", logical->retry_exchange);
     lq_json_array_begin(json, "delays_millis");
     for (size_t i = 0; i < logical->attempt_count; ++i) {
         const struct lq_attempt *const attempt = &logical->attempts[i];
@@ -315,8 +315,7 @@ enum lq_status lq_whole_plan_json_render(const struct lq_topology *topology,
     if (topology->entries) {
         write_policies(&json, topology, NULL, NULL);
         lq_json_bool(&json, "definitions", true);
-        lq_json_text_or_null(&json, "vhost",
-                             topology->listed ? NULL : topology->vhost);
+        lq_json_text(&json, "vhost", topology->listed ? NULL : topology->vhost);
     }
     write_records(&json, records);
     write_warnings(&json, diags);

@@ -132,7 +132,7 @@ enum lq_status lq_rehearsal_json_render(const struct lq_rehearsal *about,
 
     lq_json_begin_format(&json, sink, "lilyq-rehearsal");
     lq_json_text(&json, "broker", about->broker);
-    lq_json_text_or_null(&json, "broker_version", about->version);
+    lq_json_text(&json, "broker_version", about->version);
     lq_json_text(&json, "policies_from", about->scenery.live->source);
     lq_json_number(&json, "scale",
                    lq_format(arena, "%g", about->scenery.scale));

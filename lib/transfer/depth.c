@@ -89,9 +89,7 @@ static struct lq_queue_totals totals_in(const json_t *queue)
 {
     const char *const state = lq_json_get_text(queue, "state", "");
     struct lq_queue_totals totals = {
-        .listed = true,
-        .classic =
-            lq_str_equal(lq_json_get_text(queue, "type", ""), "classic")};
+        .listed = true, .classic = lq_json_text_is(queue, "type", "classic")};
 
     if (!*state || lq_str_equal(state, "running") ||
         lq_str_equal(state, "idle") || lq_str_equal(state, "flow")) {

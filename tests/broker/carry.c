@@ -637,8 +637,7 @@ static enum lq_status lock(struct job *job)
     if (status != LQ_OK || is_denied("lock", &answer)) {
         return status;
     }
-    printf("locked by %s of %s %s\n", job->arguments[1],
-           lq_consumer_product(job->consumer),
+    printf("locked by %s of version %s\n", job->arguments[1],
            lq_consumer_version(job->consumer));
     (void)fflush(stdout);
     status = lq_consumer_next(job->consumer, until, &delivery);

@@ -140,7 +140,7 @@ like "$out" '^lock denied 403 ACCESS_REFUSED ' 'a lock may not be allowed'
 
 in_background lock.out lock lilyq.lock.x me@here 120
 ok 'a lock is taken' says lock.out locked
-is "$(<lock.out)" "locked by me@here of RabbitMQ $release" 'from the broker of this version'
+is "$(<lock.out)" "locked by me@here of version $release" 'from the broker of this version'
 is "$(api GET "queues/$vhost/lilyq.lock.x" | jq -r '.arguments["x-lilyq-holder"]')" \
     me@here 'people can see who holds it'
 carry lock lilyq.lock.x you
@@ -152,7 +152,7 @@ for ((tries = 0; tries < 100; tries++)); do
     [[ $out == *denied* ]] || break
     pause 0.1
 done
-is "$out" "locked by you of RabbitMQ $release"$'\nunlocked' \
+is "$out" "locked by you of version $release"$'\nunlocked' \
     'it is free when its holder was killed'
 ok 'and that soon' test "$tries" -lt 50
 carry lock lilyq.lock.x them

@@ -45,11 +45,6 @@ void lq_consumer_close(struct lq_consumer *consumer)
     }
 }
 
-const char *lq_consumer_product(const struct lq_consumer *consumer)
-{
-    return consumer->carrier.link->product;
-}
-
 const char *lq_consumer_version(const struct lq_consumer *consumer)
 {
     return consumer->carrier.link->version;

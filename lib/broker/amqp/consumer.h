@@ -44,10 +44,9 @@ enum lq_status lq_consumer_open(const struct lq_connection *connection,
 void lq_consumer_close(struct lq_consumer *consumer);
 
 /*
- * How the broker introduced itself, such as "RabbitMQ" and "4.0.5"; printable,
+ * The version that the broker named, such as "4.0.5"; printable,
  * "" when it did not say.
  */
-const char *lq_consumer_product(const struct lq_consumer *consumer);
 const char *lq_consumer_version(const struct lq_consumer *consumer);
 
 /*

@@ -854,7 +854,9 @@ enum lq_status lq_management_json(struct lq_management *management,
     enum lq_status status = lq_management_get(management, path, &response);
 
     *out = NULL;
-    if (status == LQ_OK && need == LQ_JSON_REQUIRED) {
+    if (status == LQ_OK &&
+        (need == LQ_JSON_REQUIRED ||
+         (need == LQ_JSON_IF_FOUND && response.status != 404))) {
         status = lq_management_expect(management, &response);
     }
     if (status != LQ_OK || response.status != 200) {

@@ -237,6 +237,7 @@ enum lq_status lq_response_json(const struct lq_response *response,
 /* What lq_management_json() makes of an answer that is not a document. */
 enum lq_json_need {
     LQ_JSON_REQUIRED, /* it fails as in lq_management_expect() */
+    LQ_JSON_IF_FOUND, /* the same, but NULL for the status 404 */
     LQ_JSON_IF_OK,    /* NULL for a status other than 200 */
     LQ_JSON_IF_ANY    /* NULL also for a body that is not JSON */
 };

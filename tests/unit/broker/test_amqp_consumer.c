@@ -470,7 +470,6 @@ static void has_nothing_to_prove_or_stop_before_it_starts(void **state)
     struct lq_surplus surplus;
 
     assert_int_equal(open_consumer(fixture, NULL, 0), LQ_OK);
-    assert_string_equal(lq_consumer_product(consumer), "");
     assert_string_equal(lq_consumer_version(consumer), "");
     assert_false(lq_consumer_is_active(consumer));
     assert_int_equal(lq_consumer_sync(consumer, &answer), LQ_OK);
@@ -496,7 +495,6 @@ static void names_the_broker_and_its_version(void **state)
     say_method(&script, 0, PEER_START, hello, sizeof(hello) - 1);
     rule = on(PEER_HEADER, &script);
     assert_int_equal(open_consumer(*state, &rule, 1), LQ_OK);
-    assert_string_equal(lq_consumer_product(consumer), "Rabbit");
     assert_string_equal(lq_consumer_version(consumer), "4\\x1b.0.5");
 }
 
