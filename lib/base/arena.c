@@ -266,3 +266,10 @@ void lq_array_sort(const struct lq_array *array,
         qsort(array->items, array->count, array->item_size, compare);
     }
 }
+
+void *lq_clone(struct lq_arena *arena, const void *from, size_t size)
+{
+    void *const copy = lq_alloc(arena, size);
+
+    return copy && size > 0 ? memcpy(copy, from, size) : copy;
+}

@@ -122,4 +122,10 @@ void *lq_array_add(struct lq_array *array, const void *item,
 void lq_array_sort(const struct lq_array *array,
                    int (*compare)(const void *left, const void *right));
 
+/* The number of elements of a C array. */
+#define LQ_COUNT_OF(array) (sizeof(array) / sizeof((array)[0]))
+
+/* A copy of `size` bytes, which may be 0; NULL when out of memory. */
+void *lq_clone(struct lq_arena *arena, const void *from, size_t size);
+
 #endif

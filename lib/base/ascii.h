@@ -33,4 +33,11 @@ static inline bool lq_ascii_has_suffix(const char *text, const char *suffix)
            lq_ascii_is_word(text + length - tail, tail, suffix);
 }
 
+/* Whether a code is an ASCII letter or digit. */
+static inline bool lq_ascii_is_alnum(int code)
+{
+    return (code >= '0' && code <= '9') || (code >= 'A' && code <= 'Z') ||
+           (code >= 'a' && code <= 'z');
+}
+
 #endif

@@ -23,7 +23,7 @@ struct lq_encoding lq_encoding_detect(const char *bytes, size_t length)
         {"\xef\xbb\xbf", {1, 3, false}},
     };
 
-    for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(marks); ++i) {
         const size_t size = marks[i].encoding.mark_bytes;
 
         if (length >= size && memcmp(bytes, marks[i].mark, size) == 0) {

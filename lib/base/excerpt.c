@@ -7,17 +7,14 @@
 
 static bool is_in_word(char c)
 {
-    const char lower = lq_ascii_lower(c);
-
-    return (lower >= 'a' && lower <= 'z') || (c >= '0' && c <= '9') ||
-           c == '_' || c == '-' || c == '.';
+    return lq_ascii_is_alnum(c) || c == '_' || c == '-' || c == '.';
 }
 
 static bool begins_with_label(const char *text, size_t length)
 {
     static const char *const labels[] = {"pass", "pwd", "secret", "token"};
 
-    for (size_t i = 0; i < sizeof(labels) / sizeof(*labels); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(labels); ++i) {
         if (lq_ascii_lower(*text) == *labels[i] &&
             length >= strlen(labels[i]) &&
             lq_ascii_is_word(text, strlen(labels[i]), labels[i])) {

@@ -1,5 +1,6 @@
 #include "base/pattern.h"
 
+#include "base/ascii.h"
 #include "base/map.h"
 #include "base/text.h"
 
@@ -222,13 +223,6 @@ static enum lq_status add_way(struct builder *builder, size_t to,
                : LQ_NOMEM;
 }
 
-/* Whether it is plain inside "[...]" too, and may begin or end a range. */
-static bool is_alphanumeric(char c)
-{
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') ||
-           (c >= 'A' && c <= 'Z');
-}
-
 static const char *head_at(const struct branch *branch, size_t index)
 {
     const char *const *const heads = branch->heads.items;
@@ -241,7 +235,7 @@ static bool are_single(const struct branch *branch)
     for (size_t i = 0; i < branch->heads.count; ++i) {
         const char *const head = head_at(branch, i);
 
-        if (!is_alphanumeric(head[0]) || head[1]) {
+        if (!lq_ascii_is_alnum(head[0]) || head[1]) {
             return false;
         }
     }

@@ -14,6 +14,11 @@ static inline uint64_t lq_min(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
+static inline uint64_t lq_max(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
 static inline size_t lq_min_size(size_t a, size_t b)
 {
     return a < b ? a : b;

@@ -245,7 +245,7 @@ bool lq_is_shown(uint32_t code)
     if (code < hidden[0].first) {
         return !lq_is_control(code);
     }
-    for (size_t i = 0; i < sizeof(hidden) / sizeof(hidden[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(hidden); ++i) {
         if (code >= hidden[i].first && code <= hidden[i].last) {
             return false;
         }

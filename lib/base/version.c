@@ -106,7 +106,7 @@ int64_t lq_broker_default(struct lq_version version, enum lq_default name)
 {
     int64_t value = -1;
 
-    for (size_t i = 0; i < sizeof(defaults) / sizeof(defaults[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(defaults); ++i) {
         if (defaults[i].name == name &&
             (!version.known || rank(version) >= rank(defaults[i].since))) {
             value = defaults[i].value;

@@ -3,8 +3,6 @@
 #include "base/clock.h"
 #include "base/hooks.h"
 
-#include <string.h>
-
 static void use_hooks(struct lq_client *client, const struct lilyq_hooks *hooks)
 {
     static const struct lilyq_hooks no_hooks;
@@ -65,7 +63,8 @@ enum lq_status lq_client_reopen(const struct lq_client *client,
 {
     struct lq_arena *const arena = client->diags->arena;
     const size_t size = client->route.count * sizeof(*client->route.ways);
-    struct lq_connection *const ways = lq_alloc(arena, size);
+    struct lq_connection *const ways =
+        lq_clone(arena, client->route.ways, size);
     struct lq_client *const copy = lq_alloc(arena, sizeof(*copy));
 
     *out = copy;
@@ -76,7 +75,7 @@ enum lq_status lq_client_reopen(const struct lq_client *client,
                                .diags = client->diags,
                                .vhost = client->vhost,
                                .api = client->api};
-    copy->route.ways = memcpy(ways, client->route.ways, size);
+    copy->route.ways = ways;
     copy->route.begun = lq_now_millis();
     copy->route.management = NULL;
     use_hooks(copy, hooks);

@@ -76,11 +76,10 @@ static enum lq_status read_ways(const char *url, bool is_management,
                                  &out->count);
     }
     status = lq_management_urls_parse(url, diags, &management);
-    out->ways = lq_alloc(diags->arena, sizeof(*out->ways));
+    out->ways = lq_clone(diags->arena, &management.peer, sizeof(*out->ways));
     if (!out->ways) {
         return LQ_NOMEM;
     }
-    out->ways[0] = management.peer;
     out->count = 1;
     out->prefix = management.prefix;
     out->nodes = management.nodes;
@@ -227,7 +226,7 @@ check_parameters(const struct lq_connection *way,
     };
     enum lq_status status = LQ_OK;
 
-    for (size_t i = 0; i < sizeof(files) / sizeof(*files); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(files); ++i) {
         if (files[i].in_url && files[i].given &&
             !lq_str_equal(files[i].in_url, files[i].given)) {
             status =
@@ -336,7 +335,8 @@ enum lq_status lq_resolve(const struct lilyq_connection *connection,
         return status;
     }
     *out = (struct lq_route){
-        .ways = lq_alloc_array(diags->arena, broker->count, sizeof(*out->ways)),
+        .ways = lq_clone(diags->arena, broker->ways,
+                         broker->count * sizeof(*out->ways)),
         .count = broker->count,
         .wait_millis = connection->wait_millis,
         .begun = lq_now_millis(),
@@ -347,7 +347,6 @@ enum lq_status lq_resolve(const struct lilyq_connection *connection,
     if (!out->ways || !links) {
         return LQ_NOMEM;
     }
-    memcpy(out->ways, broker->ways, out->count * sizeof(*out->ways));
     for (size_t i = 0; status == LQ_OK && i < out->count; ++i) {
         status =
             check_parameters(&out->ways[i], connection, &broker->place, diags);
@@ -407,11 +406,11 @@ enum lq_status lq_resolve_management(const struct lilyq_connection *connection,
     out->prefix = management->prefix;
     out->proxy = management->proxy;
     if (management->nodes) {
-        out->nodes = lq_alloc(diags->arena, sizeof(*out->nodes));
+        out->nodes =
+            lq_clone(diags->arena, management->nodes, sizeof(*out->nodes));
         if (!out->nodes) {
             return LQ_NOMEM;
         }
-        *out->nodes = *management->nodes;
     }
     status = find_login(way, &management->place, diags, peer);
     peer->vhost = way->vhost;

@@ -1,5 +1,6 @@
 #include "broker/url.h"
 
+#include "base/ascii.h"
 #include "base/text.h"
 #include "broker/connection.h"
 #include "broker/url_query.h"
@@ -76,8 +77,7 @@ static bool is_ipv6(const char *text)
 
 static bool is_unreserved(char c)
 {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-           (c >= '0' && c <= '9') || c == '-' || c == '_' || c == '~';
+    return lq_ascii_is_alnum(c) || c == '-' || c == '_' || c == '~';
 }
 
 const char *lq_url_encode(struct lq_arena *arena, const char *text)
@@ -114,9 +114,7 @@ static bool is_plain(const char *text)
 static bool is_scheme(const char *text, size_t length)
 {
     for (size_t i = 0; i < length; ++i) {
-        const char lower = (char)(text[i] | 0x20);
-
-        if ((lower < 'a' || lower > 'z') && !strchr("0123456789+.-", text[i])) {
+        if (!lq_ascii_is_alnum(text[i]) && !strchr("+.-", text[i])) {
             return false;
         }
     }

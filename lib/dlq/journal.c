@@ -26,7 +26,7 @@ static const char *const words[] = {
     [LQ_FATE_SETTLED] = "settled",
 };
 
-#define FATE_COUNT (sizeof(words) / sizeof(words[0]))
+#define FATE_COUNT LQ_COUNT_OF(words)
 
 const char *lq_fate_word(enum lq_fate fate)
 {
@@ -50,7 +50,7 @@ static const struct {
     {"broker_user", offsetof(struct lq_run, broker_user), true},
 };
 
-#define MEMBER_COUNT (sizeof(members) / sizeof(members[0]))
+#define MEMBER_COUNT LQ_COUNT_OF(members)
 
 static const char **member_of(struct lq_run *run, size_t index)
 {

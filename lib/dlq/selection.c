@@ -42,7 +42,7 @@ static const struct saved_option saved_options[] = {
     {"no_copy", AT(no_copy), SAVED_FLAG, NULL},
 };
 
-#define SAVED_COUNT (sizeof(saved_options) / sizeof(saved_options[0]))
+#define SAVED_COUNT LQ_COUNT_OF(saved_options)
 
 static json_t *count_or_null(uint64_t count)
 {

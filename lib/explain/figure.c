@@ -1,5 +1,7 @@
 #include "explain/figure.h"
 
+#include "base/arena.h"
+
 #include <inttypes.h>
 #include <math.h>
 #include <stddef.h>
@@ -109,8 +111,7 @@ struct lq_scale lq_scale_of_bytes(double bytes)
     };
     size_t i = 0;
 
-    while (i + 1 < sizeof(scales) / sizeof(scales[0]) &&
-           bytes >= scales[i + 1].size) {
+    while (i + 1 < LQ_COUNT_OF(scales) && bytes >= scales[i + 1].size) {
         ++i;
     }
     return scales[i];
@@ -141,7 +142,7 @@ double lq_scale_step(double span, unsigned most)
     while (power * 10 <= least) {
         power *= 10;
     }
-    for (size_t i = 0; i < sizeof(nice) / sizeof(nice[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(nice); ++i) {
         if (nice[i] * power >= least) {
             return nice[i] * power;
         }
@@ -158,7 +159,7 @@ uint64_t lq_scale_millis(uint64_t span, unsigned most)
         600000,    900000,   1800000,  3600000,   7200000,   10800000,
         21600000,  43200000, 86400000, 172800000, 432000000, 864000000,
         2592000000};
-    const size_t count = sizeof(nice) / sizeof(nice[0]);
+    const size_t count = LQ_COUNT_OF(nice);
 
     for (size_t i = 0; i < count; ++i) {
         if (span / nice[i] <= most) {

@@ -6,8 +6,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
-
 /* The longest queue name, with its NUL. */
 #define NAME_SIZE 256
 
@@ -61,7 +59,7 @@ static size_t word_length(const char *text)
 
 static unsigned hint_of(const char *word, size_t length)
 {
-    for (size_t i = 0; i < COUNT(vocabulary); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(vocabulary); ++i) {
         for (const char *const *at = vocabulary[i].words; *at; ++at) {
             if (lq_ascii_is_word(word, length, *at)) {
                 return vocabulary[i].hint;
@@ -95,7 +93,7 @@ unsigned lq_name_hints(const char *name)
 {
     const unsigned hints = hints_in(name, name + strlen(name));
 
-    for (size_t i = 0; i < COUNT(level_prefixes); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(level_prefixes); ++i) {
         if (strstr(name, level_prefixes[i])) {
             return LQ_HINT_LEVEL;
         }

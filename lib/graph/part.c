@@ -193,7 +193,7 @@ static void add_policy_of(const struct part_search *search,
                     name)) {
         return;
     }
-    for (size_t i = 0; i < sizeof(needed) / sizeof(needed[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(needed); ++i) {
         if (needed[i]) {
             add(&part->policies, needed[i]->name);
         }

@@ -89,7 +89,7 @@ static enum exchange_type type_of(const struct lq_live_exchange *exchange)
         name =
             string_of(lq_live_argument(&exchange->arguments, "x-delayed-type"));
     }
-    for (size_t i = 0; name && i < sizeof(types) / sizeof(types[0]); ++i) {
+    for (size_t i = 0; name && i < LQ_COUNT_OF(types); ++i) {
         if (lq_str_equal(name, types[i].name)) {
             return types[i].type;
         }

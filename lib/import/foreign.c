@@ -377,7 +377,7 @@ static void set_by_policy(struct lq_import_entry *entry,
                 {LQ_MAIN_MAX_MESSAGES, "x-max-length"},
                 {LQ_MAIN_MAX_BYTES, "x-max-length-bytes"}};
 
-    for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(keys); ++i) {
         const struct lq_live_argument *const value =
             lq_setting_of(&station->node->facts, keys[i].key).value;
 

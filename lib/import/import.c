@@ -36,7 +36,7 @@ static bool is_faithful(const struct lq_config *config,
         {LQ_DEAD_LETTER_ROUTING_KEY, entry->dead_letter_routing_key},
     };
 
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(names); ++i) {
         const char *const text = wanted->values[names[i].field].text;
 
         if (!lq_str_equal_or_null(text, names[i].text)) {

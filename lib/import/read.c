@@ -16,7 +16,7 @@ static enum lq_status expect_whole(struct lq_diags *diags,
                   {LQ_LIVE_HAS_BINDINGS, "bindings"}};
     const struct lq_place place = {.file = live->source};
 
-    for (size_t i = 0; i < sizeof(wanted) / sizeof(wanted[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(wanted); ++i) {
         if (!lq_live_has(live, wanted[i].part)) {
             return lq_error(diags, &place,
                             "definitions must have '%s' to import from them",

@@ -18,7 +18,7 @@ static const struct lq_stepper steppers[] = {
 /* Whose step of a delay a queue is by its name, or NULL. */
 static const struct lq_stepper *find_stepper(const char *name)
 {
-    for (size_t i = 0; i < sizeof(steppers) / sizeof(steppers[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(steppers); ++i) {
         if (strstr(name, steppers[i].prefix)) {
             return &steppers[i];
         }

@@ -155,7 +155,7 @@ static size_t added(struct lq_bytes headers)
     struct lq_field field;
     size_t count = 0;
 
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(names); ++i) {
         count += !lq_fields_find(headers, names[i], &field);
     }
     return count;

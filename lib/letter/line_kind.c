@@ -37,7 +37,7 @@ const struct lq_field_row *lq_field_row(uint8_t type)
 
 const struct lq_field_row *lq_field_row_named(const char *word)
 {
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(rows); ++i) {
         if (lq_str_equal(rows[i].word, word)) {
             return &rows[i];
         }

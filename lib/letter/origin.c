@@ -79,7 +79,7 @@ static const struct framework frameworks[] = {
     {.name = "celery", .marker = "task", .id = "id", .zeroed = "retries"},
 };
 
-#define FRAMEWORK_COUNT (sizeof(frameworks) / sizeof(frameworks[0]))
+#define FRAMEWORK_COUNT LQ_COUNT_OF(frameworks)
 
 static const struct lq_bytes absent = {NULL, 0};
 

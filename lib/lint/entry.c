@@ -287,7 +287,7 @@ static enum lq_entry_field given_backoff(const struct lq_entry *entry)
                                                  LQ_RETRY_JITTER_RATIO};
     const uint64_t own = entry->given & ~entry->inherited;
 
-    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(fields); ++i) {
         if (own & lq_field_bit(fields[i])) {
             return fields[i];
         }

@@ -124,7 +124,7 @@ const char *lq_ignores_reason(struct lq_ignores *ignores,
                               field < LQ_FIELD_COUNT ? entry->lines[field] : 0};
     const char *nearest = NULL;
 
-    for (size_t i = 0; file && i < sizeof(lines) / sizeof(lines[0]); ++i) {
+    for (size_t i = 0; file && i < LQ_COUNT_OF(lines); ++i) {
         struct ignore *const ignore =
             lines[i] ? lq_map_get(&ignores->places,
                                   key_of(ignores, lines[i], file, code))

@@ -66,7 +66,7 @@ static void warn_unseen(struct lq_diags *diags, const struct lq_live *live)
         {LQ_LIVE_HAS_OPERATOR_POLICIES, "operator policies"},
     };
 
-    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(parts); ++i) {
         if (!lq_live_has(live, parts[i].part)) {
             lq_warning(diags, NULL,
                        "%s shows no %s: their effects are not checked",

@@ -22,7 +22,7 @@ static bool has_quotes(const char *text)
     static const char *const quotes[] = {"\"", "'", "`", "“", "”",
                                          "„",  "‘", "’", "«", "»"};
 
-    for (size_t i = 0; i < sizeof(quotes) / sizeof(quotes[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(quotes); ++i) {
         if (strncmp(text, quotes[i], strlen(quotes[i])) == 0 ||
             lq_ascii_has_suffix(text, quotes[i])) {
             return true;

@@ -52,7 +52,7 @@ static const char *intended_argument(const char *key)
         "x-queue-type",  "x-dead-letter-exchange", "x-dead-letter-routing-key",
         "x-message-ttl", "x-max-length",           "x-max-length-bytes",
         "x-overflow",    "x-delivery-limit",       "x-dead-letter-strategy"};
-    const size_t count = sizeof(known) / sizeof(known[0]);
+    const size_t count = LQ_COUNT_OF(known);
     char given[KEY_SIZE];
     char right[KEY_SIZE];
 

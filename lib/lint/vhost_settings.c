@@ -7,8 +7,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
-
 const char *lq_vhost_setting(const struct lq_vhost_lint *lint,
                              const struct lq_queue_node *node,
                              const char *argument)
@@ -41,7 +39,7 @@ static const char *length_limit(const struct lq_queue_node *node)
 {
     static const char *const limits[] = {"x-max-length", "x-max-length-bytes"};
 
-    for (size_t i = 0; i < COUNT(limits); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(limits); ++i) {
         if (lq_queue_number(node, limits[i]) >= 0) {
             return limits[i];
         }
@@ -87,7 +85,7 @@ static bool is_relevant(const struct lq_live_policy *policy)
                                            "message-ttl",  "overflow"};
 
     for (size_t i = 0; policy && i < policy->definition.count; ++i) {
-        for (size_t j = 0; j < COUNT(prefixes); ++j) {
+        for (size_t j = 0; j < LQ_COUNT_OF(prefixes); ++j) {
             if (strncmp(policy->definition.items[i].key, prefixes[j],
                         strlen(prefixes[j])) == 0) {
                 return true;
@@ -276,7 +274,7 @@ static void check_delayed_retry(struct lq_vhost_lint *lint,
         is_set_to(node, arguments[0], "disabled")) {
         return;
     }
-    for (size_t i = 0; i < COUNT(arguments) && !*setting; ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(arguments) && !*setting; ++i) {
         setting = lq_vhost_setting(lint, node, arguments[i]);
     }
     if (*setting && lint->version.known) {

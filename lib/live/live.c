@@ -179,7 +179,7 @@ static const struct {
 
 const char *lq_predeclared_type(const char *exchange)
 {
-    for (size_t i = 0; i < sizeof(reserved) / sizeof(reserved[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(reserved); ++i) {
         if (lq_str_equal(reserved[i].name, exchange)) {
             return reserved[i].type;
         }
@@ -191,9 +191,7 @@ enum lq_status lq_live_add_reserved(struct lq_live *live)
 {
     enum lq_status status = LQ_OK;
 
-    for (size_t i = 0;
-         i < sizeof(reserved) / sizeof(reserved[0]) && status != LQ_NOMEM;
-         ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(reserved) && status != LQ_NOMEM; ++i) {
         status = lq_live_add_plain(live, reserved[i].name, reserved[i].type);
     }
     return status == LQ_NOMEM ? LQ_NOMEM : LQ_OK;

@@ -139,19 +139,16 @@ struct lq_binding *lq_planned_binding_of(const struct lq_live_binding *binding,
 {
     const struct lq_argument *const arguments =
         lq_planned_table_of(&binding->arguments, arena);
-    struct lq_binding *const planned = lq_alloc(arena, sizeof(*planned));
+    const struct lq_binding planned = {.source = binding->source,
+                                       .destination = binding->destination,
+                                       .routing_key = binding->routing_key,
+                                       .group = binding->destination,
+                                       .to_exchange = binding->to_exchange,
+                                       .arguments = arguments,
+                                       .argument_count =
+                                           binding->arguments.count};
 
-    if (planned) {
-        *planned =
-            (struct lq_binding){.source = binding->source,
-                                .destination = binding->destination,
-                                .routing_key = binding->routing_key,
-                                .group = binding->destination,
-                                .to_exchange = binding->to_exchange,
-                                .arguments = arguments,
-                                .argument_count = binding->arguments.count};
-    }
-    return planned;
+    return lq_clone(arena, &planned, sizeof(planned));
 }
 
 /* Whether JSON has a number, or more than one key, outside its strings. */
@@ -192,18 +189,14 @@ bool lq_arguments_are_exact(const struct lq_live_arguments *arguments,
 struct lq_live_policy *lq_live_policy_of(const struct lq_policy *policy,
                                          struct lq_arena *arena)
 {
-    struct lq_live_policy *const item = lq_alloc(arena, sizeof(*item));
+    const struct lq_live_policy item = {
+        .name = policy->name,
+        .pattern = policy->pattern,
+        .scope = lq_live_scope_of(policy->apply_to),
+        .priority = (double)policy->priority,
+        .definition = lq_live_table_of(policy->keys, policy->key_count, arena)};
 
-    if (item) {
-        *item = (struct lq_live_policy){
-            .name = policy->name,
-            .pattern = policy->pattern,
-            .scope = lq_live_scope_of(policy->apply_to),
-            .priority = (double)policy->priority,
-            .definition =
-                lq_live_table_of(policy->keys, policy->key_count, arena)};
-    }
-    return item;
+    return lq_clone(arena, &item, sizeof(item));
 }
 
 struct lq_policy lq_planned_policy_of(const struct lq_live_policy *policy,

@@ -85,7 +85,7 @@ static const struct part {
     [LQ_DOCUMENT_SUMS] = {NULL, 0, lq_take_consumer},
 };
 
-#define PART_COUNT (sizeof(parts) / sizeof(parts[0]))
+#define PART_COUNT LQ_COUNT_OF(parts)
 
 /* The list that an object is in; NULL: it is not read. */
 static const struct part *part_of(const struct lq_live_reader *reader,

@@ -36,7 +36,7 @@ bool lq_is_system_queue(const struct lq_live *live, const char *name)
                                            "mqtt-subscription-", "mqtt-will-",
                                            "stomp-subscription-"};
 
-    for (size_t i = 0; i < sizeof(prefixes) / sizeof(*prefixes); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(prefixes); ++i) {
         if (lq_has_prefix(name, prefixes[i])) {
             return true;
         }

@@ -146,7 +146,7 @@ static bool is_of_its_type(const struct lq_argument *argument)
         {"x-max-priority", LQ_INT32},
     };
 
-    for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(known); ++i) {
         if (lq_str_equal(known[i].key, argument->key)) {
             return known[i].type == argument->type;
         }

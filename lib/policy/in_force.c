@@ -65,7 +65,7 @@ static enum lq_match is_supported_by_streams(const char *key)
         {"stream-max-segment-size-bytes", LQ_MATCH_YES},
     };
 
-    for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(known); ++i) {
         if (lq_str_equal(known[i].key, key)) {
             return known[i].supported;
         }
@@ -79,7 +79,7 @@ static enum lq_match is_supported(const char *key, enum lq_target target,
     if (target == LQ_TARGET_STREAM) {
         return is_supported_by_streams(key);
     }
-    for (size_t i = 0; i < sizeof(restricted) / sizeof(restricted[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(restricted); ++i) {
         const enum lq_behaviour needs = restricted[i].needs;
 
         if (!lq_str_equal(restricted[i].key, key)) {

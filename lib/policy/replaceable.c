@@ -209,8 +209,7 @@ static struct lq_setting federation_of(const struct lq_queue_facts *facts)
                                        "federation-upstream-pattern"};
     struct lq_setting setting = {.policy = NULL};
 
-    for (size_t i = 0; i < sizeof(keys) / sizeof(*keys) && !setting.policy;
-         ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(keys) && !setting.policy; ++i) {
         setting = lq_setting_of(facts, keys[i]);
     }
     return setting;
@@ -321,7 +320,7 @@ static void check_federation(struct replacement *it)
                NULL);
         return;
     }
-    for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(all); ++i) {
         const struct lq_setting setting = federation_of(all[i]);
 
         if (setting.policy) {

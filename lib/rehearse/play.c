@@ -322,7 +322,7 @@ static void begin(struct lq_player *player, struct lq_part *part)
         return;
     }
     /* each exchange gets what no queue wants */
-    for (size_t i = 0; i < sizeof(exchanges) / sizeof(exchanges[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(exchanges); ++i) {
         if (exchanges[i]) {
             ++part->awaited;
             lq_player_send(

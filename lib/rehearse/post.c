@@ -1,6 +1,7 @@
 #include "rehearse/player.h"
 
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "transfer/republish.h"
 
@@ -23,8 +24,7 @@ void lq_player_open(struct lq_player *player, struct lq_part *part,
 
     player->open += !part->open;
     part->open = true;
-    part->deadline =
-        lq_now_millis() + (millis > tolerance ? millis : tolerance);
+    part->deadline = lq_now_millis() + lq_max(millis, tolerance);
 }
 
 void lq_player_settle(struct lq_player *player, struct lq_part *part)
@@ -122,9 +122,8 @@ uint64_t lq_pulse_longest(const struct lq_pulse *pulse, uint64_t since)
     const uint64_t paused = now - pulse->resumed;
     const uint64_t waits = pulse->sent > 0 ? now - pulse->sent : 0;
     const uint64_t worst = pulse->ended >= since ? pulse->worst : 0;
-    const uint64_t longer = paused > waits ? paused : waits;
 
-    return longer > worst ? longer : worst;
+    return lq_max(lq_max(paused, waits), worst);
 }
 
 void lq_player_tell(struct lq_player *player, uint64_t now)

@@ -60,23 +60,11 @@ static void adapt_argument(const struct lq_scenery *scenery,
     }
 }
 
-/* An array that may be changed; NULL: out of memory. */
-static void *copy(struct lq_arena *arena, const void *items, size_t count,
-                  size_t size)
-{
-    void *const copied = lq_alloc_array(arena, count, size);
-
-    if (copied && count > 0) {
-        memcpy(copied, items, count * size);
-    }
-    return copied;
-}
-
 static void adapt_queue(const struct lq_scenery *scenery,
                         struct lq_queue *queue, struct lq_arena *arena)
 {
-    struct lq_argument *const arguments = copy(
-        arena, queue->arguments, queue->argument_count, sizeof(*arguments));
+    struct lq_argument *const arguments = lq_clone(
+        arena, queue->arguments, queue->argument_count * sizeof(*arguments));
 
     for (size_t i = 0; arguments && i < queue->argument_count; ++i) {
         adapt_argument(scenery, queue, &arguments[i]);
@@ -97,12 +85,12 @@ static bool is_other(const struct lq_live_exchange *exchange)
 static void build_set(struct lq_scenery *scenery, struct lq_arena *arena)
 {
     const struct lq_topology *const plan = scenery->plan;
-    struct lq_exchange *const exchanges =
-        copy(arena, plan->exchanges, plan->exchange_count, sizeof(*exchanges));
+    struct lq_exchange *const exchanges = lq_clone(
+        arena, plan->exchanges, plan->exchange_count * sizeof(*exchanges));
     struct lq_queue *const queues =
-        copy(arena, plan->queues, plan->queue_count, sizeof(*queues));
-    struct lq_binding *const bindings =
-        copy(arena, plan->bindings, plan->binding_count, sizeof(*bindings));
+        lq_clone(arena, plan->queues, plan->queue_count * sizeof(*queues));
+    struct lq_binding *const bindings = lq_clone(
+        arena, plan->bindings, plan->binding_count * sizeof(*bindings));
 
     if (arena->failed) {
         return;

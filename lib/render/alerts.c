@@ -61,7 +61,7 @@ static const char *replace_pattern(uint32_t code)
         ['{'] = "[{]",   ['}'] = "[}]",       ['|'] = "[|]", ['$'] = "[$]",
         ['^'] = "\\\\^", ['\\'] = "\\\\\\\\", ['"'] = "\\\""};
 
-    return code < sizeof(classes) / sizeof(classes[0]) ? classes[code] : NULL;
+    return code < LQ_COUNT_OF(classes) ? classes[code] : NULL;
 }
 
 /* The highest of what nodes say of a queue, under either name of a metric. */
@@ -273,7 +273,7 @@ static void write_bounds(struct rules *rules,
     static const enum lq_role order[] = {LQ_ROLE_DEAD_LETTER, LQ_ROLE_RETRY,
                                          LQ_ROLE_MAIN};
 
-    for (size_t i = 0; i < sizeof(order) / sizeof(order[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(order); ++i) {
         const struct bunch *bunch =
             bunches_of(rules->arena, topology, order[i]);
 

@@ -426,7 +426,7 @@ static enum lq_status write_metrics(const struct lq_stock_list *list,
     struct lq_writer writer;
 
     lq_writer_init(&writer, sink);
-    for (size_t m = 0; m < sizeof(metrics) / sizeof(metrics[0]); ++m) {
+    for (size_t m = 0; m < LQ_COUNT_OF(metrics); ++m) {
         bool begun = false;
 
         for (size_t i = 0; i < list->count; ++i) {

@@ -1,5 +1,6 @@
 #include "render/plan.h"
 
+#include "base/ascii.h"
 #include "base/text.h"
 #include "base/writer.h"
 #include "explain/figure.h"
@@ -315,12 +316,6 @@ static const char mermaid_legend[] = "  subgraph legend\n"
                                      "    l4[\"external\"]:::external\n"
                                      "  end\n";
 
-static bool is_alphanumeric(uint32_t code)
-{
-    return (code >= '0' && code <= '9') || (code >= 'A' && code <= 'Z') ||
-           (code >= 'a' && code <= 'z');
-}
-
 /*
  * Mermaid reads labels as its own entities, HTML and Markdown, so little ASCII
  * is safe, and some of it only inside a word: Markdown takes "1. " for a list,
@@ -333,9 +328,9 @@ static bool is_plain(uint32_t code, uint32_t before)
         return before != 'w';
     case '-':
     case '_':
-        return is_alphanumeric(before);
+        return lq_ascii_is_alnum((int)before);
     default:
-        return code >= 0x80 || is_alphanumeric(code);
+        return code >= 0x80 || lq_ascii_is_alnum((int)code);
     }
 }
 

@@ -58,8 +58,7 @@ static struct lq_scale scale_of(double amount, bool bytes)
         return lq_scale_of_bytes(amount);
     }
     /* thousands from ten on */
-    while (i + 1 < sizeof(scales) / sizeof(scales[0]) &&
-           amount >= scales[i + 1].size * 10) {
+    while (i + 1 < LQ_COUNT_OF(scales) && amount >= scales[i + 1].size * 10) {
         ++i;
     }
     return scales[i];

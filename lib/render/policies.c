@@ -15,7 +15,7 @@ static size_t count_of(const struct lq_policy_set *set)
 }
 
 static const struct lq_policy *policy_at(const struct lq_policy_set *set,
-                                             size_t index)
+                                         size_t index)
 {
     return set->is_native ? &set->native.list[index].policy
                           : &set->own.list[index];
@@ -192,7 +192,7 @@ static void write_terms(struct lq_writer *writer, const char *margin)
         "  so it can repeat for ever",
     };
 
-    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(lines); ++i) {
         lq_write_texts(writer, margin, lines[i], "\n", NULL);
     }
 }
@@ -254,8 +254,7 @@ enum lq_status lq_policies_shell_render(const struct lq_policy_set *set,
     return lq_writer_end(&writer);
 }
 
-static void write_head(struct lq_writer *writer,
-                       const struct lq_policy *policy)
+static void write_head(struct lq_writer *writer, const struct lq_policy *policy)
 {
     lq_write_shown(writer, policy->name);
     lq_write_format(writer, " (priority %" PRIu64 "): %s\n",

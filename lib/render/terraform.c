@@ -188,7 +188,7 @@ static void check_entry(const struct lq_entry *entry, struct lq_diags *diags)
                  {LQ_EXCHANGE_NAME, entry->exchange_name},
                  {LQ_DEAD_LETTER_EXCHANGE, entry->dead_letter_exchange}};
 
-    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(parts); ++i) {
         const char *const name = parts[i].name;
 
         if (name && strpbrk(name, "@/")) {

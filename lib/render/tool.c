@@ -130,7 +130,7 @@ static void check_entry(const struct lq_logical *logical, const char *tool,
         {LQ_DEAD_LETTER_MAX_BYTES, entry->dead_letter_max_bytes},
     };
 
-    for (size_t i = 0; i < sizeof(bounds) / sizeof(bounds[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(bounds); ++i) {
         if (bounds[i].value > EXACT_MAX) {
             (void)lq_entry_error(diags, entry, bounds[i].field,
                                  "'%s' must be at most %" PRIu64

@@ -1,6 +1,7 @@
 #include "transfer/depth.h"
 
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "broker/url.h"
 #include "transfer/count.h"
@@ -17,11 +18,6 @@
 #define TOTALS_QUERY                                                           \
     "?disable_stats=true&enable_queue_totals=true&columns=name,type,state,"    \
     "messages,messages_ready,messages_unacknowledged"
-
-static uint64_t greater(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
 
 static uint64_t excess(uint64_t a, uint64_t b)
 {
@@ -180,8 +176,8 @@ static uint64_t sample_time(const struct lq_depth *depth,
 
     return totals->classic || depth->only_ready
                ? now
-               : greater(excess(now, QUORUM_LAG_MILLIS),
-                         changed ? depth->read_at : depth->sampled_at);
+               : lq_max(excess(now, QUORUM_LAG_MILLIS),
+                        changed ? depth->read_at : depth->sampled_at);
 }
 
 void lq_depth_update(struct lq_depth *depth,
@@ -214,7 +210,7 @@ void lq_depth_update(struct lq_depth *depth,
     depth->held = (struct lq_count){known && totals->unacked.known,
                                     excess(totals->messages.value, visible)};
     depth->total = (struct lq_count){
-        known, greater(greater(totals->messages.value, visible), stats->ready)};
+        known, lq_max(lq_max(totals->messages.value, visible), stats->ready)};
     if (stats->ready > 0 || !known) {
         depth->active_at = now;
     }

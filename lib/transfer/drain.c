@@ -1,6 +1,7 @@
 #include "transfer/drain.h"
 
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "transfer/depth.h"
 #include "transfer/mover.h"
@@ -177,7 +178,7 @@ static uint64_t source_silence(const struct drain_round *round)
 {
     const uint64_t heard = lq_consumer_heard(round->session->consumer);
 
-    return lq_now_millis() - (heard > round->busy_at ? heard : round->busy_at);
+    return lq_now_millis() - lq_max(heard, round->busy_at);
 }
 
 /* Counts the source, and cancels the consumer once nothing more is wanted. */

@@ -1,5 +1,7 @@
 #include "transfer/meter.h"
 
+#include <math.h>
+
 static bool has_canary(const struct lq_pace *pace, size_t letters)
 {
     return pace->canary > 0 && pace->canary < letters;
@@ -30,14 +32,9 @@ struct lq_meter lq_meter_start(double per_second, uint64_t now)
     return (struct lq_meter){.per_second = per_second, .due = 1, .at = now};
 }
 
-static double greater(double a, double b)
-{
-    return a > b ? a : b;
-}
-
 size_t lq_meter_read(struct lq_meter *meter, uint64_t now)
 {
-    const double most = greater(meter->per_second, 1);
+    const double most = fmax(meter->per_second, 1);
     const double due =
         meter->due + (double)(now - meter->at) * meter->per_second / 1000;
 
@@ -46,7 +43,7 @@ size_t lq_meter_read(struct lq_meter *meter, uint64_t now)
     if (now < meter->rests_until) {
         return 0;
     }
-    return meter->per_second > 0 ? (size_t)greater(meter->due, 0) : SIZE_MAX;
+    return meter->per_second > 0 ? (size_t)fmax(meter->due, 0) : SIZE_MAX;
 }
 
 void lq_meter_spend(struct lq_meter *meter, size_t letters)

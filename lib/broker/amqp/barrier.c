@@ -8,14 +8,10 @@
 const struct lq_binding *lq_barrier_new(const char *exchange, const char *queue,
                                         struct lq_arena *arena)
 {
-    struct lq_binding *const barrier = lq_alloc(arena, sizeof(*barrier));
+    const struct lq_binding barrier = {
+        .source = exchange, .destination = queue, .routing_key = UNUSED_KEY};
 
-    if (barrier) {
-        *barrier = (struct lq_binding){.source = exchange,
-                                       .destination = queue,
-                                       .routing_key = UNUSED_KEY};
-    }
-    return barrier;
+    return lq_clone(arena, &barrier, sizeof(barrier));
 }
 
 enum lq_status lq_barrier_run(struct lq_broker *broker,

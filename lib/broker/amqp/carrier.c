@@ -1,6 +1,7 @@
 #include "broker/amqp/carrier.h"
 
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "broker/amqp/amqp.h"
 
 #include <inttypes.h>
@@ -298,7 +299,7 @@ static enum lq_status ask(struct lq_carrier *carrier, amqp_method_number_t id,
             stopped = now;
         }
         /* on a slow link, the answer may be queued behind deliveries */
-        if (now - (link->content_at > asked ? link->content_at : asked) >=
+        if (now - lq_max(link->content_at, asked) >=
             link->connection.answer_timeout_millis) {
             return lose(carrier, lq_amqp_unanswered(link, about));
         }

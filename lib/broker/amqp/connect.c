@@ -1,4 +1,5 @@
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "broker/amqp/amqp.h"
 #include "broker/amqp/barrier.h"
@@ -185,9 +186,8 @@ enum lq_status lq_amqp_open_carrier(const struct lq_connection *connection,
 /* Waits for the answer to the goodbye, past whatever else is on its way. */
 static void say_goodbye(struct lq_link *link)
 {
-    const uint64_t patience = lq_now_millis() + GOODBYE_MILLIS;
     const uint64_t until =
-        patience < link->deadline ? patience : link->deadline;
+        lq_min(lq_now_millis() + GOODBYE_MILLIS, link->deadline);
     amqp_connection_close_t method = {.reply_code = AMQP_REPLY_SUCCESS};
     struct lq_incoming in = {0};
     int result = AMQP_STATUS_OK;

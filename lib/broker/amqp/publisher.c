@@ -1,6 +1,7 @@
 #include "broker/amqp/publisher.h"
 
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "broker/amqp/carrier.h"
 
@@ -92,9 +93,7 @@ size_t lq_publisher_in_flight(const struct lq_publisher *publisher)
 
 uint64_t lq_publisher_active_at(const struct lq_publisher *publisher)
 {
-    const uint64_t returned = publisher->carrier.link->content_at;
-
-    return returned > publisher->active_at ? returned : publisher->active_at;
+    return lq_max(publisher->carrier.link->content_at, publisher->active_at);
 }
 
 /* The socket's buffer counts too: it may hold minutes of a slow link. */

@@ -143,7 +143,7 @@ static const char *unreadable_file(const struct lq_connection *peer)
     const char *const files[] = {peer->tls_ca_file, peer->tls_cert_file,
                                  peer->tls_key_file};
 
-    for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(files); ++i) {
         if (files[i] && access(files[i], R_OK)) {
             return files[i];
         }

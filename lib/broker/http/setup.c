@@ -173,7 +173,7 @@ static CURLcode set_numbers(const struct lq_management *management)
     };
     CURLcode code = CURLE_OK;
 
-    for (size_t i = 0; i < sizeof(options) / sizeof(options[0]) && !code; ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(options) && !code; ++i) {
         code = curl_easy_setopt(management->easy, options[i].option,
                                 options[i].value);
     }
@@ -204,7 +204,7 @@ static CURLcode set_texts(const struct lq_management *management)
     };
     CURLcode code = CURLE_OK;
 
-    for (size_t i = 0; i < sizeof(options) / sizeof(options[0]) && !code; ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(options) && !code; ++i) {
         if (options[i].value) {
             code = curl_easy_setopt(management->easy, options[i].option,
                                     options[i].value);
