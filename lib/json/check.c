@@ -92,9 +92,9 @@ void lq_check_fail_duplicate(struct lq_json_check *check, const json_t *object)
     struct lq_arena *const arena = check->diags->arena;
     const char *const name = lq_json_get_text(object, "name", "");
 
-    lq_check_fail(check, object, NULL,
-                  lq_format(arena, "has the name '%s', which is there already",
-                            lq_shown(arena, name)));
+    lq_check_fail(
+        check, object, NULL,
+        lq_format(arena, "has the name '%s', which is there already", name));
 }
 
 bool lq_check_expect(struct lq_json_check *check, bool good,

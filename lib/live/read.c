@@ -44,7 +44,7 @@ static bool is_ours(struct lq_live_reader *reader, const char *vhost)
             lq_format(arena,
                       "has several virtual hosts, such as '%s' and '%s': "
                       "choose one with '--vhost'",
-                      lq_shown(arena, live->vhost), lq_shown(arena, vhost)));
+                      live->vhost, vhost));
     }
     return false;
 }
@@ -146,7 +146,7 @@ static void fail_without_vhost(struct lq_live_reader *reader,
 
     lq_check_fail(&reader->intake.check, document, NULL,
                   lq_format(arena, "must have the virtual host '%s', but %s",
-                            lq_shown(arena, vhost), instead));
+                            vhost, instead));
 }
 
 /* The version of the broker, if the document has it. */
@@ -290,12 +290,10 @@ enum lq_status lq_live_close(struct lq_live_reader *reader)
     } else if (reader->what < LQ_DOCUMENT_DEFINITIONS) {
         lq_check_type(&reader->intake.check, document, JSON_ARRAY);
         if (reader->other) {
-            lq_check_fail(&reader->intake.check, NULL, NULL,
-                          lq_format(live->arena,
-                                    "is about vhost '%s', not '%s': %s",
-                                    lq_shown(live->arena, reader->other),
-                                    lq_shown(live->arena, live->vhost),
-                                    LQ_DECODED_SLASH_TEXT));
+            lq_check_fail(
+                &reader->intake.check, NULL, NULL,
+                lq_format(live->arena, "is about vhost '%s', not '%s': %s",
+                          reader->other, live->vhost, LQ_DECODED_SLASH_TEXT));
         }
         end_list(reader, &parts[reader->what]);
     } else if (reader->what == LQ_DOCUMENT_SUMS) {
