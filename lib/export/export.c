@@ -36,50 +36,28 @@ struct sorted_object {
     const void *object;
 };
 
-static void keep(struct lq_array *list, const char *key, const void *object,
-                 struct lq_arena *arena)
-{
-    lq_array_add(list, &(struct sorted_object){key, object}, arena);
-}
-
+/* Orders structs by their first member, which is a text. */
 static int compare_keys(const void *left, const void *right)
 {
-    return strcmp(((const struct sorted_object *)left)->key,
-                  ((const struct sorted_object *)right)->key);
-}
-
-/* Sorts a list and returns room for as many items; without room, empties it. */
-static void *sort(struct lq_array *list, size_t size, struct lq_arena *arena)
-{
-    void *const room = lq_alloc_array(arena, list->count, size);
-
-    list->count = room ? list->count : 0;
-    lq_array_sort(list, compare_keys);
-    return room;
-}
-
-static const void *object_at(const struct lq_array *list, size_t index)
-{
-    return ((const struct sorted_object *)list->items)[index].object;
+    return strcmp(*(const char *const *)left, *(const char *const *)right);
 }
 
 static void take_exchanges(const struct lq_live *live, struct lq_topology *out)
 {
     const struct lq_live_exchange *const *const all = live->exchanges.items;
-    struct lq_exchange *items = NULL;
-    struct lq_array list;
+    struct lq_array list = {.item_size = sizeof(struct lq_exchange)};
 
-    lq_array_init(&list, sizeof(struct sorted_object));
     for (size_t i = 0; i < live->exchanges.count; ++i) {
         if (!lq_is_system_exchange(live, all[i]->name)) {
-            keep(&list, all[i]->name, all[i], live->arena);
+            const struct lq_exchange item =
+                lq_planned_exchange_of(all[i], live->arena);
+
+            lq_array_add(&list, &item, live->arena);
         }
     }
-    out->exchanges = items = sort(&list, sizeof(*items), live->arena);
+    lq_array_sort(&list, compare_keys);
+    out->exchanges = list.items;
     out->exchange_count = list.count;
-    for (size_t i = 0; i < list.count; ++i) {
-        items[i] = lq_planned_exchange_of(object_at(&list, i), live->arena);
-    }
 }
 
 /*
@@ -126,15 +104,15 @@ static struct lq_queue queue_of(const struct lq_live *live,
 static void take_queues(const struct lq_live *live, struct lq_diags *diags,
                         struct lq_topology *out)
 {
-    struct lq_queue *items = NULL;
-    struct lq_array list;
+    struct lq_array list = {.item_size = sizeof(struct lq_queue)};
 
-    lq_array_init(&list, sizeof(struct sorted_object));
     for (size_t i = 0; i < live->queues.count; ++i) {
         const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
 
         if (is_exported(live, queue->name)) {
-            keep(&list, queue->name, queue, live->arena);
+            const struct lq_queue item = queue_of(live, queue);
+
+            lq_array_add(&list, &item, live->arena);
         } else if (lq_is_temporary(queue->name)) {
             lq_warning(diags, NULL,
                        "queue '%s' of vhost '%s' is left out: export again "
@@ -147,11 +125,9 @@ static void take_queues(const struct lq_live *live, struct lq_diags *diags,
                        queue->name, live->vhost);
         }
     }
-    out->queues = items = sort(&list, sizeof(*items), live->arena);
+    lq_array_sort(&list, compare_keys);
+    out->queues = list.items;
     out->queue_count = list.count;
-    for (size_t i = 0; i < list.count; ++i) {
-        items[i] = queue_of(live, object_at(&list, i));
-    }
 }
 
 static void take_bindings(const struct lq_live *live, struct lq_topology *out)
@@ -165,13 +141,18 @@ static void take_bindings(const struct lq_live *live, struct lq_topology *out)
 
         if (!lq_is_system_binding(live, at) &&
             (at->to_exchange || is_exported(live, at->destination))) {
-            keep(&list, lq_live_binding_id(at, live->arena), at, live->arena);
+            lq_array_add(&list,
+                         &(struct sorted_object){
+                             lq_live_binding_id(at, live->arena), at},
+                         live->arena);
         }
     }
-    out->bindings = items = sort(&list, sizeof(*items), live->arena);
-    for (size_t i = 0; i < list.count; ++i) {
-        const struct lq_binding *const binding =
-            lq_planned_binding_of(object_at(&list, i), live->arena);
+    lq_array_sort(&list, compare_keys);
+    out->bindings = items =
+        lq_alloc_array(live->arena, list.count, sizeof(*items));
+    for (size_t i = 0; items && i < list.count; ++i) {
+        const struct lq_binding *const binding = lq_planned_binding_of(
+            ((const struct sorted_object *)list.items)[i].object, live->arena);
 
         if (binding) {
             items[out->binding_count++] = *binding;
@@ -181,24 +162,23 @@ static void take_bindings(const struct lq_live *live, struct lq_topology *out)
 
 static void take_policies(const struct lq_live *live, struct lq_topology *out)
 {
-    struct lq_policy *items = NULL;
-    struct lq_array list;
+    struct lq_array list = {.item_size = sizeof(struct lq_policy)};
 
-    lq_array_init(&list, sizeof(struct sorted_object));
     for (size_t i = 0; i < live->policies.count; ++i) {
         const struct lq_live_policy *const policy =
             lq_live_policy_at(&live->policies, i);
 
         if (!lq_has_prefix(policy->name, LQ_FORMER_POLICY_PREFIX) &&
             !lq_name_is_migration_policy(policy->name)) {
-            keep(&list, policy->name, policy, live->arena);
+            const struct lq_policy item =
+                lq_planned_policy_of(policy, live->arena);
+
+            lq_array_add(&list, &item, live->arena);
         }
     }
-    out->policies = items = sort(&list, sizeof(*items), live->arena);
+    lq_array_sort(&list, compare_keys);
+    out->policies = list.items;
     out->policy_count = list.count;
-    for (size_t i = 0; i < list.count; ++i) {
-        items[i] = lq_planned_policy_of(object_at(&list, i), live->arena);
-    }
 }
 
 /* Whether diff would call it drift that an operator policy is in force. */
