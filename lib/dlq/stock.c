@@ -37,19 +37,15 @@ static enum lq_status read_page(const struct reading *reading,
         "queues/%s?page=%" PRIu64 "&page_size=%d&use_regex=true&name=%s&%s",
         lq_url_encode(client->diags->arena, client->vhost), number, PAGE_SIZE,
         reading->filter, query);
-    struct lq_response response;
-    struct lq_json_check check = {.diags = client->diags};
-    enum lq_status status =
-        lq_management_get(client->management, path, &response);
+    struct lq_json_check check = {
+        .diags = client->diags,
+        .file = lq_management_url(client->management, path)};
+    enum lq_status status = lq_management_json(
+        client->management, path, LQ_JSON_REQUIRED, &check.document);
 
-    if (status == LQ_OK) {
-        status = lq_management_expect(client->management, &response);
-    }
     if (status != LQ_OK) {
         return status;
     }
-    check.file = response.url;
-    check.status = lq_response_json(&response, client->diags, &check.document);
     *items = lq_check_typed(&check, check.document, "items", JSON_ARRAY);
     (void)lq_check_expect(
         &check,

@@ -61,7 +61,6 @@ struct api {
     struct lq_management *management;
     struct lq_management *counter; /* was sent `page` early; or NULL */
     struct lq_diags *diags;
-    const char *vhost; /* percent-encoded */
     struct lq_live *live;
     struct lq_live_reader *reader; /* of the current answer */
     enum lq_status status;
@@ -72,7 +71,8 @@ static const char *path_of(const struct api *api,
 {
     return question->query
                ? lq_format(api->diags->arena, "%s/%s%s", question->kind,
-                           api->vhost, question->query)
+                           lq_url_encode(api->diags->arena, api->live->vhost),
+                           question->query)
                : question->kind;
 }
 
@@ -363,10 +363,7 @@ enum lq_status lq_live_ask(struct lq_management *management, const char *vhost,
                            const struct lq_live_wants *wants,
                            struct lq_diags *diags, struct lq_live *out)
 {
-    struct api api = {.management = management,
-                      .diags = diags,
-                      .vhost = lq_url_encode(diags->arena, vhost),
-                      .live = out};
+    struct api api = {.management = management, .diags = diags, .live = out};
 
     lq_live_init(out, vhost, diags->arena);
     ask_all(&api, wants);
@@ -378,10 +375,7 @@ enum lq_status lq_live_ask(struct lq_management *management, const char *vhost,
 enum lq_status lq_live_count(struct lq_management *management,
                              struct lq_diags *diags, struct lq_live *live)
 {
-    struct api api = {.management = management,
-                      .diags = diags,
-                      .vhost = lq_url_encode(diags->arena, live->vhost),
-                      .live = live};
+    struct api api = {.management = management, .diags = diags, .live = live};
 
     try(&api, &figures);
     if (live->has_unlisted) {
@@ -393,11 +387,8 @@ enum lq_status lq_live_count(struct lq_management *management,
 enum lq_status lq_live_ask_list(const struct lq_client *client,
                                 enum lq_live_document list, struct lq_live *out)
 {
-    struct api api = {.management = client->management,
-                      .diags = client->diags,
-                      .vhost =
-                          lq_url_encode(client->diags->arena, client->vhost),
-                      .live = out};
+    struct api api = {
+        .management = client->management, .diags = client->diags, .live = out};
 
     lq_live_init(out, client->vhost, client->diags->arena);
     ask(&api, list == LQ_DOCUMENT_EXCHANGES ? &exchanges

@@ -2,6 +2,7 @@
 
 #include "base/map.h"
 #include "base/pattern.h"
+#include "base/quantity.h"
 #include "model/entry.h"
 
 #include <string.h>
@@ -13,9 +14,7 @@ uint64_t lq_native_delay(const struct lq_logical *logical, size_t attempt)
     const struct lq_entry *const entry = logical->entry;
     const uint64_t delay = entry->retry_backoff_millis * attempt;
 
-    return delay < entry->max_retry_backoff_millis
-               ? delay
-               : entry->max_retry_backoff_millis;
+    return lq_min(delay, entry->max_retry_backoff_millis);
 }
 
 uint64_t lq_native_wait(const struct lq_logical *logical)
@@ -61,13 +60,10 @@ static void find_keys(struct lq_native_retry *retry, struct lq_arena *arena)
         number_key("max-length-bytes", entry->main_max_bytes),
         number_key("message-ttl", entry->message_ttl_ms),
     };
-    struct lq_argument *const held = lq_alloc(arena, sizeof(keys));
 
-    if (held) {
-        memcpy(held, keys, sizeof(keys));
-        retry->policy.keys = held;
-        retry->policy.key_count = KEY_COUNT - (entry->message_ttl_ms == 0);
-    }
+    retry->policy.keys = lq_clone(arena, keys, sizeof(keys));
+    retry->policy.key_count =
+        retry->policy.keys ? KEY_COUNT - (entry->message_ttl_ms == 0) : 0;
 }
 
 enum lq_status lq_native_retries_build(const struct lq_topology *topology,

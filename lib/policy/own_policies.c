@@ -282,11 +282,7 @@ void lq_json_own_policy(struct lq_json *json, const struct lq_policy *policy)
     lq_json_text(json, "pattern", policy->pattern);
     lq_json_text(json, "apply-to", policy->apply_to);
     lq_json_integer(json, "priority", policy->priority);
-    lq_json_object_begin(json, "definition");
-    for (size_t i = 0; i < policy->key_count; ++i) {
-        lq_json_argument(json, &policy->keys[i]);
-    }
-    lq_json_object_end(json);
+    lq_json_arguments(json, "definition", policy->keys, policy->key_count);
 }
 
 const char *lq_policy_body(const struct lq_policy *policy,

@@ -1,6 +1,7 @@
 #include "policy/replaceable.h"
 
 #include "base/text.h"
+#include "model/arguments.h"
 #include "model/names.h"
 #include "policy/risk.h"
 
@@ -249,9 +250,7 @@ static void check_temporary(struct replacement *it, bool expires_anyway)
 
 static bool is_core_exchange(const char *type)
 {
-    return !type || lq_str_equal(type, "direct") ||
-           lq_str_equal(type, "fanout") || lq_str_equal(type, "topic") ||
-           lq_str_equal(type, "headers");
+    return !type || lq_is_builtin_exchange_type(type);
 }
 
 /* Whether a queue can be unbound from an exchange, and bound to it again. */

@@ -141,23 +141,7 @@ static const char *dot_entity(uint32_t code)
 static void write_dot_text(struct lq_writer *writer, const char *text,
                            const char *backslash)
 {
-    size_t left = strlen(text);
-    size_t step = 0;
-
-    for (; left > 0; text += step, left -= step) {
-        uint32_t code = 0;
-        const char *other = NULL;
-
-        step = lq_utf8_decode(text, left, &code);
-        other = dot_entity(code);
-        if (other) {
-            lq_write_text(writer, other);
-        } else if (lq_is_shown(code)) {
-            lq_write_bytes(writer, text, step);
-        } else {
-            lq_write_hex(writer, text, step, backslash);
-        }
-    }
+    lq_write_escaped_with(writer, text, dot_entity, backslash);
 }
 
 /*

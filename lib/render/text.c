@@ -37,8 +37,9 @@ void lq_write_hex(struct lq_writer *writer, const char *bytes, size_t length,
     }
 }
 
-void lq_write_escaped(struct lq_writer *writer, const char *text,
-                      const char *(*replace)(uint32_t code))
+void lq_write_escaped_with(struct lq_writer *writer, const char *text,
+                           const char *(*replace)(uint32_t code),
+                           const char *backslash)
 {
     const size_t length = strlen(text);
     size_t step = 0;
@@ -54,9 +55,15 @@ void lq_write_escaped(struct lq_writer *writer, const char *text,
         } else if (known && lq_is_shown(code)) {
             lq_write_bytes(writer, text + at, step);
         } else {
-            lq_write_hex(writer, text + at, step, "\\");
+            lq_write_hex(writer, text + at, step, backslash);
         }
     }
+}
+
+void lq_write_escaped(struct lq_writer *writer, const char *text,
+                      const char *(*replace)(uint32_t code))
+{
+    lq_write_escaped_with(writer, text, replace, "\\");
 }
 
 static const char *replace_none(uint32_t code)

@@ -30,6 +30,11 @@ void lq_write_hanging(struct lq_writer *writer, const char *text, size_t taken,
 void lq_write_escaped(struct lq_writer *writer, const char *text,
                       const char *(*replace)(uint32_t code));
 
+/* The same for a format that spells the backslash of \xNN otherwise. */
+void lq_write_escaped_with(struct lq_writer *writer, const char *text,
+                           const char *(*replace)(uint32_t code),
+                           const char *backslash);
+
 /* Writes each byte as \xNN, with `backslash` for the backslash. */
 void lq_write_hex(struct lq_writer *writer, const char *bytes, size_t length,
                   const char *backslash);
