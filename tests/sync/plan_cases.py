@@ -101,7 +101,9 @@ def has_its_warnings_in_every_view(test):
         assert any(re.search(cause, warning) for warning in saved["warnings"]), (cause, saved)
     for line in *saved["warnings"], *(risk["text"] for risk in saved["risks"]):
         assert letters(line)[-60:] in letters(markdown), (line, markdown)
-        assert letters(line)[-60:] in letters(text), (line, text)
+    assert all(letters(line)[-60:] in letters(text) for line in saved["warnings"]), text
+    # The text has a short form of general risks.
+    assert text.count("\n  ! ") >= len(saved["warnings"]) + len(saved["risks"]), (text, saved)
 
 
 def names_a_likely_rename(test):
@@ -353,7 +355,7 @@ def reports_each_finished_queue_without_a_terminal(test):
 def markdown_of(test, command, before, after):
     save(test, "before.json", before)
     if "--against" not in command:
-        broker.api("POST", f"definitions/{test.vhost.name}", before)
+        deploy(test, before)
     return run(test, after, *command.split(), "-o", "markdown", status=3).stdout
 
 

@@ -226,10 +226,11 @@ def snapshot(vhost):
         if user["name"].startswith(vhost):
             state["record", "user", user["name"]] = {"tags": user["tags"]}
     for item in broker.api("GET", f"vhosts/{vhost}/permissions"):
-        state["record", "permissions?", item["user"]] = {
+        state["record", "permission", item["user"]] = {
             right: item[right] for right in ("configure", "write", "read")}
     for item in broker.api("GET", f"vhost-limits/{vhost}"):
-        state["record", "limits?"] = item["value"]
+        state |= {
+            ("record", "limit", key): {"value": count} for key, count in item["value"].items()}
     return state
 
 
@@ -261,7 +262,9 @@ def is_about(passage, identity):
 def hidden(changed, passages, is_ordered=True):
     """Yield what no single passage about the object shows."""
     for identity, old, new in changed:
-        series = [(key.removeprefix("x-"), *values) for key, *values in facts(old, new)]
+        # A limit is a number, whose member needs no name.
+        series = [(key.removeprefix("x-") * (key != "value"), *values)
+                  for key, *values in facts(old, new)]
         if not is_ordered:
             series = [(word,) for words in series for word in words]
         lacks = [[words for words in series if not views.shows(passage, *words)]

@@ -10,8 +10,8 @@ import broker
 import relay
 import writes
 
-# A message that is routed nowhere tests the limit on sizes.
-PROBE = re.compile(r"lilyq\.lock\.|amq\.lilyq-size-probe|^(properties|body) ")
+# A message that is routed nowhere tests the limit on sizes, and a read requeues.
+PROBE = re.compile(r'lilyq\.lock\.|amq\.lilyq-size-probe|^(properties|body) |"requeue": true')
 
 
 def blocks(text):
