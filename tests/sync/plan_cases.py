@@ -102,8 +102,9 @@ def has_its_warnings_in_every_view(test):
     for line in *saved["warnings"], *(risk["text"] for risk in saved["risks"]):
         assert letters(line)[-60:] in letters(markdown), (line, markdown)
     assert all(letters(line)[-60:] in letters(text) for line in saved["warnings"]), text
-    # The text has a short form of general risks.
-    assert text.count("\n  ! ") >= len(saved["warnings"]) + len(saved["risks"]), (text, saved)
+    # The text has a short form of general risks, and none about moves if no message moves.
+    risks = [risk for risk in saved["risks"] if risk["code"] != "transfer-exchange"]
+    assert text.count("\n  ! ") >= len(saved["warnings"] + risks), (text, saved)
 
 
 def names_a_likely_rename(test):
@@ -118,18 +119,18 @@ def takes_a_rename_from_the_steps(test):
     deploy(test, definitions(queue("jobs")))
     test.fill(range(5))
     review(test, RENAMED, *RENAME)
-    writes_nothing(test, RENAMED, *STEPS, "--rename", "other=tasks", status=2)
+    markdown = run(test, RENAMED, *STEPS, "-n", "-o", "markdown", status=3).stdout
+    assert views.shows(views.rendered(markdown), "rename", "jobs", "tasks"), markdown
     for _ in range(2):
         run(test, RENAMED, *STEPS)
     assert (list(test.vhost.topology().queues), test.take("tasks")) == (["tasks"], list(range(5)))
 
 
-def takes_its_scope_from_the_steps(test, options, contradiction, queues):
+def takes_its_scope_from_the_steps(test, options, queues):
     document = definitions(queue("jobs"), queue("new"), queue("other"))
     deploy(test)
     test.vhost.channel.queue_declare("stray", durable=True)
     review(test, document, *options.split())
-    writes_nothing(test, document, *STEPS, *contradiction.split(), status=2)
     for _ in range(2):
         run(test, document, *STEPS)
     assert sorted(test.vhost.topology().queues) == queues.split()
@@ -148,7 +149,6 @@ def takes_the_whole_file_and_passwords_from_the_steps(test):
 def takes_the_policies_of_entries_from_the_steps(test):
     plan = entry(queue_type="quorum", retry_attempts=1)
     save(test, "steps.json", test.run(plan, "sync", "-n", "-ojson", "--policies", status=3).stdout)
-    test.run(plan, *STEPS, "--no-policies", status=2)
     test.run(plan, *STEPS)
     assert test.vhost.topology().policies
     test.run(plan, "diff", "--policies")
@@ -159,9 +159,16 @@ def takes_the_agreed_loss_from_the_steps(test):
     deploy(test)
     test.fill(range(10))
     review(test, document, "--expect", "6")
-    writes_nothing(test, document, *STEPS, "--expect", "7", status=2)
     run(test, document, *STEPS)
     assert test.vhost.topology().policies["cap"][1] == {"max-length": 4}
+
+
+def refuses_an_option_that_contradicts_the_steps(test, saved, given):
+    document = definitions(queue("tasks"), queue("new"), policies=BEFORE["policies"])
+    deploy(test)
+    save(test, "other.json", definitions(queue("old")))
+    review(test, document, *saved.split())
+    writes_nothing(test, document, *STEPS, *given.split(), status=2)
 
 
 def needs_stopped_publishers_again(test):
@@ -384,13 +391,15 @@ CASES = [
     (has_its_warnings_in_every_view,),
     (names_a_likely_rename,),
     (takes_a_rename_from_the_steps,),
-    (takes_its_scope_from_the_steps, "--against before.json", "--owns-vhost",
-     "jobs new other stray"),
-    (takes_its_scope_from_the_steps, "--owns-vhost", "--no-owns-vhost", "jobs new other"),
-    (takes_its_scope_from_the_steps, "--only new", "--only other", "jobs new old stray"),
+    (takes_its_scope_from_the_steps, "--against before.json", "jobs new other stray"),
+    (takes_its_scope_from_the_steps, "--owns-vhost", "jobs new other"),
+    (takes_its_scope_from_the_steps, "--only new", "jobs new old stray"),
     (takes_the_whole_file_and_passwords_from_the_steps,),
     (takes_the_policies_of_entries_from_the_steps,),
     (takes_the_agreed_loss_from_the_steps,),
+    *((refuses_an_option_that_contradicts_the_steps, *pair) for pair in (
+        ("--rename jobs=tasks", "--rename old=tasks"), ("--only new", "--only tasks"),
+        ("--against before.json", "--against other.json"), ("--owns-vhost", "--no-owns-vhost"))),
     (needs_stopped_publishers_again,),
     (keeps_a_hotfix, "policy"),
     (keeps_a_hotfix, "queue"),

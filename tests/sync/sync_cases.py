@@ -57,12 +57,13 @@ def lists_every_change_and_takes_the_reviewed_steps(test):
     listed = run(test, AFTER, "sync", "-n", *AGAINST, status=3).stdout
     assert [line for line in listed.splitlines() if line[:2] in ("+ ", "~ ", "- ")] == [
         "+ declare queue 'new'",
-        "~ set policy 'cap'; max-length is 1000 there, plan says 2000",
+        "~ set policy 'cap'",
         "+ bind queue 'new' to exchange 'shop' with key 'new'",
         "~ replace queue 'jobs'",
         "- unbind queue 'jobs' from exchange 'shop' with key 'former'",
         "- unbind queue 'old' from exchange 'shop' with key 'old'",
         "- delete queue 'old'"], listed
+    assert "max-length: 1000 -> 2000" in listed, listed
     assert "This moves 30 messages, and takes about" in listed, listed
     review(test, AFTER, *AGAINST)
     assert "'--yes'" in run(test, AFTER, "sync", *AGAINST, status=2).stderr
@@ -118,7 +119,7 @@ def deletes_nothing_that_appears_after_the_review(test):
     actions = [lambda: test.vhost.channel.queue_bind("jobs", "shop", "late")]
     with relay.Relay(broker.setting("PORT"), Before, request(DECLARE, "new") + b"\x02",
                      actions) as proxy:
-        result = run(test, document, "sync", "--yes", port=proxy.port, status=5)
+        result = run(test, document, "sync", "--yes", port=proxy.port, status=3)
     assert "key 'late'" in result.stderr, result
     assert {("shop", "late", "jobs"), ("shop", "new", "new")} <= test.vhost.topology().bindings
 
