@@ -1489,8 +1489,8 @@ LILYQ_API void lilyq_set_steps_check(
     void *data);
 
 enum lilyq_steps_format {
-    LILYQ_STEPS_TEXT,   /* neighbours that are alike share a line */
-    LILYQ_STEPS_WHOLE,  /* the changes, then a line for each step */
+    LILYQ_STEPS_TEXT, /* a line for each step; a sync lists its changes first */
+    LILYQ_STEPS_WHOLE,  /* the same */
     LILYQ_STEPS_JSON,   /* the lilyq-steps document, format_version 1 */
     LILYQ_STEPS_SUMMARY, /* a few lines for each object that changes */
     LILYQ_STEPS_MARKDOWN /* the same for a pull request's comment */

@@ -229,30 +229,6 @@ static const struct risk risks[] = {
 
 #define RISK_COUNT (sizeof(risks) / sizeof(risks[0]))
 
-void lq_names_add(struct lq_names *names, const char *name, size_t length)
-{
-    struct lq_arena *const arena = names->text.arena;
-
-    if (names->count > 0 && names->count <= names->most) {
-        lq_buffer_add(&names->text, lq_format(arena, ", %s", names->last));
-    }
-    names->last =
-        ++names->count > names->most
-            ? lq_format(arena, "%zu more", names->count - names->most)
-            : lq_format(arena, "'%s'", lq_printable(arena, name, length));
-}
-
-const char *lq_names_text(const struct lq_names *names, const char *noun)
-{
-    struct lq_arena *const arena = names->text.arena;
-
-    return names->count == 1
-               ? lq_format(arena, "%s %s", noun, names->last)
-               : lq_format(arena, "%s%s and %s",
-                           lq_counted(arena, names->count, noun),
-                           lq_buffer_text(&names->text), names->last);
-}
-
 struct lq_array lq_plan_risks(const struct lq_change_plan *plan,
                               struct lq_arena *arena)
 {
@@ -260,7 +236,9 @@ struct lq_array lq_plan_risks(const struct lq_change_plan *plan,
     struct lq_array found = {.item_size = sizeof(struct lq_risk)};
 
     for (const struct risk *risk = risks; risk < risks + RISK_COUNT; ++risk) {
-        struct lq_names names = {.text.arena = arena, .most = SIZE_MAX};
+        struct lq_buffer names = {.arena = arena}; /* all but the last */
+        const char *last = NULL;
+        size_t count = 0;
         struct lq_map named = {.arena = arena};
         struct lq_risk item = {risk->code, .announced = risk->announced};
 
@@ -273,19 +251,25 @@ struct lq_array lq_plan_risks(const struct lq_change_plan *plan,
                 (!risk->noun ||
                  lq_map_keep(&named, step->name, step) == step)) {
                 (void)lq_name_ends(step->name, LQ_TEMPORARY_SUFFIX, &length);
-                lq_names_add(&names, step->name, length);
+                lq_buffer_add(&names,
+                              last ? lq_format(arena, ", '%s'", last) : "");
+                last = lq_printable(arena, step->name, length);
+                ++count;
             }
             if (risk->brief_holds && risk->brief_holds(step)) {
                 item.brief = risk->brief;
             }
         }
-        if (names.count > 0) {
+        if (count > 0) {
+            const char *const noun = risk->noun ? risk->noun : "queue";
+
             item.text =
-                risk->noun && !*risk->noun
-                    ? risk->text
-                    : lq_format(arena, "%s: %s", risk->text,
-                                lq_names_text(&names, risk->noun ? risk->noun
-                                                                 : "queue"));
+                !*noun ? risk->text
+                : count == 1
+                    ? lq_format(arena, "%s: %s '%s'", risk->text, noun, last)
+                    : lq_format(arena, "%s: %s%s and '%s'", risk->text,
+                                lq_counted(arena, count, noun),
+                                lq_buffer_text(&names), last);
             item.brief = risk->brief_holds ? item.brief : item.text;
         }
         if (item.text || item.brief) {

@@ -5,19 +5,6 @@
 
 #include "steps/plan.h"
 
-/* Names while they are listed. */
-struct lq_names {
-    struct lq_buffer text; /* of those that are named, but the last */
-    const char *last;      /* printable, in quotes */
-    size_t count;
-    size_t most; /* that are named; SIZE_MAX if the user must know each */
-};
-
-void lq_names_add(struct lq_names *names, const char *name, size_t length);
-
-/* "queue 'a'", "2 queues, 'a' and 'b'", "5 queues, 'a', 'b' and 3 more" */
-const char *lq_names_text(const struct lq_names *names, const char *noun);
-
 /* A risk of a plan, with the objects that have it. */
 struct lq_risk {
     const char *code; /* for programs to rely on */

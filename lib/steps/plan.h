@@ -44,7 +44,6 @@ struct lq_change_plan {
     struct lq_changes changes;
     struct lq_steps steps;    /* that make the changes */
     struct lq_array warnings; /* const char *, printable */
-    bool lists_all; /* no steps share a line: sync, prune of definitions */
     struct lq_disk_needs disk;
     const char *disk_text; /* the same in a sentence, or NULL */
     const char *deletions; /* LILYQ_INFO_DELETIONS */

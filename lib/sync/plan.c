@@ -444,8 +444,6 @@ static void describe(struct lq_steps_run *run, size_t first_diag)
             lq_array_add(&plan->warnings, &text, arena);
         }
     }
-    plan->lists_all =
-        run->apply || (run->prune && run->wanted.first.all->entries);
     plan->disk_text = lq_disk_text(&plan->disk, arena);
     plan->report.steps = plan->steps.items.count;
     plan->report.least_millis = lq_steps_least_millis(&plan->steps);
@@ -460,20 +458,18 @@ static enum lq_status match_saved(const struct lq_steps_run *run)
 {
     const struct lq_saved_steps *const saved = run->saved;
     struct lq_buffer current = {.arena = run->diags->arena};
-    enum lq_status status = LQ_OK;
+    enum lq_status status = lq_saved_changes_match(
+        saved, &run->plan, run->options->queues, run->diags);
 
-    if (!run->apply || !saved->has_changes) {
-        status = lq_steps_json_render(
-            &run->plan, current.arena,
-            &(struct lilyq_sink){lq_buffer_write, &current});
-        status = status == LQ_OK
-                     ? lq_saved_steps_match(saved, lq_buffer_text(&current),
-                                            run->apply, run->diags)
-                     : status;
+    if (status != LQ_OK || (run->apply && saved->has_changes)) {
+        return status;
     }
+    status =
+        lq_steps_json_render(&run->plan, current.arena,
+                             &(struct lilyq_sink){lq_buffer_write, &current});
     return status == LQ_OK
-               ? lq_saved_changes_match(saved, &run->plan, run->options->queues,
-                                        run->diags)
+               ? lq_saved_steps_match(saved, lq_buffer_text(&current),
+                                      run->apply, run->diags)
                : status;
 }
 

@@ -100,7 +100,7 @@ def needs_the_flag(test):
     refused(test, shop("topic"), text=STOPPED)
     result = refused(test, shop("topic"), "-n", text=STOPPED)
     assert " ".join(result.stdout.split()).startswith(
-        "~ replace exchange 'shop' type is 'direct' there, plan says 'topic' restore 5 bindings")
+        "~ replace exchange 'shop' type: 'direct' -> 'topic' restore 5 bindings")
     assert "or 'front'" in result.stderr, result
     assert "will match other messages" in result.stderr, result
     assert "to 'theirs'" in result.stderr and "to 'audit'" not in result.stderr, result
@@ -138,7 +138,8 @@ def holds_to_the_reviewed_type(test):
     deploy(test, shop())
     test.file.with_name("steps.json").write_text(
         run(test, shop("topic"), "migrate", STOPPED, "-n", "-o", "json", status=3).stdout)
-    refused(test, shop("fanout"), STOPPED, "--steps", "steps.json", text='type was "topic"')
+    refused(test, shop("fanout"), STOPPED, "--steps", "steps.json",
+            text="type: 'topic' -> 'fanout'")
 
 
 def kill(test, document, moment):

@@ -63,7 +63,7 @@ migrate -n -o json old.ini
 cp "$out_file" none.json
 migrate --steps none.json new.ini
 exits 4 'steps that were saved for something else are refused'
-has "$err" "something has changed since 'none.json' was saved: step 1 did not exist, and now is to declare queue 'orders.retry.v2.4000ms'" \
+has "$err" "something has changed since 'none.json' was saved: the run would declare queue 'orders.retry.v2.4000ms'" \
     'and the first that differs is named'
 
 "$build/tests/broker/carry" "$url" watch orders.dlq.v2 20 >watch.out 2>&1 &

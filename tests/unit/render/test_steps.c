@@ -151,16 +151,10 @@ static void tells_what_a_quorum_queue_may_lose(void **state)
     assert_lines(unwrapped(*state, &migration, TEXT), &line, 1);
 }
 
-static void joins_neighbours_that_are_alike(void **state)
+static void names_every_bucket(void **state)
 {
     static const char *const lines[] = {
-        "\n    1-4  declare 4 queues, 'q.retry.v2.1000ms.lilyq-migrate', "
-        "'q.retry.v2.2000ms.lilyq-migrate' and 2 more\n",
-        "\n   5-12  bind 4 queues, 'q.retry.v2.1000ms.lilyq-migrate', "
-        "'q.retry.v2.2000ms.lilyq-migrate' and 2 more, unbind 4\n",
-        "\n  13-16  wait until nothing is left in 4 queues, "
-        "'q.retry.v2.1000ms', 'q.retry.v2.2000ms' and 2 more (12 messages, at "
-        "least 8 s)\n",
+        "\n      4  declare queue 'q.retry.v2.8000ms.lilyq-migrate'",
         "\n  ! a retry is duplicated if it arrives while both a bucket and its "
         "temporary queue are bound: 4 "
         "queues, 'q.retry.v2.1000ms', 'q.retry.v2.2000ms', "
@@ -269,11 +263,11 @@ static void accepts_saved_steps_while_they_fit(void **state)
 static void says_which_saved_step_no_longer_fits(void **state)
 {
     static const char *const lines[] = {
-        "something has changed since 'saved.json' was saved: step 12 was to "
-        "delete queue 'q.lilyq-migrate', and now is not needed",
-        "something has changed since 'saved.json' was saved: step 1 was to "
-        "declare queue 'q.lilyq-migrate', and now is to declare exchange "
-        "'orders'"};
+        "something has changed since 'saved.json' was saved: the step to "
+        "delete queue 'q.lilyq-migrate' is not needed",
+        "something has changed since 'saved.json' was saved: the run would "
+        "declare exchange 'orders', but no such step with these values is "
+        "listed"};
     struct lq_entry entries[] = {entry_at(1, "q"), entry_at(1, "q")};
     struct lq_migration migration;
     struct lq_step *first = NULL;
@@ -291,7 +285,7 @@ static void says_which_saved_step_no_longer_fits(void **state)
     assert_reported(*state, lines, COUNT(lines));
 }
 
-static void names_the_argument_that_differs(void **state)
+static void refuses_a_step_whose_argument_differs(void **state)
 {
     struct lq_entry entries[] = {entry_at(1, "q"), entry_at(1, "q")};
     struct lq_migration migration;
@@ -305,8 +299,8 @@ static void names_the_argument_that_differs(void **state)
     assert_int_equal(match(*state, &migration, saved), LQ_REFUSED);
     assert_one_reported(*state,
                         "something has changed since 'saved.json' was saved: "
-                        "step 1 is to declare queue 'q.lilyq-migrate', but "
-                        "that step differs: x-max-length: 7 -> 8");
+                        "the run would declare queue 'q.lilyq-migrate', but no "
+                        "such step with these values is listed");
 }
 
 static void refuses_what_is_no_list_of_such_steps(void **state)
@@ -331,12 +325,12 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(numbers_the_steps_and_tells_what_to_know),
         TEST(tells_what_a_quorum_queue_may_lose),
-        TEST(joins_neighbours_that_are_alike),
+        TEST(names_every_bucket),
         TEST(sums_up_each_risk_that_applies_once),
         TEST(gives_programs_every_detail),
         TEST(accepts_saved_steps_while_they_fit),
         TEST(says_which_saved_step_no_longer_fits),
-        TEST(names_the_argument_that_differs),
+        TEST(refuses_a_step_whose_argument_differs),
         TEST(refuses_what_is_no_list_of_such_steps),
     };
 
