@@ -132,6 +132,7 @@ static enum lilyq_status run_steps(struct lilyq *run, const char *command,
     const size_t own = run->diags.items.count;
     const size_t since = job->options && job->options->steps ? 0 : own;
     struct lq_change_plan *const plan = &job->plan;
+    const char *const options = lq_option_text(run, LILYQ_OPTION_SAVED_OPTIONS);
     struct lq_saved_steps saved;
     size_t unseen = own;
     enum lq_status status = LQ_OK;
@@ -142,7 +143,7 @@ static enum lilyq_status run_steps(struct lilyq *run, const char *command,
     job->is_reviewed = job->options->steps || run->agree;
     *plan = (struct lq_change_plan){
         .command = command,
-        .options = lq_option_text(run, LILYQ_OPTION_SAVED_OPTIONS),
+        .options = options ? lq_json_try(options, strlen(options), 0, &run->arena) : NULL,
         .steps.items.item_size = sizeof(struct lq_step),
         .report.ending = LILYQ_STEPS_UNTOUCHED,
         .deleted.arena = &run->arena};

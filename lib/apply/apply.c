@@ -244,7 +244,7 @@ static enum lq_status guard_vhost(struct lq_apply_run *run,
     struct lq_policy_job *const policies = &job->policies;
     struct lq_apply_report *const report = job->topology.report;
     const struct lq_live *const migrated = lq_migrated(request, job->vhost);
-    const struct lq_live *const live = migrated ? migrated : &job->live;
+    const struct lq_live *const live = migrated && migrated->arena ? migrated : &job->live;
     enum lq_status status = LQ_OK;
 
     if (job->options.has_policies && !migrated) {
@@ -609,19 +609,6 @@ enum lq_status lq_apply_check(const struct lq_apply_request *request,
         end(run, status);
     }
     return status;
-}
-
-enum lq_status lq_apply_recount(struct lq_apply_run *run)
-{
-    enum lq_status status = LQ_OK;
-
-    run->backlogs = (struct lq_backlogs){.client = run->survey->client};
-    run->dropped = run->request->dropped;
-    status = each_vhost(run, guard_vhost);
-    for (size_t i = 0; i < run->count; ++i) {
-        run->conflict |= run->vhosts[i].policies.conflict;
-    }
-    return status == LQ_OK ? refuse_conflicts(run) : status;
 }
 
 /* Writes what the topologies need, the topologies, and what uses them. */

@@ -19,7 +19,7 @@ struct lq_apply_request {
     struct lq_survey *survey; /* open, with the options of `records` */
     /*
      * By name or else "", the vhosts whose topology is left to a migration, each
-     * with the struct lq_live that this leaves. They get only the checks that a
+     * with the struct lq_live that this will leave, which is zeroed once it has. They get only the checks that a
      * migration lacks, and no write.
      */
     const struct lq_map *migrated;
@@ -49,12 +49,6 @@ enum lq_status lq_apply_check(const struct lq_apply_request *request,
                               struct lq_diags *diags,
                               struct lq_apply_report *report,
                               struct lq_apply_run **out) LQ_CHECK;
-
-/*
- * Counts again the messages that those writes would drop, for a caller who has
- * done other work since. Takes `dropped` of the request anew.
- */
-enum lq_status lq_apply_recount(struct lq_apply_run *run) LQ_CHECK;
 
 /* Makes the writes of a run that has passed its checks. */
 enum lq_status lq_apply_write(struct lq_apply_run *run) LQ_CHECK;

@@ -277,21 +277,32 @@ static enum lq_status plan_queues(struct lq_migrate_job *job)
     return lq_arena_status(arena, status);
 }
 
-enum lq_status lq_migrate_recount(struct lq_migrate_job *job)
+void lq_migrate_list_last_policies(const struct lq_migrate_job *job,
+                                   const struct lq_live *after,
+                                   struct lq_steps *out)
 {
-    const struct lq_diags *const diags = job->session->diags;
-    const size_t errors = diags->error_count;
-    enum lq_status status = LQ_OK;
+    struct lq_diags *const diags = job->session->diags;
+    const struct lq_diags before = *diags;
+    struct lq_migrate_job last = *job;
 
-    job->steps->items.count = job->exchange_steps;
-    status = plan_policies(job);
-    if (status == LQ_OK) {
-        status = read_tags(job);
+    if (lq_migrate_sets_policies_last(job) &&
+        lq_migrate_compare_policies(&last, job->vhost->entries, after) ==
+            LQ_OK) {
+        for (size_t i = 0; i < last.policies.policies->count; ++i) {
+            const struct lq_policy *const policy =
+                &last.policies.policies->list[i];
+
+            if (last.policies.steps[i].need != LQ_POLICY_KEEP) {
+                lq_steps_add(out,
+                             &(struct lq_step){.kind = LQ_STEP_SET_POLICY,
+                                               .name = policy->name,
+                                               .policy = policy,
+                                               .vhost = job->vhost->name},
+                             diags->arena);
+            }
+        }
     }
-    if (status == LQ_OK) {
-        status = plan_queues(job);
-    }
-    return status == LQ_OK && diags->error_count > errors ? LQ_REFUSED : status;
+    lq_diags_rewind(diags, &before);
 }
 
 enum lq_status lq_migrate_plan(struct lq_migrate_job *job)
@@ -313,9 +324,14 @@ enum lq_status lq_migrate_plan(struct lq_migrate_job *job)
     if (status == LQ_OK) {
         status = lq_exchanges_plan(&job->exchanges, job->steps);
     }
-    job->exchange_steps = job->steps->items.count;
     if (status == LQ_OK) {
-        status = lq_migrate_recount(job);
+        status = plan_policies(job);
+    }
+    if (status == LQ_OK) {
+        status = read_tags(job);
+    }
+    if (status == LQ_OK) {
+        status = plan_queues(job);
     }
     return status == LQ_OK && job->session->diags->error_count > errors
                ? LQ_REFUSED

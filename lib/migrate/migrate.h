@@ -39,7 +39,6 @@ struct lq_migrate_job {
     /* Private to this folder. */
     struct lq_migration_input input;
     struct lq_exchange_changes exchanges;
-    size_t exchange_steps;         /* the first of `steps` */
     struct lq_steps late_policies; /* of `input` */
     struct lq_live future;         /* what is live once the policies are set */
     struct lq_policies in_force;   /* there */
@@ -57,10 +56,21 @@ struct lq_migrate_job {
 enum lq_status lq_migrate_plan(struct lq_migrate_job *job) LQ_CHECK;
 
 /*
- * Counts the backlogs again, for a caller who has done other work since, and
- * repeats the checks that depend on them. The steps make the same changes.
+ * Whether lilyq's own policies are set once more after the steps: a quorum
+ * queue that becomes classic keeps its policy until then.
  */
-enum lq_status lq_migrate_recount(struct lq_migrate_job *job) LQ_CHECK;
+static inline bool
+lq_migrate_sets_policies_last(const struct lq_migrate_job *job)
+{
+    return job->migration.replaced.count > 0 && job->request->policies &&
+           lq_has_v2_part(job->vhost->plan);
+}
+
+/* Appends those writes as steps, for a vhost that the steps leave as `after`.
+ */
+void lq_migrate_list_last_policies(const struct lq_migrate_job *job,
+                                   const struct lq_live *after,
+                                   struct lq_steps *out);
 
 /* Compares the policies of a plan with those of `live`, into `policies`. */
 enum lq_status lq_migrate_compare_policies(struct lq_migrate_job *job,

@@ -228,17 +228,14 @@ enum lq_status lq_migrate_finish(struct lq_migrate_job *job,
                                  enum lq_status status,
                                  struct lq_change_plan *plan)
 {
-    const size_t queues = job->migration.replaced.count;
-
-    if (queues + job->exchanges.items.count == 0) {
+    if (job->migration.replaced.count + job->exchanges.items.count == 0) {
         return status;
     }
     status = status == LQ_OK ? read_result(job) : status;
     if (status != LQ_OK && status != LQ_NOMEM) {
         roll_back(job, execution, plan);
     }
-    return status == LQ_OK && queues > 0 && job->request->policies &&
-                   lq_has_v2_part(job->vhost->plan)
+    return status == LQ_OK && lq_migrate_sets_policies_last(job)
                ? update_policies(job)
                : status;
 }

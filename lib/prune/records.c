@@ -7,23 +7,24 @@
 #include "steps/deployed.h"
 
 /* Checks the policies that are in force in a vhost after the steps so far. */
-static enum lq_status guard_operator_policy(const struct lq_prune_records *job,
+static enum lq_status guard_operator_policy(const struct lq_survey *survey,
+                                            const struct lq_steps *earlier,
                                             const char *vhost,
                                             const struct lq_steps *steps)
 {
     struct lq_session session = {.figures = true};
     enum lq_status status = LQ_OK;
 
-    lq_session_use(&session, job->survey->client);
-    lq_survey_enter(job->survey, vhost);
+    lq_session_use(&session, survey->client);
+    lq_survey_enter(survey, vhost);
     status = lq_session_survey(&session);
     if (status == LQ_OK) {
-        status = lq_live_take_steps(&session.live, job->earlier);
+        status = lq_live_take_steps(&session.live, earlier);
     }
     if (status == LQ_OK) {
         status = lq_prune_guard_policies(&session, steps, true);
     }
-    lq_survey_enter(job->survey, NULL);
+    lq_survey_enter(survey, NULL);
     return status;
 }
 
@@ -32,24 +33,26 @@ static enum lq_status guard_operator_policy(const struct lq_prune_records *job,
  * before their logins, and a permission before the topic permission that
  * restricts it.
  */
-enum lq_status lq_prune_records_plan(const struct lq_prune_records *job,
+enum lq_status lq_prune_records_plan(const struct lq_survey *survey,
+                                     const struct lq_earlier *against,
+                                     const struct lq_prune_case *about,
+                                     const struct lq_steps *earlier,
                                      struct lq_steps *out)
 {
-    struct lq_records_job records = job->survey->records;
+    struct lq_records_job records = survey->records;
     struct lq_arena *const arena = records.diags->arena;
     const struct lq_records live =
-        lq_records_after_steps(records.live, job->earlier, arena);
+        lq_records_after_steps(records.live, earlier, arena);
     struct lq_map left = {.arena = arena};
     struct lq_map deleted = left;
     struct lq_map losses = left;
     enum lq_status status = LQ_OK;
 
     records.live = &live;
-    status = lq_records_left_over(
-        &records, job->against ? &job->against->records : NULL, &left);
+    status = lq_records_left_over(&records, against ? &against->records : NULL,
+                                  &left);
     if (status == LQ_OK) {
-        status =
-            lq_prune_find_backlogs(job->survey->client, &live, &left, &losses);
+        status = lq_prune_find_backlogs(survey->client, &live, &left, &losses);
     }
     for (size_t i = live.items.count; status == LQ_OK && i-- > 0;) {
         const struct lq_record *const record = lq_record_at(&live, i);
@@ -65,15 +68,15 @@ enum lq_status lq_prune_records_plan(const struct lq_prune_records *job,
         step.name = lq_record_label(record, arena);
         stays =
             stays ? stays : lq_record_need(&records, record, &left, &deleted);
-        stays = stays ? stays : lq_prune_unlisted(job->about, &step, arena);
+        stays = stays ? stays : lq_prune_unlisted(about, &step, arena);
         if (stays) {
-            lq_prune_keep(job->about, &step, stays, records.diags);
+            lq_prune_keep(about, &step, stays, records.diags);
             continue;
         }
         (void)lq_map_keep(&deleted, record->id, record);
         lq_steps_add(out, &step, arena);
         if (record->kind == LQ_RECORD_OPERATOR_POLICY) {
-            status = guard_operator_policy(job, record->vhost, out);
+            status = guard_operator_policy(survey, earlier, record->vhost, out);
         }
     }
     return status;

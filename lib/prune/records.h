@@ -7,18 +7,16 @@
 #include "transfer/session.h"
 #include "vhosts/survey.h"
 
-struct lq_prune_records {
-    const struct lq_survey *survey;
-    const struct lq_earlier *against;  /* or NULL */
-    const struct lq_prune_case *about; /* says what to keep; it has no vhost */
-    const struct lq_steps *earlier;    /* steps that are taken before these */
-};
-
 /*
- * Appends the steps that delete what is left over, unless a message or a login
- * needs it. Changes nothing. Returns as in transfer/session.h, or LQ_INVALID.
+ * Appends the steps that delete what is left over once `earlier` are taken,
+ * unless a message or a login needs it. `against` may be NULL; `about` only
+ * says what to keep. Changes nothing. Returns as in transfer/session.h, or
+ * LQ_INVALID.
  */
-enum lq_status lq_prune_records_plan(const struct lq_prune_records *job,
+enum lq_status lq_prune_records_plan(const struct lq_survey *survey,
+                                     const struct lq_earlier *against,
+                                     const struct lq_prune_case *about,
+                                     const struct lq_steps *earlier,
                                      struct lq_steps *out) LQ_CHECK;
 
 /*

@@ -232,7 +232,6 @@ static const struct risk risks[] = {
 struct lq_array lq_plan_risks(const struct lq_change_plan *plan,
                               struct lq_arena *arena)
 {
-    const bool prunes = lq_str_equal(plan->command, "prune");
     struct lq_array found = {.item_size = sizeof(struct lq_risk)};
 
     for (const struct risk *risk = risks; risk < risks + RISK_COUNT; ++risk) {
@@ -246,8 +245,7 @@ struct lq_array lq_plan_risks(const struct lq_change_plan *plan,
             const struct lq_step *const step = lq_step_at(&plan->steps, i);
             size_t length = strlen(step->name);
 
-            if (risk->holds(step) &&
-                (!risk->prunes || prunes || step->prunes) &&
+            if (risk->holds(step) && (!risk->prunes || step->prunes) &&
                 (!risk->noun ||
                  lq_map_keep(&named, step->name, step) == step)) {
                 (void)lq_name_ends(step->name, LQ_TEMPORARY_SUFFIX, &length);

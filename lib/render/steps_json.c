@@ -30,7 +30,7 @@ static void write_arguments(struct lq_json *json,
 }
 
 static void write_step(struct lq_json *json, const struct lq_step *step,
-                       struct lq_arena *arena)
+                       bool syncs, struct lq_arena *arena)
 {
     const struct lq_binding *const binding = step->binding;
 
@@ -42,7 +42,7 @@ static void write_step(struct lq_json *json, const struct lq_step *step,
         write_name(json, "vhost", step->vhost, arena);
     }
     /* so that the review of a replacement does not allow a final deletion */
-    if (step->prunes) {
+    if (step->prunes && syncs) {
         lq_json_bool(json, "prunes", true);
     }
     if (step->record) {
@@ -189,21 +189,9 @@ static void write_change(struct lq_json *json, const struct lq_change *change,
     lq_json_object_end(json);
 }
 
-/* Writes a member that is given as the text of a JSON object. */
-static void write_object(struct lq_json *json, const char *key,
-                         const char *text, struct lq_arena *arena)
-{
-    json_t *const object =
-        lq_json_try(text, strlen(text), LQ_JSON_EXACT, arena);
-
-    if (json_is_object(object)) {
-        lq_json_value(json, key, json_incref(object));
-    }
-}
-
 /* The earlier file as a saved plan, which has none of its secrets. */
-static const char *earlier_plan(const struct lq_earlier *earlier,
-                                struct lq_arena *arena)
+static json_t *earlier_plan(const struct lq_earlier *earlier,
+                            struct lq_arena *arena)
 {
     struct lq_buffer text = {.arena = arena};
     struct lq_records records;
@@ -219,7 +207,8 @@ static const char *earlier_plan(const struct lq_earlier *earlier,
     lq_arena_note(arena, lq_whole_plan_json_render(
                              earlier->plan, lists, &unheard,
                              &(struct lilyq_sink){lq_buffer_write, &text}));
-    return lq_buffer_text(&text);
+    return lq_json_try(lq_buffer_text(&text), text.length, LQ_JSON_EXACT,
+                       arena);
 }
 
 enum lq_status lq_steps_json_render(const struct lq_change_plan *about,
@@ -261,8 +250,9 @@ enum lq_status lq_steps_json_render(const struct lq_change_plan *about,
     }
     lq_json_array_end(&json);
     write_texts(&json, "warnings", about->warnings);
-    write_object(&json, "options", about->options ? about->options : "{}",
-                 arena);
+    lq_json_value(&json, "options",
+                  json_is_object(about->options) ? json_incref(about->options)
+                                                 : json_object());
     lq_json_lines_begin(&json, "changes");
     for (size_t i = 0; i < about->changes.items.count; ++i) {
         write_change(&json, lq_change_at(&about->changes, i), arena);
@@ -270,12 +260,13 @@ enum lq_status lq_steps_json_render(const struct lq_change_plan *about,
     lq_json_lines_end(&json);
     lq_json_lines_begin(&json, "steps");
     for (size_t i = 0; i < steps->items.count; ++i) {
-        write_step(&json, lq_step_at(steps, i), arena);
+        write_step(&json, lq_step_at(steps, i),
+                   lq_str_equal(about->command, "sync"), arena);
     }
     lq_json_lines_end(&json);
     if (about->against) {
-        write_object(&json, "against", earlier_plan(about->against, arena),
-                     arena);
+        lq_json_value(&json, "against",
+                      json_incref(earlier_plan(about->against, arena)));
     }
     return lq_arena_status(arena, lq_json_end(&json));
 }

@@ -68,7 +68,7 @@ static const char *id_of(const struct lq_change *change, struct lq_arena *arena)
 {
     json_t *const state = change->before ? change->before : change->after;
 
-    return lq_json_print(json_pack("[soo]", change->kind,
+    return lq_json_print(json_pack("[ooo]", lq_json_string(change->kind),
                                    lq_json_string(change->vhost),
                                    lq_str_equal(change->kind, "binding")
                                        ? json_incref(state)
@@ -146,14 +146,19 @@ void lq_changes_note_live(struct lq_changes *changes,
     }
     for (size_t i = 0; i < live->bindings.count && !arena->failed; ++i) {
         const struct lq_live_binding *const found = lq_live_binding_at(live, i);
-        const struct lq_step step = {.kind = LQ_STEP_UNBIND,
-                                     .name = found->destination,
-                                     .binding =
-                                         lq_planned_binding_of(found, arena),
-                                     .vhost = vhost};
+        const char *const original =
+            lq_original_name(found->destination, arena);
+        /* an unfinished migration has lent it to the temporary queue */
+        const struct lq_step step = {
+            .kind = LQ_STEP_UNBIND,
+            .name = original ? original : found->destination,
+            .binding = lq_planned_binding_of(found, arena),
+            .vhost = vhost};
 
         note(changes, &step);
-        if (*found->source && !lq_name_is_road(found->source)) {
+        if (*found->source && !lq_name_is_road(found->source) &&
+            !lq_has_prefix(found->source, LQ_BACKUP_PREFIX) &&
+            !lq_has_prefix(found->destination, LQ_BACKUP_PREFIX)) {
             lq_steps_add(&changes->dependents, &step, arena);
         }
     }
@@ -233,6 +238,10 @@ static void take_step(struct lq_changes *changes, const struct lq_step *step)
 
     if (!change) {
         return;
+    }
+    /* a backup exchange may hold it for now */
+    if (!change->last && result.kind == LQ_STEP_UNBIND) {
+        change->before = state_of(&result, arena);
     }
     change->last = step;
     change->text = lq_step_text_in_vhost(&result, arena);

@@ -38,7 +38,7 @@ struct lq_change_plan {
     const char *vhost;
     const char *version; /* of the broker; NULL: not known */
     /* What has shaped it, beside the files. */
-    const char *options;              /* LILYQ_OPTION_SAVED_OPTIONS, or NULL */
+    json_t *options; /* of LILYQ_OPTION_SAVED_OPTIONS, or NULL */
     const struct lq_earlier *against; /* or NULL */
     /* What it does. */
     struct lq_changes changes;

@@ -1,5 +1,6 @@
 #include "steps/saved.h"
 
+#include "apply/policy_order.h"
 #include "base/file.h"
 #include "base/text.h"
 #include "json/check.h"
@@ -163,42 +164,43 @@ static bool is_same(const json_t *a, const json_t *b)
     return a == b || json_equal(a, b);
 }
 
-/*
- * Whether a change is of a binding that a saved rename brings along, only to be
- * unbound. A kill or a backlog leaves it, and the list has only its original.
- */
-static bool is_left_by_rename(const struct lq_saved_steps *saved,
-                              const struct lq_change *change)
+/* The saved change of the object that a step names, or NULL. */
+static const struct lq_change *saved_as(const struct lq_changes *saved,
+                                        const struct lq_step *step)
 {
-    const struct lq_change *const queue =
-        lq_map_get(&saved->changes.by_id,
-                   lq_step_id(&(struct lq_step){.kind = LQ_STEP_DELETE_QUEUE,
-                                                .name = change->name,
-                                                .vhost = change->vhost},
-                              saved->changes.by_id.arena));
-    struct lq_step old = *change->last;
-    const struct lq_change *binding = NULL;
+    return lq_map_get(&saved->by_id, lq_step_id(step, saved->by_id.arena));
+}
 
-    if (!old.binding || !queue || queue->action != LQ_ACTION_RENAME) {
-        return false;
-    }
-    old.name = lq_json_get_text(queue->before, "name", "");
-    binding = lq_map_get(&saved->changes.by_id,
-                         lq_step_id(&old, saved->changes.by_id.arena));
-    return binding && !binding->after;
+/*
+ * Whether a binding of either queue of a saved rename is listed for the other
+ * queue. Bindings pass through both, where a kill or a backlog may leave them.
+ */
+static bool is_listed_for_partner(const struct lq_changes *saved,
+                                  const struct lq_change *change)
+{
+    struct lq_step step = *change->last;
+    const struct lq_change *const queue =
+        saved_as(saved, &(struct lq_step){.kind = LQ_STEP_DELETE_QUEUE,
+                                          .name = change->name,
+                                          .vhost = change->vhost});
+
+    step.name = queue && queue->action == LQ_ACTION_RENAME
+                    ? lq_json_get_text(queue->before, "name", "")
+                    : step.partner;
+    return step.binding && step.name && saved_as(saved, &step);
 }
 
 /* What speaks against a change of the plan; NULL: it was reviewed. */
-static const char *judge_planned(const struct lq_saved_steps *saved,
+static const char *judge_planned(const struct lq_changes *saved,
                                  const struct lq_change *change,
                                  struct lq_arena *arena)
 {
-    const struct lq_change *const then =
-        lq_map_get(&saved->changes.by_id, change->id);
+    const struct lq_change *const then = lq_map_get(&saved->by_id, change->id);
 
     if (!then || then->action == LQ_ACTION_KEEP) {
-        return !then && is_left_by_rename(saved, change) ? NULL
-                                                         : "that is not listed";
+        return !then && is_listed_for_partner(saved, change)
+                   ? NULL
+                   : "that is not listed";
     }
     if (!change->resumes && !is_same(then->before, change->before)) {
         return lq_format(arena, "the broker's %s%s", change->kind,
@@ -234,12 +236,37 @@ static bool is_missed(const struct lq_changes *changes,
            is_same(then->before, lq_map_get(&changes->present, id));
 }
 
-/* The policies of a migration come and go with its progress and backlogs. */
+/* lilyq's temporary policies come and go with a run's progress and backlogs. */
 static bool is_compared(const struct lq_change *change)
 {
     return change->action != LQ_ACTION_KEEP &&
            !(lq_str_equal(change->kind, "policy") &&
-             lq_name_is_migration_policy(change->name));
+             (lq_name_is_migration_policy(change->name) ||
+              (!change->after &&
+               lq_has_prefix(change->name, LQ_FORMER_POLICY_PREFIX))));
+}
+
+enum lq_status lq_changes_require(const struct lq_changes *changes,
+                                  const struct lq_changes *listed,
+                                  const char *since, struct lq_diags *diags)
+{
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < changes->items.count; ++i) {
+        const struct lq_change *const change = lq_change_at(changes, i);
+        const char *const fault =
+            is_compared(change) ? judge_planned(listed, change, diags->arena)
+                                : NULL;
+
+        if (fault) {
+            (void)lq_error(diags, NULL,
+                           "something has changed since %s: the run would %s, "
+                           "but %s",
+                           since, change->text, fault);
+            status = LQ_REFUSED;
+        }
+    }
+    return status;
 }
 
 enum lq_status lq_saved_changes_match(const struct lq_saved_steps *saved,
@@ -247,7 +274,7 @@ enum lq_status lq_saved_changes_match(const struct lq_saved_steps *saved,
                                       bool allows_fewer, struct lq_diags *diags)
 {
     struct lq_arena *const arena = diags->arena;
-    const size_t errors = diags->error_count;
+    enum lq_status status = LQ_OK;
     struct lq_json_check check = {
         .diags = diags, .file = saved->file, .document = saved->document};
 
@@ -255,16 +282,9 @@ enum lq_status lq_saved_changes_match(const struct lq_saved_steps *saved,
     if (!lq_check_ok(&check) || !saved->has_changes) {
         return lq_check_status(&check);
     }
-    for (size_t i = 0; i < plan->changes.items.count; ++i) {
-        const struct lq_change *const change = lq_change_at(&plan->changes, i);
-        const char *const fault =
-            is_compared(change) ? judge_planned(saved, change, arena) : NULL;
-
-        if (fault) {
-            (void)lq_error(diags, NULL, CHANGED "the run would %s, but %s",
-                           saved->file, change->text, fault);
-        }
-    }
+    status = lq_changes_require(&plan->changes, &saved->changes,
+                                lq_format(arena, "'%s' was saved", saved->file),
+                                diags);
     for (size_t i = 0; i < saved->changes.items.count && !allows_fewer; ++i) {
         const struct lq_change *const then = lq_change_at(&saved->changes, i);
 
@@ -273,8 +293,8 @@ enum lq_status lq_saved_changes_match(const struct lq_saved_steps *saved,
                            CHANGED "the run would not %s; it needs the same "
                                    "files, and '--publishers-stopped' again",
                            saved->file, lq_shown(arena, then->text));
+            status = LQ_REFUSED;
         }
     }
-    return lq_arena_status(arena,
-                           diags->error_count > errors ? LQ_REFUSED : LQ_OK);
+    return status;
 }

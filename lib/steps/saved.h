@@ -28,9 +28,18 @@ enum lq_status lq_saved_steps_match(const struct lq_saved_steps *saved,
                                     struct lq_diags *diags) LQ_CHECK;
 
 /*
- * Refuses each change of the plan that was not saved with the same states, and
- * unless it `allows_fewer`, each saved change that is neither made nor planned.
- * LQ_INVALID if the steps were saved for another vhost; else as above.
+ * Refuses each change that is not `listed` with the same states. `since` says
+ * when they were listed, such as "the run began". LQ_OK or LQ_REFUSED.
+ */
+enum lq_status lq_changes_require(const struct lq_changes *changes,
+                                  const struct lq_changes *listed,
+                                  const char *since,
+                                  struct lq_diags *diags) LQ_CHECK;
+
+/*
+ * The same for a plan and the saved changes, if the file has any. Unless it
+ * `allows_fewer`, also refuses each saved change that is neither made nor
+ * planned. LQ_INVALID if the steps were saved for another vhost.
  */
 enum lq_status lq_saved_changes_match(const struct lq_saved_steps *saved,
                                       const struct lq_change_plan *plan,

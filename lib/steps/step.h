@@ -67,7 +67,7 @@ struct lq_step {
     bool fewer_replicas; /* declares a queue on fewer nodes than its former */
     bool updates;        /* sets a record that exists */
     bool sets_password;  /* of a record that has another password */
-    bool prunes;         /* in a sync, it deletes what is left over */
+    bool prunes;         /* it is of the deletion of what is left over */
     bool late;           /* sets a policy that has waited for its routes */
     /* the temporary queue of a replaced queue, or the reverse; else NULL */
     const char *partner;

@@ -62,12 +62,9 @@ enum lq_status lq_run_compare(const struct lq_steps_run *run)
     return status;
 }
 
-/* Reads each vhost once for both the comparison and apply, and compares. */
-static enum lq_status read_and_compare(struct lq_steps_run *run)
+enum lq_status lq_run_read(struct lq_steps_run *run)
 {
     struct lq_survey *const survey = &run->survey;
-    struct lq_change_plan *const plan = &run->plan;
-    const struct lq_diff_document *const drift = run->drift;
     enum lq_status status = LQ_OK;
 
     for (const struct lq_vhost *at = &run->wanted.first; at && status == LQ_OK;
@@ -84,7 +81,23 @@ static enum lq_status read_and_compare(struct lq_steps_run *run)
             (void)lq_map_keep(&survey->readings, live->vhost, live);
         }
     }
-    status = lq_arena_status(run->diags->arena, status);
+    lq_survey_enter(survey, NULL);
+    return lq_arena_status(run->diags->arena, status);
+}
+
+void lq_run_note_readings(const struct lq_steps_run *run)
+{
+    for (const struct lq_vhost *at = &run->wanted.first; at; at = at->next) {
+        lq_changes_note_live(run->found, lq_run_reading(run, at), at->name);
+    }
+}
+
+static enum lq_status read_and_compare(struct lq_steps_run *run)
+{
+    struct lq_change_plan *const plan = &run->plan;
+    const struct lq_diff_document *const drift = run->drift;
+    enum lq_status status = lq_run_read(run);
+
     status = status == LQ_OK ? lq_run_compare(run) : status;
     if (status == LQ_OK) {
         plan->source = plan->report.broker = drift->source;
@@ -113,22 +126,8 @@ static struct lq_run_part *add_part(struct lq_steps_run *run,
                             .figures = true};
     lq_session_use(&part->session, run->survey.client);
     lq_private_copy_init(&part->copy, arena);
-    lq_array_init(&part->steps.items, sizeof(struct lq_step));
     lq_survey_enter(&run->survey, vhost->name);
     return part;
-}
-
-/* Reads a part's vhost with the figures of its queues. */
-static enum lq_status read_part(struct lq_steps_run *run,
-                                struct lq_run_part *part)
-{
-    const enum lq_status status = lq_session_survey(&part->session);
-
-    if (status == LQ_OK && !part->about.listed) {
-        lq_changes_note_live(&run->plan.changes, &part->session.live,
-                             part->vhost.name);
-    }
-    return status;
 }
 
 /* Connects over AMQP, and proves that both URLs lead to one broker. */
@@ -156,136 +155,6 @@ static enum lq_status connect_part(struct lq_steps_run *run,
     return status;
 }
 
-void lq_part_mark_steps(const struct lq_steps_run *run,
-                        struct lq_run_part *part)
-{
-    struct lq_step *const steps = part->steps.items.items;
-
-    for (size_t i = 0; i < part->steps.items.count; ++i) {
-        steps[i].vhost = part->vhost.name;
-        steps[i].default_type = part->session.live.default_queue_type;
-        steps[i].prunes = run->apply && !part->migration;
-    }
-}
-
-/*
- * Adds the steps of a part to the plan. Planning goes on after a refusal, so
- * that one run gives all reasons.
- */
-static enum lq_status add_steps(struct lq_steps_run *run,
-                                struct lq_run_part *part, enum lq_status status)
-{
-    struct lq_session *const session = &part->session;
-
-    if (status == LQ_OK && session->control) {
-        status = lq_amqp10_mark_moves(session, &part->steps);
-    }
-    lq_part_mark_steps(run, part);
-    lq_steps_add_all(&run->plan.steps, &part->steps, run->diags->arena);
-    if (status == LQ_REFUSED && run->plan.source &&
-        !lq_session_is_cancelled(session)) {
-        run->refused = true;
-        status = LQ_OK;
-    }
-    /* it would miss its heartbeats while other parts are at work */
-    if (run->apply || run->wanted.records) {
-        lq_session_close(session);
-    }
-    lq_survey_enter(&run->survey, NULL);
-    return status;
-}
-
-static enum lq_status plan_migration(struct lq_steps_run *run,
-                                     const struct lq_vhost *vhost)
-{
-    struct lq_migrate_job *const job =
-        lq_alloc(run->diags->arena, sizeof(*job));
-    struct lq_run_part *const part = add_part(run, vhost);
-    enum lq_status status = job && part ? read_part(run, part) : LQ_NOMEM;
-
-    status = status == LQ_OK ? connect_part(run, part) : status;
-    if (status != LQ_OK) {
-        return status;
-    }
-    *job = (struct lq_migrate_job){.request = run->migrate,
-                                   .session = &part->session,
-                                   .vhost = &part->vhost,
-                                   .holder = lq_run_holder(run),
-                                   .steps = &part->steps};
-    part->migration = job;
-    status = add_steps(run, part, lq_migrate_plan(job));
-    run->plan.disk = job->disk.count > 0 ? job->disk : run->plan.disk;
-    if (status != LQ_OK || !run->apply) {
-        run->plan.report.extras = job->extras;
-        return status;
-    }
-    part->dropped = run->apply->dropped;
-    part->after = part->session.live;
-    (void)lq_map_keep(&run->migrated, vhost->name ? vhost->name : "",
-                      &part->after);
-    return lq_live_take_steps(&part->after, &part->steps);
-}
-
-/* Whether a queue of a vhost is to be renamed, or the user is told why not. */
-static bool has_rename(const struct lq_steps_run *run,
-                       const struct lq_vhost *vhost)
-{
-    const struct lq_array *const renames = &run->migrate->renames;
-    bool found = false;
-
-    lq_survey_enter(&run->survey, vhost->name);
-    for (size_t i = 0; i < renames->count && !found; ++i) {
-        found = lq_rename_applies((const struct lq_rename *)renames->items + i,
-                                  vhost->plan);
-    }
-    return found && lq_survey_has_vhost(&run->survey);
-}
-
-/* Plans a migration for each vhost in which apply alone cannot end the drift.
- */
-static enum lq_status plan_migrations(struct lq_steps_run *run)
-{
-    const struct lq_diff *const diff = &run->drift->diff;
-    struct lq_map in_conflict = {.arena = run->diags->arena};
-    enum lq_status status = LQ_OK;
-
-    for (size_t i = 0; i < diff->findings.count; ++i) {
-        const struct lq_finding *const at = lq_diff_at(diff, i);
-
-        /* a migration also says why it cannot replace something */
-        if (lq_finding_mender(at) == LILYQ_MENDS_MIGRATE || at->irreplaceable) {
-            (void)lq_map_keep(&in_conflict, at->vhost ? at->vhost : "", at);
-        }
-    }
-    for (const struct lq_vhost *at = &run->wanted.first; at && status == LQ_OK;
-         at = at->next) {
-        if (lq_map_get(&in_conflict, at->name ? at->name : "") ||
-            has_rename(run, at)) {
-            status = plan_migration(run, at);
-        }
-    }
-    lq_survey_enter(&run->survey, NULL);
-    return status;
-}
-
-/* Plans the records, and the topologies that need no migration. */
-static enum lq_status plan_apply(struct lq_steps_run *run)
-{
-    struct lq_steps *const steps = &run->plan.steps;
-    const size_t earlier = steps->items.count;
-    const enum lq_status status =
-        lq_apply_check(run->apply, run->diags, &run->applied, &run->applying);
-    const bool conflict = run->applied.ending == LILYQ_ENDED_CONFLICT;
-
-    if (status != LQ_OK && !conflict) {
-        return status;
-    }
-    lq_list_applied(run, steps);
-    run->apply_steps = steps->items.count - earlier;
-    run->refused |= conflict;
-    return LQ_OK;
-}
-
 /* Whether a prune would neither delete nor say anything. Needs no AMQP. */
 static bool is_tidy(struct lq_prune_case about, struct lq_arena *arena)
 {
@@ -299,24 +168,15 @@ static bool is_tidy(struct lq_prune_case about, struct lq_arena *arena)
            steps.items.count + unheard.items.count == 0;
 }
 
-enum lq_status lq_plan_deletions(struct lq_steps_run *run,
-                                 struct lq_run_part *part,
-                                 const struct lq_steps *earlier)
+static enum lq_status plan_deletions(struct lq_steps_run *run,
+                                     struct lq_run_part *part,
+                                     const struct lq_steps *earlier)
 {
     struct lq_session *const session = &part->session;
     struct lq_prune_case *const about = &part->about;
     enum lq_status status = LQ_OK;
 
-    lq_array_init(&part->steps.items, sizeof(struct lq_step));
-    part->kept = part->steps;
-    if (!part->vhost.all) {
-        return lq_prune_records_plan(
-            &(struct lq_prune_records){&run->survey, run->plan.against, about,
-                                       earlier},
-            &part->steps);
-    }
-    status = read_part(run, part);
-    if (status == LQ_OK && !run->wanted.records) {
+    if (!run->wanted.records) {
         status = connect_part(run, part);
     }
     if (status == LQ_OK && !run->wanted.records && !about->listed) {
@@ -342,6 +202,171 @@ enum lq_status lq_plan_deletions(struct lq_steps_run *run,
                            : status;
 }
 
+static enum lq_status plan_migration(struct lq_steps_run *run,
+                                     struct lq_run_part *part)
+{
+    const enum lq_status status = connect_part(run, part);
+
+    *part->migration = (struct lq_migrate_job){.request = run->migrate,
+                                               .session = &part->session,
+                                               .vhost = &part->vhost,
+                                               .holder = lq_run_holder(run),
+                                               .steps = &part->steps};
+    return status == LQ_OK ? lq_migrate_plan(part->migration) : status;
+}
+
+enum lq_status lq_plan_part(struct lq_steps_run *run, struct lq_run_part *part,
+                            const struct lq_steps *earlier)
+{
+    struct lq_session *const session = &part->session;
+    enum lq_status status = LQ_OK;
+
+    lq_array_init(&part->steps.items, sizeof(struct lq_step));
+    part->kept = part->last_policies = part->steps;
+    if (!part->vhost.all) {
+        status = lq_prune_records_plan(&run->survey, run->plan.against,
+                                       &part->about, earlier, &part->steps);
+    } else if ((status = lq_session_survey(session)) == LQ_OK) {
+        lq_changes_note_live(run->found, &session->live, part->vhost.name);
+        status = part->migration ? plan_migration(run, part)
+                                 : plan_deletions(run, part, earlier);
+    }
+    if (status == LQ_OK && session->control) {
+        status = lq_amqp10_mark_moves(session, &part->steps);
+    }
+    for (size_t i = 0; i < part->steps.items.count; ++i) {
+        struct lq_step *const step =
+            (struct lq_step *)part->steps.items.items + i;
+
+        step->vhost = part->vhost.name;
+        step->default_type = session->live.default_queue_type;
+        step->prunes = !part->migration;
+    }
+    part->after = session->live;
+    if (part->migration && session->control &&
+        lq_live_take_steps(&part->after, &part->steps) == LQ_OK) {
+        lq_migrate_list_last_policies(part->migration, &part->after,
+                                      &part->last_policies);
+    }
+    return lq_arena_status(run->diags->arena, status);
+}
+
+/*
+ * Plans a part, and adds its steps to the plan. Planning goes on after a
+ * refusal, so that one run gives all reasons.
+ */
+static enum lq_status add_steps(struct lq_steps_run *run,
+                                struct lq_run_part *part)
+{
+    enum lq_status status = lq_plan_part(run, part, &run->plan.steps);
+
+    lq_steps_add_all(&run->plan.steps, &part->steps, run->diags->arena);
+    if (status == LQ_REFUSED && run->plan.source &&
+        !lq_session_is_cancelled(&part->session)) {
+        run->refused = true;
+        status = LQ_OK;
+    }
+    /* it would miss its heartbeats while other parts are at work */
+    if (run->apply || run->wanted.records) {
+        lq_session_close(&part->session);
+    }
+    lq_survey_enter(&run->survey, NULL);
+    return status;
+}
+
+static enum lq_status add_migration(struct lq_steps_run *run,
+                                    const struct lq_vhost *vhost)
+{
+    struct lq_migrate_job *const job =
+        lq_alloc(run->diags->arena, sizeof(*job));
+    struct lq_run_part *const part = add_part(run, vhost);
+    enum lq_status status = LQ_OK;
+
+    if (!job || !part) {
+        return LQ_NOMEM;
+    }
+    part->migration = job;
+    status = add_steps(run, part);
+    run->plan.disk = job->disk.count > 0 ? job->disk : run->plan.disk;
+    if (run->apply) {
+        part->dropped = run->apply->dropped;
+        (void)lq_map_keep(&run->migrated, vhost->name ? vhost->name : "",
+                          &part->after);
+    } else {
+        run->plan.report.extras = job->extras;
+    }
+    return status;
+}
+
+/*
+ * Whether a vhost has a queue to rename, or the user must be told why not. A
+ * `renamed_from` stays in the file when it has done its work.
+ */
+static bool has_rename(const struct lq_steps_run *run,
+                       const struct lq_vhost *vhost)
+{
+    const struct lq_rename *const pairs = run->migrate->renames.items;
+    const struct lq_live *const live = lq_run_reading(run, vhost);
+    bool found = false;
+
+    lq_survey_enter(&run->survey, vhost->name);
+    for (size_t i = 0; i < run->migrate->renames.count && !found; ++i) {
+        const char *const old_name = pairs[i].old_name;
+
+        found =
+            (!pairs[i].in_file || lq_live_queue(live, old_name) ||
+             lq_live_queue(live, lq_name_join(live->arena, old_name,
+                                              LQ_DEAD_LETTER_QUEUE_SUFFIX))) &&
+            lq_rename_applies(&pairs[i], vhost->plan);
+    }
+    return found && lq_survey_has_vhost(&run->survey);
+}
+
+/* Plans a migration for each vhost in which apply alone cannot end the drift.
+ */
+static enum lq_status plan_migrations(struct lq_steps_run *run)
+{
+    const struct lq_diff *const diff = &run->drift->diff;
+    struct lq_map in_conflict = {.arena = run->diags->arena};
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(diff, i);
+
+        /* a migration also says why it cannot replace something */
+        if (lq_finding_mender(at) == LILYQ_MENDS_MIGRATE || at->irreplaceable) {
+            (void)lq_map_keep(&in_conflict, at->vhost ? at->vhost : "", at);
+        }
+    }
+    for (const struct lq_vhost *at = &run->wanted.first; at && status == LQ_OK;
+         at = at->next) {
+        if (lq_map_get(&in_conflict, at->name ? at->name : "") ||
+            has_rename(run, at)) {
+            status = add_migration(run, at);
+        }
+    }
+    lq_survey_enter(&run->survey, NULL);
+    return status;
+}
+
+/* Plans the records, and the topologies that need no migration. */
+static enum lq_status plan_apply(struct lq_steps_run *run)
+{
+    struct lq_steps *const steps = &run->plan.steps;
+    const size_t earlier = steps->items.count;
+    const enum lq_status status =
+        lq_apply_check(run->apply, run->diags, &run->applied, &run->applying);
+    const bool conflict = run->applied.ending == LILYQ_ENDED_CONFLICT;
+
+    if (status != LQ_OK && !conflict) {
+        return status;
+    }
+    lq_list_applied(run, steps);
+    run->apply_steps = steps->items.count - earlier;
+    run->refused |= conflict;
+    return LQ_OK;
+}
+
 /* Adds the deletions in a vhost or, for a zeroed pair, among the records. */
 static enum lq_status add_deletions(struct lq_steps_run *run,
                                     const struct lq_vhost_pair *pair)
@@ -362,7 +387,7 @@ static enum lq_status add_deletions(struct lq_steps_run *run,
     part->about.kept = &part->kept;
     /* the dry run that found these steps has warned already */
     part->about.quiet = run->saved && !run->apply && !run->options->dry_run;
-    return add_steps(run, part, lq_plan_deletions(run, part, &run->plan.steps));
+    return add_steps(run, part);
 }
 
 /* Records go first, while their backlogs are as they were counted. */
@@ -424,15 +449,18 @@ static void describe(struct lq_steps_run *run, size_t first_diag)
 {
     struct lq_change_plan *const plan = &run->plan;
     struct lq_arena *const arena = run->diags->arena;
+    struct lq_steps writes = {.items.item_size = sizeof(struct lq_step)};
     struct lq_map said = {.arena = arena};
 
-    for (const struct lq_vhost *at = &run->wanted.first;
-         at && run->apply && (run->saved || plan->steps.items.count > 0);
-         at = at->next) {
-        lq_changes_note_live(&plan->changes, lq_run_reading(run, at), at->name);
+    lq_steps_add_all(&writes, &plan->steps, arena);
+    for (size_t i = 0; i < run->parts.count; ++i) {
+        lq_steps_add_all(&writes, &lq_part_at(run, i)->last_policies, arena);
+    }
+    if (run->apply && (run->saved || writes.items.count > 0)) {
+        lq_run_note_readings(run);
     }
     lq_changes_note_records(&plan->changes, &run->survey.live);
-    lq_changes_find(&plan->changes, &plan->steps);
+    lq_changes_find(&plan->changes, &writes);
     lq_run_list_left(run);
     lq_array_init(&plan->warnings, sizeof(const char *));
     for (size_t i = first_diag; i < run->diags->items.count; ++i) {
@@ -458,8 +486,14 @@ static enum lq_status match_saved(const struct lq_steps_run *run)
 {
     const struct lq_saved_steps *const saved = run->saved;
     struct lq_buffer current = {.arena = run->diags->arena};
-    enum lq_status status = lq_saved_changes_match(
-        saved, &run->plan, run->options->queues, run->diags);
+    /* a deployment may choose a part of what was reviewed */
+    const bool chooses =
+        run->options->queues &&
+        !json_equal(json_object_get(json_object_get(saved->document, "options"),
+                                    "only"),
+                    json_object_get(run->plan.options, "only"));
+    enum lq_status status =
+        lq_saved_changes_match(saved, &run->plan, chooses, run->diags);
 
     if (status != LQ_OK || (run->apply && saved->has_changes)) {
         return status;
@@ -484,6 +518,7 @@ enum lq_status lq_run_plan(struct lq_steps_run *run)
     enum lq_status status = choose(run);
 
     lq_array_init(&run->parts, sizeof(struct lq_run_part *));
+    run->found = &run->plan.changes;
     lq_map_init(&run->migrated, run->diags->arena);
     if (status == LQ_OK && !run->wanted.records &&
         !lq_has_management(run->connection)) {
@@ -502,7 +537,7 @@ enum lq_status lq_run_plan(struct lq_steps_run *run)
         status = status == LQ_OK ? plan_migrations(run) : status;
         status = status == LQ_OK ? plan_apply(run) : status;
     } else if (status == LQ_OK && run->migrate) {
-        status = plan_migration(run, &run->wanted.first);
+        status = add_migration(run, &run->wanted.first);
     }
     if (status == LQ_OK && run->prune && (!run->apply || may_prune(run))) {
         status = plan_prune(run);

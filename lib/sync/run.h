@@ -23,6 +23,7 @@ struct lq_run_part {
     /* Of a migration. */
     struct lq_migrate_job *migration; /* NULL: the part deletes */
     struct lq_live after;             /* the vhost as it leaves it */
+    struct lq_steps last_policies;    /* that it sets after its `steps` */
     uint64_t dropped; /* messages that its policies, and earlier ones, drop */
     /* Of deletions. */
     struct lq_prune_case about;
@@ -50,9 +51,10 @@ struct lq_steps_run {
     /* The caller sets its `command`, `options` and `against`. */
     struct lq_change_plan plan;
     /* Private to this folder. */
-    struct lq_survey survey; /* its client serves the whole run */
-    struct lq_array parts;   /* struct lq_run_part *, migrations first */
-    struct lq_map migrated;  /* as in struct lq_apply_request */
+    struct lq_survey survey;  /* its client serves the whole run */
+    struct lq_changes *found; /* gets the objects that are read */
+    struct lq_array parts;    /* struct lq_run_part *, migrations first */
+    struct lq_map migrated;   /* as in struct lq_apply_request */
     struct lq_apply_run *applying;
     struct lq_apply_report applied;
     size_t apply_steps; /* how many of the plan's steps are of `applying` */
@@ -89,7 +91,7 @@ static inline const char *lq_run_holder(const struct lq_steps_run *run)
     return run->options->no_lock ? NULL : actor ? actor : "lilyq";
 }
 
-/* What a sync has read of a wanted vhost, until its first write. */
+/* What a sync has read of a wanted vhost, for the comparison and for apply. */
 static inline const struct lq_live *
 lq_run_reading(const struct lq_steps_run *run, const struct lq_vhost *vhost)
 {
@@ -97,14 +99,18 @@ lq_run_reading(const struct lq_steps_run *run, const struct lq_vhost *vhost)
                       vhost->name ? vhost->name : run->survey.home);
 }
 
-/* plan.c: finds the steps of a part that deletes, once `earlier` are taken. */
-enum lq_status lq_plan_deletions(struct lq_steps_run *run,
-                                 struct lq_run_part *part,
-                                 const struct lq_steps *earlier) LQ_CHECK;
+/*
+ * plan.c: reads the broker, and finds the steps of a part once `earlier` are
+ * taken. It may leave the part's session connected.
+ */
+enum lq_status lq_plan_part(struct lq_steps_run *run, struct lq_run_part *part,
+                            const struct lq_steps *earlier) LQ_CHECK;
 
-/* plan.c: marks the steps of a part with its vhost and what else they share. */
-void lq_part_mark_steps(const struct lq_steps_run *run,
-                        struct lq_run_part *part);
+/* plan.c: reads each wanted vhost into the `readings` of the survey. */
+enum lq_status lq_run_read(struct lq_steps_run *run) LQ_CHECK;
+
+/* plan.c: gives `found` the objects of those readings. */
+void lq_run_note_readings(const struct lq_steps_run *run);
 
 /* plan.c: compares the broker with the files, into `drift`. */
 enum lq_status lq_run_compare(const struct lq_steps_run *run) LQ_CHECK;

@@ -1,7 +1,4 @@
-/*
- * Takes the steps of a plan. Messages come and go while earlier parts are at
- * work, so a later part first counts them again. It adds no change.
- */
+/* Takes the steps of a plan, part by part. */
 #include "sync/run.h"
 
 #include "base/clock.h"
@@ -16,6 +13,73 @@
 static bool has_written(const struct lq_steps_run *run)
 {
     return run->plan.report.ending == LILYQ_STEPS_PARTLY;
+}
+
+/*
+ * Whether the checks of steps are too old to rely on. After other writes, they
+ * always are. If only other planners have worked since, that matters for a
+ * policy or record: it drops messages at once, and no step can test for that.
+ */
+static bool is_outdated(const struct lq_steps_run *run,
+                        const struct lq_steps *steps, bool was_planned_last)
+{
+    bool may_drop = false;
+
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(steps, i);
+
+        may_drop |= step->kind == LQ_STEP_SET_RECORD ||
+                    (step->policy && !lq_name_is_migration_policy(step->name));
+    }
+    return has_written(run) || (may_drop && !was_planned_last);
+}
+
+/*
+ * Checks a part, or for NULL the writes of apply, against a fresh reading. It
+ * leaves out the deletions that a message has come to need, and refuses any
+ * change that the plan lacks.
+ */
+static enum lq_status check_again(struct lq_steps_run *run,
+                                  struct lq_run_part *part)
+{
+    struct lq_arena *const arena = run->diags->arena;
+    const bool has_records = !part || !part->vhost.all;
+    struct lq_steps writes = {.items.item_size = sizeof(struct lq_step)};
+    struct lq_map listed = {.arena = arena};
+    struct lq_changes found;
+    enum lq_status status = has_records ? lq_survey_again(&run->survey) : LQ_OK;
+
+    lq_changes_init(&found, arena);
+    run->found = &found;
+    if (status == LQ_OK && part) {
+        for (size_t i = 0; i < part->steps.items.count; ++i) {
+            (void)lq_map_keep(
+                &listed, lq_step_id(lq_step_at(&part->steps, i), arena), part);
+        }
+        part->about.listed = &listed;
+        status = lq_plan_part(run, part, &writes);
+        part->about.listed = NULL;
+        lq_steps_add_all(&writes, &part->steps, arena);
+        lq_steps_add_all(&writes, &part->last_policies, arena);
+    } else if (status == LQ_OK && (status = lq_run_read(run)) == LQ_OK) {
+        lq_run_note_readings(run);
+        status = lq_apply_check(run->apply, run->diags, &run->applied,
+                                &run->applying);
+    }
+    run->found = NULL;
+    if (status != LQ_OK) {
+        return status;
+    }
+    if (!part) {
+        lq_list_applied(run, &writes);
+    }
+    if (has_records) {
+        lq_changes_note_records(&found, &run->survey.live);
+    }
+    lq_changes_find(&found, &writes);
+    return lq_arena_status(arena,
+                           lq_changes_require(&found, &run->plan.changes,
+                                              "the run began", run->diags));
 }
 
 /* Takes the steps of a part in its vhost, and adds them to the report. */
@@ -41,13 +105,14 @@ static enum lq_status take_migration(struct lq_steps_run *run,
                                      struct lq_run_part *part)
 {
     struct lq_execution execution = {.done = 0};
-    enum lq_status status =
-        part->session.control ? LQ_OK : lq_session_connect(&part->session);
+    enum lq_status status = LQ_OK;
 
-    if (status == LQ_OK && has_written(run)) {
-        status = lq_migrate_recount(part->migration);
+    if (is_outdated(run, &part->steps,
+                    run->parts.count == 1 && !run->wanted.records)) {
+        status = check_again(run, part);
     } else if (run->apply) {
         run->apply->dropped = part->dropped;
+        status = lq_session_connect(&part->session);
     }
     if (status == LQ_OK) {
         status = lq_migrate_prepare(part->migration, &execution);
@@ -59,59 +124,26 @@ static enum lq_status take_migration(struct lq_steps_run *run,
         lq_steps_announce(&run->plan, part->session.hooks, run->diags->arena);
     }
     status = execute(run, part, &execution);
-    status = lq_migrate_finish(part->migration, &execution, status, &run->plan);
-    /* a replacement ends with a fresh reading */
-    if (!part->session.figures) {
-        part->after = part->session.live;
-    }
-    return status;
+    part->after = (struct lq_live){.arena = NULL};
+    return lq_migrate_finish(part->migration, &execution, status, &run->plan);
 }
 
 static enum lq_status take_apply(struct lq_steps_run *run)
 {
+    const size_t parts = run->parts.count;
     struct lq_steps rest = {.items.item_size = sizeof(struct lq_step)};
-    enum lq_status status =
-        has_written(run) ? lq_apply_recount(run->applying) : LQ_OK;
+    enum lq_status status = LQ_OK;
 
+    if (is_outdated(run, &run->plan.steps,
+                    parts == 0 || lq_part_at(run, parts - 1)->migration)) {
+        status = check_again(run, NULL);
+    }
     if (status == LQ_OK) {
         run->plan.report.ending = LILYQ_STEPS_PARTLY;
         status = lq_apply_write(run->applying);
         lq_list_applied(run, &rest);
-        run->plan.report.done += run->apply_steps - rest.items.count;
-    }
-    return status;
-}
-
-/*
- * Checks the deletions of a part against the broker as it is by now, and leaves
- * out those that a message has come to need.
- */
-static enum lq_status check_deletions(struct lq_steps_run *run,
-                                      struct lq_run_part *part)
-{
-    static const struct lq_steps none;
-    struct lq_arena *const arena = run->diags->arena;
-    struct lq_map listed = {.arena = arena};
-    enum lq_status status =
-        part->vhost.all ? LQ_OK : lq_survey_again(&run->survey);
-
-    for (size_t i = 0; i < part->steps.items.count; ++i) {
-        (void)lq_map_keep(&listed,
-                          lq_step_id(lq_step_at(&part->steps, i), arena), part);
-    }
-    part->about.listed = &listed;
-    status = status == LQ_OK ? lq_plan_deletions(run, part, &none) : status;
-    part->about.listed = NULL;
-    lq_part_mark_steps(run, part);
-    for (size_t i = 0; i < part->steps.items.count && status == LQ_OK; ++i) {
-        const struct lq_step *const step = lq_step_at(&part->steps, i);
-
-        if (!lq_map_get(&listed, lq_step_id(step, arena))) {
-            status = lq_session_refuse(&part->session,
-                                       "something has changed during the run: "
-                                       "the list has no step to %s",
-                                       lq_step_text(step, arena));
-        }
+        run->plan.report.done +=
+            run->apply_steps - lq_min(run->apply_steps, rest.items.count);
     }
     return status;
 }
@@ -121,8 +153,7 @@ static enum lq_status take_deletions(struct lq_steps_run *run,
 {
     struct lq_session *const session = &part->session;
     struct lq_execution execution = {.done = 0};
-    enum lq_status status =
-        has_written(run) ? check_deletions(run, part) : LQ_OK;
+    enum lq_status status = has_written(run) ? check_again(run, part) : LQ_OK;
 
     if (status != LQ_OK || part->steps.items.count == 0) {
         return status;
