@@ -285,8 +285,8 @@ static enum lq_status
 check_topic_permissions(const struct exchange_checker *checker)
 {
     struct lq_session *const session = checker->session;
-    const bool are_deleted = lq_broker_may(
-        session->version, LQ_DOES_TOPIC_PERMISSION_NEEDS_EXCHANGE);
+    const bool are_deleted =
+        lq_broker_may(session->version, LQ_DOES_DELETES_TOPIC_PERMISSIONS);
     const bool was_topic = lq_str_equal(checker->change->former_type, "topic");
     json_t *list = NULL;
     const enum lq_status status = lq_management_json(

@@ -276,6 +276,14 @@ def topic_permission_needs_exchange():
     return not api(f"topic-permissions/{VHOST}/{LOGIN.partition(':')[0]}", body)
 
 
+def deletes_topic_permissions():
+    path = f"topic-permissions/{VHOST}/{LOGIN.partition(':')[0]}"
+    channel.exchange_declare(NAME, "topic")
+    api(path, {"exchange": NAME, "write": ".*", "read": ".*"})
+    channel.exchange_delete(NAME)
+    return NAME not in str(api(path))
+
+
 def lists_quorum_status():
     return "Raft State" in str(api(f"queues/quorum/{VHOST}/clock/status"))
 

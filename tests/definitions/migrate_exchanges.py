@@ -362,7 +362,7 @@ def loses_no_topic_permission(test):
     broker.api("PUT", path, {"exchange": "shop", "write": "^a$", "read": "^a$"})
     refused(test, shop("topic"), STOPPED, text="the topic permission of user")
     run(test, shop("fanout"), "migrate", STOPPED,
-        status=4 if broker.version() >= (4, 3) else 0)
+        status=4 if broker.version() >= (4, 2) else 0)
     assert len(broker.api("GET", path)) == 1
 
 
