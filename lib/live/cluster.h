@@ -91,16 +91,4 @@ enum lq_status lq_cluster_check(struct lq_client *client,
                                 const struct lq_topology *plan,
                                 const char *vhost) LQ_CHECK;
 
-/* The same for vhosts/survey.c, which passes the `api` of its client. */
-static inline enum lq_status lq_cluster_warn(struct lq_management_settings *api,
-                                             const struct lq_topology *plan,
-                                             const char *vhost,
-                                             const struct lq_diags *diags)
-{
-    void *const client = (char *)api - offsetof(struct lq_client, api);
-
-    (void)diags;
-    return lq_cluster_check(client, plan, vhost);
-}
-
 #endif

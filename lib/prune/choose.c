@@ -14,16 +14,6 @@ static bool has_entry(const struct lq_topology *plan, const char *name)
     return false;
 }
 
-/* Whether either plan, or the broker, has an object of that name. */
-static bool has_object(const struct lq_prune_case *about, const char *name,
-                       const struct lq_map *policies)
-{
-    return lq_topology_has(lq_whole(about->plan), name) ||
-           (about->before && lq_topology_has(about->before, name)) ||
-           lq_live_queue(about->live, name) ||
-           lq_live_exchange(about->live, name) || lq_map_get(policies, name);
-}
-
 enum lq_status lq_prune_choose(const struct lq_topology *all,
                                const struct lq_earlier *against,
                                struct lq_diags *diags,
@@ -31,6 +21,9 @@ enum lq_status lq_prune_choose(const struct lq_topology *all,
 {
     const struct lq_topology *const before = about->before;
     const struct lq_map policies = lq_policy_index(about->live, diags->arena);
+    const struct lq_map planned = lq_topology_names(all, diags->arena);
+    const struct lq_map earlier =
+        before ? lq_topology_names(before, diags->arena) : planned;
     enum lq_status status = LQ_OK;
 
     if (before && before->entries && !all->entries) {
@@ -49,7 +42,10 @@ enum lq_status lq_prune_choose(const struct lq_topology *all,
     for (const char *const *name = about->only; name && *name; ++name) {
         const struct lq_logical *logical = NULL;
 
-        if (all->entries && !has_object(about, *name, &policies)) {
+        if (all->entries && !lq_map_get(&planned, *name) &&
+            !lq_map_get(&earlier, *name) && !lq_map_get(&policies, *name) &&
+            !lq_live_queue(about->live, *name) &&
+            !lq_live_exchange(about->live, *name)) {
             status =
                 lq_error(diags, NULL,
                          "no queue, exchange or policy is named '%s'", *name);

@@ -35,22 +35,6 @@ struct lq_map lq_topology_names(const struct lq_topology *plan,
     return names;
 }
 
-bool lq_topology_has(const struct lq_topology *plan, const char *name)
-{
-    bool found = false;
-
-    for (size_t i = 0; !found && i < plan->queue_count; ++i) {
-        found = lq_str_equal(plan->queues[i].name, name);
-    }
-    for (size_t i = 0; !found && i < plan->exchange_count; ++i) {
-        found = lq_str_equal(plan->exchanges[i].name, name);
-    }
-    for (size_t i = 0; !found && i < plan->policy_count; ++i) {
-        found = lq_str_equal(plan->policies[i].name, name);
-    }
-    return found;
-}
-
 enum lq_status lq_find_entry(const struct lq_topology *plan, const char *name,
                              struct lq_diags *diags,
                              const struct lq_logical **out)

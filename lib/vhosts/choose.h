@@ -9,9 +9,6 @@
 struct lq_map lq_topology_names(const struct lq_topology *plan,
                                 struct lq_arena *arena);
 
-/* Whether one name is in that set; takes linear time. */
-bool lq_topology_has(const struct lq_topology *plan, const char *name);
-
 /* Finds an entry. LQ_OK, or LQ_INVALID with an error that names a likely one.
  */
 enum lq_status lq_find_entry(const struct lq_topology *plan, const char *name,

@@ -99,9 +99,7 @@ static enum lq_status read_empty(struct lq_client *client,
     if (status == LQ_OK) {
         status = lq_live_ask_limits(client->management, out);
     }
-    return status == LQ_OK
-               ? lq_cluster_warn(&client->api, plan, NULL, client->diags)
-               : status;
+    return status == LQ_OK ? lq_cluster_check(client, plan, NULL) : status;
 }
 
 static enum lq_status predict_new(struct lq_survey *survey,
@@ -152,8 +150,7 @@ enum lq_status lq_survey_read(struct lq_survey *survey,
         lq_records_warn_upstreams(&survey->records, plan, client->vhost);
     }
     if (status == LQ_OK && exists) {
-        status =
-            lq_cluster_warn(&client->api, plan, client->vhost, client->diags);
+        status = lq_cluster_check(client, plan, client->vhost);
     }
     return status == LQ_OK ? lq_live_ask_types(client->management, plan, out)
                            : status;

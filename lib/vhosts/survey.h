@@ -40,7 +40,7 @@ bool lq_survey_has_vhost(const struct lq_survey *survey);
 /*
  * Reads the client's vhost through the management API; for a vhost that the
  * broker lacks, what it will hold once it is created. Warns of offline nodes.
- * Returns as lq_live_fetch() and lq_cluster_warn().
+ * Returns as lq_live_fetch() and lq_cluster_check().
  */
 enum lq_status lq_survey_read(struct lq_survey *survey,
                               const struct lq_topology *plan,
