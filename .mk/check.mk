@@ -2,16 +2,14 @@
 # `check`, `check-more` and `check-slow` divide PLAIN_TESTS and SAN_TESTS between them.
 
 # Unit tests of base, model, plan, live, compare, lint, explain, letter and
-# policy link only jansson, libcrypto and zlib, but for those of its doors and what needs
-# them.
+# policy link only jansson, libcrypto, PCRE2 and zlib, but for those of its doors and what
+# needs them.
 PURE_TESTS := $(wildcard tests/unit/base/test_*.c tests/unit/plan/test_*.c \
 	tests/unit/compare/test_*.c tests/unit/live/test_*.c \
 	tests/unit/lint/test_*.c tests/unit/explain/test_*.c tests/unit/letter/test_*.c \
 	tests/unit/model/test_*.c tests/unit/import/test_solve.c)
 PURE_TESTS += $(wildcard tests/unit/policy/test_*.c)
-PURE_TESTS := $(filter-out %/test_pcre.c %/test_pattern_index.c \
-	%/test_sha256.c %/test_digest.c \
-	%/test_line.c,$(PURE_TESTS))
+PURE_TESTS := $(filter-out %/test_sha256.c %/test_digest.c %/test_line.c,$(PURE_TESTS))
 GOLDEN_TESTS := $(wildcard tests/golden/test_*.c)
 GOLDEN_PARTS := $(filter-out $(GOLDEN_TESTS),$(wildcard tests/golden/*.c))
 # The AMQP client talks to a peer in the test's own process.
@@ -134,7 +132,7 @@ $(PEER_TESTS:%.c=$(BUILD)/%): $(PEER_PARTS:%.c=$(BUILD)/obj/%.o)
 $(PURE_BINARIES): $(BUILD)/%: $(BUILD)/obj/%.o $(BUILD)/liblilyq.a
 	@mkdir -p $(@D)
 	$(call say,LINK,$@)$(CC) $(LDFLAGS) -o $@ $^ -lcmocka \
-		$(shell $(PKG_CONFIG) --libs jansson libcrypto zlib) -lm
+		$(shell $(PKG_CONFIG) --libs jansson libcrypto libpcre2-8 zlib) -lm
 
 # A function that a test defines replaces that of the library.
 $(LINKED_BINARIES): $(BUILD)/%: $(BUILD)/obj/%.o $(BUILD)/liblilyq.a

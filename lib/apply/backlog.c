@@ -353,8 +353,7 @@ enum lq_status lq_shovel_discards(struct lq_backlogs *backlogs,
     /* a missing exchange refuses messages, and the shovel keeps them */
     if (destination.is_here && lq_str_equal(destination.vhost, after->vhost) &&
         *exchange && lq_live_exchange(after, exchange) &&
-        lq_policies_init(&policies, after, lq_pcre_matcher(arena), arena) ==
-            LQ_OK) {
+        lq_policies_init(&policies, after, arena) == LQ_OK) {
         router = lq_router_new(after, &policies, arena);
     }
     if (router &&

@@ -6,7 +6,6 @@
 #include "compare/compare.h"
 #include "live/planned.h"
 #include "model/violations.h"
-#include "policy/pcre.h"
 #include "policy/retained.h"
 
 #include <string.h>
@@ -132,9 +131,8 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
     status = lq_arena_status(arena, status);
     if (status == LQ_OK && wants && lq_has_v2_part(plan)) {
         status = lq_own_policies_judge(
-            &(struct lq_policy_case){job->topology, &own, &future,
-                                     lq_pcre_matcher(arena)},
-            job->diags, job->steps + first);
+            &(struct lq_policy_case){job->topology, &own, &future}, job->diags,
+            job->steps + first);
     }
     if (status != LQ_OK) {
         return status;

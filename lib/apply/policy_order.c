@@ -225,12 +225,11 @@ static void follow(struct needed_route_search *search, struct route_hop hop)
     struct lq_queue_facts facts = {.target = LQ_TARGET_EXCHANGE};
 
     if (queue) {
-        facts = lq_facts_of_live(queue, &search->policies, search->arena);
+        facts = lq_facts_of_live(queue, &search->policies);
     } else if (exchange) {
         facts.arguments = &exchange->arguments;
-        lq_arena_note(search->arena,
-                      lq_policies_find(&search->policies, facts.target,
-                                       hop.name, &facts.in_force));
+        facts.in_force =
+            lq_policies_find(&search->policies, facts.target, hop.name);
         for (const struct outgoing_binding *at =
                  lq_map_get(&search->bindings, hop.name);
              at; at = at->next) {
@@ -276,9 +275,9 @@ static void find_routes(const struct lq_transition *transition,
     }
     if (search.hops.count > 0) {
         index_bindings(&search);
-        lq_arena_note(search.arena,
-                      lq_policies_init(&search.policies, search.live,
-                                       transition->matcher, search.arena));
+        lq_arena_note(
+            search.arena,
+            lq_policies_init(&search.policies, search.live, search.arena));
     }
     for (size_t i = 0; i < search.hops.count && !search.arena->failed; ++i) {
         follow(&search, ((const struct route_hop *)search.hops.items)[i]);

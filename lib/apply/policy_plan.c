@@ -6,7 +6,6 @@
 #include "base/text.h"
 #include "model/names.h"
 #include "policy/during.h"
-#include "policy/pcre.h"
 
 /* Notes which policies a new one takes the place of on an object. */
 static void find_displaced(const struct lq_policy_job *job,
@@ -72,8 +71,8 @@ static void warn_outranked(const struct lq_topology *plan,
                            struct lq_diags *diags)
 {
     struct lq_arena *const arena = diags->arena;
-    const struct lq_array meetings = lq_meetings_outranked(
-        plan, transition->before, transition->matcher, arena);
+    const struct lq_array meetings =
+        lq_meetings_outranked(plan, transition->before, arena);
 
     for (size_t i = 0; i < meetings.count; ++i) {
         const struct lq_meeting *const met =
@@ -119,7 +118,6 @@ enum lq_status lq_policy_job_plan(struct lq_policy_job *job,
     const struct lq_own_policies *const policies = job->policies;
     struct lq_transition transition = {
         .before = live,
-        .matcher = lq_pcre_matcher(arena),
         .arena = arena,
         .writes =
             lq_alloc_array(arena, policies->count, sizeof(*transition.writes))};

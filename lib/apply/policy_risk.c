@@ -606,10 +606,10 @@ enum lq_status lq_policy_risks(const struct lq_transition *transition,
     if (transition->objects.count == 0) {
         return LQ_OK;
     }
-    if (lq_queue_graph_build(transition->before, transition->matcher, arena,
-                             &search.before) != LQ_OK ||
-        lq_queue_graph_build(&transition->after, transition->matcher, arena,
-                             &search.after) != LQ_OK) {
+    if (lq_queue_graph_build(transition->before, arena, &search.before) !=
+            LQ_OK ||
+        lq_queue_graph_build(&transition->after, arena, &search.after) !=
+            LQ_OK) {
         return LQ_NOMEM;
     }
     search.states =
@@ -633,7 +633,6 @@ lq_policy_list_risks(const struct lq_own_policies *list, bool of_operator,
 {
     struct lq_transition transition = {
         .before = live,
-        .matcher = lq_pcre_matcher(arena),
         .arena = arena,
         .writes =
             lq_alloc_array(arena, list->count, sizeof(*transition.writes)),

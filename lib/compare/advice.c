@@ -6,7 +6,6 @@
 #include "live/planned.h"
 #include "model/names.h"
 #include "policy/exchange.h"
-#include "policy/pcre.h"
 #include "policy/replaceable.h"
 #include "policy/transition.h"
 
@@ -131,7 +130,6 @@ void lq_diff_advise(const struct lq_topology *plan, const struct lq_live *live,
     struct lq_policies after;
     struct lq_replace_query query = {
         .live = live, .before = &before, .after = &after, .arena = arena};
-    const struct lq_matcher *matcher = NULL;
     enum lq_status status = LQ_OK;
 
     /* most runs have no conflict, and need not compile the policies */
@@ -140,9 +138,8 @@ void lq_diff_advise(const struct lq_topology *plan, const struct lq_live *live,
     }
     future =
         lq_live_with_policies(live, plan->policies, plan->policy_count, arena);
-    matcher = lq_pcre_matcher(arena);
-    status = lq_worse(lq_policies_init(&before, live, matcher, arena),
-                      lq_policies_init(&after, &future, matcher, arena));
+    status = lq_worse(lq_policies_init(&before, live, arena),
+                      lq_policies_init(&after, &future, arena));
     for (size_t i = 0; status == LQ_OK && i < diff->findings.count; ++i) {
         struct lq_finding *const at = &findings[i];
 

@@ -4,7 +4,6 @@
 #include "compare/unfinished.h"
 #include "compare/weights.h"
 #include "model/names.h"
-#include "policy/pcre.h"
 
 /* The place of a finding's logical queue; then the rest, then policies. */
 static size_t group_of(const struct lq_topology *plan,
@@ -105,8 +104,7 @@ enum lq_status lq_diff_complete(const struct lq_topology *plan,
 {
     const struct lq_topology *const entries = lq_v2_part(plan);
     const bool exact = is_all_planned(plan, live, diff);
-    const struct lq_policy_case about = {entries, own, live,
-                                         lq_pcre_matcher(arena)};
+    const struct lq_policy_case about = {entries, own, live};
     const struct lq_finding unseen = {
         .code = LQ_EXTRAS_NOT_SEEN, .resource = LQ_VHOST, .name = live->vhost};
     enum lq_status status = LQ_OK;
@@ -117,7 +115,7 @@ enum lq_status lq_diff_complete(const struct lq_topology *plan,
         lq_diff_add(diff, &unseen, arena); /* the checks of v2 add it too */
     }
     if (status == LQ_OK) {
-        status = lq_diff_shadowed(plan, live, about.matcher, arena, diff);
+        status = lq_diff_shadowed(plan, live, arena, diff);
     }
     if (status == LQ_OK && own && lq_has_v2_part(plan)) {
         status = lq_diff_own_policies(&about, arena, diff);

@@ -162,7 +162,6 @@ enum lq_status lq_diff_unexpected(const struct lq_topology *plan,
  */
 enum lq_status lq_diff_shadowed(const struct lq_topology *plan,
                                 const struct lq_live *live,
-                                const struct lq_matcher *matcher,
                                 struct lq_arena *arena,
                                 struct lq_diff *diff) LQ_CHECK;
 

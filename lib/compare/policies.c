@@ -262,7 +262,7 @@ enum lq_status lq_diff_own_policies(const struct lq_policy_case *about,
     if (!checker.judge.out) {
         return LQ_NOMEM;
     }
-    status = lq_judge_find(&checker.judge, about->plan, about->matcher);
+    status = lq_judge_find(&checker.judge, about->plan);
     if (status == LQ_OK) {
         check_all(&checker);
     }

@@ -3,7 +3,6 @@
 #include "base/clock.h"
 #include "broker/url.h"
 #include "live/status.h"
-#include "policy/pcre.h"
 #include "policy/settings.h"
 
 #include <poll.h>
@@ -25,7 +24,7 @@ static void check_report(struct lq_differ differ, const json_t *report,
     if (!queue || queue->leaderless) {
         return;
     }
-    facts = lq_facts_of_live(queue, policies, differ.arena);
+    facts = lq_facts_of_live(queue, policies);
     listed = lq_setting_of(&facts, "x-delivery-limit");
     facts.report = report;
     reported = lq_setting_of(&facts, "x-delivery-limit");
@@ -85,7 +84,7 @@ enum lq_status lq_diff_reported(struct lq_management *management,
                         LQ_DOES_REPORTS_DELIVERY_LIMIT)) {
         return LQ_OK;
     }
-    status = lq_policies_init(&policies, live, lq_pcre_matcher(arena), arena);
+    status = lq_policies_init(&policies, live, arena);
     while (status == LQ_OK) {
         const bool is_last = lq_now_millis() >= until;
 

@@ -358,7 +358,6 @@ static bool find_in_force(struct shadow *shadow, struct lq_finding about,
                           struct lq_queue_facts *actual,
                           struct lq_queue_facts *expected)
 {
-    struct lq_arena *const arena = shadow->differ.arena;
     struct lq_in_force *const found = &actual->in_force;
 
     *expected = *actual;
@@ -368,14 +367,13 @@ static bool find_in_force(struct shadow *shadow, struct lq_finding about,
     if (shadow->input->skips_policies) {
         return false;
     }
-    lq_arena_note(arena, lq_policies_find(&shadow->policies, actual->target,
-                                          about.name, found));
+    *found = lq_policies_find(&shadow->policies, actual->target, about.name);
     add_doubts(shadow, &found->policy, false);
     add_doubts(shadow, &found->operator_policy, true);
     if (shadow->input->policy_count + shadow->input->operator_policy_count >
         0) {
-        lq_arena_note(arena, lq_policies_find(&shadow->defined, actual->target,
-                                              about.name, &expected->in_force));
+        expected->in_force =
+            lq_policies_find(&shadow->defined, actual->target, about.name);
     }
     return found->policy.policy || found->operator_policy.policy;
 }
@@ -458,11 +456,9 @@ static void check_ignored_route(const struct shadow *shadow,
     const struct lq_live_policy *policy = NULL;
     const struct lq_live_argument *route = NULL;
     const char *keys_in_the_way = NULL;
-    struct lq_in_force meant;
+    const struct lq_in_force meant =
+        lq_policies_find(&shadow->meant, expected->target, differ.about.name);
 
-    lq_arena_note(differ.arena,
-                  lq_policies_find(&shadow->meant, expected->target,
-                                   differ.about.name, &meant));
     if (!meant.policy.policy || lq_setting_of(expected, key).text) {
         return;
     }
@@ -533,11 +529,10 @@ static void check_exchange(struct shadow *shadow,
 
 /* Adds the policies of the files that another one outranks. */
 static void add_outranked(struct lq_differ differ,
-                          const struct lq_topology *plan,
-                          const struct lq_matcher *matcher)
+                          const struct lq_topology *plan)
 {
     const struct lq_array meetings =
-        lq_meetings_outranked(plan, differ.live, matcher, differ.arena);
+        lq_meetings_outranked(plan, differ.live, differ.arena);
 
     for (size_t i = 0; i < meetings.count; ++i) {
         const struct lq_meeting *const met =
@@ -584,7 +579,6 @@ static void add_unseen(struct lq_differ *differ, bool operator_too)
 
 enum lq_status lq_diff_shadowed(const struct lq_topology *plan,
                                 const struct lq_live *live,
-                                const struct lq_matcher *matcher,
                                 struct lq_arena *arena, struct lq_diff *diff)
 {
     struct shadow shadow = {
@@ -602,18 +596,15 @@ enum lq_status lq_diff_shadowed(const struct lq_topology *plan,
         return lq_arena_status(arena, LQ_OK);
     }
     shadow.defined_names = lq_policy_index(&defined, arena);
-    lq_arena_note(arena,
-                  lq_policies_init(&shadow.policies, live, matcher, arena));
-    lq_arena_note(arena,
-                  lq_policies_init(&shadow.defined, &defined, matcher, arena));
+    lq_arena_note(arena, lq_policies_init(&shadow.policies, live, arena));
+    lq_arena_note(arena, lq_policies_init(&shadow.defined, &defined, arena));
     /* without its keys, a policy applies by pattern and apply-to alone */
     for (size_t i = 0; i < meant.policies.count; ++i) {
         if (lq_live_argument(&copies[i]->definition, "dead-letter-exchange")) {
             copies[i]->definition.count = 0;
         }
     }
-    lq_arena_note(arena,
-                  lq_policies_init(&shadow.meant, &meant, matcher, arena));
+    lq_arena_note(arena, lq_policies_init(&shadow.meant, &meant, arena));
     for (size_t i = 0; i < plan->exchange_count && !arena->failed; ++i) {
         check_exchange(&shadow, &plan->exchanges[i]);
     }
@@ -621,7 +612,7 @@ enum lq_status lq_diff_shadowed(const struct lq_topology *plan,
         check_queue(&shadow, &plan->queues[i]);
     }
     if (!arena->failed) {
-        add_outranked(shadow.differ, plan, matcher);
+        add_outranked(shadow.differ, plan);
     }
     return lq_arena_status(arena, LQ_OK);
 }

@@ -23,7 +23,6 @@ struct object_check {
     const struct lq_object *object;
     struct lq_diags *diags;
     struct lq_arena *arena;
-    const struct lq_matcher *matcher;
     struct lq_map exchanges; /* struct lq_exchange, by name */
 };
 
@@ -246,13 +245,8 @@ static void check_binding(const struct object_check *check,
 static void check_policy(const struct object_check *check,
                          const struct lq_policy *policy)
 {
-    void *compiled = NULL;
-
     check_name(check, "name", policy->name);
-    lq_arena_note(check->arena,
-                  check->matcher->compile(check->matcher->context,
-                                          policy->pattern, &compiled));
-    if (!compiled) {
+    if (!lq_regex_compile(policy->pattern, check->arena)) {
         fail(check, "pattern", "must be a regular expression");
     }
     if (policy->key_count == 0) {
@@ -322,10 +316,8 @@ static void check_templates(const struct lq_object *object,
 
 void lq_objects_check(const struct lq_objects *objects, struct lq_diags *diags)
 {
-    struct object_check check = {.object = objects->first,
-                                 .diags = diags,
-                                 .arena = diags->arena,
-                                 .matcher = lq_pcre_matcher(diags->arena)};
+    struct object_check check = {
+        .object = objects->first, .diags = diags, .arena = diags->arena};
 
     lq_map_init(&check.exchanges, diags->arena);
     for (struct lq_object *at = objects->first; at; at = at->next) {

@@ -6,7 +6,6 @@
 #include "compare/unfinished.h"
 #include "dlq/discover.h"
 #include "live/source.h"
-#include "policy/pcre.h"
 
 /* Adds a row for each dead-letter queue of the virtual host. */
 static enum lq_status discover(struct lq_client *client, struct lq_array *rows)
@@ -23,8 +22,7 @@ static enum lq_status discover(struct lq_client *client, struct lq_array *rows)
                        "management API with '--management-url'");
 
     if (status == LQ_OK) {
-        status =
-            lq_queue_graph_build(&live, lq_pcre_matcher(arena), arena, &graph);
+        status = lq_queue_graph_build(&live, arena, &graph);
     }
     if (status != LQ_OK) {
         return status;

@@ -2,7 +2,6 @@
 
 #include "base/text.h"
 #include "model/names.h"
-#include "policy/pcre.h"
 
 #include <string.h>
 
@@ -40,9 +39,8 @@ enum lq_status lq_routing_open(struct lq_session *session)
         return LQ_OK;
     }
     graph = lq_alloc(arena, sizeof(*graph));
-    status = graph ? lq_queue_graph_build(&session->live,
-                                          lq_pcre_matcher(arena), arena, graph)
-                   : LQ_NOMEM;
+    status =
+        graph ? lq_queue_graph_build(&session->live, arena, graph) : LQ_NOMEM;
     session->graph = status == LQ_OK ? graph : NULL;
     session->reaches_only = reaches_only;
     return status;

@@ -189,8 +189,7 @@ static bool is_overridden(struct lq_topology plan, const struct lq_live *live)
     bool found = false;
 
     plan.allows_operator_policies = true;
-    lq_arena_note(arena, lq_diff_shadowed(&plan, live, lq_pcre_matcher(arena),
-                                          arena, &diff));
+    lq_arena_note(arena, lq_diff_shadowed(&plan, live, arena, &diff));
     for (size_t i = 0; i < diff.findings.count; ++i) {
         const struct lq_finding *const finding = lq_diff_at(&diff, i);
 

@@ -44,7 +44,7 @@ static void add_node(struct lq_queue_graph *graph,
     if (lq_queue_is(node, "stream")) {
         return; /* a stream never dead-letters */
     }
-    node->facts = lq_facts_of_live(queue, policies, graph->arena);
+    node->facts = lq_facts_of_live(queue, policies);
     node->exchange = lq_queue_text(node, "x-dead-letter-exchange");
     node->key = lq_queue_text(node, "x-dead-letter-routing-key");
     node->ttl = lq_queue_number(node, "x-message-ttl");
@@ -202,7 +202,6 @@ static void route_all(const struct lq_queue_graph *graph, bool again)
 }
 
 enum lq_status lq_queue_graph_build(const struct lq_live *live,
-                                    const struct lq_matcher *matcher,
                                     struct lq_arena *arena,
                                     struct lq_queue_graph *out)
 {
@@ -210,7 +209,7 @@ enum lq_status lq_queue_graph_build(const struct lq_live *live,
 
     *out = (struct lq_queue_graph){.live = live, .arena = arena};
     lq_map_init(&out->index, arena);
-    if (lq_policies_init(&policies, live, matcher, arena) == LQ_OK) {
+    if (lq_policies_init(&policies, live, arena) == LQ_OK) {
         out->router = lq_router_new(live, &policies, arena);
     }
     if (!out->router || add_nodes(out, &policies) != LQ_OK) {

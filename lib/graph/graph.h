@@ -51,13 +51,12 @@ struct lq_queue_graph {
 
 /*
  * Builds the graph, which is the same for any order of the queues and bindings.
- * It points into `live`, but does not keep the matcher. LQ_OK or LQ_NOMEM.
+ * It points into `live`. LQ_OK or LQ_NOMEM.
  *
  * Without a dead-letter routing key, messages keep the key they came with: one
  * that a binding of the queue accepts, or its name if it has no binding.
  */
 enum lq_status lq_queue_graph_build(const struct lq_live *live,
-                                    const struct lq_matcher *matcher,
                                     struct lq_arena *arena,
                                     struct lq_queue_graph *out) LQ_CHECK;
 

@@ -3,7 +3,6 @@
 #include "base/text.h"
 #include "graph/graph.h"
 #include "live/planned.h"
-#include "policy/pcre.h"
 
 #include <string.h>
 
@@ -164,26 +163,15 @@ static void add_entries(const struct part_search *search)
     }
 }
 
-static struct lq_winner winner_of(const struct part_search *search,
-                                  const struct lq_policies *policies,
-                                  enum lq_target target, const char *name)
-{
-    struct lq_in_force found = {.policy = {NULL, NULL, NULL}};
-
-    lq_arena_note(search->arena,
-                  lq_policies_find(policies, target, name, &found));
-    return found.policy;
-}
-
 /* Adds the policy of an object of the part, or of one that `chosen` match. */
 static void add_policy_of(const struct part_search *search,
                           const struct lq_policies *chosen,
                           enum lq_target target, const char *name)
 {
     struct lq_topology_part *const part = search->part;
-    const struct lq_winner ours = winner_of(search, chosen, target, name);
+    const struct lq_winner ours = lq_policies_find(chosen, target, name).policy;
     const struct lq_winner all =
-        winner_of(search, &search->policies, target, name);
+        lq_policies_find(&search->policies, target, name).policy;
     const struct lq_live_policy *const needed[] = {all.policy, all.doubtful,
                                                    all.rival};
 
@@ -220,8 +208,7 @@ static void add_policies(const struct part_search *search)
                           lq_live_add_policy(&live, &live.policies, policy));
         }
     }
-    if (lq_policies_init(&chosen, &live, lq_pcre_matcher(arena), arena) !=
-        LQ_OK) {
+    if (lq_policies_init(&chosen, &live, arena) != LQ_OK) {
         lq_arena_note(arena, LQ_NOMEM);
         return;
     }
@@ -275,10 +262,8 @@ enum lq_status lq_part_find(const struct lq_topology *whole,
     lq_array_init(&search.arrivals, sizeof(struct part_arrival));
     if (status == LQ_OK) {
         status =
-            lq_worse(lq_policies_init(&search.policies, &search.live,
-                                      lq_pcre_matcher(arena), arena),
-                     lq_queue_graph_build(&search.live, lq_pcre_matcher(arena),
-                                          arena, &search.graph));
+            lq_worse(lq_policies_init(&search.policies, &search.live, arena),
+                     lq_queue_graph_build(&search.live, arena, &search.graph));
     }
     if (status == LQ_OK) {
         search_part(&search, names);

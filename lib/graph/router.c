@@ -103,14 +103,13 @@ static void add_exchange(struct lq_router *router,
                          struct indexed_exchange *out)
 {
     static const char key[] = "alternate-exchange";
-    struct lq_queue_facts facts = {.arguments = &exchange->arguments};
+    const struct lq_queue_facts facts = {
+        .arguments = &exchange->arguments,
+        .in_force =
+            lq_policies_find(policies, LQ_TARGET_EXCHANGE, exchange->name)};
     const struct lq_winner *const winner = &facts.in_force.policy;
-    struct lq_setting alternate;
+    const struct lq_setting alternate = lq_setting_of(&facts, key);
 
-    lq_arena_note(router->arena,
-                  lq_policies_find(policies, LQ_TARGET_EXCHANGE, exchange->name,
-                                   &facts.in_force));
-    alternate = lq_setting_of(&facts, key);
     out->name = exchange->name;
     out->type = type_of(exchange);
     out->alternate = alternate.text;

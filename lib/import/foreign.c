@@ -448,13 +448,12 @@ static void tell(struct lq_import *import, const struct lq_stations *stations,
 }
 
 enum lq_status lq_import_foreign(struct lq_import *import,
-                                 const struct lq_map *taken,
-                                 const struct lq_matcher *matcher)
+                                 const struct lq_map *taken)
 {
     struct lq_queue_graph graph;
     struct lq_stations stations;
     enum lq_status status =
-        lq_queue_graph_build(import->live, matcher, import->arena, &graph);
+        lq_queue_graph_build(import->live, import->arena, &graph);
 
     if (status == LQ_OK) {
         status = lq_stations_init(&stations, &graph, taken);

@@ -11,7 +11,6 @@ struct lq_map;
  * LQ_NOMEM.
  */
 enum lq_status lq_import_foreign(struct lq_import *import,
-                                 const struct lq_map *taken,
-                                 const struct lq_matcher *matcher) LQ_CHECK;
+                                 const struct lq_map *taken) LQ_CHECK;
 
 #endif

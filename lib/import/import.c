@@ -120,7 +120,6 @@ static void judge_entry(struct lq_import_entry *entry, struct lq_map *planned,
 }
 
 enum lq_status lq_import_find(const struct lq_live *live,
-                              const struct lq_matcher *matcher,
                               struct lq_arena *arena, struct lq_import *out)
 {
     enum lq_status status = LQ_OK;
@@ -133,7 +132,7 @@ enum lq_status lq_import_find(const struct lq_live *live,
     lq_map_init(&taken, arena);
     status = lq_import_v2(out, &taken);
     if (status == LQ_OK) {
-        status = lq_import_foreign(out, &taken, matcher);
+        status = lq_import_foreign(out, &taken);
     }
     if (status != LQ_OK) {
         return status;

@@ -36,7 +36,6 @@ struct lq_import {
  * can be read and planned. The same in any order of `live`. LQ_OK or LQ_NOMEM.
  */
 enum lq_status lq_import_find(const struct lq_live *live,
-                              const struct lq_matcher *matcher,
                               struct lq_arena *arena,
                               struct lq_import *out) LQ_CHECK;
 

@@ -2,7 +2,6 @@
 
 #include "base/text.h"
 #include "config/load.h"
-#include "policy/pcre.h"
 
 /* Without queues or bindings, nothing shows where messages go. */
 static enum lq_status expect_whole(struct lq_diags *diags,
@@ -66,8 +65,7 @@ enum lq_status lq_import_read(const struct lq_live *live,
     enum lq_status status = expect_whole(diags, live);
 
     if (status == LQ_OK) {
-        status = lq_import_find(live, lq_pcre_matcher(diags->arena),
-                                diags->arena, out);
+        status = lq_import_find(live, diags->arena, out);
     }
     if (status != LQ_OK) {
         return status;

@@ -9,7 +9,6 @@
 #include "model/names.h"
 #include "policy/conflict.h"
 #include "policy/options.h"
-#include "policy/pcre.h"
 
 /* What the lints of all vhosts of a run share. */
 struct lint_input {
@@ -110,8 +109,7 @@ static enum lq_status lint_entries(const struct lint_input *input,
         .remarks = config->remarks.items,
         .remark_count = config->remarks.count,
         .broker = &config->broker,
-        .chosen = mark_chosen(vhost, input->arena),
-        .matcher = lq_pcre_matcher(input->arena)};
+        .chosen = mark_chosen(vhost, input->arena)};
     const struct lq_own_policies *own = NULL;
     struct lq_live live;
     struct lq_diff diff;
@@ -283,7 +281,6 @@ static enum lq_status lint_queues(struct lint_input *input,
     struct lq_live *const live = lq_alloc(input->arena, sizeof(*live));
     struct lq_queue_graph *const graph = lq_alloc(input->arena, sizeof(*graph));
     struct lq_vhost_lint check = {.graph = graph,
-                                  .matcher = lq_pcre_matcher(input->arena),
                                   .version = input->version,
                                   .asked = input->version,
                                   .input = vhost ? vhost->plan : NULL,
@@ -314,7 +311,7 @@ static enum lq_status lint_queues(struct lint_input *input,
         lq_warning(input->diags, NULL,
                    "%s has no queues to check in this vhost", live->source);
     }
-    status = lq_queue_graph_build(live, check.matcher, input->arena, graph);
+    status = lq_queue_graph_build(live, input->arena, graph);
     if (status == LQ_OK) {
         status = lq_lint_vhost(&check, out);
     }

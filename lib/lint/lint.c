@@ -91,15 +91,14 @@ static void find_guards(struct lq_lint_run *run)
 
     if (live) {
         lq_arena_note(run->arena,
-                      lq_policies_init(&policies, live, run->settings->matcher,
-                                       run->arena));
+                      lq_policies_init(&policies, live, run->arena));
     }
     for (size_t i = 0; i < topology->queue_count && !run->arena->failed; ++i) {
         const struct lq_queue *const queue = &topology->queues[i];
 
         if (lq_lint_is_quorum(queue->logical)) {
             struct lq_queue_facts facts =
-                lq_facts_of_planned(queue, live ? &policies : NULL, run->arena);
+                lq_facts_of_planned(queue, live ? &policies : NULL);
 
             facts.broker = run->settings->version;
             facts.target = LQ_TARGET_QUORUM;

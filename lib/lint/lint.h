@@ -140,7 +140,6 @@ struct lq_lint_settings {
     /* [broker] and the environments, which remarks may be about; or NULL */
     const struct lq_broker_settings *broker;
     const struct lq_live *live;       /* what a broker holds; or NULL */
-    const struct lq_matcher *matcher; /* for its policies; set with `live` */
     const struct lq_diff *diff;       /* its diff, by entry; set with `live` */
     const bool *chosen; /* for each entry whether to report what is about it;
                            NULL: report everything */

@@ -118,24 +118,19 @@ static void check_policy(struct lq_lint_run *run,
                          const struct lq_live_policy *policy, bool by_operator,
                          enum lq_queue_type type)
 {
-    const struct lq_matcher *const matcher = run->settings->matcher;
     const char *const key =
         lq_lint_unsupported(run->settings->live, policy, lq_target_of(type));
     const struct lq_logical *reported = NULL;
-    void *pattern = NULL;
+    struct lq_regex *const pattern =
+        key ? lq_regex_compile(policy->pattern, run->arena) : NULL;
 
-    if (key) {
-        lq_arena_note(run->arena, matcher->compile(matcher->context,
-                                                   policy->pattern, &pattern));
-    }
     for (size_t i = 0; pattern && i < run->topology->queue_count; ++i) {
         const struct lq_queue *const queue = &run->topology->queues[i];
         enum lq_match matches = LQ_MATCH_NO;
 
         if (queue->logical != reported && queue->ownership != LQ_EXTERNAL &&
             queue->logical->entry->queue_type == type) {
-            lq_arena_note(run->arena, matcher->match(matcher->context, pattern,
-                                                     queue->name, &matches));
+            matches = lq_regex_match(pattern, queue->name);
         }
         if (matches == LQ_MATCH_YES) {
             reported = queue->logical;

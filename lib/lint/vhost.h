@@ -22,7 +22,6 @@ enum lq_status lq_accepted_parse(const char *lines, struct lq_diags *diags,
 
 struct lq_vhost_lint {
     const struct lq_queue_graph *graph; /* the report points into it */
-    const struct lq_matcher *matcher;
     struct lq_version version;
     struct lq_version asked;  /* by the user; `version` may be the source's */
     const char *file;         /* of the definitions; NULL: from a broker */

@@ -336,7 +336,7 @@ static void report_outranked(struct lq_vhost_lint *lint,
 /* A policy that sets a dead-letter exchange. */
 struct dead_letter_policy {
     const struct lq_live_policy *policy;
-    void *pattern; /* the matcher's */
+    struct lq_regex *pattern;
 };
 
 /* Reports a queue that a policy is for, but is not applied to. */
@@ -345,7 +345,6 @@ static void check_policy(struct lq_vhost_lint *lint,
                          const struct lq_queue_node *node)
 {
     const struct lq_live *const live = lint->graph->live;
-    const struct lq_matcher *const matcher = lint->matcher;
     const bool is_quorum = lq_queue_is(node, "quorum");
     const enum lq_target target =
         is_quorum ? LQ_TARGET_QUORUM : LQ_TARGET_CLASSIC;
@@ -353,9 +352,7 @@ static void check_policy(struct lq_vhost_lint *lint,
     enum lq_match match = LQ_MATCH_NO;
 
     if (key || lq_policy_applies(live, item->policy, target) == LQ_MATCH_YES) {
-        lq_arena_note(lint->graph->arena,
-                      matcher->match(matcher->context, item->pattern,
-                                     node->queue->name, &match));
+        match = lq_regex_match(item->pattern, node->queue->name);
     }
     if (match == LQ_MATCH_YES && !key) {
         report_outranked(lint, node, item->policy);
@@ -375,17 +372,14 @@ static void index_policies(const struct lq_vhost_lint *lint,
                            struct dead_letter_policy *items)
 {
     const struct lq_array *const policies = &lint->graph->live->policies;
-    const struct lq_matcher *const matcher = lint->matcher;
 
     for (size_t i = 0; i < policies->count; ++i) {
         const struct lq_live_policy *const policy =
             lq_live_policy_at(policies, i);
-        void *pattern = NULL;
+        struct lq_regex *pattern = NULL;
 
         if (lq_live_argument(&policy->definition, "dead-letter-exchange")) {
-            lq_arena_note(
-                lint->graph->arena,
-                matcher->compile(matcher->context, policy->pattern, &pattern));
+            pattern = lq_regex_compile(policy->pattern, lint->graph->arena);
         }
         if (pattern) {
             *items++ = (struct dead_letter_policy){policy, pattern};

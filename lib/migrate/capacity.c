@@ -256,8 +256,7 @@ enum lq_status lq_flows_find(const struct lq_migration_input *input,
     lq_map_init(&out->backlog_index, arena);
     lq_map_init(&out->unfinished, arena);
     lq_map_init(&groups, arena);
-    if (lq_queue_graph_build(policies->live, policies->matcher, arena,
-                             &out->graph) != LQ_OK) {
+    if (lq_queue_graph_build(policies->live, arena, &out->graph) != LQ_OK) {
         return LQ_NOMEM;
     }
     for (size_t i = 0; i < migration->replaced.count; ++i) {
@@ -354,7 +353,7 @@ static void add_inflow(const struct lq_flows *flows, struct demand *demand,
 {
     const struct lq_live_queue *const queue = source->queue;
     const struct lq_queue_limits limits =
-        lq_limits_of_live(queue, &flows->migration->future, flows->arena);
+        lq_limits_of_live(queue, &flows->migration->future);
     const uint64_t count = limits.ttl_millis <= LQ_EXPIRY_HORIZON_MILLIS
                                ? queue->messages
                                : source->held + source->expiring;
@@ -492,8 +491,7 @@ static void check_lossy(const struct demand *demand, enum lq_holder holder,
     const char *key = NULL;
 
     /* unless its own arguments ask for that */
-    if (limits->drops_head &&
-        !lq_limits_of_planned(queue, NULL, diags->arena).drops_head) {
+    if (limits->drops_head && !lq_limits_of_planned(queue, NULL).drops_head) {
         key = "overflow";
     } else if (limits->deliveries < OVERFILL_DELIVERIES) {
         key = "a low delivery-limit";
@@ -549,8 +547,7 @@ static void check_shorter_ttl(const struct lq_flows *flows,
     while (!lq_str_equal(queue->name, name)) {
         ++queue;
     }
-    demand.after =
-        lq_limits_of_planned(queue, &flows->migration->future, flows->arena);
+    demand.after = lq_limits_of_planned(queue, &flows->migration->future);
     if (demand.inflow.messages > 0 &&
         lq_loses_when_full(&demand.after, false)) {
         (void)refuse_excess(&demand, true, true, diags);
@@ -608,9 +605,9 @@ static void check_way_out(const struct lq_flows *flows,
 {
     const struct lq_queue *const queue = demand->target->planned;
     const struct lq_queue_facts before =
-        lq_facts_of_live(own->queue, &flows->migration->present, flows->arena);
+        lq_facts_of_live(own->queue, &flows->migration->present);
     const struct lq_queue_facts after =
-        lq_facts_of_planned(queue, &flows->migration->future, flows->arena);
+        lq_facts_of_planned(queue, &flows->migration->future);
     const uint64_t ttl = demand->after.ttl_millis;
     const bool delays = lq_graph_node(&flows->graph, demand->name)->purpose ==
                         LQ_PURPOSE_WAITING;
@@ -684,7 +681,7 @@ static void check_ttl(const struct lq_flows *flows, const struct demand *demand,
 {
     const struct lq_queue *const queue = demand->target->planned;
     const struct lq_queue_facts facts =
-        lq_facts_of_planned(queue, &flows->migration->future, flows->arena);
+        lq_facts_of_planned(queue, &flows->migration->future);
     const uint64_t ttl = demand->after.ttl_millis;
     const uint64_t count = demand->backlog.messages;
     const char *const messages = lq_counted(flows->arena, count, "message");
@@ -736,18 +733,16 @@ static struct demand check_room(const struct lq_flows *flows,
     const struct lq_backlog *const own =
         lq_map_get(&flows->backlog_index, name);
     struct lq_backlog *const *const sources = target->sources.items;
-    struct demand demand = {
-        .target = target,
-        .name = name,
-        .is_renamed = is_renamed,
-        .after = lq_limits_of_planned(target->planned,
-                                      &flows->migration->future, flows->arena)};
+    struct demand demand = {.target = target,
+                            .name = name,
+                            .is_renamed = is_renamed,
+                            .after = lq_limits_of_planned(
+                                target->planned, &flows->migration->future)};
 
     /* a policy of a missing queue may be younger than the waiting messages */
     demand.before =
-        own ? lq_limits_of_live(own->queue, &flows->migration->present,
-                                flows->arena)
-            : lq_limits_of_planned(target->planned, NULL, flows->arena);
+        own ? lq_limits_of_live(own->queue, &flows->migration->present)
+            : lq_limits_of_planned(target->planned, NULL);
     add_backlog(&demand, own);
     if (item) {
         add_backlog(

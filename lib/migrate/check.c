@@ -161,9 +161,8 @@ static void check_queue(const struct checker *checker,
     const struct lq_queue *const queue = item->planned[LQ_ORIGINAL];
     const struct lq_policies *const policies = &checker->migration->future;
     const struct lq_queue_facts before =
-        lq_facts_of_live(live, &checker->migration->present, arena);
-    const struct lq_queue_facts after =
-        lq_facts_of_planned(queue, policies, arena);
+        lq_facts_of_live(live, &checker->migration->present);
+    const struct lq_queue_facts after = lq_facts_of_planned(queue, policies);
     const struct lq_in_force *const temporary =
         &item->limits[LQ_TEMPORARY].in_force;
     const struct lq_live_policy *const doubtful =

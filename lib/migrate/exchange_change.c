@@ -6,7 +6,6 @@
 #include "live/planned.h"
 #include "migrate/preflight.h"
 #include "policy/exchange.h"
-#include "policy/pcre.h"
 #include "steps/demand.h"
 #include "steps/exchange.h"
 
@@ -149,8 +148,7 @@ static enum lq_status plan_exchange(struct lq_exchange_changes *changes,
         return LQ_OK;
     }
     if (!changes->former.live &&
-        lq_queue_graph_build(live, policies->matcher, arena,
-                             &changes->former) != LQ_OK) {
+        lq_queue_graph_build(live, arena, &changes->former) != LQ_OK) {
         return LQ_NOMEM;
     }
     lq_array_add(&changes->items, &change, arena);
@@ -173,8 +171,7 @@ enum lq_status lq_exchanges_plan(struct lq_exchange_changes *changes,
     const struct lq_diags *const diags = changes->session->diags;
     const size_t errors = diags->error_count;
     struct lq_policies policies;
-    enum lq_status status = lq_policies_init(
-        &policies, live, lq_pcre_matcher(live->arena), live->arena);
+    enum lq_status status = lq_policies_init(&policies, live, live->arena);
 
     lq_array_init(&changes->items, sizeof(struct lq_exchange_change *));
     for (size_t i = 0; i < plan->exchange_count && status == LQ_OK; ++i) {

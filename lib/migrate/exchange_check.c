@@ -180,8 +180,7 @@ static void find_sources(struct exchange_checker *checker)
 /* Refuses if the plan leaves the dead letters of a source without a route. */
 static enum lq_status
 check_dead_letter_routes(const struct exchange_checker *checker,
-                         const struct lq_exchange_changes *changes,
-                         const struct lq_matcher *matcher)
+                         const struct lq_exchange_changes *changes)
 {
     const struct lq_array *const sources = &checker->change->sources;
     const struct lq_depth *const depths = sources->items;
@@ -192,7 +191,7 @@ check_dead_letter_routes(const struct exchange_checker *checker,
         changes->input->plan, &checker->session->live, arena, &future);
 
     if (status == LQ_OK) {
-        status = lq_queue_graph_build(&future, matcher, arena, &graph);
+        status = lq_queue_graph_build(&future, arena, &graph);
     }
     for (size_t i = 0; i < sources->count && status == LQ_OK; ++i) {
         const char *const queue = depths[i].queue;
@@ -251,7 +250,7 @@ static void check_publishers(const struct exchange_checker *checker,
             continue;
         }
         others = lq_format(arena, "%s or '%s'", others, name);
-        if (lq_exchange_is_federated(policies, name, arena)) {
+        if (lq_exchange_is_federated(policies, name)) {
             refuse(checker,
                    lq_format(arena,
                              "the messages of federated exchange '%s' can "
@@ -335,8 +334,8 @@ enum lq_status lq_exchange_check(const struct lq_exchange_changes *changes,
                                            lq_exchange_type(change->planned),
                                        .arena = arena,
                                        .sources.arena = arena};
-    enum lq_status status = lq_queue_graph_build(
-        &session->live, policies->matcher, arena, &checker.graph);
+    enum lq_status status =
+        lq_queue_graph_build(&session->live, arena, &checker.graph);
 
     if (status == LQ_OK) {
         status = lq_live_ask_shovels(session->management, &session->live);
@@ -352,7 +351,7 @@ enum lq_status lq_exchange_check(const struct lq_exchange_changes *changes,
     check_publishers(&checker, changes->input->publishers_stopped, policies);
     check_shovels(&checker);
     check_bindings(&checker, lq_whole(changes->input->plan));
-    status = check_dead_letter_routes(&checker, changes, policies->matcher);
+    status = check_dead_letter_routes(&checker, changes);
     if (status == LQ_OK) {
         status = check_topic_permissions(&checker);
     }

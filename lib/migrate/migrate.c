@@ -7,7 +7,6 @@
 #include "live/status.h"
 #include "migrate/check.h"
 #include "migrate/preflight.h"
-#include "policy/pcre.h"
 #include "steps/replicas.h"
 
 /* Reads what decides whether the new queues can be declared. */
@@ -128,9 +127,9 @@ static bool is_averted(const struct lq_migrate_job *job,
     if (!item) {
         return true;
     }
-    facts[0] = lq_facts_of_live(old, &migration->future, arena);
-    facts[1] = lq_facts_of_planned(item->planned[LQ_ORIGINAL],
-                                   &migration->future, arena);
+    facts[0] = lq_facts_of_live(old, &migration->future);
+    facts[1] =
+        lq_facts_of_planned(item->planned[LQ_ORIGINAL], &migration->future);
     values[0] = lq_setting_of(&facts[0], argument);
     values[1] = lq_setting_of(&facts[1], argument);
     return values[0].number != values[1].number ||
@@ -240,8 +239,8 @@ static enum lq_status plan_queues(struct lq_migrate_job *job)
     struct lq_arena *const arena = job->session->diags->arena;
     struct lq_exchange_change *const *const changes =
         job->exchanges.items.items;
-    enum lq_status status = lq_policies_init(&job->in_force, &job->future,
-                                             lq_pcre_matcher(arena), arena);
+    enum lq_status status =
+        lq_policies_init(&job->in_force, &job->future, arena);
 
     job->input.policies = &job->in_force;
     lq_renames_find(&job->request->renames, &job->input, job->session->diags);
@@ -265,8 +264,8 @@ static enum lq_status plan_queues(struct lq_migrate_job *job)
         struct lq_step step = *lq_step_at(&job->migration.steps, i);
 
         if (status == LQ_OK) {
-            step.fewer_replicas = lq_replicas_are_fewer(
-                &step, &job->cluster, &job->migration.future, arena);
+            step.fewer_replicas = lq_replicas_are_fewer(&step, &job->cluster,
+                                                        &job->migration.future);
         }
         lq_steps_add(job->steps, &step, arena);
     }

@@ -8,7 +8,6 @@
 #include "live/planned.h"
 #include "migrate/policies.h"
 #include "policy/during.h"
-#include "policy/pcre.h"
 #include "steps/temporary.h"
 
 #include <string.h>
@@ -79,8 +78,7 @@ static enum lq_role live_role(struct planner *planner,
 
     if (!planner->graph.live) {
         lq_arena_note(arena,
-                      lq_queue_graph_build(live, planner->out->present.matcher,
-                                           arena, &planner->graph));
+                      lq_queue_graph_build(live, arena, &planner->graph));
     }
     old = arena->failed ? NULL
                         : lq_graph_node(&planner->graph,
@@ -291,8 +289,8 @@ static void find_replaced(struct planner *planner, struct queue_state *state)
     if (!(why || left) || queue->ownership == LQ_EXTERNAL) {
         return;
     }
-    new = lq_facts_of_planned(queue, &out->future, arena);
-    old = former ? lq_facts_of_live(former, &out->present, arena) : new;
+    new = lq_facts_of_planned(queue, &out->future);
+    old = former ? lq_facts_of_live(former, &out->present) : new;
     temporary = old_name ? under_name(queue, old_name, arena)
                          : lq_temporary_queue(queue, &old, &out->future, arena);
     state->item = temporary ? lq_alloc(arena, sizeof(*state->item)) : NULL;
@@ -576,8 +574,6 @@ static enum lq_status find_policies(const struct planner *planner)
 {
     const struct lq_migration_input *const input = planner->input;
     struct lq_arena *const arena = planner->arena;
-    const struct lq_matcher *const matcher =
-        input->policies ? input->policies->matcher : lq_pcre_matcher(arena);
     struct lq_live *const future = lq_alloc(arena, sizeof(*future));
 
     if (!future) {
@@ -586,8 +582,8 @@ static enum lq_status find_policies(const struct planner *planner)
     *future = lq_live_without_migration_policies(
         input->policies ? input->policies->live : input->live, arena);
     return lq_worse(
-        lq_policies_init(&planner->out->present, input->live, matcher, arena),
-        lq_policies_init(&planner->out->future, future, matcher, arena));
+        lq_policies_init(&planner->out->present, input->live, arena),
+        lq_policies_init(&planner->out->future, future, arena));
 }
 
 enum lq_status lq_migration_plan(const struct lq_migration_input *input,

@@ -38,10 +38,9 @@ static void judge_other(struct lq_migration *migration, const char *queue,
                         struct lq_arena *arena)
 {
     const char *const name = lq_name_join(arena, queue, LQ_TEMPORARY_SUFFIX);
-    struct lq_in_force found = {0};
+    const struct lq_in_force found =
+        lq_policies_find(&migration->present, LQ_TARGET_CLASSIC, name);
 
-    lq_arena_note(arena, lq_policies_find(&migration->present,
-                                          LQ_TARGET_CLASSIC, name, &found));
     if (lq_is_migration_policy(found.policy.policy) &&
         !lq_live_queue(migration->present.live, name)) {
         note_need(migration, found.policy.policy->name, name, arena);
@@ -68,11 +67,11 @@ static void judge_queue(struct lq_migration *migration,
 {
     struct lq_arena *const arena = added->arena;
     const struct lq_queue_facts now =
-        lq_facts_of_live(queue, &migration->present, arena);
+        lq_facts_of_live(queue, &migration->present);
     const struct lq_queue_facts then =
-        lq_facts_of_live(queue, &migration->future, arena);
+        lq_facts_of_live(queue, &migration->future);
     const struct lq_queue_facts new =
-        planned ? lq_facts_of_planned(planned, &migration->future, arena) : now;
+        planned ? lq_facts_of_planned(planned, &migration->future) : now;
     /* lilyq's own policies keep a queue until it is replaced: retained.h */
     const struct lq_live_policy *const next = then.in_force.policy.policy;
     const struct lq_replaced *const item =
@@ -107,8 +106,8 @@ static void judge_temporary(const struct lq_migration_input *input,
     const struct lq_queue *const queue = item->planned[LQ_TEMPORARY];
     const struct lq_live_queue *const live = item->live[LQ_TEMPORARY];
     struct lq_queue_facts facts =
-        live ? lq_facts_of_live(live, &migration->future, added->arena)
-             : lq_facts_of_planned(queue, &migration->future, added->arena);
+        live ? lq_facts_of_live(live, &migration->future)
+             : lq_facts_of_planned(queue, &migration->future);
     struct lq_replace_query query = {.live = input->live,
                                      .before = &migration->present,
                                      .after = &migration->future,

@@ -495,7 +495,7 @@ static bool should_inspect(const struct lq_flows *flows,
 {
     const struct lq_live_queue *const queue = backlog->queue;
     const struct lq_queue_limits limits =
-        lq_limits_of_live(queue, &flows->migration->present, flows->arena);
+        lq_limits_of_live(queue, &flows->migration->present);
     const bool is_short = queue->messages <= (dry_run || backlog->needs_size
                                                   ? MAX_INSPECTED_MESSAGES
                                                   : FEW_MESSAGES) &&

@@ -162,8 +162,7 @@ static const char *dead_letter_source(const struct lq_migration_input *input,
         return NULL;
     }
     deployed.policies = migration->future.live->policies;
-    if (lq_queue_graph_build(&deployed, migration->future.matcher, arena,
-                             &graph) != LQ_OK ||
+    if (lq_queue_graph_build(&deployed, arena, &graph) != LQ_OK ||
         arena->failed) {
         return NULL;
     }
@@ -191,9 +190,9 @@ void lq_rename_check(const struct lq_migration_input *input,
     const char *const source =
         dead_letter_source(input, migration, old_name, diags->arena);
     const struct lq_queue_facts old =
-        lq_facts_of_live(lq_old_queue(item), &migration->future, diags->arena);
+        lq_facts_of_live(lq_old_queue(item), &migration->future);
     const struct lq_queue_facts new =
-        lq_facts_of_planned(queue, &migration->future, diags->arena);
+        lq_facts_of_planned(queue, &migration->future);
     const struct lq_live_policy *const route =
         lq_setting_of(&old, "x-dead-letter-exchange").policy;
 

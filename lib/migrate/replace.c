@@ -127,9 +127,8 @@ static struct lq_queue_limits limits_of_source(const struct group *group,
 {
     const struct lq_live_queue *const live = item->live[group->from];
 
-    return live ? lq_limits_of_live(live, NULL, group->arena)
-                : lq_limits_of_planned(item->planned[group->from], NULL,
-                                       group->arena);
+    return live ? lq_limits_of_live(live, NULL)
+                : lq_limits_of_planned(item->planned[group->from], NULL);
 }
 
 static struct lq_step move_of(const struct group *group,

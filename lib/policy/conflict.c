@@ -151,18 +151,6 @@ static void tell(struct lq_judge *judge, const struct lq_meeting *met)
     }
 }
 
-/* The policies in force for a queue; operator policies do not matter here. */
-static struct lq_winner winner_of(const struct lq_judge *judge,
-                                  const struct lq_policies *policies,
-                                  enum lq_target target, const char *queue)
-{
-    struct lq_in_force in_force;
-
-    lq_arena_note(judge->diags->arena,
-                  lq_policies_find(policies, target, queue, &in_force));
-    return in_force.policy;
-}
-
 /* The index of a policy of ours that the broker has. */
 static size_t index_of(const struct lq_judge *judge,
                        const struct lq_live_policy *policy)
@@ -205,14 +193,14 @@ static void judge_queue(struct lq_judge *judge, size_t index, const char *queue,
             ? LQ_TARGET_CLASSIC
             : LQ_TARGET_QUORUM;
     const struct lq_winner others =
-        winner_of(judge, &judge->others, target, queue);
+        lq_policies_find(&judge->others, target, queue).policy;
     struct lq_meeting met = {.own = index, .queue = queue};
 
     met.other = lq_rival_of(&others, own, &met.kind);
     if (!met.other && others.policy &&
         others.policy->priority < own->priority) {
         met.kind = LQ_POLICY_DISPLACED;
-        met.other = winner_of(judge, &judge->now, target, queue).policy;
+        met.other = lq_policies_find(&judge->now, target, queue).policy.policy;
         if (met.other && lq_policy_is_own(&judge->future, met.other)) {
             met.other = NULL;
         }
@@ -223,7 +211,7 @@ static void judge_queue(struct lq_judge *judge, size_t index, const char *queue,
     (void)lq_map_keep(&judge->listed, queue, &judge->out[index]);
     if (updates) {
         const struct lq_winner now =
-            winner_of(judge, &judge->now, target, queue);
+            lq_policies_find(&judge->now, target, queue).policy;
 
         note_move(judge, queue, now.policy, index);
         if (now.rival) {
@@ -244,12 +232,12 @@ policy_of_stranger(const struct lq_judge *judge,
         lq_map_get(&judge->listed, queue->name)) {
         return NULL;
     }
-    return winner_of(judge, &judge->now,
-                     lq_str_equal_or_null(queue->type, "quorum")
-                         ? LQ_TARGET_QUORUM
-                         : LQ_TARGET_CLASSIC,
-                     queue->name)
-        .policy;
+    return lq_policies_find(&judge->now,
+                            lq_str_equal_or_null(queue->type, "quorum")
+                                ? LQ_TARGET_QUORUM
+                                : LQ_TARGET_CLASSIC,
+                            queue->name)
+        .policy.policy;
 }
 
 /*
@@ -292,8 +280,7 @@ bool lq_policy_serves_others(const struct lq_judge *judge,
 }
 
 enum lq_status lq_judge_find(struct lq_judge *judge,
-                             const struct lq_topology *plan,
-                             const struct lq_matcher *matcher)
+                             const struct lq_topology *plan)
 {
     struct lq_arena *const arena = judge->diags->arena;
     const struct lq_own_policies *const own = judge->own;
@@ -304,9 +291,9 @@ enum lq_status lq_judge_find(struct lq_judge *judge,
     if (lq_policy_future_init(&judge->future, judge->live, own, arena) !=
             LQ_OK ||
         lq_own_init(&judge->names, plan, arena) != LQ_OK ||
-        lq_policies_init(&judge->now, judge->live, matcher, arena) != LQ_OK ||
-        lq_policies_init(&judge->others, &judge->future.others, matcher,
-                         arena) != LQ_OK) {
+        lq_policies_init(&judge->now, judge->live, arena) != LQ_OK ||
+        lq_policies_init(&judge->others, &judge->future.others, arena) !=
+            LQ_OK) {
         return LQ_NOMEM;
     }
     for (size_t i = 0; i < own->count; ++i) {
@@ -332,7 +319,7 @@ enum lq_status lq_own_policies_judge(const struct lq_policy_case *about,
     struct lq_judge judge = {
         .own = about->own, .live = about->live, .diags = diags, .out = out};
 
-    if (lq_judge_find(&judge, about->plan, about->matcher) != LQ_OK) {
+    if (lq_judge_find(&judge, about->plan) != LQ_OK) {
         return LQ_NOMEM;
     }
     for (size_t i = 0; i < judge.meetings.count; ++i) {

@@ -61,7 +61,6 @@ struct lq_policy_case {
     const struct lq_topology *plan;
     const struct lq_own_policies *own;
     const struct lq_live *live; /* must show policies */
-    const struct lq_matcher *matcher;
 };
 
 /*
@@ -102,8 +101,7 @@ struct lq_judge {
  * all. LQ_OK or LQ_NOMEM.
  */
 enum lq_status lq_judge_find(struct lq_judge *judge,
-                             const struct lq_topology *plan,
-                             const struct lq_matcher *matcher) LQ_CHECK;
+                             const struct lq_topology *plan) LQ_CHECK;
 
 /*
  * After lq_judge_find(): whether a policy of the broker is in force for a queue

@@ -4,14 +4,13 @@
 #include "model/names.h"
 
 bool lq_exchange_is_federated(const struct lq_policies *policies,
-                              const char *exchange, struct lq_arena *arena)
+                              const char *exchange)
 {
-    struct lq_in_force found = {.policy.policy = NULL};
+    const struct lq_winner found =
+        lq_policies_find(policies, LQ_TARGET_EXCHANGE, exchange).policy;
 
-    lq_arena_note(arena, lq_policies_find(policies, LQ_TARGET_EXCHANGE,
-                                          exchange, &found));
-    return lq_policy_federates(found.policy.policy) ||
-           lq_policy_federates(found.policy.doubtful);
+    return lq_policy_federates(found.policy) ||
+           lq_policy_federates(found.doubtful);
 }
 
 const char *lq_exchange_obstacle(const struct lq_policies *policies,
@@ -29,12 +28,11 @@ const char *lq_exchange_obstacle(const struct lq_policies *policies,
         return "has or would get the type of a plugin, which may hold messages "
                "or route by the order of its bindings";
     }
-    if (lq_exchange_is_federated(policies, name, arena)) {
+    if (lq_exchange_is_federated(policies, name)) {
         return "is federated, so its deletion can delete the messages that "
                "wait upstream";
     }
-    return lq_exchange_is_federated(policies, lq_backup_name(name, arena),
-                                    arena)
+    return lq_exchange_is_federated(policies, lq_backup_name(name, arena))
                ? "needs a backup exchange '" LQ_BACKUP_PREFIX
                  "*', which a policy would federate"
                : NULL;

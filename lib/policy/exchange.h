@@ -6,7 +6,7 @@
 
 /* Whether the policy in force for an exchange of that name federates it. */
 bool lq_exchange_is_federated(const struct lq_policies *policies,
-                              const char *exchange, struct lq_arena *arena);
+                              const char *exchange);
 
 /*
  * Why an exchange cannot be replaced by `planned` even when all clients have

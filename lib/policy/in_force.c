@@ -148,7 +148,7 @@ enum lq_match lq_policy_applies(const struct lq_live *live,
 struct lq_ready_policy {
     const struct lq_live_policy *policy;
     size_t index;  /* among those of the broker */
-    void *pattern; /* the matcher's; NULL: it cannot be matched */
+    struct lq_regex *pattern; /* NULL: it cannot be matched */
     enum lq_match applies[LQ_TARGET_COUNT];
 };
 
@@ -163,30 +163,28 @@ static int compare(const void *left, const void *right)
     return a->index < b->index ? -1 : a->index > b->index;
 }
 
-static enum lq_status make_ready(const struct lq_policies *all,
-                                 const struct lq_array *policies,
-                                 struct lq_arena *arena,
-                                 struct lq_ready_policies *out)
+static void make_ready(const struct lq_live *live,
+                       const struct lq_array *policies, struct lq_arena *arena,
+                       struct lq_ready_policies *out)
 {
-    const struct lq_matcher *const matcher = all->matcher;
-    enum lq_status status = LQ_OK;
-
+    if (policies->count == 0) {
+        return;
+    }
     out->items = lq_alloc_array(arena, policies->count, sizeof(*out->items));
     out->index = lq_pattern_index_new(policies->count, arena);
     if (!out->items || !out->index) {
-        return LQ_NOMEM;
+        return;
     }
-    for (size_t i = 0; i < policies->count && status == LQ_OK; ++i) {
+    for (size_t i = 0; i < policies->count; ++i) {
         struct lq_ready_policy *const item = &out->items[out->count++];
 
         item->policy = lq_live_policy_at(policies, i);
         item->index = i;
         for (int target = 0; target < LQ_TARGET_COUNT; ++target) {
-            item->applies[target] = lq_policy_applies(all->live, item->policy,
-                                                      (enum lq_target)target);
+            item->applies[target] =
+                lq_policy_applies(live, item->policy, (enum lq_target)target);
         }
-        status = matcher->compile(matcher->context, item->policy->pattern,
-                                  &item->pattern);
+        item->pattern = lq_regex_compile(item->policy->pattern, arena);
     }
     qsort(out->items, out->count, sizeof(*out->items), compare);
     for (size_t i = 0; i < out->count; ++i) {
@@ -195,26 +193,17 @@ static enum lq_status make_ready(const struct lq_policies *all,
         lq_pattern_index_add(out->index,
                              item->pattern ? item->policy->pattern : NULL);
     }
-    return lq_arena_status(arena, status);
 }
 
 enum lq_status lq_policies_init(struct lq_policies *policies,
                                 const struct lq_live *live,
-                                const struct lq_matcher *matcher,
                                 struct lq_arena *arena)
 {
-    enum lq_status status = LQ_OK;
-
-    *policies = (struct lq_policies){.live = live, .matcher = matcher};
-    if (live->policies.count > 0) {
-        status =
-            make_ready(policies, &live->policies, arena, &policies->policies);
-    }
-    if (live->operator_policies.count > 0 && status == LQ_OK) {
-        status = make_ready(policies, &live->operator_policies, arena,
-                            &policies->operator_policies);
-    }
-    return status;
+    *policies = (struct lq_policies){.live = live};
+    make_ready(live, &live->policies, arena, &policies->policies);
+    make_ready(live, &live->operator_policies, arena,
+               &policies->operator_policies);
+    return lq_arena_status(arena, LQ_OK);
 }
 
 const struct lq_live_policy *lq_policy_named(const struct lq_policies *policies,
@@ -256,42 +245,27 @@ const char *lq_unsupported_keys(const struct lq_live_policy *policy,
 }
 
 /* Whether a policy would be in force if it were the only one. */
-static enum lq_status match(const struct lq_policies *all,
-                            const struct lq_ready_policy *item,
-                            enum lq_target target, const char *name,
-                            enum lq_match *out)
+static enum lq_match match(const struct lq_ready_policy *item,
+                           enum lq_target target, const char *name)
 {
-    const struct lq_matcher *const matcher = all->matcher;
-    enum lq_status status = LQ_OK;
+    const enum lq_match applies = item->applies[target];
+    const enum lq_match found = applies == LQ_MATCH_NO
+                                    ? LQ_MATCH_NO
+                                    : lq_regex_match(item->pattern, name);
 
-    *out = item->applies[target];
-    if (*out == LQ_MATCH_NO) {
-        return LQ_OK;
-    }
-    if (!item->pattern) {
-        *out = LQ_MATCH_UNKNOWN;
-        return LQ_OK;
-    }
-    status = matcher->match(matcher->context, item->pattern, name, out);
-    if (*out == LQ_MATCH_YES) {
-        *out = item->applies[target];
-    }
-    return status;
+    return found == LQ_MATCH_YES ? applies : found;
 }
 
-static enum lq_status find(const struct lq_policies *all,
-                           const struct lq_ready_policies *policies,
-                           enum lq_target target, const char *name,
-                           struct lq_winner *out)
+static void find(const struct lq_ready_policies *policies,
+                 enum lq_target target, const char *name, struct lq_winner *out)
 {
     const size_t *candidates = NULL;
     const size_t count =
         policies->index
             ? lq_pattern_index_find(policies->index, name, &candidates)
             : 0;
-    enum lq_status status = LQ_OK;
 
-    for (size_t i = 0; i < count && !out->rival && status == LQ_OK; ++i) {
+    for (size_t i = 0; i < count && !out->rival; ++i) {
         const struct lq_ready_policy *const item =
             &policies->items[candidates[i]];
         const struct lq_live_policy *const first =
@@ -305,7 +279,7 @@ static enum lq_status find(const struct lq_policies *all,
                                              &item->policy->definition)) {
             continue; /* no rival, whether it matches or not */
         }
-        status = match(all, item, target, name, &found);
+        found = match(item, target, name);
         if (found != LQ_MATCH_NO && first) {
             out->rival = item->policy;
         } else if (found == LQ_MATCH_UNKNOWN) {
@@ -314,20 +288,16 @@ static enum lq_status find(const struct lq_policies *all,
             out->policy = item->policy;
         }
     }
-    return status;
 }
 
-enum lq_status lq_policies_find(const struct lq_policies *policies,
-                                enum lq_target target, const char *name,
-                                struct lq_in_force *out)
+struct lq_in_force lq_policies_find(const struct lq_policies *policies,
+                                    enum lq_target target, const char *name)
 {
-    enum lq_status status = LQ_OK;
+    struct lq_in_force found = {0};
 
-    *out = (struct lq_in_force){.policy = {NULL, NULL, NULL}};
-    status = find(policies, &policies->policies, target, name, &out->policy);
-    return status == LQ_OK ? find(policies, &policies->operator_policies,
-                                  target, name, &out->operator_policy)
-                           : status;
+    find(&policies->policies, target, name, &found.policy);
+    find(&policies->operator_policies, target, name, &found.operator_policy);
+    return found;
 }
 
 const struct lq_argument *lq_argument_of_key(const struct lq_queue *queue,

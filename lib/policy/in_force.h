@@ -4,26 +4,7 @@
 
 #include "base/version.h"
 #include "live/live.h"
-
-/* Whether a name matches the pattern of a policy. */
-enum lq_match {
-    LQ_MATCH_NO,
-    LQ_MATCH_YES,
-    LQ_MATCH_UNKNOWN /* the answer of a broker cannot be predicted */
-};
-
-/* What matches names as brokers do: policy/pcre.h, or a test's own. */
-struct lq_matcher {
-    void *context;
-    /*
-     * Compiles a pattern; the matcher owns the result. LQ_OK, with NULL for a
-     * pattern that cannot be matched here, or LQ_NOMEM.
-     */
-    enum lq_status (*compile)(void *context, const char *pattern, void **out);
-    /* Whether a compiled pattern matches a name. LQ_OK or LQ_NOMEM. */
-    enum lq_status (*match)(void *context, void *pattern, const char *name,
-                            enum lq_match *out);
-};
+#include "policy/pcre.h"
 
 /* What a policy may apply to. */
 enum lq_target {
@@ -61,7 +42,6 @@ struct lq_ready_policies {
 
 struct lq_policies {
     const struct lq_live *live;
-    const struct lq_matcher *matcher;
     struct lq_ready_policies policies;
     struct lq_ready_policies operator_policies;
 };
@@ -86,12 +66,11 @@ struct lq_in_force {
 };
 
 /*
- * Prepares the policies in `live`, compiling each pattern once. `live` and the
- * matcher must outlive `policies`. LQ_OK or LQ_NOMEM.
+ * Prepares the policies in `live`, compiling each pattern once. `live` must
+ * outlive `policies`. LQ_OK or LQ_NOMEM.
  */
 enum lq_status lq_policies_init(struct lq_policies *policies,
                                 const struct lq_live *live,
-                                const struct lq_matcher *matcher,
                                 struct lq_arena *arena) LQ_CHECK;
 
 /* The policy, not operator policy, of that name; NULL also for no `policies`.
@@ -112,11 +91,10 @@ const char *lq_unsupported_keys(const struct lq_live_policy *policy,
 
 /*
  * Finds what is in force for a queue or exchange of that name, whether the
- * broker has it or not. LQ_OK or LQ_NOMEM.
+ * broker has it or not. The arena of `policies` notes a lack of memory.
  */
-enum lq_status lq_policies_find(const struct lq_policies *policies,
-                                enum lq_target target, const char *name,
-                                struct lq_in_force *out) LQ_CHECK;
+struct lq_in_force lq_policies_find(const struct lq_policies *policies,
+                                    enum lq_target target, const char *name);
 
 /* The argument of a planned queue that matches a policy key, or NULL. */
 const struct lq_argument *lq_argument_of_key(const struct lq_queue *queue,

@@ -138,13 +138,11 @@ static void check_object(struct rival_search *search, enum lq_target target,
     struct lq_meeting met = {.queue = name,
                              .of_exchanges = target == LQ_TARGET_EXCHANGE};
     struct lq_in_force defined = {0};
-    struct lq_in_force others = {0};
+    const struct lq_in_force others =
+        lq_policies_find(&search->others, target, name);
 
-    lq_arena_note(search->arena,
-                  lq_policies_find(&search->others, target, name, &others));
     if (others.policy.policy || others.policy.doubtful) {
-        lq_arena_note(search->arena, lq_policies_find(&search->defined, target,
-                                                      name, &defined));
+        defined = lq_policies_find(&search->defined, target, name);
     }
     if (defined.policy.policy) {
         met.other =
@@ -162,7 +160,6 @@ static void check_object(struct rival_search *search, enum lq_target target,
 
 struct lq_array lq_meetings_outranked(const struct lq_topology *plan,
                                       const struct lq_live *live,
-                                      const struct lq_matcher *matcher,
                                       struct lq_arena *arena)
 {
     const struct lq_live defined = lq_live_as_defined(live, plan, arena);
@@ -174,10 +171,8 @@ struct lq_array lq_meetings_outranked(const struct lq_topology *plan,
     if (plan->policy_count == 0 || others.policies.count == 0) {
         return search.meetings;
     }
-    lq_arena_note(arena,
-                  lq_policies_init(&search.defined, &defined, matcher, arena));
-    lq_arena_note(arena,
-                  lq_policies_init(&search.others, &others, matcher, arena));
+    lq_arena_note(arena, lq_policies_init(&search.defined, &defined, arena));
+    lq_arena_note(arena, lq_policies_init(&search.others, &others, arena));
     for (size_t i = 0; i < plan->queue_count && !arena->failed; ++i) {
         const struct lq_queue *const queue = &plan->queues[i];
 

@@ -69,7 +69,6 @@ struct lq_live lq_live_as_defined(const struct lq_live *live,
  */
 struct lq_array lq_meetings_outranked(const struct lq_topology *plan,
                                       const struct lq_live *live,
-                                      const struct lq_matcher *matcher,
                                       struct lq_arena *arena);
 
 #endif

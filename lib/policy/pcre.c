@@ -73,7 +73,8 @@ static void set_latin1_classes(uint8_t classes[CLASSES_SIZE])
 }
 
 /* A compiled pattern. */
-struct pattern {
+struct lq_regex {
+    struct lq_pcre *pcre;
     const char *text;
     size_t start; /* bytes after '^' that begin each name that matches */
     pcre2_code *code;
@@ -83,7 +84,6 @@ struct pattern {
 
 struct lq_pcre {
     struct lq_arena *arena;
-    struct lq_matcher matcher;
     pcre2_compile_context *plain;
     pcre2_compile_context *latin1;
     pcre2_match_context *limits;
@@ -91,43 +91,61 @@ struct lq_pcre {
     uint8_t classes[CLASSES_SIZE];
 };
 
-/* Makes what all patterns share, when the first one needs it. */
-static enum lq_status prepare(struct lq_pcre *pcre)
+static void free_shared(void *data)
 {
-    if (!pcre->plain) {
-        pcre->plain = pcre2_compile_context_create(NULL);
+    struct lq_pcre *const pcre = data;
+
+    pcre2_match_data_free(pcre->match);
+    pcre2_match_context_free(pcre->limits);
+    pcre2_compile_context_free(pcre->plain);
+    pcre2_compile_context_free(pcre->latin1);
+    pcre->arena->pcre = NULL;
+}
+
+/*
+ * What all patterns of an arena share, because PCRE2 keeps 20 KiB for it. NULL
+ * when out of memory.
+ */
+static struct lq_pcre *shared_of(struct lq_arena *arena)
+{
+    struct lq_pcre *pcre = arena->pcre;
+
+    if (pcre) {
+        return pcre;
     }
-    if (!pcre->limits) {
-        pcre->limits = pcre2_match_context_create(NULL);
+    pcre = lq_alloc(arena, sizeof(*pcre));
+    if (!pcre || !lq_arena_defer(arena, free_shared, pcre)) {
+        return NULL;
     }
-    if (!pcre->match) {
-        pcre->match = pcre2_match_data_create(1, NULL);
-    }
+    pcre->arena = arena;
+    pcre->plain = pcre2_compile_context_create(NULL);
+    pcre->limits = pcre2_match_context_create(NULL);
+    pcre->match = pcre2_match_data_create(1, NULL);
     if (!pcre->plain || !pcre->limits || !pcre->match ||
         pcre2_set_match_limit(pcre->limits, MATCH_LIMIT) ||
         pcre2_set_newline(pcre->plain, PCRE2_NEWLINE_LF) ||
         pcre2_set_bsr(pcre->plain, PCRE2_BSR_UNICODE)) {
-        return LQ_NOMEM;
+        lq_arena_note(arena, LQ_NOMEM);
+        return NULL;
     }
-    return LQ_OK;
+    arena->pcre = pcre;
+    return pcre;
 }
 
-/* Sets `out` to NULL when the pattern is not valid. */
-static enum lq_status compile_with(pcre2_compile_context *context,
-                                   const char *text, pcre2_code **out)
+/* Returns NULL when the pattern is not valid. */
+static pcre2_code *compile_with(const struct lq_regex *regex,
+                                pcre2_compile_context *context)
 {
     PCRE2_SIZE offset = 0;
     int error = 0;
+    pcre2_code *const code =
+        pcre2_compile((PCRE2_SPTR)regex->text, PCRE2_ZERO_TERMINATED, 0, &error,
+                      &offset, context);
 
-    *out = pcre2_compile((PCRE2_SPTR)text, PCRE2_ZERO_TERMINATED, 0, &error,
-                         &offset, context);
-    return !*out && error == PCRE2_ERROR_HEAP_FAILED ? LQ_NOMEM : LQ_OK;
-}
-
-/* U+0000 is C0 80 in texts; older brokers end a pattern there. */
-static bool is_within_limits(const char *text)
-{
-    return !strstr(text, "\xC0\x80") && strlen(text) <= LENGTH_LIMIT;
+    if (!code && error == PCRE2_ERROR_HEAP_FAILED) {
+        lq_arena_note(regex->pcre->arena, LQ_NOMEM);
+    }
+    return code;
 }
 
 /*
@@ -150,33 +168,29 @@ static size_t find_start(const char *text)
 
 static void free_pattern(void *data)
 {
-    const struct pattern *const item = data;
+    const struct lq_regex *const item = data;
 
     pcre2_code_free(item->code);
     pcre2_code_free(item->latin1);
 }
 
-static enum lq_status compile(void *context, const char *text, void **out)
+struct lq_regex *lq_regex_compile(const char *text, struct lq_arena *arena)
 {
-    struct lq_pcre *const pcre = context;
-    struct pattern *const item =
-        pcre ? lq_alloc(pcre->arena, sizeof(*item)) : NULL;
-    enum lq_status status = LQ_OK;
+    struct lq_pcre *const pcre = shared_of(arena);
+    struct lq_regex *const regex = lq_alloc(arena, sizeof(*regex));
 
-    *out = NULL;
-    if (!item || !lq_arena_defer(pcre->arena, free_pattern, item)) {
-        return LQ_NOMEM;
+    if (!pcre || !regex || !lq_arena_defer(arena, free_pattern, regex)) {
+        return NULL;
     }
-    if (is_within_limits(text)) {
-        item->text = lq_pattern_for_pcre2(text, pcre->arena);
-        item->start = find_start(item->text);
-        status = prepare(pcre);
-        if (status == LQ_OK) {
-            status = compile_with(pcre->plain, item->text, &item->code);
-        }
+    /* U+0000 is C0 80 in texts; older brokers end a pattern there */
+    if (strstr(text, "\xC0\x80") || strlen(text) > LENGTH_LIMIT) {
+        return NULL;
     }
-    *out = item->code ? item : NULL;
-    return lq_arena_status(pcre->arena, status);
+    regex->pcre = pcre;
+    regex->text = lq_pattern_for_pcre2(text, arena);
+    regex->start = find_start(regex->text);
+    regex->code = compile_with(regex, pcre->plain);
+    return regex->code ? regex : NULL;
 }
 
 /* Leaves `latin1` NULL when this PCRE2 has tables of another layout. */
@@ -203,38 +217,19 @@ static enum lq_status prepare_latin1(struct lq_pcre *pcre)
                : LQ_NOMEM;
 }
 
-static enum lq_status match_with(const struct lq_pcre *pcre,
-                                 const pcre2_code *code, const char *name,
-                                 enum lq_match *out)
+static enum lq_match match_with(const struct lq_pcre *pcre,
+                                const pcre2_code *code, const char *name)
 {
     const int found = pcre2_match(code, (PCRE2_SPTR)name, strlen(name), 0, 0,
                                   pcre->match, pcre->limits);
 
     if (found >= 0) {
-        *out = LQ_MATCH_YES;
-    } else {
-        *out = found == PCRE2_ERROR_NOMATCH ? LQ_MATCH_NO : LQ_MATCH_UNKNOWN;
+        return LQ_MATCH_YES;
     }
-    return found == PCRE2_ERROR_NOMEMORY ? LQ_NOMEM : LQ_OK;
-}
-
-/* Makes an answer unknown if brokers that take bytes for Latin-1 differ. */
-static enum lq_status match_latin1(struct lq_pcre *pcre, struct pattern *item,
-                                   const char *name, enum lq_match *answer)
-{
-    enum lq_match other = LQ_MATCH_UNKNOWN;
-    enum lq_status status = prepare_latin1(pcre);
-
-    if (status == LQ_OK && pcre->latin1 && !item->latin1) {
-        status = compile_with(pcre->latin1, item->text, &item->latin1);
+    if (found == PCRE2_ERROR_NOMEMORY) {
+        lq_arena_note(pcre->arena, LQ_NOMEM);
     }
-    if (status == LQ_OK && item->latin1) {
-        status = match_with(pcre, item->latin1, name, &other);
-    }
-    if (other != *answer) {
-        *answer = LQ_MATCH_UNKNOWN;
-    }
-    return status;
+    return found == PCRE2_ERROR_NOMATCH ? LQ_MATCH_NO : LQ_MATCH_UNKNOWN;
 }
 
 static bool is_ascii(const char *name)
@@ -247,54 +242,29 @@ static bool is_ascii(const char *name)
     return true;
 }
 
-static enum lq_status match(void *context, void *pattern, const char *name,
-                            enum lq_match *out)
+enum lq_match lq_regex_match(struct lq_regex *regex, const char *name)
 {
-    struct lq_pcre *const pcre = context;
-    struct pattern *const item = pattern;
-    enum lq_status status = LQ_OK;
+    enum lq_match found = LQ_MATCH_UNKNOWN;
+    struct lq_pcre *pcre = NULL;
 
-    *out = LQ_MATCH_UNKNOWN;
-    if (strncmp(name, item->text + 1, item->start) != 0) {
-        *out = LQ_MATCH_NO;
-        return LQ_OK;
+    if (regex && strncmp(name, regex->text + 1, regex->start) != 0) {
+        return LQ_MATCH_NO;
     }
-    if (item->spent) {
-        return LQ_OK;
+    if (!regex || regex->spent) {
+        return LQ_MATCH_UNKNOWN;
     }
-    status = match_with(pcre, item->code, name, out);
-    item->spent = *out == LQ_MATCH_UNKNOWN;
-    if (status != LQ_OK || item->spent || is_ascii(name)) {
-        return status;
+    pcre = regex->pcre;
+    found = match_with(pcre, regex->code, name);
+    regex->spent = found == LQ_MATCH_UNKNOWN;
+    if (regex->spent || is_ascii(name)) {
+        return found;
     }
-    return match_latin1(pcre, item, name, out);
-}
-
-static void free_shared(void *data)
-{
-    struct lq_pcre *const pcre = data;
-
-    pcre2_match_data_free(pcre->match);
-    pcre2_match_context_free(pcre->limits);
-    pcre2_compile_context_free(pcre->plain);
-    pcre2_compile_context_free(pcre->latin1);
-    pcre->arena->pcre = NULL;
-}
-
-/* An arena has one matcher, because PCRE2 keeps 20 KiB for each. */
-const struct lq_matcher *lq_pcre_matcher(struct lq_arena *arena)
-{
-    static const struct lq_matcher out_of_memory = {NULL, compile, match};
-    struct lq_pcre *pcre = arena->pcre;
-
-    if (!pcre) {
-        pcre = lq_alloc(arena, sizeof(*pcre));
-        if (!pcre || !lq_arena_defer(arena, free_shared, pcre)) {
-            return &out_of_memory;
-        }
-        pcre->arena = arena;
-        pcre->matcher = (struct lq_matcher){pcre, compile, match};
-        arena->pcre = pcre;
+    /* brokers that take bytes for Latin-1 must agree */
+    lq_arena_note(pcre->arena, prepare_latin1(pcre));
+    if (pcre->latin1 && !regex->latin1) {
+        regex->latin1 = compile_with(regex, pcre->latin1);
     }
-    return &pcre->matcher;
+    return regex->latin1 && match_with(pcre, regex->latin1, name) == found
+               ? found
+               : LQ_MATCH_UNKNOWN;
 }

@@ -3,7 +3,21 @@
 #define LQ_POLICY_PCRE_H
 
 #include "base/arena.h"
-#include "policy/in_force.h"
+
+/* Whether a name matches the pattern of a policy. */
+enum lq_match {
+    LQ_MATCH_NO,
+    LQ_MATCH_YES,
+    LQ_MATCH_UNKNOWN /* the answer of a broker cannot be predicted */
+};
+
+struct lq_regex;
+
+/*
+ * Compiles a pattern, which the arena then owns. NULL if it cannot be matched
+ * here, or if memory is out, which the arena notes.
+ */
+struct lq_regex *lq_regex_compile(const char *text, struct lq_arena *arena);
 
 /*
  * To a broker, patterns and names are bytes, not characters. Up to Erlang 27,
@@ -14,9 +28,9 @@
  * that takes more than 50000 steps for one name, where the newest brokers give
  * up, is unknown for all names from then on.
  *
- * The arena owns the matcher and the patterns that it compiles. The result is
- * never NULL: when out of memory, compiling returns LQ_NOMEM.
+ * The answer is unknown for a NULL `regex`, and if memory is out, which the
+ * arena of `regex` notes.
  */
-const struct lq_matcher *lq_pcre_matcher(struct lq_arena *arena);
+enum lq_match lq_regex_match(struct lq_regex *regex, const char *name);
 
 #endif

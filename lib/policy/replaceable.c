@@ -365,8 +365,7 @@ static void check_shovels(struct replacement *it)
 static void note_targets(struct lq_replace_query *query,
                          struct lq_live_queue *queue)
 {
-    const struct lq_queue_facts facts =
-        lq_facts_of_live(queue, query->before, query->arena);
+    const struct lq_queue_facts facts = lq_facts_of_live(queue, query->before);
     const char *const key =
         lq_setting_of(&facts, "x-dead-letter-routing-key").text;
 
@@ -514,16 +513,16 @@ static struct replacement replacement_of(struct lq_replace_query *query,
         .planned = planned,
         .temporary_name =
             lq_name_join(arena, planned->name, LQ_TEMPORARY_SUFFIX),
-        .after = lq_facts_of_planned(planned, query->after, arena),
+        .after = lq_facts_of_planned(planned, query->after),
         .obstacles.item_size = sizeof(struct lq_obstacle)};
 
     temporary.name = it.temporary_name;
-    it.temporary = lq_facts_of_planned(&temporary, query->after, arena);
+    it.temporary = lq_facts_of_planned(&temporary, query->after);
     it.temporary.planned = NULL;
     it.before = it.unreplaced = it.after;
     if (it.live) {
-        it.before = lq_facts_of_live(it.live, query->before, arena);
-        it.unreplaced = lq_facts_of_live(it.live, query->after, arena);
+        it.before = lq_facts_of_live(it.live, query->before);
+        it.unreplaced = lq_facts_of_live(it.live, query->after);
     }
     return it;
 }

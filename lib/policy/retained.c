@@ -3,7 +3,7 @@
 #include "base/text.h"
 #include "model/names.h"
 #include "model/own.h"
-#include "policy/pcre.h"
+#include "policy/in_force.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -40,18 +40,15 @@ static bool is_unlisted(const struct lq_own *names, const char *name,
 /* Whether one of the plan's policies is, or may be, in force for a queue. */
 static bool has_own_policy(const struct lq_policies *policies,
                            const struct lq_policy_wants *wants,
-                           const char *queue, struct lq_arena *arena)
+                           const char *queue)
 {
     const struct lq_own_policies own = {.name = wants->name};
-    struct lq_in_force in_force;
-    const struct lq_winner *const winner = &in_force.policy;
+    const struct lq_winner winner =
+        lq_policies_find(policies, LQ_TARGET_QUORUM, queue).policy;
 
-    lq_arena_note(
-        arena, lq_policies_find(policies, LQ_TARGET_QUORUM, queue, &in_force));
-    return (winner->policy &&
-            lq_own_policies_had(&own, winner->policy->name)) ||
-           (winner->rival && lq_own_policies_had(&own, winner->rival->name)) ||
-           winner->doubtful;
+    return (winner.policy && lq_own_policies_had(&own, winner.policy->name)) ||
+           (winner.rival && lq_own_policies_had(&own, winner.rival->name)) ||
+           winner.doubtful;
 }
 
 static int compare_names(const void *left, const void *right)
@@ -74,8 +71,7 @@ enum lq_status lq_own_policies_for(const struct lq_topology *plan,
     struct lq_policies policies;
     struct lq_own names;
 
-    if (lq_policies_init(&policies, live, lq_pcre_matcher(arena), arena) !=
-            LQ_OK ||
+    if (lq_policies_init(&policies, live, arena) != LQ_OK ||
         lq_own_init(&names, plan, arena) != LQ_OK) {
         return LQ_NOMEM;
     }
@@ -85,14 +81,12 @@ enum lq_status lq_own_policies_for(const struct lq_topology *plan,
 
         if (lq_str_equal_or_null(queue->type, "quorum") &&
             is_unlisted(&names, queue->name, &retained) &&
-            has_own_policy(&policies, wants, queue->name, arena)) {
+            has_own_policy(&policies, wants, queue->name)) {
             lq_array_add(&found, &retained, arena);
         }
     }
     /* a broker lists in any order */
-    if (found.count > 1) {
-        qsort(found.items, found.count, found.item_size, compare_names);
-    }
+    lq_array_sort(&found, compare_names);
     all.retained = found.items;
     all.retained_count = found.count;
     return lq_own_policies_build(plan, &all, diags, out);

@@ -11,14 +11,12 @@ static const struct lq_setting unset = {.number = -1};
 
 static struct lq_queue_facts with_policies(struct lq_queue_facts facts,
                                            const char *name,
-                                           const struct lq_policies *policies,
-                                           struct lq_arena *arena)
+                                           const struct lq_policies *policies)
 {
     struct lq_in_force *const found = &facts.in_force;
 
     if (policies) {
-        lq_arena_note(arena,
-                      lq_policies_find(policies, facts.target, name, found));
+        *found = lq_policies_find(policies, facts.target, name);
         facts.broker = lq_version_of(policies->live->version);
         facts.policies_known =
             lq_live_has(policies->live, LQ_LIVE_HAS_POLICIES) &&
@@ -30,8 +28,7 @@ static struct lq_queue_facts with_policies(struct lq_queue_facts facts,
 }
 
 struct lq_queue_facts lq_facts_of_live(const struct lq_live_queue *queue,
-                                       const struct lq_policies *policies,
-                                       struct lq_arena *arena)
+                                       const struct lq_policies *policies)
 {
     const struct lq_queue_facts facts = {
         .target = lq_str_equal_or_null(queue->type, "quorum")
@@ -39,7 +36,7 @@ struct lq_queue_facts lq_facts_of_live(const struct lq_live_queue *queue,
                       : LQ_TARGET_CLASSIC,
         .arguments = &queue->arguments};
 
-    return with_policies(facts, queue->name, policies, arena);
+    return with_policies(facts, queue->name, policies);
 }
 
 static struct lq_setting from_live(const struct lq_live_arguments *values,
@@ -99,8 +96,7 @@ static struct lq_setting from_arguments(const struct lq_queue_facts *facts,
 }
 
 struct lq_queue_facts lq_facts_of_planned(const struct lq_queue *queue,
-                                          const struct lq_policies *policies,
-                                          struct lq_arena *arena)
+                                          const struct lq_policies *policies)
 {
     struct lq_queue_facts facts = {.planned = queue};
 
@@ -108,7 +104,7 @@ struct lq_queue_facts lq_facts_of_planned(const struct lq_queue *queue,
                        from_arguments(&facts, "x-queue-type").text, "quorum")
                        ? LQ_TARGET_QUORUM
                        : LQ_TARGET_CLASSIC;
-    return with_policies(facts, queue->name, policies, arena);
+    return with_policies(facts, queue->name, policies);
 }
 
 /*
@@ -280,21 +276,17 @@ struct lq_queue_limits lq_limits_of(const struct lq_queue_facts *facts)
 }
 
 struct lq_queue_limits lq_limits_of_planned(const struct lq_queue *queue,
-                                            const struct lq_policies *policies,
-                                            struct lq_arena *arena)
+                                            const struct lq_policies *policies)
 {
-    const struct lq_queue_facts facts =
-        lq_facts_of_planned(queue, policies, arena);
+    const struct lq_queue_facts facts = lq_facts_of_planned(queue, policies);
 
     return lq_limits_of(&facts);
 }
 
 struct lq_queue_limits lq_limits_of_live(const struct lq_live_queue *queue,
-                                         const struct lq_policies *policies,
-                                         struct lq_arena *arena)
+                                         const struct lq_policies *policies)
 {
-    const struct lq_queue_facts facts =
-        lq_facts_of_live(queue, policies, arena);
+    const struct lq_queue_facts facts = lq_facts_of_live(queue, policies);
 
     return lq_limits_of(&facts);
 }

@@ -25,11 +25,9 @@ struct lq_queue_facts {
  * be NULL. A lack of memory is noted in `arena`.
  */
 struct lq_queue_facts lq_facts_of_live(const struct lq_live_queue *queue,
-                                       const struct lq_policies *policies,
-                                       struct lq_arena *arena);
+                                       const struct lq_policies *policies);
 struct lq_queue_facts lq_facts_of_planned(const struct lq_queue *queue,
-                                          const struct lq_policies *policies,
-                                          struct lq_arena *arena);
+                                          const struct lq_policies *policies);
 
 enum lq_setting_source {
     LQ_SET_BY_NOTHING,
@@ -85,10 +83,8 @@ struct lq_queue_limits lq_limits_of(const struct lq_queue_facts *facts);
 
 /* The same from lq_facts_of_planned() and lq_facts_of_live(). */
 struct lq_queue_limits lq_limits_of_planned(const struct lq_queue *queue,
-                                            const struct lq_policies *policies,
-                                            struct lq_arena *arena);
+                                            const struct lq_policies *policies);
 struct lq_queue_limits lq_limits_of_live(const struct lq_live_queue *queue,
-                                         const struct lq_policies *policies,
-                                         struct lq_arena *arena);
+                                         const struct lq_policies *policies);
 
 #endif

@@ -179,7 +179,7 @@ struct compiled_policy {
     const struct lq_live_policy *policy;
     struct lq_policy_write *write;
     bool is_new;
-    void *pattern; /* the matcher's; NULL: it cannot be matched */
+    struct lq_regex *pattern; /* NULL: it cannot be matched */
 };
 
 struct candidate_search {
@@ -194,13 +194,10 @@ struct candidate_search {
 static void compile(struct candidate_search *search,
                     struct compiled_policy item)
 {
-    const struct lq_matcher *const matcher = search->transition->matcher;
     struct lq_arena *const arena = search->transition->arena;
 
     if (item.policy) {
-        lq_arena_note(arena,
-                      matcher->compile(matcher->context, item.policy->pattern,
-                                       &item.pattern));
+        item.pattern = lq_regex_compile(item.policy->pattern, arena);
         lq_array_add(&search->compiled, &item, arena);
         lq_pattern_index_add(search->index,
                              item.pattern ? item.policy->pattern : NULL);
@@ -250,7 +247,6 @@ static void match(struct candidate_search *search,
                   const struct lq_affected *object)
 {
     const struct lq_transition *const transition = search->transition;
-    const struct lq_matcher *const matcher = transition->matcher;
     const struct compiled_policy *const items = search->compiled.items;
     const size_t *numbers = NULL;
     const size_t count =
@@ -260,18 +256,13 @@ static void match(struct candidate_search *search,
          i < count && (items[numbers[i]].write || search->found.count > 0);
          ++i) {
         const struct compiled_policy *const item = &items[numbers[i]];
-        enum lq_match found = LQ_MATCH_UNKNOWN;
-        enum lq_match applies = LQ_MATCH_NO;
+        const enum lq_match found = lq_regex_match(item->pattern, object->name);
+        const enum lq_match applies =
+            found == LQ_MATCH_NO
+                ? LQ_MATCH_NO
+                : lq_policy_applies(transition->before, item->policy,
+                                    object->facts.target);
 
-        if (item->pattern) {
-            lq_arena_note(transition->arena,
-                          matcher->match(matcher->context, item->pattern,
-                                         object->name, &found));
-        }
-        if (found != LQ_MATCH_NO) {
-            applies = lq_policy_applies(transition->before, item->policy,
-                                        object->facts.target);
-        }
         if (applies != LQ_MATCH_NO) {
             lq_array_add(&search->found,
                          &(struct lq_candidate){
@@ -322,9 +313,7 @@ static void check_object(struct candidate_search *search, const char *name,
     }
     lq_array_add(&search->found, &(struct lq_candidate){.certain = true},
                  search->transition->arena);
-    lq_arena_note(search->transition->arena,
-                  lq_policies_find(&search->present, target, name,
-                                   &object.facts.in_force));
+    object.facts.in_force = lq_policies_find(&search->present, target, name);
     keep(search, object);
 }
 
@@ -339,8 +328,7 @@ enum lq_status lq_transition_init(struct lq_transition *transition,
 
     lq_array_init(&transition->objects, sizeof(struct lq_affected *));
     lq_array_init(&search.compiled, sizeof(struct compiled_policy));
-    lq_arena_note(arena, lq_policies_init(&search.present, live,
-                                          transition->matcher, arena));
+    lq_arena_note(arena, lq_policies_init(&search.present, live, arena));
     compile_all(&search);
     for (size_t i = 0; i < live->queues.count && !arena->failed; ++i) {
         const struct lq_live_queue *const queue = lq_live_queue_at(live, i);

@@ -43,7 +43,6 @@ struct lq_transition {
     /* With the writes and all that the plan declares; without `objects`, a
        copy of `before`. */
     struct lq_live after;
-    const struct lq_matcher *matcher;
     struct lq_arena *arena;
     struct lq_policy_write *writes;
     size_t write_count;
@@ -53,7 +52,7 @@ struct lq_transition {
 
 /*
  * Matches the policies against the objects. The caller sets `before`,
- * `matcher`, `arena`, `of_operator`, and the `wanted` of each write. LQ_OK or
+ * `arena`, `of_operator`, and the `wanted` of each write. LQ_OK or
  * LQ_NOMEM.
  */
 enum lq_status lq_transition_init(struct lq_transition *transition,

@@ -3,7 +3,6 @@
 #include "base/text.h"
 #include "compare/compare.h"
 #include "model/own.h"
-#include "policy/pcre.h"
 #include "prune/feed.h"
 #include "prune/renamed.h"
 
@@ -438,8 +437,7 @@ enum lq_status lq_leftovers_find(struct lq_leftovers *left)
             lq_own_init(&earlier, lq_v2_part(left->about->before), left->arena);
     }
     if (status == LQ_OK) {
-        status = lq_queue_graph_build(left->live, lq_pcre_matcher(left->arena),
-                                      left->arena, &left->graph);
+        status = lq_queue_graph_build(left->live, left->arena, &left->graph);
     }
     if (status == LQ_OK) {
         left->feeds = lq_feeds_list(&left->graph, &left->about->live->shovels);

@@ -505,8 +505,7 @@ static enum lq_status run_round(struct unwanted_search *search,
 
     search->changed = false;
     build_after(search, after);
-    if (lq_queue_graph_build(after, lq_pcre_matcher(search->arena),
-                             search->arena, &search->after) != LQ_OK) {
+    if (lq_queue_graph_build(after, search->arena, &search->after) != LQ_OK) {
         return LQ_NOMEM;
     }
     keep_ends(search);
@@ -661,8 +660,7 @@ enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
     keep_unprovable(&search);
     keep_shovel_ends(&search);
     keep_foreign_objects(&search);
-    if (lq_queue_graph_build(&before, lq_pcre_matcher(arena), arena,
-                             &search.before) != LQ_OK) {
+    if (lq_queue_graph_build(&before, arena, &search.before) != LQ_OK) {
         return LQ_NOMEM;
     }
     keep_unlisted(&search);

@@ -506,38 +506,29 @@ static bool loses_objects(const struct lq_record_step *step,
                           struct lq_arena *arena)
 {
     const char *const *key = lq_record_kinds[LQ_RECORD_PERMISSION].members;
-    const struct lq_matcher *const matcher = lq_pcre_matcher(arena);
     bool loses = false;
 
     for (; *key && !arena->failed; ++key) {
-        void *patterns[2] = {NULL, NULL};
+        struct lq_regex *const after =
+            lq_regex_compile(lq_json_get_text(step->body, *key, ""), arena);
+        struct lq_regex *before = NULL;
 
         if (!denies_all(step->actual->fields, *key)) {
             loses |= denies_all(step->body, *key);
-            lq_arena_note(arena,
-                          matcher->compile(matcher->context,
-                                           lq_record_text(step->actual, *key),
-                                           &patterns[0]));
+            before =
+                lq_regex_compile(lq_record_text(step->actual, *key), arena);
         }
-        lq_arena_note(arena,
-                      matcher->compile(matcher->context,
-                                       lq_json_get_text(step->body, *key, ""),
-                                       &patterns[1]));
-        for (size_t i = 0; patterns[0] && patterns[1] &&
-                           i < plan->queue_count + plan->exchange_count;
+        for (size_t i = 0;
+             before && after && i < plan->queue_count + plan->exchange_count;
              ++i) {
             const char *const name =
                 i < plan->queue_count
                     ? plan->queues[i].name
                     : plan->exchanges[i - plan->queue_count].name;
-            enum lq_match before = LQ_MATCH_UNKNOWN;
-            enum lq_match after = LQ_MATCH_UNKNOWN;
+            const enum lq_match old = lq_regex_match(before, name);
+            const enum lq_match new = lq_regex_match(after, name);
 
-            loses |= matcher->match(matcher->context, patterns[0], name,
-                                    &before) != LQ_OK ||
-                     matcher->match(matcher->context, patterns[1], name,
-                                    &after) != LQ_OK ||
-                     (before == LQ_MATCH_YES && after == LQ_MATCH_NO);
+            loses |= old == LQ_MATCH_YES && new == LQ_MATCH_NO;
         }
     }
     return loses;

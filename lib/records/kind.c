@@ -137,15 +137,5 @@ void lq_set_member(json_t *object, const char *key, json_t *value,
 enum lq_match lq_matches(const char *pattern, const char *text,
                          struct lq_arena *arena)
 {
-    const struct lq_matcher *const matcher = lq_pcre_matcher(arena);
-    enum lq_match found = LQ_MATCH_UNKNOWN;
-    void *compiled = NULL;
-
-    lq_arena_note(arena,
-                  matcher->compile(matcher->context, pattern, &compiled));
-    if (compiled) {
-        lq_arena_note(arena,
-                      matcher->match(matcher->context, compiled, text, &found));
-    }
-    return found;
+    return lq_regex_match(lq_regex_compile(pattern, arena), text);
 }

@@ -95,15 +95,6 @@ static void add(struct record_problems *problems, const char *text)
     }
 }
 
-static bool is_pattern(const char *text, struct lq_arena *arena)
-{
-    const struct lq_matcher *const matcher = lq_pcre_matcher(arena);
-    void *compiled = NULL;
-
-    lq_arena_note(arena, matcher->compile(matcher->context, text, &compiled));
-    return compiled != NULL;
-}
-
 /* A '/', '?' or '#' in a password ends the authority within it. */
 static bool is_uri(const char *text)
 {
@@ -161,7 +152,7 @@ static bool fits(const struct member_rule *rule, const json_t *value,
     case TAGS:
         return all_are_texts(value, false);
     case PATTERN:
-        return text && is_pattern(text, arena);
+        return text && lq_regex_compile(text, arena);
     case HASH:
         return text && (!*text || lq_is_reference(text) ||
                         lq_base64_read(text, arena, &bytes));

@@ -6,7 +6,6 @@
 #include "graph/graph.h"
 #include "letter/digest.h"
 #include "letter/letter.h"
-#include "policy/pcre.h"
 #include "steps/exchange.h"
 #include "steps/headroom.h"
 #include "steps/private_copy.h"
@@ -355,9 +354,7 @@ static void warn_of_stall(const struct move *move)
             step->replaced->limits[LQ_TEMPORARY].messages) {
         return;
     }
-    lq_arena_note(arena,
-                  lq_queue_graph_build(&session->live, lq_pcre_matcher(arena),
-                                       arena, &graph));
+    lq_arena_note(arena, lq_queue_graph_build(&session->live, arena, &graph));
     for (size_t i = 0; i < sizeof(holders) / sizeof(*holders) && !arena->failed;
          ++i) {
         const struct lq_queue_node *const node =

@@ -113,8 +113,7 @@ static size_t classic_copies(const struct lq_queue_facts *facts)
 
 bool lq_replicas_are_fewer(const struct lq_step *step,
                            const struct lq_cluster *cluster,
-                           const struct lq_policies *policies,
-                           struct lq_arena *arena)
+                           const struct lq_policies *policies)
 {
     struct lq_queue_facts facts;
     size_t before = 0;
@@ -127,7 +126,7 @@ bool lq_replicas_are_fewer(const struct lq_step *step,
                                              ? step->partner
                                              : step->name)
                  .count;
-    facts = lq_facts_of_planned(step->queue, policies, arena);
+    facts = lq_facts_of_planned(step->queue, policies);
     if (before < 2 || declares_quorum(step)) {
         const int64_t size =
             lq_setting_of(&facts, "x-quorum-initial-group-size").number;

@@ -22,7 +22,6 @@ enum lq_status lq_replicas_check(struct lq_session *session,
  */
 bool lq_replicas_are_fewer(const struct lq_step *step,
                            const struct lq_cluster *cluster,
-                           const struct lq_policies *policies,
-                           struct lq_arena *arena);
+                           const struct lq_policies *policies);
 
 #endif

@@ -99,8 +99,7 @@ const struct lq_queue *lq_temporary_queue(const struct lq_queue *planned,
                                           const struct lq_policies *policies,
                                           struct lq_arena *arena)
 {
-    const struct lq_queue_facts after =
-        lq_facts_of_planned(planned, policies, arena);
+    const struct lq_queue_facts after = lq_facts_of_planned(planned, policies);
     const struct lq_queue_facts before = old ? *old : after;
     const struct lq_queue_facts *const route =
         lq_setting_of(&after, DEAD_LETTER_EXCHANGE).text ? &after : &before;

@@ -3,7 +3,6 @@
 #include "base/text.h"
 #include "compare/answer.h"
 #include "live/status.h"
-#include "policy/pcre.h"
 
 #include <stdlib.h>
 
@@ -19,11 +18,10 @@ static enum lq_status read_facts(struct lq_session *session,
 {
     struct lq_arena *const arena = session->diags->arena;
     struct lq_policies policies;
-    enum lq_status status = lq_policies_init(&policies, &session->live,
-                                             lq_pcre_matcher(arena), arena);
+    enum lq_status status = lq_policies_init(&policies, &session->live, arena);
 
     if (status == LQ_OK) {
-        *out = lq_facts_of_live(queue, &policies, arena);
+        *out = lq_facts_of_live(queue, &policies);
     }
     if (status != LQ_OK ||
         (out->target != LQ_TARGET_QUORUM && out->policies_known)) {

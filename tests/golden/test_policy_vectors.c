@@ -26,8 +26,7 @@ struct scene {
     struct lq_diags diags;
     const struct lq_topology *plan;
     struct lq_own_policies policies;
-    struct lq_matcher matcher;
-    void **patterns;     /* of each policy */
+    struct lq_regex **patterns; /* of each policy */
     struct lq_map kinds; /* enum lq_policy_kind of each queue that has one */
 };
 
@@ -89,14 +88,11 @@ static void find_policies(struct scene *scene)
     assert_int_equal(lq_own_policies_build(scene->plan, &wants, &scene->diags,
                                            &scene->policies),
                      LQ_OK);
-    scene->matcher = *lq_pcre_matcher(&scene->arena);
     scene->patterns =
         lq_alloc_array(&scene->arena, scene->policies.count, sizeof(void *));
     for (size_t i = 0; i < scene->policies.count; ++i) {
-        assert_int_equal(scene->matcher.compile(scene->matcher.context,
-                                                scene->policies.list[i].pattern,
-                                                &scene->patterns[i]),
-                         LQ_OK);
+        scene->patterns[i] =
+            lq_regex_compile(scene->policies.list[i].pattern, &scene->arena);
         assert_non_null(scene->patterns[i]);
     }
 }
@@ -123,9 +119,7 @@ static void check_name(struct scene *scene, const char *name)
     for (size_t i = 0; i < scene->policies.count; ++i) {
         enum lq_match match = LQ_MATCH_UNKNOWN;
 
-        assert_int_equal(scene->matcher.match(scene->matcher.context,
-                                              scene->patterns[i], name, &match),
-                         LQ_OK);
+        match = lq_regex_match(scene->patterns[i], name);
         assert_int_not_equal(match, LQ_MATCH_UNKNOWN);
         if (match == LQ_MATCH_YES) {
             assert_non_null(kind);

@@ -9,7 +9,6 @@ static const char *const queues[] = {"ab", "bc", "ca", "d"};
 static const char *const names[POLICY_COUNT] = {"p", "q", "r", "s"};
 
 struct order_fixture {
-    struct lq_matcher matcher;
     struct lq_live live;
     struct lq_policy wanted[POLICY_COUNT];
     struct lq_policy_write writes[POLICY_COUNT];
@@ -19,11 +18,9 @@ struct order_fixture {
 
 static void begin(struct order_fixture *it, struct lq_arena *arena)
 {
-    *it = (struct order_fixture){.matcher = fake_matcher(arena)};
-    it->transition = (struct lq_transition){.before = &it->live,
-                                            .matcher = &it->matcher,
-                                            .arena = arena,
-                                            .writes = it->writes};
+    *it = (struct order_fixture){0};
+    it->transition = (struct lq_transition){
+        .before = &it->live, .arena = arena, .writes = it->writes};
     lq_live_init(&it->live, "/", arena);
     for (size_t i = 0; i < COUNT(queues); ++i) {
         struct lq_live_queue *const queue = lq_alloc(arena, sizeof(*queue));

@@ -42,7 +42,6 @@ static uint64_t lost_by(const struct risk_case *about, bool counted,
                         bool of_operator, struct lq_arena *arena)
 {
     static const struct lq_topology plan;
-    const struct lq_matcher matcher = fake_matcher(arena);
     const struct lq_policy wanted = lq_planned_policy_of(
         &(struct lq_live_policy){"p", "a", LQ_LIVE_QUEUES, 0,
                                  definition_of(arena, about->wanted)},
@@ -51,7 +50,6 @@ static uint64_t lost_by(const struct risk_case *about, bool counted,
     struct lq_policy_write write = {.wanted = &wanted};
     struct lq_live live;
     struct lq_transition transition = {.before = &live,
-                                       .matcher = &matcher,
                                        .arena = arena,
                                        .writes = &write,
                                        .write_count = 1,

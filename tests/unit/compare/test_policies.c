@@ -1,14 +1,10 @@
 #include "compare/compare.h"
 
-#include "../posix_pattern.h"
-
 #include "plan/plan.h"
 
 #include "../limit.h"
 #include "../plan/mirror.h"
 #include "../policy/policy_fixture.h"
-
-#include <regex.h>
 
 /*
  * Quorum "k" with one bucket and a DLQ, and the policies for them, on a broker
@@ -71,22 +67,6 @@ static void set_all(struct scene *scene)
     add_policy(&scene->live, "lilyq-dlq " DLQ_PATTERN, 5, "delivery-limit=-1");
 }
 
-/* The patterns of lilyq are regular expressions, which POSIX has as well. */
-static enum lq_status match(void *context, void *pattern, const char *name,
-                            enum lq_match *out)
-{
-    const char *const text = *(char **)pattern;
-    regex_t regex;
-
-    if (strncmp(text, "^(", 2) != 0) {
-        return fake_match(context, pattern, name, out);
-    }
-    assert_int_equal(compile_pattern(&regex, text), 0);
-    *out = regexec(&regex, name, 0, NULL, 0) == 0 ? LQ_MATCH_YES : LQ_MATCH_NO;
-    regfree(&regex);
-    return LQ_OK;
-}
-
 static void begin(struct scene *scene)
 {
     scene->diff = (struct lq_diff){.counts = {0}};
@@ -96,9 +76,8 @@ static void begin(struct scene *scene)
 static enum lq_status compare(struct scene *scene)
 {
     struct lq_arena *const arena = &scene->fixture->arena;
-    const struct lq_matcher matcher = {arena, fake_compile, match};
-    const struct lq_policy_case about = {scene->plan, &scene->own, &scene->live,
-                                         &matcher};
+    const struct lq_policy_case about = {scene->plan, &scene->own,
+                                         &scene->live};
 
     begin(scene);
     return lq_diff_own_policies(&about, arena, &scene->diff);
@@ -249,7 +228,7 @@ static void finds_another_policy_instead_of_ours(void **state)
     other->priority = 4;
     assert_findings(&scene, NULL, 0);
     other->priority = 6;
-    other->pattern = "?k.dlq";
+    other->pattern = "^k.dlq" TOO_SLOW;
     assert_finding(&scene,
                    "own-policy-unverified lilyq-dlq - - - strict k.dlq.v2 1");
 }

@@ -43,12 +43,10 @@ static void open_scene(struct scene *scene, struct fixture *fixture)
 static enum lq_status look(struct scene *scene)
 {
     struct lq_arena *const arena = &scene->fixture->arena;
-    const struct lq_matcher matcher = fake_matcher(arena);
 
     scene->diff = (struct lq_diff){.counts = {0}};
     lq_array_init(&scene->diff.findings, sizeof(struct lq_finding));
-    return lq_diff_shadowed(scene->plan, &scene->live, &matcher, arena,
-                            &scene->diff);
+    return lq_diff_shadowed(scene->plan, &scene->live, arena, &scene->diff);
 }
 
 static const char *or_dash(const char *text)
@@ -340,7 +338,7 @@ static void says_nothing_about_external_resources(void **state)
     open_scene(&scene, *state);
     add_policy(&scene.live, "a outer", 0, "max-length=1 alternate-exchange=x")
         ->scope = LQ_LIVE_ALL;
-    add_policy(&scene.live, "b ?outer", 9, "max-length=1");
+    add_policy(&scene.live, "b ^outer" TOO_SLOW, 9, "max-length=1");
     assert_nothing(&scene);
 }
 
@@ -384,7 +382,7 @@ static void reports_each_doubt_once(void **state)
     struct scene scene;
 
     open_scene(&scene, *state);
-    add_policy(&scene.live, "unknown ?c", 9, "expires=1");
+    add_policy(&scene.live, "unknown ^c" TOO_SLOW, 9, "expires=1");
     add_policy(&scene.live, "first ^k", 1,
                "max-length=5 federation-upstream-set=all");
     add_policy(&scene.live, "rival ^k", 1, "max-length=4");
@@ -495,7 +493,7 @@ static void survives_any_failed_allocation(void **state)
         scene.live.parts &= ~(unsigned)LQ_LIVE_HAS_OPERATOR_POLICIES;
         add_policy(&scene.live, "a ", 0, "max-length=1 x=y overflow=drop-head");
         add_policy(&scene.live, "b ", 0, "max-length=2");
-        add_operator_policy(&scene.live, "c ?c", 0, "expires=1");
+        add_operator_policy(&scene.live, "c ^c" TOO_SLOW, 0, "expires=1");
         limit_memory(&fixture->arena, limit);
         status = look(&scene);
     }

@@ -40,7 +40,6 @@ static void open_scene(struct scene *scene, struct fixture *fixture)
 static enum lq_status check(struct scene *scene)
 {
     struct fixture *const fixture = scene->fixture;
-    const struct lq_matcher matcher = fake_matcher(&fixture->arena);
     const size_t errors = fixture->diags.error_count;
     struct lq_policies policies;
     struct lq_flows flows;
@@ -51,9 +50,8 @@ static enum lq_status check(struct scene *scene)
                                        .free_queues = scene->free_queues};
     struct lq_migration migration;
 
-    assert_int_equal(
-        lq_policies_init(&policies, &scene->live, &matcher, &fixture->arena),
-        LQ_OK);
+    assert_int_equal(lq_policies_init(&policies, &scene->live, &fixture->arena),
+                     LQ_OK);
     assert_int_equal(
         lq_plan_build(&scene->entries[1], 1, &fixture->diags, &about.plan),
         LQ_OK);

@@ -73,7 +73,6 @@ static void open_scene(struct scene *scene, struct fixture *fixture,
 static const char *check(struct scene *scene)
 {
     struct lq_arena *const arena = &scene->fixture->arena;
-    const struct lq_matcher matcher = fake_matcher(arena);
     struct lq_policies policies;
     const struct lq_migration_input input = {.plan = &scene->plan,
                                              .live = &scene->live,
@@ -84,8 +83,7 @@ static const char *check(struct scene *scene)
     const char *lines = "";
 
     lq_diags_init(&diags, arena);
-    assert_int_equal(lq_policies_init(&policies, &scene->live, &matcher, arena),
-                     LQ_OK);
+    assert_int_equal(lq_policies_init(&policies, &scene->live, arena), LQ_OK);
     assert_int_equal(lq_migration_plan(&input, arena, &scene->migration),
                      LQ_OK);
     assert_int_equal(lq_flows_find(&input, &scene->migration, arena, &flows),

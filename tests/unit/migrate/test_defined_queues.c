@@ -99,7 +99,6 @@ static size_t derive(struct scene *scene, bool rollback)
     struct lq_arena *const arena = scene->world.arena;
     const struct lq_topology replaced = scene->migration.plan;
     struct lq_steps late;
-    struct lq_matcher matcher;
     struct lq_live future;
     struct lq_policies policies;
     const struct lq_migration_input input = {
@@ -118,9 +117,7 @@ static size_t derive(struct scene *scene, bool rollback)
     }
     future = lq_live_with_policies(&scene->live, scene->wanted,
                                    scene->wanted != NULL, arena);
-    matcher = *lq_pcre_matcher(arena);
-    assert_int_equal(lq_policies_init(&policies, &future, &matcher, arena),
-                     LQ_OK);
+    assert_int_equal(lq_policies_init(&policies, &future, arena), LQ_OK);
     assert_int_equal(lq_migration_plan(&input, arena, &scene->migration),
                      LQ_OK);
     return scene->migration.steps.items.count;

@@ -1,4 +1,4 @@
-/* Policies of a broker, and a matcher that needs no library. */
+/* Policies of a broker. */
 #ifndef POLICY_FIXTURE_H
 #define POLICY_FIXTURE_H
 
@@ -9,44 +9,8 @@
 
 #include "../plan/fixture.h"
 
-/*
- * Patterns of the fake: a text that the name holds, "^..." what it begins
- * with, "" any; "?..." is of unknown match, "(" invalid.
- */
-static inline enum lq_status fake_compile(void *context, const char *pattern,
-                                          void **out)
-{
-    const char **const copy = lq_alloc(context, sizeof(*copy));
-
-    *out = NULL;
-    if (!copy) {
-        return LQ_NOMEM;
-    }
-    *copy = lq_strdup(context, pattern);
-    *out = pattern[0] != '(' ? copy : NULL;
-    return lq_arena_status(context, LQ_OK);
-}
-
-static inline enum lq_status fake_match(void *context, void *pattern,
-                                        const char *name, enum lq_match *out)
-{
-    const char *const text = *(const char **)pattern;
-    const char *at = NULL;
-
-    (void)context;
-    if (text[0] == '?') {
-        *out = strstr(name, text + 1) ? LQ_MATCH_UNKNOWN : LQ_MATCH_NO;
-        return LQ_OK;
-    }
-    at = strstr(name, text[0] == '^' ? text + 1 : text);
-    *out = at && (text[0] != '^' || at == name) ? LQ_MATCH_YES : LQ_MATCH_NO;
-    return LQ_OK;
-}
-
-static inline struct lq_matcher fake_matcher(struct lq_arena *arena)
-{
-    return (struct lq_matcher){arena, fake_compile, fake_match};
-}
+/* Ends a pattern so that it takes too many steps: its match is unknown. */
+#define TOO_SLOW ".{0}(()?){30}(*FAIL)"
 
 /* Adds "key=value" to a definition: an integer when it looks like one. */
 static inline void define(struct lq_live_arguments *definition, char *text)

@@ -1,14 +1,10 @@
 #include "policy/conflict.h"
 
-#include "../posix_pattern.h"
-
 #include "plan/plan.h"
 
 #include "../limit.h"
 #include "../plan/mirror.h"
 #include "policy_fixture.h"
-
-#include <regex.h>
 
 /*
  * Quorum "k" with one bucket and a DLQ, and the policies for them, on a broker
@@ -53,29 +49,12 @@ static void set_all(struct scene *scene)
     add_policy(&scene->live, "lilyq-dlq " DLQ_PATTERN, 5, "delivery-limit=-1");
 }
 
-/* The patterns of lilyq are regular expressions, which POSIX has as well. */
-static enum lq_status match(void *context, void *pattern, const char *name,
-                            enum lq_match *out)
-{
-    const char *const text = *(char **)pattern;
-    regex_t regex;
-
-    if (strncmp(text, "^(", 2) != 0) {
-        return fake_match(context, pattern, name, out);
-    }
-    assert_int_equal(compile_pattern(&regex, text), 0);
-    *out = regexec(&regex, name, 0, NULL, 0) == 0 ? LQ_MATCH_YES : LQ_MATCH_NO;
-    regfree(&regex);
-    return LQ_OK;
-}
-
 static enum lq_status judge(struct scene *scene)
 {
     struct fixture *const fixture = scene->fixture;
-    const struct lq_matcher matcher = {&fixture->arena, fake_compile, match};
 
-    const struct lq_policy_case about = {scene->plan, &scene->own, &scene->live,
-                                         &matcher};
+    const struct lq_policy_case about = {scene->plan, &scene->own,
+                                         &scene->live};
 
     return lq_own_policies_judge(&about, &fixture->diags, scene->steps);
 }
@@ -197,7 +176,7 @@ static void refuses_where_one_of_the_same_priority_may_win(void **state)
 
 static void refuses_where_a_third_of_the_same_priority_may_win(void **state)
 {
-    static const char *const second[] = {"same ^k", "odd ?k"};
+    static const char *const second[] = {"same ^k", "odd ^k" TOO_SLOW};
 
     for (size_t i = 0; i < COUNT(second); ++i) {
         struct scene scene;
@@ -231,7 +210,7 @@ static void refuses_where_it_cannot_tell_whether_another_matches(void **state)
     struct scene scene;
 
     open_scene(&scene, *state);
-    add_policy(&scene.live, "odd ?dlq", 7, "max-length=9");
+    add_policy(&scene.live, "odd ^k.dlq" TOO_SLOW, 7, "max-length=9");
     assert_int_equal(judge(&scene), LQ_OK);
     assert_null(scene.steps[0].conflict);
     assert_non_null(strstr(scene.steps[1].conflict,
@@ -348,9 +327,8 @@ static void survives_any_failed_allocation(void **state)
     add_policy(&scene.live, "high k", 9, "max-length=9");
     add_policy(&scene.live, "lilyq-dlq-9 ^(x)\\z", 5, "message-ttl=1");
     for (; status == LQ_NOMEM; ++limit) {
-        const struct lq_matcher matcher = {&arena, fake_compile, match};
         const struct lq_policy_case about = {scene.plan, &scene.own,
-                                             &scene.live, &matcher};
+                                             &scene.live};
 
         lq_arena_init(&arena);
         limit_memory(&arena, limit);

@@ -8,7 +8,6 @@
 struct scene {
     struct fixture *fixture;
     struct lq_live live;
-    struct lq_matcher matcher;
     struct lq_policies policies;
     struct lq_in_force found;
 };
@@ -18,16 +17,14 @@ static void open_scene(struct scene *scene, struct fixture *fixture)
     *scene = (struct scene){.fixture = fixture};
     lq_live_init(&scene->live, "/", &fixture->arena);
     scene->live.version = "4.3.6";
-    scene->matcher = fake_matcher(&fixture->arena);
 }
 
 static void find(struct scene *scene, enum lq_target target, const char *name)
 {
     assert_int_equal(lq_policies_init(&scene->policies, &scene->live,
-                                      &scene->matcher, &scene->fixture->arena),
+                                      &scene->fixture->arena),
                      LQ_OK);
-    assert_int_equal(
-        lq_policies_find(&scene->policies, target, name, &scene->found), LQ_OK);
+    scene->found = lq_policies_find(&scene->policies, target, name);
 }
 
 static const char *name_of(const struct lq_live_policy *policy)
@@ -106,7 +103,7 @@ static void is_certain_of_nothing_below_an_unknown_match(void **state)
 
     open_scene(&scene, *state);
     add_policy(&scene.live, "sure ", 1, "expires=1");
-    add_policy(&scene.live, "unknown ?q", 2, "expires=2");
+    add_policy(&scene.live, "unknown ^q" TOO_SLOW, 2, "expires=2");
     assert_winner(&scene, "q", "- unknown -");
     assert_winner(&scene, "r", "sure - -");
     add_policy(&scene.live, "invalid (", 3, "expires=3");
@@ -121,7 +118,7 @@ static void names_a_rival_of_unknown_match(void **state)
 
     open_scene(&scene, *state);
     add_policy(&scene.live, "sure ", 1, "expires=1");
-    add_policy(&scene.live, "unknown ?q", 1, "expires=2");
+    add_policy(&scene.live, "unknown ^q" TOO_SLOW, 1, "expires=2");
     assert_winner(&scene, "q", "sure - unknown");
 }
 
@@ -240,8 +237,8 @@ static void survives_any_failed_allocation(void **state)
         add_policy(&scene.live, "a ", 0, "expires=1");
         add_operator_policy(&scene.live, "b ", 0, "expires=1");
         limit_memory(&fixture->arena, limit);
-        status = lq_policies_init(&scene.policies, &scene.live, &scene.matcher,
-                                  &fixture->arena);
+        status =
+            lq_policies_init(&scene.policies, &scene.live, &fixture->arena);
     }
     assert_int_equal(status, LQ_OK);
     assert_true(limit > 3);

@@ -77,17 +77,15 @@ static void leaves_out_no_pattern_that_matches(void **state)
     struct lq_arena *const arena = &((struct fixture *)*state)->arena;
     struct lq_pattern_index *const index =
         lq_pattern_index_new(PATTERNS, arena);
-    void *compiled[PATTERNS] = {0};
-    struct lq_matcher matcher;
+    struct lq_regex *compiled[PATTERNS] = {0};
     size_t left_out = 0;
     uint32_t seed = 1;
 
-    matcher = *lq_pcre_matcher(arena);
     for (size_t i = 0; i < PATTERNS; i += compiled[i] != NULL) {
         const char *const text = draw_text(&seed, syntax, COUNT(syntax), arena);
 
-        assert_int_equal(matcher.compile(matcher.context, text, &compiled[i]),
-                         LQ_OK);
+        compiled[i] = lq_regex_compile(text, arena);
+        assert_false(arena->failed);
         if (compiled[i]) {
             lq_pattern_index_add(index, text);
         }
@@ -106,9 +104,7 @@ static void leaves_out_no_pattern_that_matches(void **state)
                 ++next;
                 continue;
             }
-            assert_int_equal(
-                matcher.match(matcher.context, compiled[j], name, &match),
-                LQ_OK);
+            match = lq_regex_match(compiled[j], name);
             assert_int_equal(match, LQ_MATCH_NO);
             ++left_out;
         }

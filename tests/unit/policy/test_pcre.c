@@ -8,15 +8,13 @@
 static enum lq_match match(struct fixture *fixture, const char *pattern,
                            const char *name)
 {
-    struct lq_matcher matcher;
     enum lq_match found = LQ_MATCH_UNKNOWN;
-    void *ready = NULL;
+    struct lq_regex *ready = NULL;
 
-    matcher = *lq_pcre_matcher(&fixture->arena);
-    assert_int_equal(matcher.compile(matcher.context, pattern, &ready), LQ_OK);
+    ready = lq_regex_compile(pattern, &fixture->arena);
+    assert_false(fixture->arena.failed);
     assert_non_null(ready);
-    assert_int_equal(matcher.match(matcher.context, ready, name, &found),
-                     LQ_OK);
+    found = lq_regex_match(ready, name);
     return found;
 }
 
@@ -169,13 +167,11 @@ static void does_not_know_what_an_invalid_pattern_matches(void **state)
     static const char *const patterns[] = {"(",      "a\\", "[",         "*",
                                            "a{2,1}", "\\u", "a\xC0\x80z"};
     struct fixture *const fixture = *state;
-    struct lq_matcher matcher;
-    void *ready = NULL;
+    struct lq_regex *ready = NULL;
 
-    matcher = *lq_pcre_matcher(&fixture->arena);
     for (size_t i = 0; i < COUNT(patterns); ++i) {
-        assert_int_equal(matcher.compile(matcher.context, patterns[i], &ready),
-                         LQ_OK);
+        ready = lq_regex_compile(patterns[i], &fixture->arena);
+        assert_false(fixture->arena.failed);
         assert_null(ready);
     }
 }
@@ -184,16 +180,15 @@ static void does_not_know_what_too_long_a_pattern_matches(void **state)
 {
     static const size_t lengths[] = {16000, 70000};
     struct fixture *const fixture = *state;
-    struct lq_matcher matcher;
 
-    matcher = *lq_pcre_matcher(&fixture->arena);
     for (size_t i = 0; i < COUNT(lengths); ++i) {
         char *const text = lq_alloc(&fixture->arena, lengths[i] + 1);
-        void *ready = NULL;
+        struct lq_regex *ready = NULL;
 
         assert_non_null(text);
         memset(text, 'a', lengths[i]);
-        assert_int_equal(matcher.compile(matcher.context, text, &ready), LQ_OK);
+        ready = lq_regex_compile(text, &fixture->arena);
+        assert_false(fixture->arena.failed);
         assert_true(!ready == (i > 0));
     }
 }
@@ -206,28 +201,23 @@ static void gives_up_a_pattern_that_took_too_many_steps(void **state)
     static const enum lq_match wanted[] = {LQ_MATCH_YES, LQ_MATCH_UNKNOWN,
                                            LQ_MATCH_UNKNOWN};
     struct fixture *const fixture = *state;
-    struct lq_matcher matcher;
-    void *ready = NULL;
+    struct lq_regex *ready = NULL;
 
-    matcher = *lq_pcre_matcher(&fixture->arena);
-    assert_int_equal(matcher.compile(matcher.context, "^(a|a?)+$", &ready),
-                     LQ_OK);
+    ready = lq_regex_compile("^(a|a?)+$", &fixture->arena);
+    assert_false(fixture->arena.failed);
     for (size_t i = 0; i < COUNT(names); ++i) {
         enum lq_match found = LQ_MATCH_NO;
 
-        assert_int_equal(
-            matcher.match(matcher.context, ready, names[i], &found), LQ_OK);
+        found = lq_regex_match(ready, names[i]);
         assert_int_equal(found, wanted[i]);
     }
 }
 
-static void makes_a_new_matcher_after_a_release(void **state)
+static void matches_again_after_a_release(void **state)
 {
     struct fixture *const fixture = *state;
     const struct lq_arena_mark mark = lq_arena_mark(&fixture->arena);
-    const struct lq_matcher *const first = lq_pcre_matcher(&fixture->arena);
 
-    assert_ptr_equal(lq_pcre_matcher(&fixture->arena), first);
     assert_int_equal(match(fixture, "a", "a"), LQ_MATCH_YES);
     lq_arena_release(&fixture->arena, &mark);
     assert_null(fixture->arena.pcre);
@@ -239,13 +229,9 @@ static void survives_any_failed_allocation_of_the_arena(void **state)
     struct fixture *const fixture = *state;
 
     for (size_t limit = 0; limit < 3; ++limit) {
-        const struct lq_matcher *matcher = NULL;
-        void *ready = NULL;
-
         restart(fixture, limit);
-        matcher = lq_pcre_matcher(&fixture->arena);
-        assert_int_equal(matcher->compile(matcher->context, "a", &ready),
-                         LQ_NOMEM);
+        assert_null(lq_regex_compile("a", &fixture->arena));
+        assert_true(fixture->arena.failed);
     }
 }
 
@@ -260,7 +246,7 @@ int main(void)
         TEST(does_not_know_what_too_long_a_pattern_matches),
         TEST(knows_the_classes_that_brokers_use),
         TEST(gives_up_a_pattern_that_took_too_many_steps),
-        TEST(makes_a_new_matcher_after_a_release),
+        TEST(matches_again_after_a_release),
         TEST(survives_any_failed_allocation_of_the_arena),
     };
 

@@ -53,12 +53,10 @@ static void open_scene(struct scene *scene, struct fixture *fixture,
 static struct lq_array obstacles(struct scene *scene)
 {
     struct lq_arena *const arena = scene->live.arena;
-    const struct lq_matcher matcher = fake_matcher(arena);
     struct lq_replace_query query = scene->query;
     struct lq_policies policies;
 
-    assert_int_equal(lq_policies_init(&policies, &scene->live, &matcher, arena),
-                     LQ_OK);
+    assert_int_equal(lq_policies_init(&policies, &scene->live, arena), LQ_OK);
     query.live = &scene->live;
     query.before = &policies;
     query.after = &policies;
