@@ -1,6 +1,7 @@
 #include "compare/answer.h"
 
 #include "base/text.h"
+#include "model/arguments.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -232,22 +233,22 @@ static bool met_barrier(const struct lq_answer *answer)
 static const char *type_of(const char *name)
 {
     static const struct {
-        const char *name;
+        const char *names;
         const char *type;
     } types[] = {
-        {"longstr", "string"},        {"binary", "string"},
-        {"bool", "boolean"},          {"byte", "integer"},
-        {"unsignedbyte", "integer"},  {"short", "integer"},
-        {"unsignedshort", "integer"}, {"signedint", "integer"},
-        {"unsignedint", "integer"},   {"long", "integer"},
-        {"unsignedlong", "integer"},  {"timestamp", "integer"},
-        {"float", "number"},          {"double", "number"},
-        {"decimal", "number"},        {"array", "list"},
-        {"table", "table"},           {"void", "null"},
+        {"longstr, binary", "string"},
+        {"bool", "boolean"},
+        {"byte, unsignedbyte, short, unsignedshort, signedint, unsignedint, "
+         "long, unsignedlong, timestamp",
+         "integer"},
+        {"float, double, decimal", "number"},
+        {"array", "list"},
+        {"table", "table"},
+        {"void", "null"},
     };
 
-    for (size_t i = 0; name && i < sizeof(types) / sizeof(types[0]); ++i) {
-        if (lq_str_equal(types[i].name, name)) {
+    for (size_t i = 0; name && i < LQ_COUNT_OF(types); ++i) {
+        if (lq_is_listed(types[i].names, name)) {
             return types[i].type;
         }
     }

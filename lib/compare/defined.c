@@ -264,13 +264,6 @@ void lq_diff_undefined(const struct lq_topology *plan,
     }
 }
 
-void lq_diff_unplanned(const struct lq_topology *plan,
-                       const struct lq_live *live, struct lq_arena *arena,
-                       struct lq_diff *diff)
-{
-    lq_diff_undefined(plan, live, false, arena, diff);
-}
-
 /* Whether a queue has its type from the files' default, and is not classic. */
 static bool depends_on_default(const struct lq_topology *plan)
 {

@@ -15,19 +15,12 @@ void lq_diff_defined_policies(const struct lq_topology *plan,
  * define, and adds, by name, all else that the plan lacks. Exclusive and
  * server-named queues, system objects and what the plan has as `spared` are
  * left out. With `policies_only`, the caller knows that there are no further
- * exchanges, queues and bindings.
+ * exchanges, queues and bindings. For a plan of entries alone, what it adds
+ * are notes.
  */
 void lq_diff_undefined(const struct lq_topology *plan,
                        const struct lq_live *live, bool policies_only,
                        struct lq_arena *arena, struct lq_diff *diff);
-
-/*
- * For a plan of entries alone: adds a note for each object that is neither
- * planned nor found yet, and leaves out the same.
- */
-void lq_diff_unplanned(const struct lq_topology *plan,
-                       const struct lq_live *live, struct lq_arena *arena,
-                       struct lq_diff *diff);
 
 /*
  * Adds a note if the files give the virtual host another default queue type

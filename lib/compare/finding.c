@@ -10,7 +10,7 @@ struct finding_row {
     const char *code;
     enum lilyq_finding kind;
     enum lq_remedy remedy;
-    const char *advice; /* NULL: it depends, see advisers */
+    const char *advice; /* NULL: see lq_finding_advice() */
 };
 
 #define PRUNE "run 'lilyq prune'"
@@ -19,50 +19,9 @@ struct finding_row {
 #define PRUNE_GONE                                                             \
     "run 'lilyq prune --against FILE' with the file that had the entry"
 
-static const char *advise_on_gone(const struct lq_finding *finding)
-{
-    switch (finding->role) {
-    case LQ_ROLE_MAIN:
-        return "add the file that has this entry; or stop the publishers, let "
-               "the consumers empty the main queue and the retry buckets, "
-               "then " PRUNE_GONE;
-    case LQ_ROLE_RETRY:
-        return "messages in the bucket still go to the main exchange: add the "
-               "file that has this entry; or, once the bucket is "
-               "empty, " PRUNE_GONE;
-    case LQ_ROLE_DEAD_LETTER:
-        break;
-    }
-    return "add the file that has this entry; or replay, export or discard the "
-           "messages with 'lilyq dlq', then " PRUNE_GONE;
-}
-
-static const char *advise_on_gone_binding(const struct lq_finding *finding)
-{
-    switch (finding->role) {
-    case LQ_ROLE_MAIN:
-        return "messages with this routing key still reach the queue: add the "
-               "file that has this entry, or unbind the queue once nothing "
-               "publishes with the key";
-    case LQ_ROLE_RETRY:
-        return "add the file that has this entry, or keep the binding until "
-               "the bucket is deleted: running consumers need it for retries";
-    case LQ_ROLE_DEAD_LETTER:
-        break;
-    }
-    return "add the file that has this entry, or keep the binding until the "
-           "dead-letter queue is deleted: the main queue needs it for "
-           "dead-lettering";
-}
-
 #define V1_LEFT "once no release that uses topology v1 runs, "
-
-static const char *advise_on_v1(const struct lq_finding *finding)
-{
-    return finding->role == LQ_ROLE_RETRY ? V1_LEFT PRUNE
-                                          : V1_LEFT
-               "run 'lilyq prune --move-letters', which keeps the messages";
-}
+#define V1_MOVE                                                                \
+    V1_LEFT "run 'lilyq prune --move-letters', which keeps the messages"
 
 /* What shows more than AMQP and exported definitions. */
 #define API "the management API ('--management-url')"
@@ -91,23 +50,6 @@ static const char *advise_on_unseen_policy(const struct lq_finding *finding)
                : UNSEEN;
 }
 
-/* For a queue that soon refuses messages. */
-static const char *advise_on_full(const struct lq_finding *finding)
-{
-    switch (finding->role) {
-    case LQ_ROLE_MAIN:
-        return "a full main queue rejects publishes and may lose returning "
-               "retries: check the consumers";
-    case LQ_ROLE_RETRY:
-        return "a full retry bucket stops the consumer at the next failed "
-               "message: find out why so many fail";
-    case LQ_ROLE_DEAD_LETTER:
-        break;
-    }
-    return "a full dead-letter queue stops the consumer at the next final "
-           "failure: replay, export or discard messages with 'lilyq dlq'";
-}
-
 #define WANTED                                                                 \
     "apply ends with exit status 4 and writes nothing until the owner has "    \
     "declared the external resource"
@@ -125,51 +67,6 @@ static const char *advise_on_full(const struct lq_finding *finding)
 #define CHANGED                                                                \
     "apply ends with a conflict, exit status 4, and writes nothing: keep the " \
     "old value, or replace the queue with " REPLACE
-
-static const char *advice_of_orphaned_exchange(enum lq_role role)
-{
-    switch (role) {
-    case LQ_ROLE_MAIN:
-        return "the exchange still routes messages to the queues bound to it; "
-               "once nothing publishes there, " PRUNE;
-    case LQ_ROLE_RETRY:
-        return "consumers of the old plan still publish retries to the "
-               "exchange; once they are gone, " PRUNE
-               ", unless another file has the exchange";
-    case LQ_ROLE_DEAD_LETTER:
-        break;
-    }
-    return "queues of the old plan still dead-letter to the exchange; once "
-           "they are gone, " PRUNE ", unless another file has the exchange";
-}
-
-static const char *advice_of_orphaned_queue(enum lq_role role)
-{
-    switch (role) {
-    case LQ_ROLE_MAIN:
-        return "the queue stays bound, and still fills; stop the publishers, "
-               "let the consumers empty the queue and its retry buckets, "
-               "then " PRUNE;
-    case LQ_ROLE_RETRY:
-        return "messages in the bucket still return when their delay is over; "
-               "once no consumer of the old plan runs, " PRUNE;
-    case LQ_ROLE_DEAD_LETTER:
-        break;
-    }
-    return "the dead-letter queue keeps its messages: empty it with 'lilyq "
-           "dlq', then " PRUNE;
-}
-
-static const char *advise_on_orphan(const struct lq_finding *finding)
-{
-    if (finding->code == LQ_QUEUE_ORPHANED) {
-        return advice_of_orphaned_queue(finding->role);
-    }
-    return lq_finding_is_of_gone(finding)
-               ? "add the file that has this exchange, or prune it with its "
-                 "queues"
-               : advice_of_orphaned_exchange(finding->role);
-}
 
 #define UNDEFINED                                                              \
     "add to the definitions file, or delete with 'lilyq prune --owns-vhost'"
@@ -454,18 +351,50 @@ static const struct finding_row rows[] = {
          "ask the broker's operator if the value does not suit the queue"},
 };
 
-/* The advice that depends on the role of a resource. */
-static const char *(*const advisers[LQ_FINDING_CODE_COUNT])(
-    const struct lq_finding *finding) = {
-    [LQ_EXCHANGE_ORPHANED] = advise_on_orphan,
-    [LQ_QUEUE_ORPHANED] = advise_on_orphan,
-    [LQ_QUEUE_OF_GONE_ENTRY] = advise_on_gone,
-    [LQ_BINDING_OF_GONE_ENTRY] = advise_on_gone_binding,
-    [LQ_QUEUE_OF_V1] = advise_on_v1,
-    [LQ_QUEUE_NEAR_BOUND] = advise_on_full,
-    [LQ_OWN_POLICY_NOT_SEEN] = advise_on_unseen_policy,
-    [LQ_EXCHANGE_SHADOWED] = lq_shadow_advice,
-    [LQ_QUEUE_SHADOWED] = lq_shadow_advice,
+/* The advice that depends on the role of a resource: main, retry, DLQ. */
+static const char *const role_advice[LQ_FINDING_CODE_COUNT][3] = {
+    [LQ_EXCHANGE_ORPHANED] =
+        {"the exchange still routes messages to the queues bound to it; "
+         "once nothing publishes there, " PRUNE,
+         "consumers of the old plan still publish retries to the "
+         "exchange; once they are gone, " PRUNE
+         ", unless another file has the exchange",
+         "queues of the old plan still dead-letter to the exchange; once "
+         "they are gone, " PRUNE ", unless another file has the exchange"},
+    [LQ_QUEUE_ORPHANED] =
+        {"the queue stays bound, and still fills; stop the publishers, "
+         "let the consumers empty the queue and its retry buckets, "
+         "then " PRUNE,
+         "messages in the bucket still return when their delay is over; "
+         "once no consumer of the old plan runs, " PRUNE,
+         "the dead-letter queue keeps its messages: empty it with 'lilyq "
+         "dlq', then " PRUNE},
+    [LQ_QUEUE_OF_GONE_ENTRY] =
+        {"add the file that has this entry; or stop the publishers, let "
+         "the consumers empty the main queue and the retry buckets, "
+         "then " PRUNE_GONE,
+         "messages in the bucket still go to the main exchange: add the "
+         "file that has this entry; or, once the bucket is "
+         "empty, " PRUNE_GONE,
+         "add the file that has this entry; or replay, export or discard the "
+         "messages with 'lilyq dlq', then " PRUNE_GONE},
+    [LQ_BINDING_OF_GONE_ENTRY] =
+        {"messages with this routing key still reach the queue: add the "
+         "file that has this entry, or unbind the queue once nothing "
+         "publishes with the key",
+         "add the file that has this entry, or keep the binding until "
+         "the bucket is deleted: running consumers need it for retries",
+         "add the file that has this entry, or keep the binding until the "
+         "dead-letter queue is deleted: the main queue needs it for "
+         "dead-lettering"},
+    [LQ_QUEUE_NEAR_BOUND] =
+        {"a full main queue rejects publishes and may lose returning "
+         "retries: check the consumers",
+         "a full retry bucket stops the consumer at the next failed "
+         "message: find out why so many fail",
+         "a full dead-letter queue stops the consumer at the next final "
+         "failure: replay, export or discard messages with 'lilyq dlq'"},
+    [LQ_QUEUE_OF_V1] = {V1_MOVE, V1_LEFT PRUNE, V1_MOVE},
 };
 
 struct lq_finding lq_about_exchange(const struct lq_exchange *exchange)
@@ -643,7 +572,20 @@ const char *lq_finding_advice(const struct lq_finding *finding)
     if (defined_advice[finding->code] && lq_finding_is_outside_v2(finding)) {
         return defined_advice[finding->code];
     }
-    return row->advice ? row->advice : advisers[finding->code](finding);
+    if (finding->code == LQ_EXCHANGE_ORPHANED &&
+        lq_finding_is_of_gone(finding)) {
+        return "add the file that has this exchange, or prune it with its "
+               "queues";
+    }
+    if (finding->code == LQ_OWN_POLICY_NOT_SEEN) {
+        return advise_on_unseen_policy(finding);
+    }
+    if (finding->code == LQ_EXCHANGE_SHADOWED ||
+        finding->code == LQ_QUEUE_SHADOWED) {
+        return lq_shadow_advice(finding);
+    }
+    return row->advice ? row->advice
+                       : role_advice[finding->code][finding->role];
 }
 
 const struct lq_finding *lq_diff_at(const struct lq_diff *diff, size_t index)

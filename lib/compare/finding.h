@@ -107,7 +107,7 @@ enum lq_finding_code {
     LQ_QUEUE_UNDEFINED,
     LQ_BINDING_UNDEFINED,
     LQ_POLICY_UNDEFINED,
-    /* the same as notes, beside entries alone: lq_diff_unplanned() */
+    /* the same as notes, beside entries alone: lq_diff_undefined() */
     LQ_EXCHANGE_UNPLANNED,
     LQ_QUEUE_UNPLANNED,
     LQ_BINDING_UNPLANNED,

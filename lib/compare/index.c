@@ -4,12 +4,7 @@
 
 static void add(struct lq_map *map, const char *id, struct lq_indexed object)
 {
-    struct lq_indexed *const copy = lq_alloc(map->arena, sizeof(*copy));
-
-    if (copy) {
-        *copy = object;
-        (void)lq_map_keep(map, id, copy);
-    }
+    (void)lq_map_keep(map, id, lq_clone(map->arena, &object, sizeof(object)));
 }
 
 struct lq_plan_index lq_plan_index_of(const struct lq_topology *plan,

@@ -1,5 +1,6 @@
 #include "compare/compare.h"
 
+#include "base/bytes.h"
 #include "base/text.h"
 #include "live/planned.h"
 #include "policy/own_policies.h"
@@ -93,7 +94,7 @@ static const struct key keys[] = {
     {"consumer-timeout", is_too_short_for_work, NEVER},
 };
 
-#define KEY_COUNT (sizeof(keys) / sizeof(keys[0]))
+#define KEY_COUNT LQ_COUNT_OF(keys)
 
 /* Whether a key is one of these, or never shadows anything. */
 static bool is_known(const char *key)
@@ -121,16 +122,15 @@ static bool is_known(const char *key)
         "stream-filter-size-bytes",
         "stream-max-segment-size-bytes",
         "target-group-size",
+        NULL,
     };
-    bool known = false;
 
-    for (size_t i = 0; i < KEY_COUNT && !known; ++i) {
-        known = lq_str_equal(keys[i].name, key);
+    for (size_t i = 0; i < KEY_COUNT; ++i) {
+        if (lq_str_equal(keys[i].name, key)) {
+            return true;
+        }
     }
-    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]) && !known; ++i) {
-        known = lq_str_equal(others[i], key);
-    }
-    return known;
+    return lq_bytes_among(lq_bytes_of(key), others);
 }
 
 /* What a key does to a queue, without and with advice. */
@@ -247,7 +247,7 @@ static const struct effect_words *words_of(const struct lq_finding *finding)
         WORDS("the value in force is not as planned", KEEP_OFF);
     const struct effect_words *found = &other;
 
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(rows); ++i) {
         if (lq_str_equal_or_null(rows[i].key, finding->field) &&
             (finding->removes || !rows[i].removes)) {
             found = &rows[i].words[finding->role];

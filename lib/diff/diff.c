@@ -47,7 +47,7 @@ static enum lq_status compare_live(struct vhost_diff *job)
         status = lq_diff_all(job->whole, live, own, arena, &job->drift.diff);
     }
     if (status == LQ_OK && job->request->owns_vhost && !job->whole->entries) {
-        lq_diff_unplanned(job->whole, live, arena, &job->drift.diff);
+        lq_diff_undefined(job->whole, live, false, arena, &job->drift.diff);
         status = lq_diff_order(job->whole, arena, &job->drift.diff);
     }
     return status;

@@ -53,14 +53,11 @@ static void route(struct part_search *search, const char *exchange,
     }
     for (size_t i = 0; i < routing.count; ++i) {
         const char *const name = routing.items[i].queue->name;
-        struct part_arrival *const slot =
-            lq_array_push(&search->arrivals, search->arena);
+        const struct part_arrival arrival = {
+            lq_graph_node(&search->graph, name), key};
 
         add(&search->part->queues, name);
-        if (slot) {
-            *slot =
-                (struct part_arrival){lq_graph_node(&search->graph, name), key};
-        }
+        lq_array_add(&search->arrivals, &arrival, search->arena);
     }
 }
 

@@ -82,7 +82,6 @@ static struct lq_bytes settle_headers(struct lq_bytes table, size_t count,
     uint8_t *const bytes = lq_alloc(arena, table.length);
     const size_t kept = headers && bytes ? sort_headers(table, headers) : 0;
     uint8_t *end = NULL;
-    size_t length = 0;
 
     if (kept == 0) {
         return (struct lq_bytes){NULL, 0};
@@ -91,10 +90,9 @@ static struct lq_bytes settle_headers(struct lq_bytes table, size_t count,
     for (size_t i = 0; i < kept; ++i) {
         end = lq_put_bytes(end, headers[i].field.whole);
     }
-    length = (size_t)(end - bytes);
-    (void)lq_put_u32(bytes, (uint32_t)length - 4);
-    sign_integers(bytes, length);
-    return (struct lq_bytes){bytes, length};
+    table = lq_close_table(bytes, end);
+    sign_integers(bytes, table.length);
+    return table;
 }
 
 /* An expiration without leading zeros, with its length in front of it. */

@@ -509,7 +509,7 @@ static uint8_t *copy_table(const struct framework *row,
             end = lq_put_bytes(end, field.whole);
         }
     }
-    (void)lq_put_u32(table, (uint32_t)(end - table) - 4);
+    (void)lq_close_table(table, end);
     return end;
 }
 

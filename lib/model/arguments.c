@@ -55,7 +55,7 @@ static unsigned type_bit(const char *type)
         unsigned bit;
     } types[] = {{"classic", CLASSIC}, {"quorum", QUORUM}, {"stream", STREAM}};
 
-    for (size_t i = 0; type && i < sizeof(types) / sizeof(types[0]); ++i) {
+    for (size_t i = 0; type && i < LQ_COUNT_OF(types); ++i) {
         if (lq_str_equal(type, types[i].name)) {
             return types[i].bit;
         }
@@ -67,7 +67,7 @@ bool lq_queue_knows(struct lq_version broker, const char *type, const char *key)
 {
     const unsigned types = type_bit(type);
 
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(rows); ++i) {
         if ((rows[i].types & types) && lq_str_equal(rows[i].key, key) &&
             lq_broker_may(broker, rows[i].needs)) {
             return true;
@@ -78,7 +78,7 @@ bool lq_queue_knows(struct lq_version broker, const char *type, const char *key)
 
 static bool is_known(struct lq_version broker, const char *key)
 {
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(rows); ++i) {
         if (lq_str_equal(rows[i].key, key) &&
             (rows[i].needs == LQ_DOES_ALWAYS ||
              lq_broker_does(broker, rows[i].needs))) {

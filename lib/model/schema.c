@@ -28,7 +28,7 @@ const struct lq_key lq_keys[] = {
 #include "model/keys.def"
 };
 
-const size_t lq_key_count = sizeof(lq_keys) / sizeof(lq_keys[0]);
+const size_t lq_key_count = LQ_COUNT_OF(lq_keys);
 
 const struct lq_key *lq_key_find(enum lq_section section, const char *name)
 {

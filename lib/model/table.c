@@ -1,5 +1,7 @@
 #include "model/table.h"
 
+#include "base/quantity.h"
+
 #include <string.h>
 
 #define NO_LENGTH SIZE_MAX
@@ -165,11 +167,6 @@ static bool is_odd(struct lq_bytes name)
     return name.length == 0;
 }
 
-static size_t greater(size_t a, size_t b)
-{
-    return a > b ? a : b;
-}
-
 void lq_nest_begin(struct lq_nest *nest, struct lq_bytes table)
 {
     nest->levels[0] = lq_fields_of(table, true);
@@ -225,8 +222,8 @@ static void note(const struct lq_field *field, bool nested,
         return;
     }
     ++out->fields;
-    out->longest_name = greater(out->longest_name, field->name.length);
-    out->longest_value = greater(out->longest_value, own_length(field));
+    out->longest_name = lq_max(out->longest_name, field->name.length);
+    out->longest_value = lq_max(out->longest_value, own_length(field));
     out->odd_name = out->odd_name || is_odd(field->name);
 }
 
@@ -248,7 +245,7 @@ bool lq_table_measure(struct lq_bytes table, struct lq_extent *out)
             note(&field, depth > 1, out);
         }
         depth = nest.depth;
-        out->depth = greater(out->depth, depth);
+        out->depth = lq_max(out->depth, depth);
     }
 }
 

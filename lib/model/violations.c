@@ -65,7 +65,7 @@ static const struct value_rule rules[] = {
 #include "model/values.def"
 };
 
-#define RULE_COUNT (sizeof(rules) / sizeof(*rules))
+#define RULE_COUNT LQ_COUNT_OF(rules)
 
 /* The object that is being checked. */
 struct validation {

@@ -2,6 +2,7 @@
 
 #include "base/map.h"
 #include "base/pattern.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "model/names.h"
 
@@ -182,11 +183,6 @@ static enum lq_status check_names(const struct lq_grants *grants,
     return LQ_OK;
 }
 
-static size_t larger(size_t a, size_t b)
-{
-    return a > b ? a : b;
-}
-
 static enum lq_status check_size(const struct lq_pattern *pattern,
                                  enum lilyq_role role, struct lq_diags *diags)
 {
@@ -318,9 +314,9 @@ static enum lq_status build_exact(const struct lq_topology *topology,
             find_pattern(&grants.names[i], diags->arena);
 
         out->patterns[i] = pattern.text;
-        worst.length = larger(worst.length, pattern.length);
+        worst.length = lq_max(worst.length, pattern.length);
         worst.compiled_bytes =
-            larger(worst.compiled_bytes, pattern.compiled_bytes);
+            lq_max(worst.compiled_bytes, pattern.compiled_bytes);
     }
     return status == LQ_OK ? check_size(&worst, role, diags) : status;
 }

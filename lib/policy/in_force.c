@@ -3,6 +3,7 @@
 #include "base/pattern_index.h"
 #include "base/text.h"
 #include "base/version.h"
+#include "model/arguments.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -44,33 +45,18 @@ enum lq_target lq_target_of_type(const char *type)
 /* The versions agree on these keys of a stream's policy. */
 static enum lq_match is_supported_by_streams(const char *key)
 {
-    static const struct {
-        const char *key;
-        enum lq_match supported;
-    } known[] = {
-        {"dead-letter-exchange", LQ_MATCH_NO},
-        {"dead-letter-routing-key", LQ_MATCH_NO},
-        {"delivery-limit", LQ_MATCH_NO},
-        {"expires", LQ_MATCH_NO},
-        {"ha-mode", LQ_MATCH_NO},
-        {"initial-cluster-size", LQ_MATCH_YES},
-        {"max-age", LQ_MATCH_YES},
-        {"max-length", LQ_MATCH_NO},
-        {"max-length-bytes", LQ_MATCH_YES},
-        {"message-ttl", LQ_MATCH_NO},
-        {"overflow", LQ_MATCH_NO},
-        {"queue-leader-locator", LQ_MATCH_YES},
-        {"queue-mode", LQ_MATCH_NO},
-        {"stream-filter-size-bytes", LQ_MATCH_YES},
-        {"stream-max-segment-size-bytes", LQ_MATCH_YES},
-    };
-
-    for (size_t i = 0; i < LQ_COUNT_OF(known); ++i) {
-        if (lq_str_equal(known[i].key, key)) {
-            return known[i].supported;
-        }
+    if (lq_is_listed("initial-cluster-size, max-age, max-length-bytes, "
+                     "queue-leader-locator, stream-filter-size-bytes, "
+                     "stream-max-segment-size-bytes",
+                     key)) {
+        return LQ_MATCH_YES;
     }
-    return LQ_MATCH_UNKNOWN;
+    return lq_is_listed("dead-letter-exchange, dead-letter-routing-key, "
+                        "delivery-limit, expires, ha-mode, max-length, "
+                        "message-ttl, overflow, queue-mode",
+                        key)
+               ? LQ_MATCH_NO
+               : LQ_MATCH_UNKNOWN;
 }
 
 static enum lq_match is_supported(const char *key, enum lq_target target,

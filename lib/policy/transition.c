@@ -79,10 +79,10 @@ static void add_missing(struct lq_live *to, const struct lq_live *from)
         }
     }
     for (size_t i = 0; i < from->bindings.count; ++i) {
-        struct lq_live_binding *const copy = lq_alloc(to->arena, sizeof(*copy));
+        struct lq_live_binding *const copy =
+            lq_clone(to->arena, lq_live_binding_at(from, i), sizeof(*copy));
 
         if (copy) {
-            *copy = *lq_live_binding_at(from, i);
             copy->next = NULL;
             lq_arena_note(to->arena, lq_live_add_binding(to, copy));
         }

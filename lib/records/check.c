@@ -336,7 +336,7 @@ static void keep_settings(json_t *body, const struct lq_record *vhost,
     static const char *const keys[] = {"description", "tags",
                                        "default_queue_type"};
 
-    for (size_t i = unused ? 1 : 0; i < sizeof(keys) / sizeof(*keys); ++i) {
+    for (size_t i = unused ? 1 : 0; i < LQ_COUNT_OF(keys); ++i) {
         json_t *const value = json_object_get(vhost->fields, keys[i]);
 
         if (value && !json_object_get(body, keys[i]) &&

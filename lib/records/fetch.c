@@ -43,8 +43,7 @@ enum lq_status lq_records_fetch(struct lq_management *api,
     const bool sees_all =
         lq_has_word(json_object_get(answer, "tags"), "administrator");
 
-    for (size_t i = 0;
-         sees_all && status == LQ_OK && i < sizeof(listed) / sizeof(*listed);
+    for (size_t i = 0; sees_all && status == LQ_OK && i < LQ_COUNT_OF(listed);
          ++i) {
         const struct lq_kind_row *const row = &lq_record_kinds[listed[i]];
 

@@ -2,6 +2,7 @@
 
 #include "records/kind.h"
 
+#include "base/bytes.h"
 #include "base/version.h"
 #include "json/scan.h"
 #include "json/stream.h"
@@ -194,17 +195,6 @@ static void add_parameter(struct record_reader *reader, json_t *element)
     }
 }
 
-static bool is_identity(const json_t *parameter)
-{
-    const char *const *name = identity;
-
-    while (*name &&
-           !lq_str_equal(*name, lq_json_get_text(parameter, "name", ""))) {
-        ++name;
-    }
-    return *name != NULL;
-}
-
 /* Reads an element of the list that has records of a kind. */
 static void add_element(struct record_reader *reader, enum lq_record_kind kind,
                         json_t *value)
@@ -219,7 +209,9 @@ static void add_element(struct record_reader *reader, enum lq_record_kind kind,
         add_user(reader, value);
     } else if (lq_str_equal(lq_record_kinds[kind].list, "parameters")) {
         add_parameter(reader, value);
-    } else if (kind != LQ_RECORD_GLOBAL_PARAMETER || !is_identity(value)) {
+    } else if (kind != LQ_RECORD_GLOBAL_PARAMETER ||
+               !lq_bytes_among(lq_bytes_of(lq_json_get_text(value, "name", "")),
+                               identity)) {
         add(reader, kind, value);
     }
 }
@@ -344,9 +336,7 @@ static void finish(const struct record_reader *reader)
         }
     }
     list->count = kept;
-    if (kept > 0) {
-        qsort(list->items, kept, list->item_size, by_id);
-    }
+    lq_array_sort(list, by_id);
     for (size_t i = 0; i < kept; ++i) {
         items[i]->index = i;
     }

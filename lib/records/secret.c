@@ -493,7 +493,7 @@ static enum lq_match same_secret(const struct secret_merge *merge,
         return a->password ? verify(a->password, b, merge->arena)
                            : verify(b->password, a, merge->arena);
     }
-    for (size_t i = 0; i < sizeof(known) / sizeof(*known); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(known); ++i) {
         if (known[i] && verify(known[i], a, merge->arena) == LQ_MATCH_YES &&
             verify(known[i], b, merge->arena) == LQ_MATCH_YES) {
             return LQ_MATCH_YES;
@@ -523,7 +523,7 @@ static void set_secret(struct secret_merge *merge,
                                  secret->algorithm};
     const char *const *const keys = lq_record_kinds[LQ_RECORD_USER].secrets;
 
-    for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(texts); ++i) {
         (void)json_object_del(merge->match.fields, keys[i]);
         if (texts[i]) {
             lq_set_member(merge->match.fields, keys[i],

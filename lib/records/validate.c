@@ -170,7 +170,7 @@ static void check_members(struct record_problems *problems, const char *of,
     struct lq_arena *const arena = problems->arena;
 
     for (const struct member_rule *rule = rules;
-         rule < rules + sizeof(rules) / sizeof(*rules); ++rule) {
+         rule < rules + LQ_COUNT_OF(rules); ++rule) {
         const char *list = lq_is_listed(rule->of, of) ? rule->members : NULL;
 
         while (list) {

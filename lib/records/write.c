@@ -55,7 +55,7 @@ static const char *reason_of(const json_t *body,
     reason = lq_refusal_line(
         reason + (lq_has_prefix(reason, "Validation failed\n\n") ? 19 : 0),
         arena);
-    for (size_t i = 0; value && i < sizeof(signs) / sizeof(*signs); ++i) {
+    for (size_t i = 0; value && i < LQ_COUNT_OF(signs); ++i) {
         quotes |= strstr(reason, signs[i]) &&
                   !json_equal(value, lq_without_secrets("value", value, arena));
     }
