@@ -41,30 +41,6 @@ bool lq_amqp_can_compare(const struct lq_request *request)
     return !type || !lq_str_equal(type, "stream");
 }
 
-static enum lq_status prepare(struct run *run)
-{
-    const struct lq_topology *const plan = run->plan;
-    struct lq_arena *const arena = run->stages->diags->arena;
-    const size_t exchanges = plan->exchange_count;
-
-    run->count = exchanges + plan->queue_count;
-    run->seen = lq_alloc_array(arena, run->count, sizeof(struct seen));
-    if (!run->seen) {
-        return LQ_NOMEM;
-    }
-    for (size_t i = 0; i < exchanges; ++i) {
-        run->seen[i] = (struct seen){
-            .request = {LQ_CHECK_EXCHANGE, {.exchange = &plan->exchanges[i]}},
-            .managed = plan->exchanges[i].ownership != LQ_EXTERNAL};
-    }
-    for (size_t i = 0; i < plan->queue_count; ++i) {
-        run->seen[exchanges + i] = (struct seen){
-            .request = {LQ_CHECK_QUEUE, {.queue = &plan->queues[i]}},
-            .managed = plan->queues[i].ownership != LQ_EXTERNAL};
-    }
-    return lq_stages_reserve(run->stages, run->count);
-}
-
 static void ask(struct run *run, struct seen *seen)
 {
     seen->asked = true;
@@ -339,18 +315,37 @@ enum lq_status lq_amqp_compare(struct lq_stages *stages,
                                enum lq_amqp_scope scope,
                                struct lq_amqp_diff *out)
 {
-    struct run run = {
-        .stages = stages, .plan = plan, .scope = scope, .out = out};
-    enum lq_status status = prepare(&run);
+    struct lq_arena *const arena = stages->diags->arena;
+    const size_t exchanges = plan->exchange_count;
+    struct run run = {.stages = stages,
+                      .plan = plan,
+                      .scope = scope,
+                      .count = exchanges + plan->queue_count,
+                      .missing_exchanges.arena = arena,
+                      .missing_queues.arena = arena,
+                      .out = out};
+    enum lq_status status = LQ_OK;
 
-    *out = (struct lq_amqp_diff){.diff = {.counts = {0}}};
-    lq_array_init(&out->denials, sizeof(struct lq_denial));
+    *out = (struct lq_amqp_diff){.denials.item_size = sizeof(struct lq_denial)};
+    run.seen = lq_alloc_array(arena, run.count, sizeof(struct seen));
+    if (!run.seen) {
+        return LQ_NOMEM;
+    }
+    for (size_t i = 0; i < exchanges; ++i) {
+        run.seen[i] = (struct seen){
+            .request = {LQ_CHECK_EXCHANGE, {.exchange = &plan->exchanges[i]}},
+            .managed = plan->exchanges[i].ownership != LQ_EXTERNAL};
+    }
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        run.seen[exchanges + i] = (struct seen){
+            .request = {LQ_CHECK_QUEUE, {.queue = &plan->queues[i]}},
+            .managed = plan->queues[i].ownership != LQ_EXTERNAL};
+    }
+    status = lq_stages_reserve(stages, run.count);
     if (status == LQ_OK) {
         status = ask_all(&run);
     }
     if (status != LQ_NOMEM) {
-        lq_map_init(&run.missing_exchanges, stages->diags->arena);
-        lq_map_init(&run.missing_queues, stages->diags->arena);
         for (size_t i = 0; i < run.count; ++i) {
             add_finding(&run, &run.seen[i]);
             add_denial(&run, &run.seen[i]);
@@ -359,7 +354,7 @@ enum lq_status lq_amqp_compare(struct lq_stages *stages,
             add_binding(&run, &plan->bindings[i]);
         }
     }
-    return lq_arena_status(stages->diags->arena, status);
+    return lq_arena_status(arena, status);
 }
 
 enum lq_status lq_amqp_diff(struct lq_stages *stages,

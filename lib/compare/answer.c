@@ -70,29 +70,16 @@ static struct lq_side read_side(const char *text, size_t length,
     return side;
 }
 
-/* Both sides, from what follows the field. */
-static void read_sides(const char *text, struct lq_arena *arena,
-                       struct lq_difference *out)
-{
-    static const char but[] = " but current is ";
-    const char *const split = find_last(text, but);
-
-    if (split) {
-        const char *const there = split + strlen(but);
-
-        out->planned = read_side(text, (size_t)(split - text), arena);
-        out->there = read_side(there, strlen(there), arena);
-    }
-}
-
 enum lq_status lq_difference_parse(const char *text, const char *name,
                                    struct lq_arena *arena,
                                    struct lq_difference *out)
 {
     static const char subject[] = "' for ";
     static const char received[] = "': received ";
+    static const char but[] = " but current is ";
     const char *at = text;
     const char *end = NULL;
+    const char *split = NULL;
 
     *out = (struct lq_difference){0};
     (void)skip(&at, "PRECONDITION_FAILED - ");
@@ -105,7 +92,13 @@ enum lq_status lq_difference_parse(const char *text, const char *name,
     /* the name must be known, since it may contain any text */
     if ((skip(&at, "queue '") || skip(&at, "exchange '")) && skip(&at, name) &&
         skip(&at, "' in vhost '") && (end = strstr(at, received))) {
-        read_sides(end + strlen(received), arena, out); /* else it ends early */
+        at = end + strlen(received);
+        split = find_last(at, but); /* NULL: the text ends early */
+    }
+    if (split) {
+        out->planned = read_side(at, (size_t)(split - at), arena);
+        at = split + strlen(but);
+        out->there = read_side(at, strlen(at), arena);
     }
     return lq_arena_status(arena, LQ_OK);
 }

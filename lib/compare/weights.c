@@ -12,23 +12,15 @@ static bool is_weighted(const struct lq_live *live, const char *source)
            lq_str_equal_or_null(exchange->type, "x-consistent-hash");
 }
 
-/* The ends of weighted bindings, as sets of lq_binding_ends_id(). */
-struct weighted_ends {
-    struct lq_map planned;
-    struct lq_map bound;
-};
-
+/* Collects the ends of weighted bindings, as sets of lq_binding_ends_id(). */
 static void collect_ends(const struct lq_topology *plan,
                          const struct lq_live *live, struct lq_arena *arena,
-                         struct weighted_ends *out)
+                         struct lq_map *planned, struct lq_map *bound)
 {
-    lq_map_init(&out->planned, arena);
-    lq_map_init(&out->bound, arena);
     for (size_t i = 0; i < plan->binding_count; ++i) {
         if (is_weighted(live, plan->bindings[i].source)) {
-            (void)lq_map_keep(&out->planned,
-                              lq_binding_ends_id(&plan->bindings[i], arena),
-                              out);
+            (void)lq_map_keep(
+                planned, lq_binding_ends_id(&plan->bindings[i], arena), plan);
         }
     }
     for (size_t i = 0; i < live->bindings.count; ++i) {
@@ -38,8 +30,7 @@ static void collect_ends(const struct lq_topology *plan,
                                         .to_exchange = at->to_exchange};
 
         if (is_weighted(live, at->source)) {
-            (void)lq_map_keep(&out->bound, lq_binding_ends_id(&ends, arena),
-                              out);
+            (void)lq_map_keep(bound, lq_binding_ends_id(&ends, arena), live);
         }
     }
 }
@@ -49,7 +40,8 @@ void lq_diff_mark_reweighted(const struct lq_topology *plan,
                              struct lq_diff *diff)
 {
     struct lq_finding *const findings = diff->findings.items;
-    struct weighted_ends ends;
+    struct lq_map planned = {.arena = arena};
+    struct lq_map bound = {.arena = arena};
     bool collected = false;
 
     for (size_t i = 0; i < diff->findings.count; ++i) {
@@ -61,11 +53,11 @@ void lq_diff_mark_reweighted(const struct lq_topology *plan,
             continue;
         }
         if (!collected) {
-            collect_ends(plan, live, arena, &ends);
+            collect_ends(plan, live, arena, &planned, &bound);
             collected = true;
         }
         findings[i].reweights =
-            lq_map_get(kind == LILYQ_MISSING ? &ends.bound : &ends.planned,
+            lq_map_get(kind == LILYQ_MISSING ? &bound : &planned,
                        lq_binding_ends_id(binding, arena)) != NULL;
     }
 }

@@ -168,20 +168,6 @@ static void route_node(const struct lq_queue_graph *graph,
     }
 }
 
-static void link_incoming(const struct lq_queue_graph *graph)
-{
-    for (size_t i = 0; i < graph->count; ++i) {
-        graph->nodes[i].in = NULL;
-    }
-    for (size_t i = graph->count; i-- > 0;) {
-        for (struct lq_queue_edge *edge = graph->nodes[i].out; edge;
-             edge = edge->next_out) {
-            edge->next_in = edge->to->in;
-            edge->to->in = edge;
-        }
-    }
-}
-
 /*
  * Routes the dead letters of every queue, or `again` of the queues that keep
  * the keys of dead letters that the first pass found to arrive there.
@@ -198,7 +184,16 @@ static void route_all(const struct lq_queue_graph *graph, bool again)
             route_node(graph, node, &scratch);
         }
     }
-    link_incoming(graph);
+    for (size_t i = 0; i < graph->count; ++i) {
+        graph->nodes[i].in = NULL;
+    }
+    for (size_t i = graph->count; i-- > 0;) {
+        for (struct lq_queue_edge *edge = graph->nodes[i].out; edge;
+             edge = edge->next_out) {
+            edge->next_in = edge->to->in;
+            edge->to->in = edge;
+        }
+    }
 }
 
 enum lq_status lq_queue_graph_build(const struct lq_live *live,

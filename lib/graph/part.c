@@ -206,7 +206,6 @@ static void add_policies(const struct part_search *search)
         }
     }
     if (lq_policies_init(&chosen, &live, arena) != LQ_OK) {
-        lq_arena_note(arena, LQ_NOMEM);
         return;
     }
     for (size_t i = 0; i < whole->exchange_count; ++i) {
@@ -220,36 +219,13 @@ static void add_policies(const struct part_search *search)
     }
 }
 
-static void search_part(struct part_search *search, const char *const *names)
-{
-    struct lq_map named;
-    size_t size = 0;
-
-    lq_map_init(&named, search->arena);
-    for (; *names; ++names) {
-        add(&named, *names);
-        if (lq_live_exchange(&search->live, *names)) {
-            add(&search->part->exchanges, *names);
-        }
-    }
-    add_named(search, &named);
-    while (size != size_of(search->part)) {
-        size = size_of(search->part);
-        add_alternates(search);
-        follow_arrivals(search);
-        add_entries(search);
-        add_sources(search);
-        if (search->whole->policy_count > 0) {
-            add_policies(search);
-        }
-    }
-}
-
 enum lq_status lq_part_find(const struct lq_topology *whole,
                             const char *const *names, struct lq_arena *arena,
                             struct lq_topology_part *out)
 {
     struct part_search search = {.whole = whole, .arena = arena, .part = out};
+    struct lq_map named = {.arena = arena};
+    size_t size = 0;
     enum lq_status status = lq_live_of(whole, arena, &search.live);
 
     lq_map_init(&out->exchanges, arena);
@@ -262,8 +238,25 @@ enum lq_status lq_part_find(const struct lq_topology *whole,
             lq_worse(lq_policies_init(&search.policies, &search.live, arena),
                      lq_queue_graph_build(&search.live, arena, &search.graph));
     }
-    if (status == LQ_OK) {
-        search_part(&search, names);
+    if (status != LQ_OK) {
+        return status;
+    }
+    for (; *names; ++names) {
+        add(&named, *names);
+        if (lq_live_exchange(&search.live, *names)) {
+            add(&out->exchanges, *names);
+        }
+    }
+    add_named(&search, &named);
+    while (size != size_of(out)) {
+        size = size_of(out);
+        add_alternates(&search);
+        follow_arrivals(&search);
+        add_entries(&search);
+        add_sources(&search);
+        if (whole->policy_count > 0) {
+            add_policies(&search);
+        }
     }
     return lq_arena_status(arena, status);
 }

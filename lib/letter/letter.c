@@ -93,22 +93,6 @@ static bool time_of_event(struct lq_bytes id, int64_t *out)
     return (uint64_t)*out / 1000 <= LAST_SECOND;
 }
 
-/* What tells the age where x-death does not. */
-static void find_age(struct lq_letter *letter)
-{
-    const struct lq_bytes stamp = letter->properties.parts[LQ_TIMESTAMP];
-
-    if (letter->age_source != LQ_AGE_UNKNOWN) {
-        return;
-    }
-    if (stamp.length > 0 &&
-        millis_of(lq_big_endian(stamp), &letter->died_millis)) {
-        letter->age_source = LQ_AGE_TIMESTAMP;
-    } else if (time_of_event(letter->event_id, &letter->died_millis)) {
-        letter->age_source = LQ_AGE_EVENT_ID;
-    }
-}
-
 /* Completes what the main queue's x-death entry does not tell. */
 static void apply_origin(struct lq_letter *letter, const char *main_queue)
 {
@@ -137,6 +121,7 @@ static void apply_origin(struct lq_letter *letter, const char *main_queue)
 void lq_letter_read(const struct lq_message *message, const char *main_queue,
                     struct lq_letter *out)
 {
+    const struct lq_bytes *const stamp = &out->properties.parts[LQ_TIMESTAMP];
     struct lq_bytes headers = {NULL, 0};
     struct lq_extent extent;
 
@@ -160,5 +145,14 @@ void lq_letter_read(const struct lq_message *message, const char *main_queue,
     lq_origin_read(headers, message->exchange, &out->origin);
     take_deaths(out, headers, main_queue);
     apply_origin(out, main_queue);
-    find_age(out);
+    if (out->age_source != LQ_AGE_UNKNOWN) {
+        return;
+    }
+    /* what tells the age where x-death does not */
+    if (stamp->length > 0 &&
+        millis_of(lq_big_endian(*stamp), &out->died_millis)) {
+        out->age_source = LQ_AGE_TIMESTAMP;
+    } else if (time_of_event(out->event_id, &out->died_millis)) {
+        out->age_source = LQ_AGE_EVENT_ID;
+    }
 }

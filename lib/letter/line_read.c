@@ -172,17 +172,6 @@ static bool begin_list(struct building *building, json_t *node, bool named)
     return true;
 }
 
-static void end_list(struct building *building)
-{
-    const size_t start = building->levels[--building->depth].start;
-    const size_t length = building->bytes.length - start;
-
-    if (!building->bytes.failed) {
-        (void)lq_put_u32((uint8_t *)building->bytes.bytes + start - 4,
-                         (uint32_t)length);
-    }
-}
-
 static bool put_value(struct building *building, const struct lq_field_row *row,
                       json_t *value)
 {
@@ -257,7 +246,12 @@ static bool take_table(struct building *building, json_t *node,
         json_t *const field = json_array_get(list, index);
 
         if (!field) {
-            end_list(building);
+            const size_t start = building->levels[--building->depth].start;
+
+            if (!building->bytes.failed) {
+                (void)lq_put_u32((uint8_t *)building->bytes.bytes + start - 4,
+                                 (uint32_t)(building->bytes.length - start));
+            }
             continue;
         }
         if (!put_field(building, field, building->levels[level].named)) {

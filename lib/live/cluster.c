@@ -43,23 +43,6 @@ struct cluster_reader {
 typedef void queue_fn(struct cluster_reader *reader, const json_t *queue,
                       struct lq_members *members);
 
-static void note_node(struct cluster_reader *reader, const json_t *node)
-{
-    struct lq_cluster *const cluster = reader->cluster;
-    const char *const name = lq_json_get_text(node, "name", "");
-    const bool stopped = json_is_false(json_object_get(node, "running"));
-
-    cluster->only =
-        cluster->nodes == 1 ? lq_shown(reader->diags->arena, name) : NULL;
-    if (stopped || json_is_true(json_object_get(node, "being_drained"))) {
-        cluster->down = lq_shown(reader->diags->arena, name);
-        cluster->drained = stopped ? cluster->drained : cluster->down;
-        (void)lq_map_keep(&reader->down, name, reader);
-    } else {
-        ++cluster->running;
-    }
-}
-
 static enum lq_status read_nodes(struct cluster_reader *reader)
 {
     struct lq_cluster *const cluster = reader->cluster;
@@ -76,7 +59,19 @@ static enum lq_status read_nodes(struct cluster_reader *reader)
     }
     cluster->nodes = json_array_size(list);
     for (size_t i = 0; i < cluster->nodes; ++i) {
-        note_node(reader, json_array_get(list, i));
+        const json_t *const node = json_array_get(list, i);
+        const char *const name = lq_json_get_text(node, "name", "");
+        const bool stopped = json_is_false(json_object_get(node, "running"));
+
+        cluster->only =
+            cluster->nodes == 1 ? lq_shown(reader->diags->arena, name) : NULL;
+        if (stopped || json_is_true(json_object_get(node, "being_drained"))) {
+            cluster->down = lq_shown(reader->diags->arena, name);
+            cluster->drained = stopped ? cluster->drained : cluster->down;
+            (void)lq_map_keep(&reader->down, name, reader);
+        } else {
+            ++cluster->running;
+        }
     }
     if (status != LQ_OK || !(reader->query->partition || cluster->down)) {
         return status;
@@ -344,13 +339,12 @@ enum lq_status lq_cluster_read(struct lq_management *management,
     struct cluster_reader reader = {.management = management,
                                     .query = query,
                                     .diags = diags,
-                                    .cluster = out};
+                                    .cluster = out,
+                                    .down.arena = diags->arena,
+                                    .mirrors.arena = diags->arena};
     enum lq_status status = LQ_OK;
 
-    *out = (struct lq_cluster){.nodes = 0};
-    lq_map_init(&out->queues, diags->arena);
-    lq_map_init(&reader.mirrors, diags->arena);
-    lq_map_init(&reader.down, diags->arena);
+    *out = (struct lq_cluster){.queues.arena = diags->arena};
     status = read_nodes(&reader);
     if (status == LQ_OK && needs_queues(query, out)) {
         status = read_queues(&reader, MEMBERS_QUERY, take_members);

@@ -60,30 +60,6 @@ static void take_exchange_types(const json_t *list, struct lq_live *live)
     live->exchange_types = types;
 }
 
-static void take_default(const json_t *vhosts, struct lq_live *live)
-{
-    for (size_t i = 0; i < json_array_size(vhosts); ++i) {
-        const json_t *const vhost = json_array_get(vhosts, i);
-
-        if (lq_json_text_is(vhost, "name", live->vhost)) {
-            live->default_queue_type = lq_read_vhost_type(vhost, live->arena);
-        }
-    }
-}
-
-static void take_queue_types(const json_t *list, const struct lq_live *live)
-{
-    for (size_t i = 0; i < json_array_size(list); ++i) {
-        const json_t *const item = json_array_get(list, i);
-        struct lq_live_queue *const queue =
-            lq_live_queue(live, lq_json_get_text(item, "name", ""));
-
-        if (queue) {
-            queue->type = lq_json_get_text(item, "type", queue->type);
-        }
-    }
-}
-
 enum lq_status lq_live_ask_types(struct lq_management *management,
                                  const struct lq_topology *plan,
                                  struct lq_live *live)
@@ -102,7 +78,13 @@ enum lq_status lq_live_ask_types(struct lq_management *management,
     if (status == LQ_OK && needs_default(plan, live)) {
         status = lq_management_json(management, "vhosts?disable_stats=true",
                                     LQ_JSON_IF_OK, &vhosts);
-        take_default(vhosts, live);
+    }
+    for (size_t i = 0; i < json_array_size(vhosts); ++i) {
+        const json_t *const vhost = json_array_get(vhosts, i);
+
+        if (lq_json_text_is(vhost, "name", live->vhost)) {
+            live->default_queue_type = lq_read_vhost_type(vhost, live->arena);
+        }
     }
     if (status == LQ_OK && needs_queue_types(plan, live)) {
         status = lq_management_json(
@@ -111,7 +93,15 @@ enum lq_status lq_live_ask_types(struct lq_management *management,
                       "queues/%s?disable_stats=true&columns=name,type",
                       lq_url_encode(live->arena, live->vhost)),
             LQ_JSON_IF_OK, &queues);
-        take_queue_types(queues, live);
+    }
+    for (size_t i = 0; i < json_array_size(queues); ++i) {
+        const json_t *const item = json_array_get(queues, i);
+        struct lq_live_queue *const queue =
+            lq_live_queue(live, lq_json_get_text(item, "name", ""));
+
+        if (queue) {
+            queue->type = lq_json_get_text(item, "type", queue->type);
+        }
     }
     return lq_arena_status(live->arena, status);
 }

@@ -152,32 +152,6 @@ static bool ask_definitions(struct api *api)
     return true;
 }
 
-static void ask_lists(struct api *api, const struct lq_live_wants *wants)
-{
-    ask(api, &queues);
-    ask(api, &bindings);
-    if (wants->policies) {
-        try(api, &policies);
-    }
-    try(api, &overview);
-}
-
-/* Takes over the figures that are already known. */
-static void take_figures(struct lq_live *live, const struct lq_live *from)
-{
-    for (size_t i = 0; i < from->queues.count; ++i) {
-        const struct lq_live_queue *const known = lq_live_queue_at(from, i);
-        struct lq_live_queue *const queue = lq_live_queue(live, known->name);
-
-        if (queue && known->counted) {
-            queue->counted = true;
-            queue->messages = known->messages;
-            queue->consumers = known->consumers;
-            queue->bytes = known->bytes;
-        }
-    }
-}
-
 /*
  * Definitions leave out exclusive queues, and up to 4.0 what is bound to them,
  * which may well get messages of the plan: the lists have both.
@@ -192,7 +166,18 @@ static void ask_for_unlisted(struct api *api)
     api->live = &lists;
     ask(api, &queues);
     ask(api, &bindings);
-    take_figures(&lists, live);
+    /* takes over the figures that are already known */
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        const struct lq_live_queue *const known = lq_live_queue_at(live, i);
+        struct lq_live_queue *const queue = lq_live_queue(&lists, known->name);
+
+        if (queue && known->counted) {
+            queue->counted = true;
+            queue->messages = known->messages;
+            queue->consumers = known->consumers;
+            queue->bytes = known->bytes;
+        }
+    }
     live->queues = lists.queues;
     live->queue_index = lists.queue_index;
     live->bindings = lists.bindings;
@@ -330,7 +315,12 @@ static void ask_all(struct api *api, const struct lq_live_wants *wants)
     }
     whole = !wants->lists && ask_definitions(api);
     if (!whole) {
-        ask_lists(api, wants);
+        ask(api, &queues);
+        ask(api, &bindings);
+        if (wants->policies) {
+            try(api, &policies);
+        }
+        try(api, &overview);
     }
     lq_warn_old_broker(lq_version_of(api->live->version), api->diags);
     if (wants->policies &&

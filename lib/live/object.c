@@ -66,13 +66,6 @@ static struct lq_live_argument argument_of(const char *key, const json_t *value,
     return argument;
 }
 
-/* ["key", value] */
-static bool is_pair(const json_t *node)
-{
-    return json_array_size(node) == 2 &&
-           lq_json_as_text(json_array_get(node, 0));
-}
-
 /*
  * A table, or a list of pairs, which rabbitmqctl up to 4.0 makes of the
  * definitions of operator policies, and some writers of an empty table.
@@ -82,7 +75,10 @@ static bool is_table(const json_t *node)
     bool pairs = json_is_array(node);
 
     for (size_t i = 0; i < json_array_size(node) && pairs; ++i) {
-        pairs = is_pair(json_array_get(node, i));
+        const json_t *const pair = json_array_get(node, i); /* ["key", value] */
+
+        pairs = json_array_size(pair) == 2 &&
+                lq_json_as_text(json_array_get(pair, 0));
     }
     return pairs || json_is_object(node);
 }

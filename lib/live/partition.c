@@ -145,12 +145,9 @@ struct lq_partition
 lq_partition_judge(const struct lq_partition_evidence *evidence,
                    struct lq_arena *arena)
 {
-    struct sides sides = {.arena = arena};
+    const struct lq_array names = {.item_size = sizeof(const char *)};
+    struct sides sides = {arena, {.arena = arena}, names, names, names};
 
-    lq_map_init(&sides.known, arena);
-    lq_array_init(&sides.near, sizeof(const char *));
-    lq_array_init(&sides.split, sizeof(const char *));
-    lq_array_init(&sides.unreachable, sizeof(const char *));
     if (json_array_size(evidence->nodes) > 0) {
         add_listed(&sides, evidence);
     } else {

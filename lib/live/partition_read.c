@@ -41,34 +41,11 @@ static const json_t *get(struct gathering *gathering, const char *path)
                        gathering->diags->arena);
 }
 
-/* It has the nodes that run and can be reached, whatever Mnesia thinks. */
-static json_t *get_reachable(struct gathering *gathering)
-{
-    const json_t *const vhosts = get(gathering, VHOST_PATH);
-
-    return json_object_get(json_array_get(vhosts, 0), "cluster_state");
-}
-
-static void gather_for_monitor(struct gathering *gathering)
-{
-    struct lq_partition_evidence *const evidence = &gathering->evidence;
-    const json_t *nodes = NULL;
-
-    evidence->reachable = get_reachable(gathering);
-    if (!lq_partition_judge(evidence, gathering->diags->arena).split) {
-        return;
-    }
-    /* a node that has started between the two requests is not split off */
-    nodes = get(gathering, NODES_PATH);
-    evidence->nodes = nodes ? nodes : evidence->nodes;
-}
-
 static void gather_for_others(struct gathering *gathering, const char *vhost)
 {
     struct lq_partition_evidence *const evidence = &gathering->evidence;
     struct lq_arena *const arena = gathering->diags->arena;
 
-    evidence->reachable = get_reachable(gathering);
     if (json_object_size(evidence->reachable) == 1) {
         const json_t *const verdict = get(gathering, QUORUM_PATH);
 
@@ -97,10 +74,19 @@ enum lq_status lq_partition_read(struct lq_management *management,
         management, diags, {.nodes = query->nodes}, LQ_OK};
 
     *out = lq_partition_judge(&gathering.evidence, diags->arena);
+    if (out->state == LQ_CLUSTER_UNKNOWN || out->far) {
+        /* the nodes that run and can be reached, whatever Mnesia thinks */
+        gathering.evidence.reachable = json_object_get(
+            json_array_get(get(&gathering, VHOST_PATH), 0), "cluster_state");
+    }
     if (out->state == LQ_CLUSTER_UNKNOWN) {
         gather_for_others(&gathering, query->vhost);
-    } else if (out->far) {
-        gather_for_monitor(&gathering);
+    } else if (out->far &&
+               lq_partition_judge(&gathering.evidence, diags->arena).split) {
+        /* a node that has started between the two requests is not split off */
+        const json_t *const nodes = get(&gathering, NODES_PATH);
+
+        gathering.evidence.nodes = nodes ? nodes : query->nodes;
     }
     *out = lq_partition_judge(&gathering.evidence, diags->arena);
     return lq_arena_status(diags->arena, gathering.status);

@@ -324,26 +324,6 @@ static void add_queue(struct lq_live *live, const struct lq_queue *queue)
     }
 }
 
-static void add_binding(struct lq_live *live, const struct lq_binding *binding)
-{
-    struct lq_live_binding *const item = lq_alloc(live->arena, sizeof(*item));
-
-    if (item) {
-        *item = live_binding_of(binding, live->arena);
-        lq_arena_note(live->arena, lq_live_add_binding(live, item));
-    }
-}
-
-static void add_policy(struct lq_live *live, const struct lq_policy *policy)
-{
-    struct lq_live_policy *const item = lq_live_policy_of(policy, live->arena);
-
-    if (item) {
-        lq_arena_note(live->arena,
-                      lq_live_add_policy(live, &live->policies, item));
-    }
-}
-
 enum lq_status lq_live_of(const struct lq_topology *plan,
                           struct lq_arena *arena, struct lq_live *out)
 {
@@ -360,10 +340,22 @@ enum lq_status lq_live_of(const struct lq_topology *plan,
         add_queue(out, &plan->queues[i]);
     }
     for (size_t i = 0; i < plan->binding_count; ++i) {
-        add_binding(out, &plan->bindings[i]);
+        const struct lq_live_binding binding =
+            live_binding_of(&plan->bindings[i], arena);
+        struct lq_live_binding *const item =
+            lq_clone(arena, &binding, sizeof(binding));
+
+        if (item) {
+            lq_arena_note(arena, lq_live_add_binding(out, item));
+        }
     }
     for (size_t i = 0; i < plan->policy_count; ++i) {
-        add_policy(out, &plan->policies[i]);
+        struct lq_live_policy *const item =
+            lq_live_policy_of(&plan->policies[i], arena);
+
+        if (item) {
+            lq_arena_note(arena, lq_live_add_policy(out, &out->policies, item));
+        }
     }
     return lq_arena_status(arena, LQ_OK);
 }

@@ -131,24 +131,6 @@ static enum lq_status take_object(void *data,
     return lq_check_status(check);
 }
 
-static void fail_without_vhost(struct lq_live_reader *reader,
-                               const json_t *document)
-{
-    struct lq_arena *const arena = reader->intake.live->arena;
-    const char *const vhost = reader->intake.live->vhost;
-    const char *const other = reader->other;
-    const char *const instead =
-        other ? lq_format(arena,
-                          "is about others, such as '%s': choose one with "
-                          "'--vhost'",
-                          lq_shown(arena, other))
-              : "has none";
-
-    lq_check_fail(&reader->intake.check, document, NULL,
-                  lq_format(arena, "must have the virtual host '%s', but %s",
-                            vhost, instead));
-}
-
 /* The version of the broker, if the document has it. */
 static void read_version(struct lq_live_reader *reader, const json_t *document)
 {
@@ -196,20 +178,6 @@ static void end_list(struct lq_live_reader *reader, const struct part *part)
     }
 }
 
-/*
- * The virtual host that the export of a single one names, or NULL. Before 4.1,
- * only its policies and parameters do.
- */
-static const char *origin_of(const struct lq_live_reader *reader,
-                             const json_t *document)
-{
-    const bool by_policies = !reader->names_ours && !reader->lists_any &&
-                             lq_json_optional(document, "rabbit_version");
-
-    return lq_json_get_text(document, "original_vhost_name",
-                            by_policies ? reader->other : NULL);
-}
-
 static void end_definitions(struct lq_live_reader *reader,
                             const json_t *document)
 {
@@ -219,7 +187,13 @@ static void end_definitions(struct lq_live_reader *reader,
     const bool listed = reader->lists_any;
 
     expect_definitions(reader, document);
-    live->origin = origin_of(reader, document);
+    /* before 4.1, only policies and parameters name the vhost of an export */
+    live->origin =
+        lq_json_get_text(document, "original_vhost_name",
+                         !reader->names_ours && !listed &&
+                                 lq_json_optional(document, "rabbit_version")
+                             ? reader->other
+                             : NULL);
     if (!live->vhost) {
         live->vhost = live->origin ? live->origin : "/";
     }
@@ -242,7 +216,17 @@ static void end_definitions(struct lq_live_reader *reader,
     }
     if (listed ? !reader->lists_ours
                : !reader->has_ours && (vhosts || reader->other)) {
-        fail_without_vhost(reader, document);
+        const char *const instead =
+            reader->other ? lq_format(live->arena,
+                                      "is about others, such as '%s': choose "
+                                      "one with '--vhost'",
+                                      lq_shown(live->arena, reader->other))
+                          : "has none";
+
+        lq_check_fail(&reader->intake.check, document, NULL,
+                      lq_format(live->arena,
+                                "must have the virtual host '%s', but %s",
+                                live->vhost, instead));
     }
 }
 

@@ -90,21 +90,6 @@ lq_live_from_connection(const struct lilyq_connection *connection,
     return status;
 }
 
-/* Reads a file piece by piece. */
-static enum lq_status read_file(struct lq_live *live, const char *path,
-                                struct lq_diags *diags)
-{
-    struct lq_live_reader *const reader =
-        lq_live_open(live, LQ_DOCUMENT_DEFINITIONS, live->source, diags);
-    const struct lilyq_sink sink = lq_live_sink(reader);
-    enum lq_status status = LQ_NOMEM;
-
-    if (reader) {
-        status = lq_pass_file(path, LQ_FILE_MAX_BYTES, diags, &sink);
-    }
-    return status == LQ_OK ? lq_live_close(reader) : status;
-}
-
 enum lq_status
 lq_live_from_any_export(const struct lilyq_definitions *definitions,
                         struct lq_diags *diags, struct lq_live *out)
@@ -123,7 +108,16 @@ lq_live_from_any_export(const struct lilyq_definitions *definitions,
 
         status = lq_live_read(out, LQ_DOCUMENT_DEFINITIONS, &source, diags);
     } else if (status == LQ_OK) {
-        status = read_file(out, name, diags);
+        /* a file is read piece by piece */
+        struct lq_live_reader *const reader =
+            lq_live_open(out, LQ_DOCUMENT_DEFINITIONS, out->source, diags);
+        const struct lilyq_sink sink = lq_live_sink(reader);
+
+        status = reader ? lq_pass_file(name, LQ_FILE_MAX_BYTES, diags, &sink)
+                        : LQ_NOMEM;
+        if (status == LQ_OK) {
+            status = lq_live_close(reader);
+        }
     }
     out->vhost = out->origin ? out->origin : out->vhost;
     return status;

@@ -110,8 +110,7 @@ static struct lq_live_queue *find_quorum(const struct lq_live *live,
 {
     struct lq_live_queue *const queue = lq_live_queue(live, planned->name);
 
-    return queue && queue->type && lq_str_equal(queue->type, "quorum") ? queue
-                                                                       : NULL;
+    return queue && lq_str_equal_or_null(queue->type, "quorum") ? queue : NULL;
 }
 
 bool lq_live_has_quorum(const struct lq_live *live,
@@ -148,18 +147,6 @@ static enum lq_status ask_members(struct lq_management *management,
         }
     }
     return status;
-}
-
-static void warn_unknown(const char *first, size_t count,
-                         struct lq_diags *diags)
-{
-    lq_warning(diags, NULL,
-               "no statistics for quorum queue '%s'%s: unless the queue is new "
-               "or metrics are disabled, it has no leader; check with "
-               "'rabbitmq-queues quorum_status'",
-               first,
-               count > 1 ? lq_format(diags->arena, " and %zu more", count - 1)
-                         : "");
 }
 
 /*
@@ -202,7 +189,14 @@ enum lq_status lq_live_ask_leaders(struct lq_management *management,
         }
     }
     if (status == LQ_OK && unknown > 0) {
-        warn_unknown(first_unknown, unknown, diags);
+        lq_warning(
+            diags, NULL,
+            "no statistics for quorum queue '%s'%s: unless the queue is new "
+            "or metrics are disabled, it has no leader; check with "
+            "'rabbitmq-queues quorum_status'",
+            first_unknown,
+            unknown > 1 ? lq_format(diags->arena, " and %zu more", unknown - 1)
+                        : "");
     }
     return status;
 }

@@ -50,17 +50,14 @@ static const struct argument_row rows[] = {
 /* The bit of a type; all bits if it is unknown. */
 static unsigned type_bit(const char *type)
 {
-    static const struct {
-        const char *name;
-        unsigned bit;
-    } types[] = {{"classic", CLASSIC}, {"quorum", QUORUM}, {"stream", STREAM}};
-
-    for (size_t i = 0; type && i < LQ_COUNT_OF(types); ++i) {
-        if (lq_str_equal(type, types[i].name)) {
-            return types[i].bit;
-        }
+    if (lq_str_equal_or_null(type, "classic")) {
+        return CLASSIC;
     }
-    return CLASSIC | QUORUM | STREAM;
+    if (lq_str_equal_or_null(type, "quorum")) {
+        return QUORUM;
+    }
+    return lq_str_equal_or_null(type, "stream") ? STREAM
+                                                : CLASSIC | QUORUM | STREAM;
 }
 
 bool lq_queue_knows(struct lq_version broker, const char *type, const char *key)

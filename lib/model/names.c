@@ -74,12 +74,6 @@ static bool wraps_key(const char *text, size_t length, const char *prefix)
            !is_padded(text + skip, length - skip - 1);
 }
 
-static bool is_reference(const char *text, size_t length)
-{
-    return wraps_key(text, length, "${secret:") ||
-           wraps_key(text, length, "${file:");
-}
-
 enum lq_identity lq_identity_check(const char *text, size_t length)
 {
     if (length == 0) {
@@ -97,7 +91,10 @@ enum lq_identity lq_identity_check(const char *text, size_t length)
     if (has_control(text, length)) {
         return LQ_IDENTITY_CONTROL;
     }
-    return is_reference(text, length) ? LQ_IDENTITY_REFERENCE : LQ_IDENTITY_OK;
+    return wraps_key(text, length, "${secret:") ||
+                   wraps_key(text, length, "${file:")
+               ? LQ_IDENTITY_REFERENCE
+               : LQ_IDENTITY_OK;
 }
 
 const char *lq_identity_rule(enum lq_identity fault)

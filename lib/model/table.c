@@ -208,25 +208,6 @@ enum lq_nest_step lq_nest_next(struct lq_nest *nest, struct lq_field *out)
     return LQ_NEST_FIELD;
 }
 
-/* The bytes of a value itself, without the length in front of it. */
-static size_t own_length(const struct lq_field *field)
-{
-    return field->value.length - (strchr("SxAF", field->type) ? 4 : 0);
-}
-
-static void note(const struct lq_field *field, bool nested,
-                 struct lq_extent *out)
-{
-    if (nested) {
-        ++out->elements;
-        return;
-    }
-    ++out->fields;
-    out->longest_name = lq_max(out->longest_name, field->name.length);
-    out->longest_value = lq_max(out->longest_value, own_length(field));
-    out->odd_name = out->odd_name || is_odd(field->name);
-}
-
 bool lq_table_measure(struct lq_bytes table, struct lq_extent *out)
 {
     struct lq_nest nest;
@@ -241,8 +222,17 @@ bool lq_table_measure(struct lq_bytes table, struct lq_extent *out)
         if (step == LQ_NEST_OVER) {
             return !nest.bad;
         }
-        if (step == LQ_NEST_FIELD) {
-            note(&field, depth > 1, out);
+        if (step == LQ_NEST_FIELD && depth > 1) {
+            ++out->elements;
+        } else if (step == LQ_NEST_FIELD) {
+            /* the length in front of a value does not count */
+            const size_t length =
+                field.value.length - (strchr("SxAF", field.type) ? 4 : 0);
+
+            ++out->fields;
+            out->longest_name = lq_max(out->longest_name, field.name.length);
+            out->longest_value = lq_max(out->longest_value, length);
+            out->odd_name = out->odd_name || is_odd(field.name);
         }
         depth = nest.depth;
         out->depth = lq_max(out->depth, depth);

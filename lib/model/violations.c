@@ -81,10 +81,9 @@ static struct validation begin(struct lq_version broker, unsigned owner,
                                const struct lq_argument *arguments,
                                size_t count, struct lq_arena *arena)
 {
-    struct validation check = {broker, owner, arguments, count, arena, {0}};
-
-    lq_array_init(&check.violations, sizeof(struct lq_violation));
-    return check;
+    return (struct validation){
+        broker, owner, arguments,
+        count,  arena, {.item_size = sizeof(struct lq_violation)}};
 }
 
 static void add(struct validation *check, enum lq_violation_kind kind,
@@ -114,21 +113,6 @@ static const struct lq_argument *find(const struct validation *check,
     return lq_argument_find(check->arguments, check->count, key);
 }
 
-static const char *find_integer_fault(const struct value_rule *rule,
-                                      const struct lq_argument *value,
-                                      struct lq_arena *arena)
-{
-    if (value->type != LQ_INT64 && value->type != LQ_INT32) {
-        return "an integer";
-    }
-    if (value->number < rule->least) {
-        return lq_format(arena, "at least %" PRId64, rule->least);
-    }
-    return value->number > rule->most
-               ? lq_format(arena, "at most %" PRId64, rule->most)
-               : NULL;
-}
-
 /* Returns what a value must be, such as "at least 1"; NULL if it is that. */
 static const char *find_fault(const struct value_rule *rule,
                               const struct lq_argument *value,
@@ -154,7 +138,15 @@ static const char *find_fault(const struct value_rule *rule,
     case AN_INTEGER:
         break;
     }
-    return find_integer_fault(rule, value, arena);
+    if (value->type != LQ_INT64 && value->type != LQ_INT32) {
+        return "an integer";
+    }
+    if (value->number < rule->least) {
+        return lq_format(arena, "at least %" PRId64, rule->least);
+    }
+    return value->number > rule->most
+               ? lq_format(arena, "at most %" PRId64, rule->most)
+               : NULL;
 }
 
 /* What the rows of a key say about a value. */
@@ -201,17 +193,6 @@ static const char *quoted(const struct lq_argument *value,
     return lq_format(arena, "%" PRId64, value->number);
 }
 
-static void refuse_key(struct validation *check, const struct value_rule *rule)
-{
-    const struct lq_version_range range = lq_behaviour_range(rule->with);
-    const bool removed = range.before.known;
-    const struct lq_version edge = removed ? range.before : range.since;
-
-    refuse(check, rule->key,
-           lq_format(check->arena, "is no policy key %s RabbitMQ %u.%u",
-                     removed ? "since" : "before", edge.major, edge.minor));
-}
-
 /* Whether every broker that the version may stand for checks a key. */
 static bool is_checked(const struct validation *check,
                        const struct rule_lookup *found)
@@ -231,7 +212,14 @@ static void check_value(struct validation *check,
         return;
     }
     if (check->broker.known && !found.own && check->owner == OF_POLICY) {
-        refuse_key(check, found.first);
+        const struct lq_version_range range =
+            lq_behaviour_range(found.first->with);
+        const bool removed = range.before.known;
+        const struct lq_version edge = removed ? range.before : range.since;
+
+        refuse(check, found.first->key,
+               lq_format(check->arena, "is no policy key %s RabbitMQ %u.%u",
+                         removed ? "since" : "before", edge.major, edge.minor));
         return;
     }
     fault =

@@ -22,19 +22,6 @@ static void add(struct collector *collector, enum lq_access access,
     (void)lq_map_keep(&collector->names, name, collector->grants);
 }
 
-static void add_queue_declaration(struct collector *collector,
-                                  const struct lq_queue *queue)
-{
-    const char *const target = lq_argument_text(
-        queue->arguments, queue->argument_count, "x-dead-letter-exchange");
-
-    add(collector, LQ_CONFIGURE, queue->name);
-    if (target) {
-        add(collector, LQ_READ, queue->name);
-        add(collector, LQ_WRITE, target);
-    }
-}
-
 static void add_declarations(struct collector *collector,
                              const struct lq_topology *topology)
 {
@@ -44,8 +31,16 @@ static void add_declarations(struct collector *collector,
         }
     }
     for (size_t i = 0; i < topology->queue_count; ++i) {
-        if (topology->queues[i].ownership == LQ_FRAMEWORK_MANAGED) {
-            add_queue_declaration(collector, &topology->queues[i]);
+        const struct lq_queue *const queue = &topology->queues[i];
+        const char *const target = lq_argument_text(
+            queue->arguments, queue->argument_count, "x-dead-letter-exchange");
+
+        if (queue->ownership == LQ_FRAMEWORK_MANAGED) {
+            add(collector, LQ_CONFIGURE, queue->name);
+            if (target) {
+                add(collector, LQ_READ, queue->name);
+                add(collector, LQ_WRITE, target);
+            }
         }
     }
     for (size_t i = 0; i < topology->binding_count; ++i) {
@@ -67,21 +62,6 @@ static void add_sight(struct collector *collector, const char *name)
 {
     if (!lq_map_get(&collector->names, name)) {
         add(collector, LQ_WRITE, name);
-    }
-}
-
-static void add_checks(struct collector *collector,
-                       const struct lq_topology *topology)
-{
-    for (size_t i = 0; i < topology->exchange_count; ++i) {
-        if (topology->exchanges[i].ownership == LQ_EXTERNAL) {
-            add_sight(collector, topology->exchanges[i].name);
-        }
-    }
-    for (size_t i = 0; i < topology->queue_count; ++i) {
-        if (topology->queues[i].ownership == LQ_EXTERNAL) {
-            add_sight(collector, topology->queues[i].name);
-        }
     }
 }
 
@@ -143,7 +123,16 @@ enum lq_status lq_grants_collect(const struct lq_topology *topology,
     }
     if (declares) {
         add_declarations(&collector, topology);
-        add_checks(&collector, topology);
+        for (size_t i = 0; i < topology->exchange_count; ++i) {
+            if (topology->exchanges[i].ownership == LQ_EXTERNAL) {
+                add_sight(&collector, topology->exchanges[i].name);
+            }
+        }
+        for (size_t i = 0; i < topology->queue_count; ++i) {
+            if (topology->queues[i].ownership == LQ_EXTERNAL) {
+                add_sight(&collector, topology->queues[i].name);
+            }
+        }
     }
     for (size_t i = 0; role == LILYQ_OPERATOR && i < topology->logical_count;
          ++i) {

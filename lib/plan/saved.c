@@ -455,41 +455,37 @@ static void expect_part(struct plan_reader *reader, const struct lq_map *parts,
     }
 }
 
-static void expect_parts(struct plan_reader *reader,
-                         const struct lq_logical *logical)
-{
-    const struct lq_map *const queues = &reader->queues;
-    const struct lq_map *const exchanges = &reader->exchanges;
-
-    expect_part(reader, queues, logical, logical->entry->name);
-    for (size_t i = 0; i < logical->bucket_count; ++i) {
-        expect_part(reader, queues, logical, logical->buckets[i].queue_name);
-    }
-    expect_part(reader, queues, logical, logical->dead_letter_queue);
-    expect_part(reader, exchanges, logical, logical->entry->exchange_name);
-    if (logical->retry_exchange) {
-        expect_part(reader, exchanges, logical, logical->retry_exchange);
-    }
-    expect_part(reader, exchanges, logical, logical->dead_letter_exchange);
-}
-
 /* Fails unless the plan has what its logical queues need, and no more queues.
  */
 static void expect_all_parts(struct plan_reader *reader, const json_t *document)
 {
     const struct lq_topology *const plan = reader->plan;
-    const size_t queues = 2 * plan->logical_count + plan->bucket_count;
+    const size_t count = 2 * plan->logical_count + plan->bucket_count;
 
-    for (size_t i = 0; i < plan->logical_count && lq_check_ok(&reader->check);
-         ++i) {
-        expect_parts(reader, &plan->logicals[i]);
+    for (size_t at = 0; at < plan->logical_count && lq_check_ok(&reader->check);
+         ++at) {
+        const struct lq_logical *const logical = &plan->logicals[at];
+        const struct lq_map *const queues = &reader->queues;
+        const struct lq_map *const exchanges = &reader->exchanges;
+
+        expect_part(reader, queues, logical, logical->entry->name);
+        for (size_t i = 0; i < logical->bucket_count; ++i) {
+            expect_part(reader, queues, logical,
+                        logical->buckets[i].queue_name);
+        }
+        expect_part(reader, queues, logical, logical->dead_letter_queue);
+        expect_part(reader, exchanges, logical, logical->entry->exchange_name);
+        if (logical->retry_exchange) {
+            expect_part(reader, exchanges, logical, logical->retry_exchange);
+        }
+        expect_part(reader, exchanges, logical, logical->dead_letter_exchange);
     }
-    if (plan->queue_count != queues || plan->binding_count != queues) {
+    if (plan->queue_count != count || plan->binding_count != count) {
         lq_check_fail(&reader->check, document, NULL,
                       lq_format(reader->check.diags->arena,
                                 "must have %zu queues and bindings, as its "
                                 "logical queues have",
-                                queues));
+                                count));
     }
 }
 

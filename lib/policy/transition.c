@@ -273,27 +273,7 @@ static void match(struct candidate_search *search,
     }
 }
 
-/* Stores an object with the candidates that were found for it. */
-static void keep(struct candidate_search *search, struct lq_affected object)
-{
-    struct lq_transition *const transition = search->transition;
-    struct lq_affected *const kept = lq_alloc(transition->arena, sizeof(*kept));
-    const struct lq_candidate *const found = search->found.items;
-
-    if (transition->arena->failed) {
-        return;
-    }
-    *kept = object;
-    kept->candidates = found;
-    kept->candidate_count = search->found.count;
-    lq_array_add(&transition->objects, &kept, transition->arena);
-    for (size_t i = 0; found[i].write; ++i) {
-        if (i == 0 || found[i].write != found[i - 1].write) {
-            lq_array_add(&found[i].write->objects, &kept, transition->arena);
-        }
-    }
-}
-
+/* Stores an object with its candidates, if it has any. */
 static void check_object(struct candidate_search *search, const char *name,
                          enum lq_target target,
                          const struct lq_live_arguments *arguments)
@@ -305,6 +285,9 @@ static void check_object(struct candidate_search *search, const char *name,
                   .target = target,
                   .arguments = arguments,
                   .policies_known = true}};
+    struct lq_arena *const arena = search->transition->arena;
+    const struct lq_candidate *found = NULL;
+    struct lq_affected *kept = NULL;
 
     lq_array_init(&search->found, sizeof(struct lq_candidate));
     match(search, &object);
@@ -312,9 +295,20 @@ static void check_object(struct candidate_search *search, const char *name,
         return;
     }
     lq_array_add(&search->found, &(struct lq_candidate){.certain = true},
-                 search->transition->arena);
+                 arena);
     object.facts.in_force = lq_policies_find(&search->present, target, name);
-    keep(search, object);
+    object.candidates = found = search->found.items;
+    object.candidate_count = search->found.count;
+    kept = lq_clone(arena, &object, sizeof(object));
+    if (arena->failed) {
+        return;
+    }
+    lq_array_add(&search->transition->objects, &kept, arena);
+    for (size_t i = 0; found[i].write; ++i) {
+        if (i == 0 || found[i].write != found[i - 1].write) {
+            lq_array_add(&found[i].write->objects, &kept, arena);
+        }
+    }
 }
 
 enum lq_status lq_transition_init(struct lq_transition *transition,

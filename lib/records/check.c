@@ -9,12 +9,6 @@
 
 #include <string.h>
 
-struct record_check {
-    struct lq_records_job *job;
-    struct lq_arena *arena;
-    bool root_is_empty; /* vhost "/" has no queue */
-};
-
 void lq_records_mark_conflict(struct lq_records_job *job,
                               struct lq_record_step *step, const char *reason)
 {
@@ -98,10 +92,10 @@ static const char *check_plugin(struct lq_records_job *job, const char *name)
 }
 
 /* The broker lets only a user of a vhost give a shovel a direct URI to it. */
-static const char *check_direct_uri(const struct record_check *check,
+static const char *check_direct_uri(const struct lq_records_job *job,
                                     const json_t *value, const char *key)
 {
-    const struct lq_records_job *const job = check->job;
+    struct lq_arena *const arena = job->diags->arena;
     const json_t *const uris = json_object_get(value, key);
 
     for (size_t i = 0; i == 0 || i < json_array_size(uris); ++i) {
@@ -110,7 +104,7 @@ static const char *check_direct_uri(const struct record_check *check,
         const char *vhost = lq_str_equal_or_null(uri, "amqp://") ? "/" : NULL;
 
         if (lq_has_prefix(uri, "amqp:///") && !strchr(uri, '?')) {
-            vhost = lq_percent_decoded(uri + 8, check->arena);
+            vhost = lq_percent_decoded(uri + 8, arena);
         }
         if (vhost && !exists(job, LQ_RECORD_PERMISSION, vhost, job->user) &&
             (lq_records_vhost(job->live, vhost)
@@ -118,10 +112,10 @@ static const char *check_direct_uri(const struct record_check *check,
                        NULL
                  : !lq_records_vhost(job->wanted, vhost))) {
             return lq_format(
-                check->arena,
+                arena,
                 "'%s' is for vhost '%s', in which the run's user has no "
                 "permission: add one to 'permissions'",
-                key, lq_shown(check->arena, vhost));
+                key, lq_shown(arena, vhost));
         }
     }
     return NULL;
@@ -132,29 +126,27 @@ static const char *check_direct_uri(const struct record_check *check,
  * logins. A delay that is no number keeps RabbitMQ from setting it; another
  * product might.
  */
-static const char *check_parameter(const struct record_check *check,
+static const char *check_parameter(struct lq_records_job *job,
                                    const struct lq_record *record)
 {
-    struct lq_arena *const arena = check->arena;
+    struct lq_arena *const arena = job->diags->arena;
     const char *const component = lq_record_text(record, "component");
     json_t *const value = json_object_get(record->fields, "value");
     json_t *const sent = lq_without_secrets("value", value, arena);
-    const char *problem = check_plugin(check->job, component);
+    const char *problem = check_plugin(job, component);
 
     if (lq_str_equal(component, "shovel")) {
-        problem = problem ? problem : check_direct_uri(check, value, "src-uri");
-        problem =
-            problem ? problem : check_direct_uri(check, value, "dest-uri");
+        problem = problem ? problem : check_direct_uri(job, value, "src-uri");
+        problem = problem ? problem : check_direct_uri(job, value, "dest-uri");
     } else if (!lq_str_equal(component, "federation-upstream")) {
         return problem;
     }
-    if (problem || !json_object_get(check->job->overview, "rabbitmq_version")) {
+    if (problem || !json_object_get(job->overview, "rabbitmq_version")) {
         return problem;
     }
     (void)json_object_update_missing(sent, value);
     lq_set_member(sent, "reconnect-delay", json_string("lilyq-probe"), arena);
-    for (const char *at =
-             probe(check->job, component, lq_json_canonical(sent, arena));
+    for (const char *at = probe(job, component, lq_json_canonical(sent, arena));
          (at = strchr(at, '\n'));) {
         const char *const line = lq_refusal_line(++at, arena);
 
@@ -187,30 +179,29 @@ const char *lq_record_protection(const struct lq_records_job *job,
 }
 
 /* Why the broker would refuse a record, whose variables are replaced. */
-static const char *find_obstacle(const struct record_check *check,
+static const char *find_obstacle(struct lq_records_job *job,
                                  const struct lq_record *record)
 {
     const char *const user = lq_record_user(record);
     const char *const problem =
-        lq_record_refusal(record, broker_version(check->job), check->arena);
+        lq_record_refusal(record, broker_version(job), job->diags->arena);
 
     if (problem) {
         return problem;
     }
-    if (record->vhost &&
-        !exists(check->job, LQ_RECORD_VHOST, record->vhost, "")) {
+    if (record->vhost && !exists(job, LQ_RECORD_VHOST, record->vhost, "")) {
         return "the vhost is neither on the broker nor in 'vhosts'";
     }
-    if (user && !exists(check->job, LQ_RECORD_USER, user, "")) {
+    if (user && !exists(job, LQ_RECORD_USER, user, "")) {
         return "the user is neither on the broker nor in 'users'";
     }
     if (record->kind == LQ_RECORD_OPERATOR_POLICY &&
-        json_is_false(json_object_get(check->job->overview,
-                                      "is_op_policy_updating_enabled"))) {
+        json_is_false(
+            json_object_get(job->overview, "is_op_policy_updating_enabled"))) {
         return "the broker allows no changes of operator policies through its "
                "API";
     }
-    return record->kind == LQ_RECORD_PARAMETER ? check_parameter(check, record)
+    return record->kind == LQ_RECORD_PARAMETER ? check_parameter(job, record)
                                                : NULL;
 }
 
@@ -254,10 +245,9 @@ static enum lq_record_phase phase_of(const struct lq_record *record,
 }
 
 /* Whether it is "/" as a new broker has it, which is there to be set up. */
-static bool is_unused_root(const struct record_check *check,
-                           const struct lq_record *actual)
+static bool is_default_root(const struct lq_record *actual)
 {
-    return actual && actual->kind == LQ_RECORD_VHOST && check->root_is_empty &&
+    return actual && actual->kind == LQ_RECORD_VHOST &&
            lq_str_equal(actual->vhost, "/") &&
            lq_str_equal(lq_record_text(actual, "description"),
                         "Default virtual host") &&
@@ -347,10 +337,10 @@ static void keep_settings(json_t *body, const struct lq_record *vhost,
 }
 
 /* LQ_INVALID: a variable is needed and not set, or a secret is a template. */
-static enum lq_status decide(const struct record_check *check,
-                             struct lq_record_step *step)
+static enum lq_status decide(struct lq_records_job *job,
+                             struct lq_record_step *step, bool root_is_empty)
 {
-    struct lq_records_job *const job = check->job;
+    struct lq_arena *const arena = job->diags->arena;
     struct lq_record record = *step->record;
     const struct lq_record *const actual =
         lq_map_get(&job->live->by_id, record.id);
@@ -363,7 +353,7 @@ static enum lq_status decide(const struct record_check *check,
     const char *const protection = lq_record_protection(job, actual);
     /* as the import does, this clears the description that the broker gave */
     const bool unused =
-        is_unused_root(check, actual) &&
+        root_is_empty && is_default_root(actual) &&
         (change || !json_object_get(match.fields, "description"));
 
     step->actual = actual;
@@ -376,7 +366,7 @@ static enum lq_status decide(const struct record_check *check,
         return lq_error(
             job->diags, &record.place,
             "%s: the environment variable '%s' is not set, or empty",
-            lq_record_label(&record, check->arena), match.unset);
+            lq_record_label(&record, arena), match.unset);
     }
     if (match.templated) {
         return lq_error(
@@ -385,14 +375,14 @@ static enum lq_status decide(const struct record_check *check,
             "replace: in a password or URI, write ${env:NAME} and set that "
             "variable; elsewhere, render the file first; if the text is meant "
             "as it is, add \"literal\": true beside 'name' or 'user'",
-            lq_record_label(&record, check->arena), match.templated);
+            lq_record_label(&record, arena), match.templated);
     }
     step->body = record.fields = match.fields;
     step->replaces_password = actual && new_password;
     step->phase = phase_of(&record, actual);
     step->outcome = (struct lq_outcome){.result = LQ_PENDING, .text = change};
     if (record.kind == LQ_RECORD_VHOST && actual) {
-        keep_settings(step->body, actual, unused, check->arena);
+        keep_settings(step->body, actual, unused, arena);
     }
     if (protection) {
         lq_records_refuse(job, step, protection);
@@ -402,16 +392,16 @@ static enum lq_status decide(const struct record_check *check,
     } else if (match.erased) {
         lq_records_refuse(
             job, step,
-            lq_format(check->arena,
+            lq_format(arena,
                       "the new '%s' would erase a password that the broker "
                       "has there: write it into the URI as ${env:NAME}",
-                      lq_shown(check->arena, match.erased)));
+                      lq_shown(arena, match.erased)));
     } else if (change && !job->update && !unused) {
         lq_records_refuse(
             job, step,
-            lq_format(check->arena, "%s; change it with '--update'", change));
+            lq_format(arena, "%s; change it with '--update'", change));
     } else {
-        lq_records_refuse(job, step, find_obstacle(check, &record));
+        lq_records_refuse(job, step, find_obstacle(job, &record));
     }
     return LQ_OK;
 }
@@ -437,27 +427,6 @@ enum lq_status lq_records_need_administrator(struct lq_records_job *job)
                            : status;
 }
 
-static enum lq_status ask_broker(struct record_check *check,
-                                 struct lq_management *api)
-{
-    struct lq_records_job *const job = check->job;
-    json_t *answer = NULL;
-    enum lq_status status = lq_records_need_administrator(job);
-
-    check->root_is_empty = lq_records_vhost(job->wanted, "/") != NULL;
-    if (status == LQ_OK &&
-        is_unused_root(check, lq_records_vhost(job->live, "/"))) {
-        status = lq_records_get(
-            api,
-            "queues/%2F?page=1&page_size=1&columns=name&disable_stats=true",
-            job->diags, &answer);
-        check->root_is_empty =
-            json_is_array(json_object_get(answer, "items")) &&
-            json_array_size(json_object_get(answer, "items")) == 0;
-    }
-    return status;
-}
-
 /* Appends a step with a body to the pending ones of its vhost. */
 static void note_pending(struct lq_records_job *job,
                          struct lq_record_step *step)
@@ -481,23 +450,35 @@ static void note_pending(struct lq_records_job *job,
 
 enum lq_status lq_records_check(struct lq_records_job *job)
 {
-    struct record_check check = {.job = job, .arena = job->diags->arena};
-    const enum lq_status status = ask_broker(&check, job->client->management);
+    struct lq_arena *const arena = job->diags->arena;
+    enum lq_status status = lq_records_need_administrator(job);
     enum lq_status decided = LQ_OK;
+    bool root_is_empty = lq_records_vhost(job->wanted, "/") != NULL;
 
-    job->steps = lq_alloc_array(check.arena, job->wanted->items.count + 1,
+    if (status == LQ_OK && root_is_empty &&
+        is_default_root(lq_records_vhost(job->live, "/"))) {
+        json_t *answer = NULL;
+
+        status = lq_records_get(
+            job->client->management,
+            "queues/%2F?page=1&page_size=1&columns=name&disable_stats=true",
+            job->diags, &answer);
+        answer = json_object_get(answer, "items");
+        root_is_empty = json_is_array(answer) && json_array_size(answer) == 0;
+    }
+    job->steps = lq_alloc_array(arena, job->wanted->items.count + 1,
                                 sizeof(*job->steps));
-    job->pending.arena = check.arena;
-    for (size_t i = 0; status == LQ_OK && !check.arena->failed &&
-                       i < job->wanted->items.count;
+    job->pending.arena = arena;
+    for (size_t i = 0;
+         status == LQ_OK && !arena->failed && i < job->wanted->items.count;
          ++i) {
         struct lq_record_step *const step = &job->steps[i];
 
         step->record = lq_record_at(job->wanted, i);
-        decided = lq_worse(decided, decide(&check, step));
+        decided = lq_worse(decided, decide(job, step, root_is_empty));
         note_pending(job, step);
     }
-    return lq_arena_status(check.arena, status == LQ_OK ? decided : status);
+    return lq_arena_status(arena, status == LQ_OK ? decided : status);
 }
 
 /* Whether a changed permission denies all, or an object that it covered. */
