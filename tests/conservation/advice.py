@@ -30,6 +30,7 @@ from program import DONE, PARTLY, REFUSED, Lilyq
 from risks import REQUESTS, TEMPORARY
 
 DRIFT, KILLED = 3, -9
+DRIFT_KINDS = "missing", "different", "unexpected", "shadowed"
 MAX_COMMANDS = 12
 TRANSFER_EXCHANGE = "lilyq.migrate."  # it stays, for consumers that publish to it again
 INTERVAL = 0.2  # seconds between the messages that are published during a change
@@ -187,9 +188,25 @@ class Operator:
             self.burst = [] if relay.fired else self.burst
         else:
             result = self.lilyq.run(*arguments)
+        if command == "sync" or arguments == ("diff", "new.json"):
+            self.excuse_neighbour(result)
         self.results.append(result)
         if result.status == REFUSED and (changed := before ^ export(self.lilyq.vhost)):
             self.problems.append(("refusal", f"it changed {sorted(changed)}"))
+        return result
+
+    def excuse_neighbour(self, result):
+        """Count a run as done if only the other team's bindings are drift. They must stay."""
+        if result.status == DRIFT and self.scenario.has_neighbour:
+            theirs = {(each["source"], each["routing_key"])
+                      for each in self.scenario.foreign["bindings"]}
+            only = [f"--only={name}" for option, name in zip(result.arguments, result.arguments[1:])
+                    if option == "--only"]
+            found = json.loads(self.lilyq.run("diff", "-o", "json", *only, "new.json").stdout)
+            drift = [each for each in found["findings"] if each["kind"] in DRIFT_KINDS]
+            if drift and all(each["code"] == "binding-extra" and
+                             (each["source"], each["routing_key"]) in theirs for each in drift):
+                result.status = DONE
         return result
 
     def run_beside_consumer(self, arguments):

@@ -152,5 +152,5 @@ class Operator(advice.Operator):
             each["destination"] = scenario.renames.get(each["destination"], each["destination"])
         for command in (["diff", *["--owns-vhost"] * (not scenario.has_neighbour), "new.json"],
                         ["sync", "--dry-run", *options]):
-            if (result := self.lilyq.run(*command)).status != DONE:
+            if (result := self.excuse_neighbour(self.lilyq.run(*command))).status != DONE:
                 self.problems.append(("drift", f"after status 0: {result}\n{result.stdout}"))
