@@ -44,37 +44,6 @@ static void count_up(const struct lq_outcome *outcomes, size_t count,
     }
 }
 
-/* Sums up the report of each vhost, and advises on its conflicts. */
-static void summarise(struct lilyq *run, bool updates_policies,
-                      struct lilyq_report *out)
-{
-    const struct lq_apply_report *const report = &run->report;
-    const struct lq_vhost *vhost = &run->wanted.first;
-
-    out->ending = report->ending;
-    out->cause = report->cause;
-    out->broker = report->broker;
-    out->management = report->management;
-    out->version = report->version;
-    for (size_t i = 0; i < lq_apply_part_count(report);
-         ++i, vhost = vhost->next) {
-        const struct lq_apply_report *const part = lq_apply_part(report, i);
-
-        count_up(part->exchanges, vhost->plan->exchange_count, &out->exchanges);
-        count_up(part->queues, vhost->plan->queue_count, &out->queues);
-        count_up(part->bindings, vhost->plan->binding_count, &out->bindings);
-        count_up(part->policy_outcomes,
-                 part->policies ? part->policies->count : 0, &out->policies);
-        if (part->in_conflict) {
-            lq_advise_apply(&(struct lq_advice){.vhost = vhost,
-                                                .live = part->in_conflict,
-                                                .arena = &run->arena,
-                                                .commands = &run->commands},
-                            report->records != NULL, updates_policies);
-        }
-    }
-}
-
 static enum lq_status render_definitions(const struct lq_topology *topology,
                                          const char *vhost,
                                          const struct lilyq_sink *sink)
@@ -117,8 +86,37 @@ enum lilyq_status lilyq_apply(struct lilyq *run,
     *out = (struct lilyq_report){.ending = LILYQ_ENDED_UNTOUCHED};
     run->commands.count = 0;
     if (run->report.exchanges || run->report.parts) {
+        const struct lq_apply_report *const report = &run->report;
+        const struct lq_vhost *vhost = &run->wanted.first;
+
         run->stage = LQ_STAGE_APPLIED;
-        summarise(run, request.options->policies != NULL, out);
+        /* sums up the report of each vhost, and advises on its conflicts */
+        out->ending = report->ending;
+        out->cause = report->cause;
+        out->broker = report->broker;
+        out->management = report->management;
+        out->version = report->version;
+        for (size_t i = 0; i < lq_apply_part_count(report);
+             ++i, vhost = vhost->next) {
+            const struct lq_apply_report *const part = lq_apply_part(report, i);
+
+            count_up(part->exchanges, vhost->plan->exchange_count,
+                     &out->exchanges);
+            count_up(part->queues, vhost->plan->queue_count, &out->queues);
+            count_up(part->bindings, vhost->plan->binding_count,
+                     &out->bindings);
+            count_up(part->policy_outcomes,
+                     part->policies ? part->policies->count : 0,
+                     &out->policies);
+            if (part->in_conflict) {
+                lq_advise_apply(&(struct lq_advice){.vhost = vhost,
+                                                    .live = part->in_conflict,
+                                                    .arena = &run->arena,
+                                                    .commands = &run->commands},
+                                report->records != NULL,
+                                request.options->policies != NULL);
+            }
+        }
     }
     lq_session_write_commands(run);
     return lq_session_end(run, status);

@@ -145,22 +145,17 @@ static const char *name_environments(struct lilyq *run)
     return text;
 }
 
-static enum lq_status set_environment(struct lilyq *run, const char *name,
-                                      const char *source)
+enum lilyq_status lilyq_set_environment(struct lilyq *run, const char *name,
+                                        const char *source)
 {
     const struct lq_place place = {.file = source};
 
     run->environment = lq_environment_find(&run->config, name);
-    return run->environment ? LQ_OK
-                            : lq_error(&run->diags, &place,
-                                       "no environment is named '%s': %s", name,
-                                       name_environments(run));
-}
-
-enum lilyq_status lilyq_set_environment(struct lilyq *run, const char *name,
-                                        const char *source)
-{
-    return lq_session_end(run, set_environment(run, name, source));
+    return lq_session_end(
+        run, run->environment ? LQ_OK
+                              : lq_error(&run->diags, &place,
+                                         "no environment is named '%s': %s",
+                                         name, name_environments(run)));
 }
 
 enum lilyq_status lilyq_broker_setting(struct lilyq *run, const char *key,
@@ -227,20 +222,6 @@ enum lilyq_status lilyq_set_broker_check(struct lilyq *run,
         run, lq_set_broker_check(check, writes, &run->diags, management));
 }
 
-/* "[::1]:5672", or several with commas between them */
-static const char *name_all(struct lq_arena *arena,
-                            const struct lq_route *route)
-{
-    const char *names = "";
-
-    for (size_t i = 0; i < route->count; ++i) {
-        const char *const name = lq_connection_address(arena, &route->ways[i]);
-
-        names = lq_format(arena, "%s%s%s", names, i ? ", " : "", name);
-    }
-    return names;
-}
-
 enum lilyq_status lilyq_resolve(struct lilyq *run,
                                 const struct lilyq_connection *connection,
                                 struct lilyq_target *out)
@@ -251,7 +232,12 @@ enum lilyq_status lilyq_resolve(struct lilyq *run,
 
     *out = (struct lilyq_target){.addresses = NULL};
     if (status == LQ_OK) {
-        out->addresses = name_all(&run->arena, &client->route);
+        out->addresses = "";
+        for (size_t i = 0; i < client->route.count; ++i) {
+            out->addresses = lq_format(
+                &run->arena, "%s%s%s", out->addresses, i ? ", " : "",
+                lq_connection_address(&run->arena, &client->route.ways[i]));
+        }
         out->vhost = client->vhost;
         out->username = client->route.ways->username;
         out->has_password = client->route.ways->password != NULL;

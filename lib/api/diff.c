@@ -4,11 +4,19 @@
 #include "compare/defined.h"
 #include "diff/diff.h"
 
-static void summarise(const struct lilyq *run, struct lq_arena *arena,
-                      struct lilyq_drift *out)
+enum lq_status lq_session_diff(struct lilyq *run,
+                               const struct lq_diff_request *request,
+                               struct lilyq_drift *out)
 {
     const struct lq_diff_document *const drift = &run->drift;
+    const enum lq_status status =
+        lq_find_drift(request, &run->diags, &run->drift,
+                      request->live ? NULL : &run->commands);
 
+    run->compared = status == LQ_OK;
+    if (!run->compared) {
+        return status;
+    }
     for (size_t i = 0; i < LILYQ_FINDING_COUNT; ++i) {
         out->counts[i] = drift->diff.counts[i];
     }
@@ -28,21 +36,7 @@ static void summarise(const struct lilyq *run, struct lq_arena *arena,
     out->source = drift->source;
     out->policies_left_out = drift->lacks_policies;
     if (drift->vhost) {
-        out->vhost = lq_shown(arena, drift->vhost);
-    }
-}
-
-enum lq_status lq_session_diff(struct lilyq *run,
-                               const struct lq_diff_request *request,
-                               struct lilyq_drift *out)
-{
-    const enum lq_status status =
-        lq_find_drift(request, &run->diags, &run->drift,
-                      request->live ? NULL : &run->commands);
-
-    run->compared = status == LQ_OK;
-    if (run->compared) {
-        summarise(run, &run->arena, out);
+        out->vhost = lq_shown(&run->arena, drift->vhost);
     }
     return status;
 }

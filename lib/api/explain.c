@@ -11,20 +11,6 @@
 #include <stdint.h>
 #include <string.h>
 
-static enum lq_status check_event(struct lilyq *run,
-                                  const struct lilyq_explain_options *options)
-{
-    if (!options->event_id ||
-        lq_event_id_valid(options->event_id, strlen(options->event_id))) {
-        return LQ_OK;
-    }
-    return lq_error(&run->diags, NULL,
-                    "an event id must be a UUID in lower case that is "
-                    "not all zeros, such as "
-                    "11111111-1111-4111-8111-111111111111, not '%s'",
-                    options->event_id);
-}
-
 static bool is_load_sound(const struct lilyq_explain_options *options)
 {
     const double rate = options->messages_per_second;
@@ -37,32 +23,10 @@ static bool is_load_sound(const struct lilyq_explain_options *options)
                          options->message_bytes == 0));
 }
 
-static enum lq_status check_load(struct lilyq *run,
-                                 const struct lq_logical *logical,
-                                 const struct lilyq_explain_options *options)
-{
-    const uint64_t most = logical->entry->max_message_size_bytes;
-
-    if (!is_load_sound(options)) {
-        return lq_error(&run->diags, NULL,
-                        "a load must be up to 1000000 messages a second, with "
-                        "a failure ratio from 0 to 1 and an outage of up to "
-                        "365 days");
-    }
-    if (options->message_bytes > most) {
-        return lq_error(&run->diags, NULL,
-                        "a message must be at most 'max_message_size_bytes' of "
-                        "the entry, %" PRIu64 ", not %" PRIu64 " bytes",
-                        most, options->message_bytes);
-    }
-    return LQ_OK;
-}
-
-/* Works out the load, if there is one. */
-static enum lq_status add_load(struct lilyq *run,
-                               const struct lq_logical *logical,
-                               const struct lilyq_explain_options *options,
-                               const struct lq_load **out)
+static enum lq_status explain(struct lilyq *run, const char *queue,
+                              const struct lilyq_explain_options *options,
+                              enum lilyq_explain_format format,
+                              const struct lilyq_sink *sink)
 {
     const struct lq_load_case given = {
         .rate_per_second = options->messages_per_second,
@@ -70,60 +34,62 @@ static enum lq_status add_load(struct lilyq *run,
         .outage_millis = options->outage_millis,
         .message_bytes = options->message_bytes,
     };
-    struct lq_load *const load = lq_alloc(&run->arena, sizeof(*load));
-    enum lq_status status = load ? check_load(run, logical, options) : LQ_NOMEM;
-
-    *out = NULL;
-    if (status == LQ_OK && given.rate_per_second > 0) {
-        status = lq_load_build(logical, &given, &run->arena, load);
-        *out = load;
-    }
-    return status;
-}
-
-static enum lq_status render(struct lilyq *run,
-                             enum lilyq_explain_format format,
-                             const struct lq_explanation *explanation,
-                             const struct lilyq_sink *sink)
-{
-    switch (format) {
-    case LILYQ_EXPLAIN_TEXT:
-        return lq_explain_text_render(explanation, sink);
-    case LILYQ_EXPLAIN_JSON:
-        return lq_explain_json_render(explanation, sink);
-    case LILYQ_EXPLAIN_SVG:
-        if (!explanation->load || !explanation->load->given.outage_millis) {
-            return lq_error(&run->diags, NULL,
-                            "a chart needs a rate and an outage");
-        }
-        return lq_explain_svg_render(explanation, sink);
-    }
-    return lq_error(&run->diags, NULL,
-                    "no format of an explanation has number %d", (int)format);
-}
-
-static enum lq_status explain(struct lilyq *run, const char *queue,
-                              const struct lilyq_explain_options *options,
-                              enum lilyq_explain_format format,
-                              const struct lilyq_sink *sink)
-{
     const struct lq_logical *logical = NULL;
-    struct lq_explanation explanation;
-    enum lq_status status = check_event(run, options);
+    struct lq_explanation explanation = {.load = NULL};
+    struct lq_load load = {0};
+    enum lq_status status = LQ_OK;
 
+    if (options->event_id &&
+        !lq_event_id_valid(options->event_id, strlen(options->event_id))) {
+        return lq_error(&run->diags, NULL,
+                        "an event id must be a UUID in lower case that is "
+                        "not all zeros, such as "
+                        "11111111-1111-4111-8111-111111111111, not '%s'",
+                        options->event_id);
+    }
+    status =
+        lq_find_entry(lq_session_entries(run), queue, &run->diags, &logical);
     if (status == LQ_OK) {
-        status = lq_find_entry(lq_session_entries(run), queue, &run->diags,
-                               &logical);
+        status = lq_life_build(logical, options->event_id, &run->arena,
+                               &explanation.life);
     }
     if (status != LQ_OK) {
         return status;
     }
-    status = lq_life_build(logical, options->event_id, &run->arena,
-                           &explanation.life);
-    if (status == LQ_OK) {
-        status = add_load(run, logical, options, &explanation.load);
+    if (!is_load_sound(options)) {
+        return lq_error(&run->diags, NULL,
+                        "a load must be up to 1000000 messages a second, with "
+                        "a failure ratio from 0 to 1 and an outage of up to "
+                        "365 days");
     }
-    return status == LQ_OK ? render(run, format, &explanation, sink) : status;
+    if (given.message_bytes > logical->entry->max_message_size_bytes) {
+        return lq_error(&run->diags, NULL,
+                        "a message must be at most 'max_message_size_bytes' of "
+                        "the entry, %" PRIu64 ", not %" PRIu64 " bytes",
+                        logical->entry->max_message_size_bytes,
+                        given.message_bytes);
+    }
+    if (given.rate_per_second > 0) {
+        status = lq_load_build(logical, &given, &run->arena, &load);
+        explanation.load = &load;
+    }
+    if (status != LQ_OK) {
+        return status;
+    }
+    switch (format) {
+    case LILYQ_EXPLAIN_TEXT:
+        return lq_explain_text_render(&explanation, sink);
+    case LILYQ_EXPLAIN_JSON:
+        return lq_explain_json_render(&explanation, sink);
+    case LILYQ_EXPLAIN_SVG:
+        if (!explanation.load || !explanation.load->given.outage_millis) {
+            return lq_error(&run->diags, NULL,
+                            "a chart needs a rate and an outage");
+        }
+        return lq_explain_svg_render(&explanation, sink);
+    }
+    return lq_error(&run->diags, NULL,
+                    "no format of an explanation has number %d", (int)format);
 }
 
 enum lilyq_status lilyq_explain(struct lilyq *run, const char *queue,

@@ -6,26 +6,6 @@
 
 #include <string.h>
 
-static enum lq_status read_source(struct lilyq *run,
-                                  const struct lilyq_source *source,
-                                  const struct lilyq_hooks *hooks,
-                                  struct lq_live *out)
-{
-    static const struct lq_live_wants wants = {.policies = true};
-
-    if (source->definitions) {
-        return lq_live_from_definitions(source->definitions, &run->diags, out);
-    }
-    if (!source->connection || !lq_has_management(source->connection)) {
-        return lq_error(&run->diags, NULL,
-                        "the management API is needed to list the queues: "
-                        "give its URL with '--management-url', or exported "
-                        "definitions with '--definitions'");
-    }
-    return lq_live_from_connection(source->connection, &wants, hooks,
-                                   &run->diags, out);
-}
-
 /* How many entries have no finding that counts as drift. */
 static size_t count_adopted(const struct lilyq *run)
 {
@@ -52,6 +32,7 @@ enum lilyq_status lilyq_import(struct lilyq *run,
                                const struct lilyq_hooks *hooks,
                                struct lilyq_imported *out)
 {
+    static const struct lq_live_wants wants = {.policies = true};
     const size_t first = run->diags.items.count;
     const char *const *const queues = options ? options->queues : NULL;
     const char *text = NULL;
@@ -62,8 +43,17 @@ enum lilyq_status lilyq_import(struct lilyq *run,
     *out = (struct lilyq_imported){.entries = 0};
     if (run->stage != LQ_STAGE_LOADING || run->config.entries.count > 0) {
         status = lq_error(&run->diags, NULL, "an import needs a new run");
+    } else if (source->definitions) {
+        status =
+            lq_live_from_definitions(source->definitions, &run->diags, &live);
+    } else if (source->connection && lq_has_management(source->connection)) {
+        status = lq_live_from_connection(source->connection, &wants, hooks,
+                                         &run->diags, &live);
     } else {
-        status = read_source(run, source, hooks, &live);
+        status = lq_error(&run->diags, NULL,
+                          "the management API is needed to list the queues: "
+                          "give its URL with '--management-url', or exported "
+                          "definitions with '--definitions'");
     }
     if (status == LQ_OK) {
         status = lq_import_read(&live, queues, &run->diags, &import);

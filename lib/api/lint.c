@@ -29,26 +29,13 @@ enum lilyq_status lilyq_lint(struct lilyq *run,
     return lq_session_end(run, status);
 }
 
-static enum lq_status render_suite(struct lilyq *run,
-                                   enum lilyq_lint_format format,
-                                   enum lilyq_severity fails_from,
-                                   const struct lilyq_sink *sink)
-{
-    struct lq_suite suite;
-    const enum lq_status status = lq_lint_suite(
-        lq_session_entries(run), &run->lint, fails_from, &run->arena, &suite);
-
-    if (status != LQ_OK) {
-        return status;
-    }
-    return (format == LILYQ_LINT_JUNIT ? lq_junit_render
-                                       : lq_github_render)(&suite, sink);
-}
-
 static enum lq_status render(struct lilyq *run, enum lilyq_lint_format format,
                              const struct lilyq_lint_style *style,
                              const struct lilyq_sink *sink)
 {
+    struct lq_suite suite;
+    enum lq_status status = LQ_OK;
+
     switch (format) {
     case LILYQ_LINT_TEXT:
         return lq_lint_text_render(&run->lint, style, &run->arena, sink);
@@ -58,7 +45,13 @@ static enum lq_status render(struct lilyq *run, enum lilyq_lint_format format,
         return lq_lint_sarif_render(&run->lint, &run->arena, sink);
     case LILYQ_LINT_JUNIT:
     case LILYQ_LINT_GITHUB:
-        return render_suite(run, format, style->fails_from, sink);
+        status = lq_lint_suite(lq_session_entries(run), &run->lint,
+                               style->fails_from, &run->arena, &suite);
+        if (status != LQ_OK) {
+            return status;
+        }
+        return (format == LILYQ_LINT_JUNIT ? lq_junit_render
+                                           : lq_github_render)(&suite, sink);
     }
     return lq_error(&run->diags, NULL, "no format of findings has number %d",
                     (int)format);

@@ -65,7 +65,7 @@ static const struct option_spec options[] = {
     TEXT(LILYQ_OPTION_SAVED_OPTIONS, NULL),
 };
 
-#define OPTION_COUNT (sizeof(options) / sizeof(options[0]))
+#define OPTION_COUNT LQ_COUNT_OF(options)
 
 static bool is_choice(const char *choices, const char *text)
 {
@@ -108,9 +108,18 @@ static enum lq_status check(enum lilyq_option option, enum option_type type,
     return LQ_OK;
 }
 
-static enum lq_status store(struct lilyq *run, enum lilyq_option option,
-                            struct lq_option_value value)
+static enum lilyq_status set(struct lilyq *run, enum lilyq_option option,
+                             enum option_type type,
+                             struct lq_option_value value)
 {
+    const size_t errors = run->diags.error_count;
+    const enum lq_status status = check(option, type, value, &run->diags);
+
+    /* A program may try an option that an older library lacks, and continue. */
+    run->option_errors += run->diags.error_count - errors;
+    if (status != LQ_OK) {
+        return lq_session_end(run, status);
+    }
     if (!run->options) {
         run->options =
             lq_alloc_array(&run->arena, OPTION_COUNT, sizeof(*run->options));
@@ -118,24 +127,8 @@ static enum lq_status store(struct lilyq *run, enum lilyq_option option,
     if (value.text) {
         value.text = lq_strdup(&run->arena, value.text);
     }
-    if (!run->options || run->arena.failed) {
-        return LQ_NOMEM;
-    }
-    run->options[option] = value;
-    return LQ_OK;
-}
-
-static enum lilyq_status set(struct lilyq *run, enum lilyq_option option,
-                             enum option_type type,
-                             struct lq_option_value value)
-{
-    const size_t errors = run->diags.error_count;
-    enum lq_status status = check(option, type, value, &run->diags);
-
-    /* A program may try an option that an older library lacks, and continue. */
-    run->option_errors += run->diags.error_count - errors;
-    if (status == LQ_OK) {
-        status = store(run, option, value);
+    if (run->options && !run->arena.failed) {
+        run->options[option] = value;
     }
     return lq_session_end(run, status);
 }

@@ -11,22 +11,6 @@
 
 #define TOLERANCE_MILLIS 2000
 
-/* Adds the policies of the plan as if they were set there. */
-static enum lq_status add_policies(struct lilyq *run,
-                                   const struct lilyq_rehearse_options *options,
-                                   struct lq_live *live)
-{
-    const struct lq_own_policies *own = NULL;
-    const struct lq_live before = *live;
-    const enum lq_status status =
-        lq_own_policies_at(lq_session_entries(run), live->version,
-                           options->policies, &run->diags, &own);
-
-    return status == LQ_OK && own
-               ? lq_policy_future_live(&before, own, &run->arena, live)
-               : status;
-}
-
 /* Says where it takes place, and how long it takes at least. */
 static void announce(const struct lq_rehearsal *rehearsal,
                      struct lq_arena *arena)
@@ -65,6 +49,7 @@ static enum lq_status rehearse(struct lilyq *run,
 {
     struct lq_rehearsal *const rehearsal = &run->rehearsal;
     struct lq_live *const live = lq_alloc(&run->arena, sizeof(*live));
+    const struct lq_own_policies *own = NULL;
     enum lq_status status = LQ_OK;
 
     if (!lq_has_management(connection)) {
@@ -88,7 +73,14 @@ static enum lq_status rehearse(struct lilyq *run,
         status = lq_check_broker(rehearsal->client);
     }
     if (status == LQ_OK) {
-        status = add_policies(run, options, live);
+        status = lq_own_policies_at(lq_session_entries(run), live->version,
+                                    options->policies, &run->diags, &own);
+    }
+    /* adds the policies of the plan as if they were set there */
+    if (status == LQ_OK && own) {
+        const struct lq_live before = *live;
+
+        status = lq_policy_future_live(&before, own, &run->arena, live);
     }
     if (status != LQ_OK) {
         return status;

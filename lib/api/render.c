@@ -3,31 +3,6 @@
 #include "render/input.h"
 #include "render/plan.h"
 
-/* Finds the virtual host and the policies that the options ask for. */
-static enum lq_status read_options(struct lilyq *run,
-                                   const struct lilyq_render_options *options,
-                                   struct lq_policy_set *out)
-{
-    const struct lilyq_policy_options *const policies = options->policies;
-    struct lq_policy_wants wants;
-    enum lq_status status = lq_session_vhost(
-        options->vhost ? options->vhost : lq_session_plan(run)->vhost,
-        &run->diags, &out->vhost);
-
-    if (status != LQ_OK || !policies) {
-        return status;
-    }
-    if (policies->native_retry) {
-        return lq_error(&run->diags, NULL,
-                        "native retry cannot be combined with v2 definitions");
-    }
-    status = lq_policy_wants_read(policies, &run->diags, &wants);
-    return status == LQ_OK
-               ? lq_own_policies_build(lq_session_entries(run), &wants,
-                                       &run->diags, &out->own)
-               : status;
-}
-
 static json_t *records_of(struct lilyq *run)
 {
     return run->wanted.records
@@ -42,8 +17,23 @@ render_declarations(struct lilyq *run, enum lilyq_format format,
                     const struct lilyq_sink *sink)
 {
     struct lq_policy_set set = {.vhost = NULL};
-    const enum lq_status status = read_options(run, options, &set);
+    struct lq_policy_wants wants;
+    enum lq_status status = lq_session_vhost(
+        options->vhost ? options->vhost : lq_session_plan(run)->vhost,
+        &run->diags, &set.vhost);
 
+    if (status == LQ_OK && options->policies) {
+        if (options->policies->native_retry) {
+            return lq_error(
+                &run->diags, NULL,
+                "native retry cannot be combined with v2 definitions");
+        }
+        status = lq_policy_wants_read(options->policies, &run->diags, &wants);
+        if (status == LQ_OK) {
+            status = lq_own_policies_build(lq_session_entries(run), &wants,
+                                           &run->diags, &set.own);
+        }
+    }
     if (status != LQ_OK) {
         return status;
     }

@@ -34,7 +34,8 @@ void lilyq_free(struct lilyq *run)
 }
 
 /* Problems handed out earlier stay where they are. */
-static void publish(struct lilyq *run, size_t first)
+enum lilyq_status lq_session_end_from(struct lilyq *run, size_t first,
+                                      enum lq_status status)
 {
     struct lq_diags fresh = run->diags;
 
@@ -57,7 +58,7 @@ static void publish(struct lilyq *run, size_t first)
             lq_alloc(&run->arena, sizeof(*problem));
 
         if (!problem || !lq_array_add(&run->problems, &problem, &run->arena)) {
-            return;
+            break;
         }
         *problem = (struct lilyq_problem){
             .file = diag->place.file,
@@ -69,12 +70,6 @@ static void publish(struct lilyq *run, size_t first)
             .message = lq_diag_line(&run->arena, diag),
         };
     }
-}
-
-enum lilyq_status lq_session_end_from(struct lilyq *run, size_t first,
-                                      enum lq_status status)
-{
-    publish(run, first);
     return (enum lilyq_status)lq_arena_status(&run->arena, status);
 }
 
