@@ -148,35 +148,14 @@ static void begin_defaults(struct document *document)
     document->defaults.place.line = document->defaults_line;
 }
 
-/* Where the section notes the line of a key. */
-static unsigned *line_slot(struct document *document, const struct lq_key *key)
-{
-    return document->section == BROKER
-               ? &document->broker->lines[key - lq_keys]
-               : &current_entry(document)->lines[key->field];
-}
-
-/* Keeps a "# lilyq:ignore" that follows a number or a fixed word. */
-static void take_value_remark(struct document *document, const char *comment)
-{
-    const struct lq_line line = {.text = comment,
-                                 .length = strlen(comment),
-                                 .number = document->line.number};
-    struct lq_remark *const remark = lq_config_add_remark(
-        document->config, document->file, &line, document->diags->arena);
-
-    if (remark) {
-        remark->line = line.number;
-        document->open_remarks = document->config->remarks.count;
-    }
-}
-
 static void set(struct document *document, const struct lq_key *key,
                 const char *text)
 {
     struct lq_arena *const arena = document->diags->arena;
     const struct lq_value value = {LQ_VALUE_PLAIN, text, strlen(text)};
-    unsigned *const line = line_slot(document, key);
+    unsigned *const line = document->section == BROKER
+                               ? &document->broker->lines[key - lq_keys]
+                               : &current_entry(document)->lines[key->field];
     const char *const comment = lq_spelling_comment(key, text);
 
     if (*line) {
@@ -189,7 +168,17 @@ static void set(struct document *document, const struct lq_key *key,
             : !lq_fill_set(current_entry(document), key, &value, arena)) {
         report(document, "%s", lq_value_fault(key, &value, arena));
     } else if (comment) {
-        take_value_remark(document, comment);
+        const struct lq_line tail = {.text = comment,
+                                     .length = strlen(comment),
+                                     .number = document->line.number};
+        struct lq_remark *const remark = lq_config_add_remark(
+            document->config, document->file, &tail, arena);
+
+        /* keeps a "# lilyq:ignore" that follows a number or a fixed word */
+        if (remark) {
+            remark->line = tail.number;
+            document->open_remarks = document->config->remarks.count;
+        }
     }
 }
 
@@ -457,17 +446,6 @@ static void take_unreadable(struct document *document, const char *why)
     report(document, "%s", why);
 }
 
-static bool is_defaults(const struct lq_line *line)
-{
-    struct lq_header header;
-
-    if (line->text[0] != '[') {
-        return false;
-    }
-    lq_header_read(line, &header);
-    return header.kind == LQ_HEADER_DEFAULTS;
-}
-
 /* Keeps the name that follows "lilyq:dlq". */
 static void take_former_dlq(struct document *document, struct lq_slice name)
 {
@@ -510,7 +488,7 @@ static void take_remark(struct document *document)
             (struct lq_remark *)remarks->items + document->open_remarks;
 
         remark->line = line->number;
-        remark->for_file = is_defaults(line);
+        remark->for_file = lq_header_kind_of(line) == LQ_HEADER_DEFAULTS;
     }
 }
 

@@ -52,20 +52,6 @@ static enum lq_line_fault find_fault(const char *text, size_t length,
     return LQ_LINE_OK;
 }
 
-static void check(struct lq_line *line)
-{
-    size_t at = 0;
-
-    line->full_length = line->length;
-    line->column = 0;
-    line->fault = find_fault(line->text, line->length, &at);
-    if (line->fault != LQ_LINE_OK) {
-        line->column = (unsigned)at + 1;
-    } else if (line->length > LQ_LINE_MAX_BYTES) {
-        line->fault = LQ_LINE_LONG;
-    }
-}
-
 struct lq_slice lq_trimmed(const char *text, size_t length)
 {
     for (; length > 0 && lq_is_blank(*text); --length) {
@@ -82,6 +68,7 @@ bool lq_lines_next(struct lq_lines *lines, struct lq_line *out)
     const size_t left = (size_t)(lines->end - lines->at);
     const char *const feed = left ? memchr(lines->at, '\n', left) : NULL;
     struct lq_slice content;
+    size_t at = 0;
 
     if (left == 0) {
         return false;
@@ -93,7 +80,14 @@ bool lq_lines_next(struct lq_lines *lines, struct lq_line *out)
     if (feed && out->length > 0 && feed[-1] == '\r') {
         --out->length;
     }
-    check(out);
+    out->full_length = out->length;
+    out->column = 0;
+    out->fault = find_fault(out->text, out->length, &at);
+    if (out->fault != LQ_LINE_OK) {
+        out->column = (unsigned)at + 1;
+    } else if (out->length > LQ_LINE_MAX_BYTES) {
+        out->fault = LQ_LINE_LONG;
+    }
     content = lq_trimmed(out->text, out->length);
     out->text = content.text;
     out->length = content.length;
@@ -163,18 +157,6 @@ static bool take_name(struct lq_header *header, const char *prefix)
     return true;
 }
 
-static void classify(struct lq_header *header)
-{
-    header->kind = LQ_HEADER_UNKNOWN;
-    if (is_title(&header->title, "broker") || take_name(header, "broker:")) {
-        header->kind = LQ_HEADER_BROKER;
-    } else if (is_title(&header->title, "defaults")) {
-        header->kind = LQ_HEADER_DEFAULTS;
-    } else if (take_name(header, "queue:")) {
-        header->kind = LQ_HEADER_QUEUE;
-    }
-}
-
 void lq_header_read(const struct lq_line *line, struct lq_header *out)
 {
     const size_t end = find_end(line);
@@ -185,7 +167,24 @@ void lq_header_read(const struct lq_line *line, struct lq_header *out)
     if (out->closed && !is_tail(line->text + end + 1, line->length - end - 1)) {
         out->junk = lq_trimmed(line->text + end + 1, line->length - end - 1);
     }
-    classify(out);
+    out->kind = LQ_HEADER_UNKNOWN;
+    if (is_title(&out->title, "broker") || take_name(out, "broker:")) {
+        out->kind = LQ_HEADER_BROKER;
+    } else if (is_title(&out->title, "defaults")) {
+        out->kind = LQ_HEADER_DEFAULTS;
+    } else if (take_name(out, "queue:")) {
+        out->kind = LQ_HEADER_QUEUE;
+    }
+}
+
+enum lq_header_kind lq_header_kind_of(const struct lq_line *line)
+{
+    struct lq_header header = {.kind = LQ_HEADER_UNKNOWN};
+
+    if (line->length > 0 && line->text[0] == '[') {
+        lq_header_read(line, &header);
+    }
+    return header.kind;
 }
 
 static bool separates(char c)
@@ -229,8 +228,7 @@ const char *lq_header_suggest(const struct lq_header *header,
     static const char *const words[] = {"broker", "defaults", "queue"};
     struct lq_slice rest = strip(header->title);
     const char *const word = take_word(&rest, arena);
-    const char *const near =
-        lq_suggest(word, words, sizeof(words) / sizeof(words[0]));
+    const char *const near = lq_suggest(word, words, LQ_COUNT_OF(words));
 
     rest = strip(rest);
     if (!near || lq_str_equal(near, "defaults") ||
@@ -252,33 +250,23 @@ bool lq_line_is_comment(const struct lq_line *line)
     return line->length > 0 && is_mark(line->text[0]);
 }
 
-/* Where a comment may begin: after a header's bracket, else anywhere. */
-static size_t start_of(const struct lq_line *line)
-{
-    struct lq_header header;
-
-    if (line->text[0] != '[') {
-        return 0;
-    }
-    lq_header_read(line, &header);
-    return header.closed ? header.title.length + 2 : line->length;
-}
-
-/* After a key only ';' begins one; other lines may have '#' as well. */
-static bool begins_comment(const struct lq_line *line, size_t at)
-{
-    const bool key = line->text[0] != '[' && !lq_line_is_comment(line);
-
-    return key ? line->text[at] == ';' : is_mark(line->text[at]);
-}
-
 /* Where the comment begins; the length when there is none. */
 static size_t find_comment(const struct lq_line *line)
 {
-    size_t at = start_of(line);
-    bool blank = at == 0;
+    const bool is_header = line->text[0] == '[';
+    /* After a key only ';' begins one; other lines may have '#' as well. */
+    const bool is_key = !is_header && !lq_line_is_comment(line);
+    bool blank = !is_header;
+    size_t at = 0;
 
-    while (at < line->length && !(blank && begins_comment(line, at))) {
+    if (is_header) { /* it may begin after the bracket */
+        const size_t end = find_end(line);
+
+        at = end < line->length ? end + 1 : end;
+    }
+    while (at < line->length &&
+           !(blank &&
+             (is_key ? line->text[at] == ';' : is_mark(line->text[at])))) {
         blank = lq_is_blank(line->text[at++]);
     }
     return at;

@@ -82,6 +82,9 @@ struct lq_header {
  */
 void lq_header_read(const struct lq_line *line, struct lq_header *out);
 
+/* The kind of any line; LQ_HEADER_UNKNOWN if it is no header. */
+enum lq_header_kind lq_header_kind_of(const struct lq_line *line);
+
 /*
  * The title that an unknown one is likely to mean: "broker", "broker:...",
  * "defaults", "queue:..."; NULL when none is near.

@@ -95,7 +95,7 @@ static void report_unknown(const struct entry_reader *reader,
         meant = key->name + strlen(keys->prefix);
         lq_fill_spoil(entry, key->field);
     } else if (keys == &reader->fields) {
-        meant = lq_suggest(name, objects, sizeof(objects) / sizeof(objects[0]));
+        meant = lq_suggest(name, objects, LQ_COUNT_OF(objects));
     }
     if (lq_str_equal_or_null(meant, "retention")) {
         lq_fill_spoil_retention(entry);
@@ -399,41 +399,12 @@ void lq_json_load(struct lq_config *config, const char *file, const char *text,
     json_decref(list.items);
 }
 
-/* The keys that were seen so far. */
-struct key_evidence {
-    bool in_queues;   /* the current member of the document is "queues" */
-    bool entries;     /* one that only entries and saved plans have */
-    bool definitions; /* one that only definitions have */
-    bool shared;      /* a queue has one that both may have, beside its name */
-    bool unknown;     /* a queue has any other */
-};
-
 static bool is_any_key(const struct lq_json_scan *scan, const char *const *keys)
 {
     while (*keys && !lq_json_scan_is_key(scan, *keys)) {
         ++keys;
     }
     return *keys != NULL;
-}
-
-static void note_queue_key(const struct lq_json_scan *scan,
-                           struct key_evidence *seen)
-{
-    static const char *const entries[] = {"exchange_name", "retention", NULL};
-    static const char *const definitions[] = {"arguments", "vhost", NULL};
-    static const char *const names[] = {"name", "renamed_from", NULL};
-    static const char *const shared[] = {"durable", "auto_delete", "type",
-                                         NULL};
-
-    if (is_any_key(scan, entries)) {
-        seen->entries = true;
-    } else if (seen->definitions || is_any_key(scan, definitions)) {
-        seen->definitions = true;
-    } else if (is_any_key(scan, shared)) {
-        seen->shared = true;
-    } else if (!is_any_key(scan, names)) {
-        seen->unknown = true;
-    }
 }
 
 bool lq_looks_like_definitions(const char *text, size_t length)
@@ -443,19 +414,38 @@ bool lq_looks_like_definitions(const char *text, size_t length)
     static const char *const definitions[] = {
         "exchanges",  "bindings",       "policies",         "vhosts", "users",
         "parameters", "rabbit_version", "rabbitmq_version", NULL};
+    /* the keys of a queue: of one kind of document, or of both */
+    static const char *const of_entry[] = {"exchange_name", "retention", NULL};
+    static const char *const of_defined[] = {"arguments", "vhost", NULL};
+    static const char *const names[] = {"name", "renamed_from", NULL};
+    static const char *const shared[] = {"durable", "auto_delete", "type",
+                                         NULL};
     struct lq_json_scan scan = lq_json_scan_of(text, length);
-    struct key_evidence seen = {0};
+    bool in_queues = false; /* the current member of the document is "queues" */
+    bool has_definitions = false;
+    bool has_shared = false;
+    bool has_unknown = false;
 
-    while (!seen.entries && lq_json_scan_next(&scan)) {
+    while (lq_json_scan_next(&scan)) {
         if (scan.depth == 1 && lq_json_scan_is_key(&scan, NULL)) {
-            seen.in_queues = lq_json_scan_is_key(&scan, "queues");
-            seen.entries |= is_any_key(&scan, entries);
-            seen.definitions |= is_any_key(&scan, definitions);
-        } else if (scan.depth == 3 && seen.in_queues &&
+            if (is_any_key(&scan, entries)) {
+                return false;
+            }
+            in_queues = lq_json_scan_is_key(&scan, "queues");
+            has_definitions |= is_any_key(&scan, definitions);
+        } else if (scan.depth == 3 && in_queues &&
                    lq_json_scan_is_key(&scan, NULL)) {
-            note_queue_key(&scan, &seen);
+            if (is_any_key(&scan, of_entry)) {
+                return false;
+            }
+            if (has_definitions || is_any_key(&scan, of_defined)) {
+                has_definitions = true;
+            } else if (is_any_key(&scan, shared)) {
+                has_shared = true;
+            } else if (!is_any_key(&scan, names)) {
+                has_unknown = true;
+            }
         }
     }
-    return !seen.entries &&
-           (seen.definitions || (seen.shared && !seen.unknown));
+    return has_definitions || (has_shared && !has_unknown);
 }

@@ -18,7 +18,7 @@ static const char *after_path(const char *variable, const char *path,
 {
     const size_t gap = strlen(joint);
 
-    if (strncmp(variable, "LILY", strlen("LILY")) != 0) {
+    if (!lq_has_prefix(variable, "LILY")) {
         return NULL;
     }
     variable += strlen("LILY");
@@ -173,21 +173,6 @@ void lq_lily_add_connections(struct lq_config *config, const char *file,
     }
 }
 
-static void override_key(struct lq_consumer_value *given,
-                         enum lq_value_kind kind, const char *variable,
-                         struct lq_arena *arena)
-{
-    const char *const text =
-        text_of(variable, given->value.text != NULL, arena);
-    const bool fits = kind != LQ_VALUE_BOOL || lq_str_equal(text, "true") ||
-                      lq_str_equal(text, "false");
-
-    *given = (struct lq_consumer_value){
-        .value = {fits ? kind : LQ_VALUE_OTHER, text, strlen(text)},
-        .place = {.file = name_of(variable, arena)},
-        .is_variable = true};
-}
-
 /* Lily does not start then, so neither value is known to be meant. */
 static void refuse_mixture(const struct lq_consumer_settings *consumer,
                            struct lq_diags *diags)
@@ -221,7 +206,17 @@ void lq_lily_override(struct lq_consumer_settings *consumer,
             given->value.text != NULL);
 
         if (variable) {
-            override_key(given, key->kind, variable, diags->arena);
+            const char *const text =
+                text_of(variable, given->value.text != NULL, diags->arena);
+            const bool fits = key->kind != LQ_VALUE_BOOL ||
+                              lq_str_equal(text, "true") ||
+                              lq_str_equal(text, "false");
+
+            *given = (struct lq_consumer_value){
+                .value = {fits ? key->kind : LQ_VALUE_OTHER, text,
+                          strlen(text)},
+                .place = {.file = name_of(variable, diags->arena)},
+                .is_variable = true};
         }
         /* Lily reads an empty vhost as the default one */
         if (given->value.text && given->value.length == 0 &&

@@ -120,16 +120,6 @@ static bool begins(const struct lq_line *line, const char *mark)
 
 enum language { LANGUAGE_INI, LANGUAGE_TOML, LANGUAGE_YAML };
 
-static bool is_ini_header(const struct lq_line *line)
-{
-    struct lq_header header = {.kind = LQ_HEADER_UNKNOWN};
-
-    if (begins(line, "[")) {
-        lq_header_read(line, &header);
-    }
-    return header.kind != LQ_HEADER_UNKNOWN;
-}
-
 /*
  * The language of a document that is not JSON. The content counts before the
  * name: standard input has none, and INI may have any.
@@ -157,7 +147,7 @@ static enum language find_language(const struct lq_document *document)
         if (begins(&line, "[queue:")) {
             return LANGUAGE_INI;
         }
-        is_toml = is_toml && !is_ini_header(&line);
+        is_toml = is_toml && lq_header_kind_of(&line) == LQ_HEADER_UNKNOWN;
     }
     return is_toml ? LANGUAGE_TOML : LANGUAGE_INI;
 }

@@ -69,7 +69,7 @@ static struct lq_slice trim(struct lq_slice slice)
     static const char *const blanks[] = {" ", "\t", NO_BREAK_SPACE};
     size_t i = 0;
 
-    while (i < sizeof(blanks) / sizeof(blanks[0])) {
+    while (i < LQ_COUNT_OF(blanks)) {
         i = cut_prefix(&slice, blanks[i]) || cut_suffix(&slice, blanks[i])
                 ? 0
                 : i + 1;
@@ -82,7 +82,7 @@ static struct lq_slice unquote(struct lq_slice slice)
     static const char *const pairs[][2] = {
         {"\"", "\""}, {"'", "'"}, {"“", "”"}, {"‘", "’"}, {"„", "“"}};
 
-    for (size_t i = 0; i < sizeof(pairs) / sizeof(pairs[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(pairs); ++i) {
         struct lq_slice inner = slice;
 
         if (cut_prefix(&inner, pairs[i][0]) &&

@@ -113,45 +113,6 @@ static void locate(const struct toml_reader *reader, struct lq_place *place)
     }
 }
 
-/* A problem that is about no entry has its path as its only subject. */
-static void locate_problem(const struct toml_reader *reader,
-                           struct lq_diag *problem)
-{
-    const char *const path = problem->place.path;
-
-    locate(reader, &problem->place);
-    if (problem->place.line && *problem->text != '[') {
-        problem->text =
-            lq_format(reader->diags->arena, "%s: %s", path, problem->text);
-    }
-}
-
-static void locate_entry(const struct toml_reader *reader,
-                         struct lq_entry *entry)
-{
-    for (enum lq_entry_field field = 0; field < LQ_FIELD_COUNT; ++field) {
-        if (entry->given & lq_field_bit(field)) {
-            entry->lines[field] = line_of(
-                reader,
-                lq_field_place(entry, field, reader->diags->arena).path);
-        }
-    }
-    locate(reader, &entry->place);
-}
-
-static void adopt_consumer(const struct toml_reader *reader,
-                           struct lq_consumer_settings *consumer)
-{
-    consumer->is_default = true;
-    for (size_t i = 0; i < LQ_CONSUMER_KEY_COUNT; ++i) {
-        locate(reader, &consumer->values[i].place);
-    }
-    if (reader->config->variables) {
-        lq_lily_override(consumer, reader->config->variables, reader->diags);
-    }
-    lq_consumer_check(consumer, reader->diags);
-}
-
 /* The table of a service that publishes, or NULL. */
 static const json_t *find_publisher(const struct toml_reader *reader)
 {
@@ -177,8 +138,17 @@ static void load_connections(const struct toml_reader *reader, size_t first)
                                 reader->diags);
     }
     for (size_t i = first; i < config->consumers.count; ++i) {
-        adopt_consumer(
-            reader, (struct lq_consumer_settings *)config->consumers.items + i);
+        struct lq_consumer_settings *const consumer =
+            (struct lq_consumer_settings *)config->consumers.items + i;
+
+        consumer->is_default = true;
+        for (size_t key = 0; key < LQ_CONSUMER_KEY_COUNT; ++key) {
+            locate(reader, &consumer->values[key].place);
+        }
+        if (config->variables) {
+            lq_lily_override(consumer, config->variables, reader->diags);
+        }
+        lq_consumer_check(consumer, reader->diags);
     }
 }
 
@@ -193,10 +163,28 @@ static void load_values(const struct toml_reader *reader)
     lq_json_load(config, reader->file, lq_buffer_text(&reader->json),
                  reader->json.length, reader->diags);
     for (size_t i = first_problem; i < problems->count; ++i) {
-        locate_problem(reader, (struct lq_diag *)problems->items + i);
+        struct lq_diag *const problem = (struct lq_diag *)problems->items + i;
+        const char *const path = problem->place.path;
+
+        /* A problem that is about no entry has its path as its only subject. */
+        locate(reader, &problem->place);
+        if (problem->place.line && *problem->text != '[') {
+            problem->text =
+                lq_format(reader->diags->arena, "%s: %s", path, problem->text);
+        }
     }
     for (size_t i = first_entry; i < config->entries.count; ++i) {
-        locate_entry(reader, (struct lq_entry *)config->entries.items + i);
+        struct lq_entry *const entry =
+            (struct lq_entry *)config->entries.items + i;
+
+        for (enum lq_entry_field field = 0; field < LQ_FIELD_COUNT; ++field) {
+            if (entry->given & lq_field_bit(field)) {
+                entry->lines[field] = line_of(
+                    reader,
+                    lq_field_place(entry, field, reader->diags->arena).path);
+            }
+        }
+        locate(reader, &entry->place);
     }
     load_connections(reader, consumer);
 }
@@ -226,22 +214,6 @@ static void tie_remarks(const struct toml_reader *reader, size_t next)
     }
 }
 
-static void parse(struct toml_reader *reader, const char *text, size_t length)
-{
-    const struct lilyq_toml_handler handler = {
-        take_json, take_place, take_comment, take_error, reader};
-    const size_t first_remark = reader->config->remarks.count;
-    const size_t errors = reader->diags->error_count;
-
-    if (!reader->config->toml_parser(text, length, &handler)) {
-        lq_arena_note(reader->diags->arena, LQ_NOMEM);
-    }
-    if (lq_diags_status(reader->diags, errors) == LQ_OK) {
-        load_values(reader);
-        tie_remarks(reader, first_remark);
-    }
-}
-
 void lq_toml_load(struct lq_config *config, const char *file, const char *text,
                   size_t length, struct lq_diags *diags)
 {
@@ -260,6 +232,17 @@ void lq_toml_load(struct lq_config *config, const char *file, const char *text,
         lq_error(diags, &place, "TOML must be at most %u MiB", TOML_MAX_MIB);
     } else if (check_lines(&reader) &&
                lq_toml_fits(file, text, length, diags)) {
-        parse(&reader, text, length);
+        const struct lilyq_toml_handler handler = {
+            take_json, take_place, take_comment, take_error, &reader};
+        const size_t first_remark = config->remarks.count;
+        const size_t errors = diags->error_count;
+
+        if (!config->toml_parser(text, length, &handler)) {
+            lq_arena_note(diags->arena, LQ_NOMEM);
+        }
+        if (lq_diags_status(diags, errors) == LQ_OK) {
+            load_values(&reader);
+            tie_remarks(&reader, first_remark);
+        }
     }
 }
