@@ -197,7 +197,7 @@ static void check_exchange(const struct object_check *check,
     check_short(check, "type", exchange->type);
     /* AMQP reserves all other names for itself */
     if (!lq_is_builtin_exchange_type(exchange->type) &&
-        strncmp(exchange->type, "x-", 2) != 0) {
+        !lq_has_prefix(exchange->type, "x-")) {
         fail(check, "type",
              lq_format(check->arena,
                        "must be direct, fanout, headers, topic or a plugin's "
@@ -258,26 +258,6 @@ static void check_policy(const struct object_check *check,
     }
 }
 
-static void check_object(const struct object_check *check)
-{
-    const struct lq_object *const object = check->object;
-
-    switch (object->kind) {
-    case LQ_OBJECT_EXCHANGE:
-        check_exchange(check, &object->as.exchange);
-        break;
-    case LQ_OBJECT_QUEUE:
-        check_queue(check, &object->as.queue);
-        break;
-    case LQ_OBJECT_BINDING:
-        check_binding(check, &object->as.binding);
-        break;
-    case LQ_OBJECT_POLICY:
-        check_policy(check, &object->as.policy);
-        break;
-    }
-}
-
 /* In a pattern, a single brace or a dollar sign is no template. */
 static bool is_unexpanded(const struct lq_object *object)
 {
@@ -300,20 +280,6 @@ static bool is_unexpanded(const struct lq_object *object)
            lq_has_template(binding->routing_key);
 }
 
-/* One warning is enough: a step that expands the whole file was skipped. */
-static void check_templates(const struct lq_object *object,
-                            struct lq_diags *diags)
-{
-    while (object && !is_unexpanded(object)) {
-        object = object->next;
-    }
-    if (object) {
-        lq_warning(diags, &object->place,
-                   "%s: a template or variable is not replaced",
-                   lq_object_label(object, diags->arena));
-    }
-}
-
 void lq_objects_check(const struct lq_objects *objects, struct lq_diags *diags)
 {
     struct object_check check = {
@@ -328,7 +294,30 @@ void lq_objects_check(const struct lq_objects *objects, struct lq_diags *diags)
     }
     for (; check.object && !diags->arena->failed;
          check.object = check.object->next) {
-        check_object(&check);
+        const struct lq_object *const object = check.object;
+
+        switch (object->kind) {
+        case LQ_OBJECT_EXCHANGE:
+            check_exchange(&check, &object->as.exchange);
+            break;
+        case LQ_OBJECT_QUEUE:
+            check_queue(&check, &object->as.queue);
+            break;
+        case LQ_OBJECT_BINDING:
+            check_binding(&check, &object->as.binding);
+            break;
+        case LQ_OBJECT_POLICY:
+            check_policy(&check, &object->as.policy);
+            break;
+        }
     }
-    check_templates(objects->first, diags);
+    /* One warning is enough: a step that expands the whole file was skipped. */
+    for (const struct lq_object *at = objects->first; at; at = at->next) {
+        if (is_unexpanded(at)) {
+            lq_warning(diags, &at->place,
+                       "%s: a template or variable is not replaced",
+                       lq_object_label(at, diags->arena));
+            break;
+        }
+    }
 }

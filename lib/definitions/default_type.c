@@ -30,33 +30,21 @@ static const char *assumed_vhost(const struct lq_default_type *types)
     return only ? only : "/";
 }
 
-static bool applies(const struct lq_default_type *type, const char *vhost)
+void lq_objects_set_types(const struct lq_objects *objects,
+                          struct lq_diags *diags, struct lq_topology *plan)
 {
-    return !type->vhost || lq_str_equal(type->vhost, vhost);
-}
-
-static void set_type(struct lq_queue *queue, const char *type,
-                     struct lq_arena *arena)
-{
-    if (queue->durable && !queue->auto_delete &&
-        lq_planned_set_type(queue, type, arena)) {
-        queue->default_typed = true;
-    }
-}
-
-/* Returns the first default of a vhost, or NULL; indexes each file's first. */
-static const struct lq_default_type *choose(struct lq_default_type *types,
-                                            const char *vhost,
-                                            struct lq_diags *diags,
-                                            struct lq_map *by_file)
-{
+    const char *const vhost =
+        plan->vhost ? plan->vhost : assumed_vhost(objects->default_types);
     const struct lq_default_type *first = NULL;
+    struct lq_map by_file; /* the first default of each file */
 
-    for (struct lq_default_type *at = types; at; at = at->next) {
-        if (!applies(at, vhost)) {
+    lq_map_init(&by_file, diags->arena);
+    for (struct lq_default_type *at = objects->default_types; at;
+         at = at->next) {
+        if (at->vhost && !lq_str_equal(at->vhost, vhost)) {
             continue;
         }
-        (void)lq_map_keep(by_file, at->place.file, at);
+        (void)lq_map_keep(&by_file, at->place.file, at);
         first = first ? first : at;
         if (!lq_str_equal(at->type, first->type)) {
             lq_warning(diags, &at->place,
@@ -66,30 +54,21 @@ static const struct lq_default_type *choose(struct lq_default_type *types,
                        lq_place_text(diags->arena, &first->place));
         }
     }
-    return first;
-}
-
-void lq_objects_set_types(const struct lq_objects *objects,
-                          struct lq_diags *diags, struct lq_topology *plan)
-{
-    const char *const vhost =
-        plan->vhost ? plan->vhost : assumed_vhost(objects->default_types);
-    const struct lq_default_type *first = NULL;
-    struct lq_map by_file;
-
-    lq_map_init(&by_file, diags->arena);
-    first = choose(objects->default_types, vhost, diags, &by_file);
     if (!first) {
         return;
     }
     plan->default_queue_type = first->type;
     plan->default_place = &first->place;
     for (struct lq_object *at = objects->first; at; at = at->next) {
-        if (at->kind == LQ_OBJECT_QUEUE) {
+        struct lq_queue *const queue = &at->as.queue;
+
+        if (at->kind == LQ_OBJECT_QUEUE && queue->durable &&
+            !queue->auto_delete) {
             const struct lq_default_type *const own =
                 lq_map_get(&by_file, at->place.file);
 
-            set_type(&at->as.queue, (own ? own : first)->type, diags->arena);
+            queue->default_typed |= lq_planned_set_type(
+                queue, (own ? own : first)->type, diags->arena);
         }
     }
 }

@@ -88,27 +88,6 @@ static void keep_wanted(struct lq_objects *objects, const char *vhost,
     *objects->end = NULL;
 }
 
-static void report_nothing(const struct lq_place *place, const char *vhost,
-                           const struct vhost_list *others, bool skip_policies,
-                           struct lq_diags *diags)
-{
-    if (others->count == 0 && skip_policies) {
-        lq_error(diags, place,
-                 "defines no exchange, queue or binding, and '--no-policies' "
-                 "skips its policies");
-    } else if (others->count == 0) {
-        lq_error(diags, place, "defines no exchange, queue, binding or policy");
-    } else {
-        lq_error(diags, place,
-                 "defines nothing for vhost '%s', only for %s; to deploy %s "
-                 "to '%s', add: --from-vhost %s",
-                 vhost, others->text, others->count > 1 ? "one" : "that", vhost,
-                 others->count > 1
-                     ? "NAME"
-                     : lq_shell_quoted(diags->arena, others->first));
-    }
-}
-
 /*
  * Gives the objects of `from_vhost` to `vhost`, and unlinks those of any other.
  * Returns the end of the list.
@@ -195,7 +174,25 @@ static bool choose_vhost(const struct lq_definitions_input *input,
             "only vhost '%s' is covered without '--whole-file'; skipped: %s",
             *out, others.text);
     } else if (!objects->first && !input->earlier && !objects->incomplete) {
-        report_nothing(&place, *out, &others, input->skip_policies, diags);
+        const char *const vhost = *out;
+
+        if (others.count == 0 && input->skip_policies) {
+            lq_error(
+                diags, &place,
+                "defines no exchange, queue or binding, and '--no-policies' "
+                "skips its policies");
+        } else if (others.count == 0) {
+            lq_error(diags, &place,
+                     "defines no exchange, queue, binding or policy");
+        } else {
+            lq_error(
+                diags, &place,
+                "defines nothing for vhost '%s', only for %s; to deploy %s "
+                "to '%s', add: --from-vhost %s",
+                vhost, others.text, others.count > 1 ? "one" : "that", vhost,
+                others.count > 1 ? "NAME"
+                                 : lq_shell_quoted(diags->arena, others.first));
+        }
     }
     return !*out || lq_vhost_check(*out, diags) == LQ_OK;
 }

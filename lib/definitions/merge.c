@@ -259,40 +259,6 @@ static void add_binding(struct object_merge *merge,
     }
 }
 
-static void add_entries(struct object_merge *merge,
-                        const struct lq_topology *plan)
-{
-    for (size_t i = 0; i < plan->exchange_count; ++i) {
-        add(merge, LQ_OBJECT_EXCHANGE, plan->exchanges[i].name,
-            &plan->exchanges[i]);
-    }
-    for (size_t i = 0; i < plan->queue_count; ++i) {
-        add(merge, LQ_OBJECT_QUEUE, plan->queues[i].name, &plan->queues[i]);
-    }
-    for (size_t i = 0; i < plan->binding_count; ++i) {
-        add(merge, LQ_OBJECT_BINDING,
-            lq_planned_binding_id(&plan->bindings[i], merge->arena),
-            &plan->bindings[i]);
-    }
-}
-
-/* Kind by kind, since a file may list bindings before their ends. */
-static void add_objects(struct object_merge *merge,
-                        const struct lq_objects *objects)
-{
-    static void (*const adders[])(struct object_merge *,
-                                  const struct lq_object *) = {
-        add_exchange, add_queue, add_binding, add_policy};
-
-    for (unsigned kind = 0; kind < LQ_OBJECT_KINDS; ++kind) {
-        for (const struct lq_object *at = objects->first; at; at = at->next) {
-            if (at->kind == kind) {
-                adders[kind](merge, at);
-            }
-        }
-    }
-}
-
 /* Set in this order, an exception is in force before the general rule. */
 static int compare_policies(const void *left, const void *right)
 {
@@ -314,15 +280,38 @@ void lq_objects_merge(const struct lq_objects *objects, struct lq_diags *diags,
     struct object_merge merge = {.diags = diags,
                                  .arena = diags->arena,
                                  .incomplete = objects->incomplete};
+    const struct lq_topology *const entries = out->entries;
     struct lq_array *const policies = &merge.lists[LQ_OBJECT_POLICY].items;
+    static void (*const adders[])(struct object_merge *,
+                                  const struct lq_object *) = {
+        add_exchange, add_queue, add_binding, add_policy};
 
     for (size_t i = 0; i < LQ_OBJECT_KINDS; ++i) {
         lq_array_init(&merge.lists[i].items, sizes[i]);
         lq_map_init(&merge.lists[i].positions, merge.arena);
     }
     lq_map_init(&merge.weights, merge.arena);
-    add_entries(&merge, out->entries);
-    add_objects(&merge, objects);
+    for (size_t i = 0; i < entries->exchange_count; ++i) {
+        add(&merge, LQ_OBJECT_EXCHANGE, entries->exchanges[i].name,
+            &entries->exchanges[i]);
+    }
+    for (size_t i = 0; i < entries->queue_count; ++i) {
+        add(&merge, LQ_OBJECT_QUEUE, entries->queues[i].name,
+            &entries->queues[i]);
+    }
+    for (size_t i = 0; i < entries->binding_count; ++i) {
+        add(&merge, LQ_OBJECT_BINDING,
+            lq_planned_binding_id(&entries->bindings[i], merge.arena),
+            &entries->bindings[i]);
+    }
+    /* Kind by kind, since a file may list bindings before their ends. */
+    for (unsigned kind = 0; kind < LQ_OBJECT_KINDS; ++kind) {
+        for (const struct lq_object *at = objects->first; at; at = at->next) {
+            if (at->kind == kind) {
+                adders[kind](&merge, at);
+            }
+        }
+    }
     lq_array_sort(policies, compare_policies);
     out->exchanges = merge.lists[LQ_OBJECT_EXCHANGE].items.items;
     out->exchange_count = merge.lists[LQ_OBJECT_EXCHANGE].items.count;

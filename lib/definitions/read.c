@@ -12,8 +12,6 @@
 
 #include <string.h>
 
-#define COUNT_OF(array) (sizeof(array) / sizeof(*(array)))
-
 /* Further warnings about a file would bury its errors. */
 #define WARNINGS_MAX 100
 
@@ -24,7 +22,7 @@ static const char *const lists[] = {"exchanges",   "queues",
                                     "permissions", "topic_permissions",
                                     "parameters",  "global_parameters"};
 
-enum { LIST_VHOSTS = LQ_OBJECT_KINDS, LIST_COUNT = COUNT_OF(lists) };
+enum { LIST_VHOSTS = LQ_OBJECT_KINDS, LIST_COUNT = LQ_COUNT_OF(lists) };
 
 /* The members of objects of any kind. The last are those of a saved plan. */
 static const char *const members[] = {
@@ -191,12 +189,13 @@ static void check_members(struct file_reader *reader, json_t *value,
             warn(reader, object, key,
                  "'renamed_from' is ignored: only a queue can be renamed");
         }
-        if (index_of(key, members, COUNT_OF(members)) < COUNT_OF(members) ||
+        if (index_of(key, members, LQ_COUNT_OF(members)) <
+                LQ_COUNT_OF(members) ||
             lq_str_equal(key, "description")) {
             continue;
         }
-        meant = lq_suggest(key, members, COUNT_OF(members));
-        if (strncmp(key, "x-", 2) == 0 || lq_str_equal(key, "args") ||
+        meant = lq_suggest(key, members, LQ_COUNT_OF(members));
+        if (lq_has_prefix(key, "x-") || lq_str_equal(key, "args") ||
             lq_str_equal(key, "alternate-exchange")) {
             warn(reader, object, key,
                  lq_format(reader->arena,
@@ -208,19 +207,6 @@ static void check_members(struct file_reader *reader, json_t *value,
                            key, meant));
         }
     }
-}
-
-/* Reports the failure of a check, which knows a path, with a line. */
-static void report_shape(const struct file_reader *reader,
-                         const struct lq_object *object,
-                         const struct lq_diag *failure)
-{
-    const char *const path = failure->place.path ? failure->place.path : "";
-    const char *const dot = strchr(path, '.');
-    const struct lq_place place =
-        lq_object_place(object, dot ? dot + 1 : NULL, reader->diags);
-
-    lq_error(reader->diags, &place, "%s: %s", path, failure->text);
 }
 
 /* Objects that follow each other share the name of their virtual host. */
@@ -235,37 +221,16 @@ static const char *read_vhost(struct file_reader *reader, const json_t *value)
     return name ? reader->vhost : NULL;
 }
 
-static void read_object(struct file_reader *reader,
-                        const struct lq_json_element *element,
-                        struct lq_object *object)
-{
-    static void (*const readers[])(struct file_reader *, json_t *,
-                                   struct lq_object *) = {
-        read_exchange, read_queue, read_binding, read_policy};
-    struct lq_json_check *const check = &reader->intake.check;
-    struct lq_diags failures;
-
-    lq_diags_init(&failures, reader->arena);
-    *check = (struct lq_json_check){.diags = &failures, .element = element};
-    if (lq_check_type(check, element->value, JSON_OBJECT)) {
-        object->vhost = read_vhost(reader, element->value);
-        readers[object->kind](reader, element->value, object);
-    }
-    if (lq_check_ok(check)) {
-        check_members(reader, element->value, object);
-        *reader->objects->end = object;
-        reader->objects->end = &object->next;
-    } else if (!reader->arena->failed) {
-        report_shape(reader, object, lq_diags_at(&failures, 0));
-    }
-    check->diags = NULL;
-}
-
 static enum lq_status add_object(struct file_reader *reader,
                                  const struct lq_json_element *element,
                                  enum lq_object_kind kind)
 {
     struct lq_object *const object = lq_alloc(reader->arena, sizeof(*object));
+    static void (*const readers[])(struct file_reader *, json_t *,
+                                   struct lq_object *) = {
+        read_exchange, read_queue, read_binding, read_policy};
+    struct lq_json_check *const check = &reader->intake.check;
+    struct lq_diags failures;
 
     if (!object) {
         return LQ_NOMEM;
@@ -277,7 +242,27 @@ static enum lq_status add_object(struct file_reader *reader,
     if (reader->diags->error_count > (size_t)LQ_ERRORS_MAX * LQ_ERRORS_MAX) {
         return LQ_INVALID;
     }
-    read_object(reader, element, object);
+    lq_diags_init(&failures, reader->arena);
+    *check = (struct lq_json_check){.diags = &failures, .element = element};
+    if (lq_check_type(check, element->value, JSON_OBJECT)) {
+        object->vhost = read_vhost(reader, element->value);
+        readers[object->kind](reader, element->value, object);
+    }
+    if (lq_check_ok(check)) {
+        check_members(reader, element->value, object);
+        *reader->objects->end = object;
+        reader->objects->end = &object->next;
+    } else if (!reader->arena->failed) {
+        const struct lq_diag *const failure = lq_diags_at(&failures, 0);
+        const char *const path = failure->place.path ? failure->place.path : "";
+        const char *const dot = strchr(path, '.');
+        const struct lq_place place =
+            lq_object_place(object, dot ? dot + 1 : NULL, reader->diags);
+
+        /* the check knows a path, but no line */
+        lq_error(reader->diags, &place, "%s: %s", path, failure->text);
+    }
+    check->diags = NULL;
     return lq_arena_status(reader->arena, LQ_OK);
 }
 
@@ -363,25 +348,6 @@ static void check_list(struct file_reader *reader, const char *key,
     }
 }
 
-static void warn_unmanaged(const struct file_reader *reader)
-{
-    const struct lq_place place = {.file = reader->file->file};
-    struct lq_buffer names;
-
-    lq_buffer_init(&names, reader->arena);
-    for (size_t i = 0; i < LIST_COUNT; ++i) {
-        if (reader->has_elements[i]) {
-            lq_buffer_add(&names, names.length > 0 ? ", " : "");
-            lq_buffer_add(&names, lists[i]);
-        }
-    }
-    if (names.length > 0 && !reader->objects->records) {
-        lq_warning(reader->diags, &place,
-                   "not managed without '--whole-file': %s",
-                   lq_buffer_text(&names));
-    }
-}
-
 /* Whether only policies name a virtual host, as in old exports of one. */
 static bool is_vhost_export(const struct lq_object *object,
                             const json_t *document)
@@ -404,6 +370,8 @@ static void finish(struct file_reader *reader, json_t *document,
 {
     const bool portable = is_vhost_export(first, document);
     struct lq_objects *const objects = reader->objects;
+    const struct lq_place place = {.file = reader->file->file};
+    struct lq_buffer names;
 
     for (struct lq_object *at = first; at; at = at->next) {
         if (portable) {
@@ -420,7 +388,18 @@ static void finish(struct file_reader *reader, json_t *document,
     note_default_type(reader, document, NULL, 0);
     objects->original_vhost = lq_json_get_text(document, "original_vhost_name",
                                                objects->original_vhost);
-    warn_unmanaged(reader);
+    lq_buffer_init(&names, reader->arena);
+    for (size_t i = 0; i < LIST_COUNT; ++i) {
+        if (reader->has_elements[i]) {
+            lq_buffer_add(&names, names.length > 0 ? ", " : "");
+            lq_buffer_add(&names, lists[i]);
+        }
+    }
+    if (names.length > 0 && !reader->objects->records) {
+        lq_warning(reader->diags, &place,
+                   "not managed without '--whole-file': %s",
+                   lq_buffer_text(&names));
+    }
 }
 
 void lq_objects_read(const struct lq_json_source *file, struct lq_diags *diags,
