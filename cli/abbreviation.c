@@ -73,7 +73,7 @@ static const struct {
 
 size_t abbreviation_length(const char *command, const char *option)
 {
-    for (size_t i = 0; i < sizeof(kept) / sizeof(kept[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(kept); ++i) {
         if (lq_str_equal(kept[i].option, option) &&
             lq_str_equal(kept[i].command, command)) {
             return strlen(kept[i].shortest);

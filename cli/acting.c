@@ -280,24 +280,6 @@ static const char *reason_of(const struct invocation *invocation,
     return "it failed";
 }
 
-/* Letters that may be in both queues after a run that stopped early. */
-static void report_doubts(const struct invocation *invocation,
-                          const struct lilyq_dlq_report *report)
-{
-    struct lq_arena *const arena = invocation->arena;
-
-    if (report->doubtful > 0) {
-        report_error(invocation,
-                     "%s in doubt: those that the journal calls intended or "
-                     "doubtful may be in both queues",
-                     letters(arena, report->doubtful));
-    }
-    if (report->doubled > 0) {
-        report_error(invocation, "%s confirmed in %s but also still in %s",
-                     letters(arena, report->doubled), report->to, report->from);
-    }
-}
-
 /* "replayed 37 letters from orders.dlq.v2 to orders on host:5672 ..." */
 static const char *account(const struct invocation *invocation,
                            const struct acting *acting,
@@ -313,31 +295,6 @@ static const char *account(const struct invocation *invocation,
         letters(arena, report->chosen), report->from, report->to ? " to " : "",
         report->to ? report->to : "", report->broker, report->vhost,
         words_time(arena, report->millis));
-}
-
-/* Letters that match and stay, or have come back already. */
-static void report_rest(const struct invocation *invocation,
-                        const struct lilyq_dlq_report *report)
-{
-    struct lq_arena *const arena = invocation->arena;
-    const size_t not_returned =
-        info_count(invocation, LILYQ_INFO_NOT_RETURNED_COUNT);
-
-    if (report->refused > 0) {
-        report_note(invocation,
-                    "left %s in %s that the consumer would refuse again",
-                    letters(arena, report->refused), report->from);
-    }
-    if (not_returned > 0) {
-        report_note(invocation,
-                    "left %s in %s; '--to-queue' names a destination, "
-                    "'--origin-header' a header that does",
-                    letters(arena, not_returned), report->from);
-    }
-    if (report->bounces > 0 && report->stop != LILYQ_DLQ_BOUNCED) {
-        report_warning(invocation, "%s came back already",
-                       letters(arena, report->bounces));
-    }
 }
 
 static enum exit_code conclude_empty(const struct invocation *invocation,
@@ -387,20 +344,6 @@ static const char *next_step(const struct invocation *invocation, size_t count)
                          : "");
 }
 
-static enum exit_code conclude_dry(const struct invocation *invocation,
-                                   const struct acting *acting,
-                                   const struct lilyq_dlq_report *report)
-{
-    list_destinations(invocation);
-    if (invocation->reporter.agent) {
-        return EXIT_DRIFT; /* the server says how to go on */
-    }
-    report_note(invocation, "would %s %s from %s; to do it, %s", acting->verb,
-                letters(invocation->arena, report->chosen), report->from,
-                next_step(invocation, report->chosen));
-    return EXIT_DRIFT;
-}
-
 /* How to go on after a run that stopped early. */
 static const char *advice(const struct invocation *invocation,
                           const struct lilyq_dlq_report *report)
@@ -434,8 +377,27 @@ static enum exit_code conclude(const struct invocation *invocation,
                                const struct acting *acting,
                                const struct lilyq_dlq_report *report)
 {
+    struct lq_arena *const arena = invocation->arena;
+    const size_t not_returned =
+        info_count(invocation, LILYQ_INFO_NOT_RETURNED_COUNT);
+
     letters_report_undated(invocation, report->undated);
-    report_rest(invocation, report);
+    /* Letters that match and stay, or have come back already. */
+    if (report->refused > 0) {
+        report_note(invocation,
+                    "left %s in %s that the consumer would refuse again",
+                    letters(arena, report->refused), report->from);
+    }
+    if (not_returned > 0) {
+        report_note(invocation,
+                    "left %s in %s; '--to-queue' names a destination, "
+                    "'--origin-header' a header that does",
+                    letters(arena, not_returned), report->from);
+    }
+    if (report->bounces > 0 && report->stop != LILYQ_DLQ_BOUNCED) {
+        report_warning(invocation, "%s came back already",
+                       letters(arena, report->bounces));
+    }
     switch (report->ending) {
     case LILYQ_DLQ_DONE:
     case LILYQ_DLQ_DRY:
@@ -443,15 +405,21 @@ static enum exit_code conclude(const struct invocation *invocation,
             return conclude_empty(invocation, acting, report);
         }
         if (report->ending == LILYQ_DLQ_DRY) {
-            return conclude_dry(invocation, acting, report);
+            list_destinations(invocation);
+            if (invocation->reporter.agent) {
+                return EXIT_DRIFT; /* the server says how to go on */
+            }
+            report_note(invocation, "would %s %s from %s; to do it, %s",
+                        acting->verb, letters(arena, report->chosen),
+                        report->from, next_step(invocation, report->chosen));
+            return EXIT_DRIFT;
         }
         if (acting->act == lilyq_dlq_replay && !invocation->reporter.agent &&
             !option_text(invocation, &option_dlq)) {
             report_note(
                 invocation,
                 "a message that fails again is back in %s after about %s",
-                report->from,
-                words_time(invocation->arena, report->retry_millis));
+                report->from, words_time(arena, report->retry_millis));
         }
         report_note(invocation, "%s%s; journal %s",
                     account(invocation, acting, report),
@@ -473,7 +441,17 @@ static enum exit_code conclude(const struct invocation *invocation,
     case LILYQ_DLQ_PARTLY:
         break;
     }
-    report_doubts(invocation, report);
+    /* Letters that may be in both queues after a run that stopped early. */
+    if (report->doubtful > 0) {
+        report_error(invocation,
+                     "%s in doubt: those that the journal calls intended or "
+                     "doubtful may be in both queues",
+                     letters(arena, report->doubtful));
+    }
+    if (report->doubled > 0) {
+        report_error(invocation, "%s confirmed in %s but also still in %s",
+                     letters(arena, report->doubled), report->to, report->from);
+    }
     report_error(invocation, "%s, then stopped: %s%s; %s",
                  account(invocation, acting, report),
                  reason_of(invocation, report), copy_clause(invocation),
@@ -481,16 +459,39 @@ static enum exit_code conclude(const struct invocation *invocation,
     return EXIT_PARTLY;
 }
 
-static enum exit_code act(struct invocation *invocation,
+enum exit_code acting_run(struct invocation *invocation,
                           const struct acting *acting,
                           struct lilyq_dlq_options *options)
 {
+    struct lilyq_letters meant = {0};
+    size_t expected = 0;
+    enum exit_code code = EXIT_DONE;
     struct lilyq_dlq_report report;
     struct target target;
     enum lilyq_status status = LILYQ_OK;
     enum exit_code printed = EXIT_DONE;
-    enum exit_code code = connection_find(invocation, &target);
 
+    /* a run that goes on has its messages and its journal */
+    if ((!options->source &&
+         !letters_have_target(invocation, options->queue)) ||
+        !options_agree(invocation, &resume_option, &expect_option) ||
+        !options_agree(invocation, &resume_option, &journal_option) ||
+        !letters_exclude(invocation, &resume_option) ||
+        !letters_exclude(invocation, &selection_option) ||
+        !read_options(invocation, &meant, &expected, options)) {
+        return EXIT_INVALID;
+    }
+    /* a file to restore may name its queue */
+    code = options->source && !options->queue &&
+                   !option_text(invocation, &option_dlq)
+               ? input_optional(invocation)
+               : input_dlq(invocation);
+    if (code == EXIT_DONE && acting->configure) {
+        code = acting->configure(invocation);
+    }
+    if (code == EXIT_DONE) {
+        code = connection_find(invocation, &target);
+    }
     if (code == EXIT_DONE) {
         code = letters_configure(invocation);
     }
@@ -528,33 +529,4 @@ static enum exit_code act(struct invocation *invocation,
     remedy_report(invocation,
                   options->source ? options->source : options->queue);
     return code == EXIT_DONE ? printed : code;
-}
-
-enum exit_code acting_run(struct invocation *invocation,
-                          const struct acting *acting,
-                          struct lilyq_dlq_options *options)
-{
-    struct lilyq_letters meant = {0};
-    size_t expected = 0;
-    enum exit_code code = EXIT_DONE;
-
-    /* a run that goes on has its messages and its journal */
-    if ((!options->source &&
-         !letters_have_target(invocation, options->queue)) ||
-        !options_agree(invocation, &resume_option, &expect_option) ||
-        !options_agree(invocation, &resume_option, &journal_option) ||
-        !letters_exclude(invocation, &resume_option) ||
-        !letters_exclude(invocation, &selection_option) ||
-        !read_options(invocation, &meant, &expected, options)) {
-        return EXIT_INVALID;
-    }
-    /* a file to restore may name its queue */
-    code = options->source && !options->queue &&
-                   !option_text(invocation, &option_dlq)
-               ? input_optional(invocation)
-               : input_dlq(invocation);
-    if (code == EXIT_DONE && acting->configure) {
-        code = acting->configure(invocation);
-    }
-    return code == EXIT_DONE ? act(invocation, acting, options) : code;
 }

@@ -67,7 +67,7 @@ bool address_names_vhost(const char *url)
     const char *const rest = scheme_end ? scheme_end + strlen("://") : "";
     const char *const end = rest + strcspn(rest, "/?");
 
-    return *end == '/' && strncmp(end - 1, "://", strlen("://")) != 0;
+    return *end == '/' && !lq_has_prefix(end - 1, "://");
 }
 
 /* Takes the first "host:port" from a list; localhost has one spelling. */
@@ -78,7 +78,7 @@ static const char *take_address(struct lq_arena *arena, const char **list)
     const char *const address = lq_strndup(arena, *list, length);
 
     *list += length + strspn(*list + length, ", ");
-    return strncmp(address, loopback, strlen(loopback)) == 0
+    return lq_has_prefix(address, loopback)
                ? lq_format(arena, "localhost:%s", address + strlen(loopback))
                : address;
 }

@@ -26,7 +26,7 @@ static enum exit_code run_command(struct invocation *invocation)
     enum exit_code code = input_plan(invocation);
 
     if (code == EXIT_DONE) {
-        code = connection_vhost(invocation, &vhost_option, &vhost);
+        code = connection_vhost(invocation, &vhost);
     }
     if (code != EXIT_DONE) {
         return code;

@@ -467,8 +467,7 @@ static bool is_consistent(const struct invocation *invocation)
 
     return (option_text(invocation, &option_whole_file) ||
             options_absent(invocation, updates, "needs '--whole-file'")) &&
-           option_pairs_agree(invocation, pairs,
-                              sizeof(pairs) / sizeof(pairs[0]));
+           option_pairs_agree(invocation, pairs, LQ_COUNT_OF(pairs));
 }
 
 static enum exit_code run_command(struct invocation *invocation)

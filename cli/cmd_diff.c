@@ -174,22 +174,6 @@ static void summarize(const struct invocation *invocation,
     }
 }
 
-/* Prints the summary; returns the exit code. */
-static enum exit_code conclude(const struct invocation *invocation,
-                               const struct lilyq_drift *drift)
-{
-    const unsigned differences = (1U << LILYQ_UNVERIFIED) - 1;
-    const unsigned chosen = option_number(invocation, &fail_on_option);
-
-    summarize(invocation, drift, chosen);
-    input_tell_left_out(invocation, "compared");
-    if (!fails(drift, chosen ? chosen : differences)) {
-        return EXIT_DONE;
-    }
-    remedy_report_commands(invocation, drift->kind == LILYQ_SOURCE_AMQP);
-    return EXIT_DRIFT;
-}
-
 /* Compares, and shows the problems. Without EXIT_DONE there are no findings. */
 static enum exit_code compare(struct invocation *invocation,
                               const struct lilyq_policy_options *policies,
@@ -217,43 +201,6 @@ static enum exit_code compare(struct invocation *invocation,
         "compared");
 }
 
-static enum exit_code diff_plan(struct invocation *invocation,
-                                struct lilyq_policy_options *read)
-{
-    const struct lilyq_policy_options *policies = NULL;
-    const struct lilyq_diff_style style = {
-        .fail_on = option_number(invocation, &fail_on_option),
-        .whole = invocation->reporter.verbose,
-        .colour = invocation->reporter.output_colour,
-        .columns = invocation->reporter.output_columns,
-    };
-    struct lilyq_drift drift;
-    bool owns = false;
-    enum exit_code code = policy_options_settle(invocation, read, &policies);
-
-    if (code == EXIT_DONE) {
-        code = input_switch(invocation, &owns_vhost_option,
-                            &option_no_owns_vhost, "owns_vhost", &owns);
-    }
-    if (code == EXIT_DONE) {
-        code = option_set(invocation, LILYQ_OPTION_OWNS_VHOST, owns);
-    }
-    if (code == EXIT_DONE) {
-        code = compare(invocation, policies, &drift);
-    }
-    if (code == EXIT_DONE) {
-        code = input_check_compared(invocation, &drift);
-    }
-    if (code == EXIT_DONE) {
-        code = output_rendered(
-            invocation, lilyq_render_diff(invocation->run,
-                                          (enum lilyq_diff_format)option_number(
-                                              invocation, &format_option),
-                                          &style, &invocation->sink));
-    }
-    return code == EXIT_DONE ? conclude(invocation, &drift) : code;
-}
-
 static bool is_consistent(const struct invocation *invocation)
 {
     static const struct option_pair pairs[] = {
@@ -271,14 +218,24 @@ static bool is_consistent(const struct invocation *invocation)
                            connection_only_options) &&
            option_excludes(invocation, &against_option,
                            connection_only_options) &&
-           option_pairs_agree(invocation, pairs,
-                              sizeof(pairs) / sizeof(pairs[0]));
+           option_pairs_agree(invocation, pairs, LQ_COUNT_OF(pairs));
 }
 
 static enum exit_code run_command(struct invocation *invocation)
 {
     struct lilyq_policy_options policies;
     enum exit_code code = EXIT_DONE;
+    const struct lilyq_policy_options *wanted = NULL;
+    const unsigned chosen = option_number(invocation, &fail_on_option);
+    const struct lilyq_diff_style style = {
+        .fail_on = chosen,
+        .whole = invocation->reporter.verbose,
+        .colour = invocation->reporter.output_colour,
+        .columns = invocation->reporter.output_columns,
+    };
+    struct lilyq_drift drift;
+    bool owns = false;
+    const unsigned differences = (1U << LILYQ_UNVERIFIED) - 1;
 
     if (!is_consistent(invocation) ||
         policy_options_read(invocation, &policies) != EXIT_DONE) {
@@ -289,7 +246,39 @@ static enum exit_code run_command(struct invocation *invocation)
         !options_agree(invocation, &against_option, &option_vhost)) {
         return EXIT_INVALID;
     }
-    return code == EXIT_DONE ? diff_plan(invocation, &policies) : code;
+    if (code == EXIT_DONE) {
+        code = policy_options_settle(invocation, &policies, &wanted);
+    }
+    if (code == EXIT_DONE) {
+        code = input_switch(invocation, &owns_vhost_option,
+                            &option_no_owns_vhost, "owns_vhost", &owns);
+    }
+    if (code == EXIT_DONE) {
+        code = option_set(invocation, LILYQ_OPTION_OWNS_VHOST, owns);
+    }
+    if (code == EXIT_DONE) {
+        code = compare(invocation, wanted, &drift);
+    }
+    if (code == EXIT_DONE) {
+        code = input_check_compared(invocation, &drift);
+    }
+    if (code == EXIT_DONE) {
+        code = output_rendered(
+            invocation, lilyq_render_diff(invocation->run,
+                                          (enum lilyq_diff_format)option_number(
+                                              invocation, &format_option),
+                                          &style, &invocation->sink));
+    }
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    summarize(invocation, &drift, chosen);
+    input_tell_left_out(invocation, "compared");
+    if (!fails(&drift, chosen ? chosen : differences)) {
+        return EXIT_DONE;
+    }
+    remedy_report_commands(invocation, drift.kind == LILYQ_SOURCE_AMQP);
+    return EXIT_DRIFT;
 }
 
 const struct command cmd_diff = {

@@ -15,43 +15,16 @@ static const struct option_row *const options[] = {
     &file_option, &option_dlq,        &option_input,
     &option_env,  &option_read_audit, NULL};
 
-static enum exit_code print(struct invocation *invocation)
-{
-    const enum lilyq_status status = lilyq_render_letters(
-        invocation->run, LILYQ_LETTERS_LINES, true, &invocation->sink);
-    const enum exit_code code = output_rendered(invocation, status);
-
-    return code == EXIT_DONE && status != LILYQ_OK ? EXIT_FAILED : code;
-}
-
-static enum exit_code save(struct invocation *invocation, const char *path)
-{
-    struct lq_arena *const arena = invocation->arena;
-    struct lilyq_exported exported;
-    const enum lilyq_status status =
-        lilyq_export_letters(invocation->run, path, &exported);
-
-    if (status != LILYQ_OK) {
-        return input_outcome(invocation, status);
-    }
-    input_show_problems(invocation);
-    report_note(invocation, "%s added to '%s'%s",
-                lq_counted(arena, exported.added, "message"),
-                lq_shown(arena, path),
-                exported.known > 0
-                    ? lq_format(arena, "; skipped %zu already in the file",
-                                exported.known)
-                    : "");
-    return EXIT_DONE;
-}
-
 static enum exit_code run_command(struct invocation *invocation)
 {
+    struct lq_arena *const arena = invocation->arena;
     const char *const path = option_text(invocation, &file_option);
     struct lilyq_look_options asked = {
         .queue = input_queue(invocation, "exports its dead letters")};
     struct lilyq_look look;
-    const enum exit_code code =
+    struct lilyq_exported exported;
+    enum lilyq_status status = LILYQ_OK;
+    enum exit_code code =
         asked.queue ? letters_look(invocation, &asked, "exported", &look)
                     : EXIT_INVALID;
 
@@ -59,7 +32,24 @@ static enum exit_code run_command(struct invocation *invocation)
         return code;
     }
     letters_conclude(invocation, &look);
-    return path ? save(invocation, path) : print(invocation);
+    if (!path) {
+        status = lilyq_render_letters(invocation->run, LILYQ_LETTERS_LINES,
+                                      true, &invocation->sink);
+        code = output_rendered(invocation, status);
+        return code == EXIT_DONE && status != LILYQ_OK ? EXIT_FAILED : code;
+    }
+    code = input_outcome(
+        invocation, lilyq_export_letters(invocation->run, path, &exported));
+    if (code == EXIT_DONE) {
+        report_note(invocation, "%s added to '%s'%s",
+                    lq_counted(arena, exported.added, "message"),
+                    lq_shown(arena, path),
+                    exported.known > 0
+                        ? lq_format(arena, "; skipped %zu already in the file",
+                                    exported.known)
+                        : "");
+    }
+    return code;
 }
 
 const struct command cmd_dlq_export = {

@@ -94,55 +94,6 @@ static enum exit_code count(struct invocation *invocation,
     return code;
 }
 
-/* Whether all letters are counted; says what is not. */
-static bool is_complete(const struct invocation *invocation,
-                        const struct lilyq_dlq_stock *stock)
-{
-    if (stock->uncounted == 0) {
-        return true;
-    }
-    report_error(
-        invocation, "%s does not say how many messages are in %s",
-        stock->source,
-        lq_counted(invocation->arena, stock->uncounted, "dead-letter queue"));
-    return false;
-}
-
-/* "12 messages in 3 dead-letter queues of host:5672 vhost '/'; 1 missing" */
-static void report_total(const struct invocation *invocation,
-                         const struct lilyq_dlq_stock *stock)
-{
-    struct lq_arena *const arena = invocation->arena;
-
-    report_note(
-        invocation, "%s in %s of %s vhost '%s'%s",
-        lq_counted(arena, stock->letters, "message"),
-        lq_counted(arena, stock->queues - stock->missing, "dead-letter queue"),
-        stock->source, stock->vhost,
-        stock->missing > 0 ? lq_format(arena, "; %zu missing", stock->missing)
-                           : "");
-    if (stock->ready_only) {
-        report_note(invocation,
-                    "AMQP shows only ready messages and consumers; for the "
-                    "rest, use '--management-url'");
-    }
-    if (has_entries(invocation) && !option_text(invocation, &all_option)) {
-        report_caveat(invocation,
-                      "this list covers entries only; '--all-queues' finds "
-                      "every dead-letter queue");
-    }
-}
-
-/* Whether an alarm is asked for, and holds. */
-static bool is_alarming(const struct invocation *invocation,
-                        const struct lilyq_dlq_stock *stock, uint64_t longest)
-{
-    return (option_text(invocation, &fail_above_option) &&
-            stock->most > option_number(invocation, &fail_above_option)) ||
-           (option_text(invocation, &fail_older_option) &&
-            stock->oldest_millis > longest);
-}
-
 /* Says which scans lack messages, and returns what that means for the run. */
 static enum exit_code judge_scans(const struct invocation *invocation)
 {
@@ -197,6 +148,7 @@ static enum exit_code run_command(struct invocation *invocation)
     struct lilyq_dlq_stock stock;
     uint64_t longest = 0;
     enum exit_code code = EXIT_INVALID;
+    struct lq_arena *const arena = invocation->arena;
 
     if (option_duration(invocation, &fail_older_option, MOST_DAYS, &longest) &&
         (option_text(invocation, &scan_option) ||
@@ -218,13 +170,38 @@ static enum exit_code run_command(struct invocation *invocation)
     if (code != EXIT_DONE) {
         return code;
     }
-    report_total(invocation, &stock);
+    report_note(
+        invocation, "%s in %s of %s vhost '%s'%s",
+        lq_counted(arena, stock.letters, "message"),
+        lq_counted(arena, stock.queues - stock.missing, "dead-letter queue"),
+        stock.source, stock.vhost,
+        stock.missing > 0 ? lq_format(arena, "; %zu missing", stock.missing)
+                          : "");
+    if (stock.ready_only) {
+        report_note(invocation,
+                    "AMQP shows only ready messages and consumers; for the "
+                    "rest, use '--management-url'");
+    }
+    if (has_entries(invocation) && !option_text(invocation, &all_option)) {
+        report_caveat(invocation,
+                      "this list covers entries only; '--all-queues' finds "
+                      "every dead-letter queue");
+    }
     input_tell_left_out(invocation, "listed");
     code = judge_scans(invocation);
-    if (is_alarming(invocation, &stock, longest)) {
+    if ((option_text(invocation, &fail_above_option) &&
+         stock.most > option_number(invocation, &fail_above_option)) ||
+        (option_text(invocation, &fail_older_option) &&
+         stock.oldest_millis > longest)) {
         return EXIT_DRIFT;
     }
-    return is_complete(invocation, &stock) ? code : EXIT_FAILED;
+    if (stock.uncounted > 0) {
+        report_error(invocation, "%s does not say how many messages are in %s",
+                     stock.source,
+                     lq_counted(arena, stock.uncounted, "dead-letter queue"));
+        return EXIT_FAILED;
+    }
+    return code;
 }
 
 const struct command cmd_dlq_list = {

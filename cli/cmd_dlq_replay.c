@@ -4,9 +4,8 @@
 #include "input.h"
 
 #include "base/quantity.h"
+#include "base/text.h"
 #include "letters.h"
-
-#include <string.h>
 
 static const struct option_row rate_option = {
     .name = "rate",
@@ -85,17 +84,6 @@ static const struct option_row *const options[] = {
     &continue_option,     &set_header_option,
     &no_copy_option,      NULL};
 
-static bool read_rate(const struct invocation *invocation,
-                      struct lilyq_dlq_options *out)
-{
-    const char *const text = option_text(invocation, &rate_option);
-
-    out->unpaced = text && strcmp(text, "max") == 0;
-    return !text || out->unpaced || lq_parse_rate(text, &out->per_second) ||
-           option_refuse(invocation, &rate_option,
-                         "messages in a time, such as 50/s or 30/m, or max");
-}
-
 static enum exit_code configure(struct invocation *invocation)
 {
     uint64_t millis = 0;
@@ -115,8 +103,10 @@ static enum exit_code run_command(struct invocation *invocation)
 {
     static const struct acting replay = {"replay", "replayed", lilyq_dlq_replay,
                                          configure};
+    const char *const rate = option_text(invocation, &rate_option);
     struct lilyq_dlq_options wanted = {
         .queue = input_queue(invocation, "replays its dead letters"),
+        .unpaced = lq_str_equal_or_null(rate, "max"),
         .continues = option_text(invocation, &continue_option) != NULL,
         .set_headers = option_text(invocation, &set_header_option),
         .skip_refused = option_text(invocation, &skip_refused_option) != NULL,
@@ -127,7 +117,13 @@ static enum exit_code run_command(struct invocation *invocation)
     };
     size_t max_replays = 0;
 
-    if (!wanted.queue || !read_rate(invocation, &wanted) ||
+    if (wanted.queue && rate && !wanted.unpaced &&
+        !lq_parse_rate(rate, &wanted.per_second)) {
+        (void)option_refuse(invocation, &rate_option,
+                            "messages in a time, such as 50/s or 30/m, or max");
+        return EXIT_INVALID;
+    }
+    if (!wanted.queue ||
         !acting_count(invocation, &canary_option, 1, &wanted.canary) ||
         !acting_count(invocation, &max_bounces_option, 1,
                       &wanted.max_bounces) ||

@@ -19,31 +19,6 @@ static const struct option_row known_hash_option = {
 static const struct option_row *const options[] = {&format_option,
                                                    &known_hash_option, NULL};
 
-/* Says whether the audit can be relied on. */
-static enum exit_code conclude(const struct invocation *invocation,
-                               const struct lilyq_dlq_audit *audit)
-{
-    const char *const lines =
-        lq_counted(invocation->arena, (size_t)audit->lines, "line");
-
-    if (option_text(invocation, &known_hash_option) && audit->known_line == 0) {
-        report_error(invocation,
-                     "no line of '%s' has the known hash: the line was changed "
-                     "or removed, or the whole file was rewritten",
-                     audit->file);
-        return EXIT_DRIFT;
-    }
-    if (audit->breaks > 0) {
-        report_error(
-            invocation, "'%s' is not as it was written: %s in %s", audit->file,
-            lq_counted(invocation->arena, audit->breaks, "break"), lines);
-        return EXIT_DRIFT;
-    }
-    report_note(invocation, "'%s' is as it was written: %s", audit->file,
-                lines);
-    return EXIT_DONE;
-}
-
 static enum exit_code run_command(struct invocation *invocation)
 {
     const struct options *const given = &invocation->options;
@@ -52,15 +27,12 @@ static enum exit_code run_command(struct invocation *invocation)
     struct lilyq_dlq_audit audit;
     enum lilyq_status status = LILYQ_OK;
     enum exit_code code = EXIT_DONE;
+    const char *lines = NULL;
 
     if (given->operand_count > 1) {
         return command_refuse(invocation,
                               "'dlq verify' takes one file, not '%s' as well",
                               given->operands[1]);
-    }
-    invocation->run = lilyq_new();
-    if (!invocation->run) {
-        return command_out_of_memory(invocation);
     }
     status = lilyq_dlq_verify(
         invocation->run, lq_str_equal(file, "-") ? "/dev/stdin" : file,
@@ -73,7 +45,25 @@ static enum exit_code run_command(struct invocation *invocation)
         (enum lilyq_dlq_verify_format)option_number(invocation, &format_option),
         &invocation->sink);
     code = output_rendered(invocation, status);
-    return code == EXIT_DONE ? conclude(invocation, &audit) : code;
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    lines = lq_counted(invocation->arena, (size_t)audit.lines, "line");
+    if (option_text(invocation, &known_hash_option) && audit.known_line == 0) {
+        report_error(invocation,
+                     "no line of '%s' has the known hash: the line was changed "
+                     "or removed, or the whole file was rewritten",
+                     audit.file);
+        return EXIT_DRIFT;
+    }
+    if (audit.breaks > 0) {
+        report_error(
+            invocation, "'%s' is not as it was written: %s in %s", audit.file,
+            lq_counted(invocation->arena, audit.breaks, "break"), lines);
+        return EXIT_DRIFT;
+    }
+    report_note(invocation, "'%s' is as it was written: %s", audit.file, lines);
+    return EXIT_DONE;
 }
 
 const struct command cmd_dlq_verify = {

@@ -32,7 +32,7 @@ static const struct {
     {"General", {common_options}},
 };
 
-#define SECTION_COUNT (sizeof(sections) / sizeof(sections[0]))
+#define SECTION_COUNT LQ_COUNT_OF(sections)
 
 /* Wraps each line, except those that start with a blank. */
 static void print_paragraphs(struct output *output, struct lq_arena *arena,

@@ -18,55 +18,15 @@ static const struct option_row queue_option = {
 static const struct option_row *const options[] = {&option_definitions,
                                                    &queue_option, NULL};
 
-/* Prints the summary; returns the exit code. */
-static enum exit_code conclude(const struct invocation *invocation,
-                               const struct lilyq_imported *imported)
-{
-    struct lq_arena *const arena = invocation->arena;
-    const char *const file = option_text(invocation, &option_definitions);
-    const char *const source = lq_format(
-        arena, "%s vhost '%s'", imported->drift.source, imported->drift.vhost);
-
-    if (imported->adopted == imported->entries && imported->impossible == 0) {
-        report_note(
-            invocation, "adopted: %s holds what %s", source,
-            imported->entries == 1
-                ? "the entry plans"
-                : lq_format(arena, "the %zu entries plan", imported->entries));
-        return EXIT_DONE;
-    }
-    if (!output_findings(invocation)) {
-        return command_out_of_memory(invocation);
-    }
-    report_note(
-        invocation, "adopted %zu of %s from %s", imported->adopted,
-        lq_counted(arena, imported->entries + imported->impossible, "entry"),
-        source);
-    if (imported->impossible > 0) {
-        report_note(invocation,
-                    "v2 cannot express %s; these work on any topology:",
-                    lq_counted(arena, imported->impossible, "queue"));
-        if (!file) {
-            report_note(invocation, "  lilyq export > definitions.json");
-        }
-        report_note(invocation, "  lilyq plan|diff|apply %s",
-                    file && !lq_str_equal(file, "-")
-                        ? lq_shell_quoted(arena, file)
-                        : "definitions.json");
-        report_note(invocation, "  lilyq lint --all-queues");
-        report_note(invocation, "  lilyq dlq list --all-queues");
-        report_note(invocation,
-                    "  lilyq dlq show|export|replay|discard --dlq NAME");
-    }
-    return EXIT_DRIFT;
-}
-
 static enum exit_code run_command(struct invocation *invocation)
 {
     struct lilyq_import_options wanted = {.queues = NULL};
     struct lilyq_imported imported;
     struct input_source live;
     enum exit_code code = EXIT_DONE;
+    struct lq_arena *const arena = invocation->arena;
+    const char *const file = option_text(invocation, &option_definitions);
+    const char *source = NULL;
 
     if (!options_agree(invocation, &option_definitions,
                        &option_management_url) ||
@@ -74,9 +34,7 @@ static enum exit_code run_command(struct invocation *invocation)
                          connection_only_options)) {
         return EXIT_INVALID;
     }
-    invocation->run = lilyq_new();
-    if (!invocation->run ||
-        !option_names(invocation, &queue_option, &wanted.queues)) {
+    if (!option_names(invocation, &queue_option, &wanted.queues)) {
         return command_out_of_memory(invocation);
     }
     code = input_source(invocation, &live);
@@ -92,7 +50,43 @@ static enum exit_code run_command(struct invocation *invocation)
             output_rendered(invocation, lilyq_render_import(invocation->run,
                                                             &invocation->sink));
     }
-    return code == EXIT_DONE ? conclude(invocation, &imported) : code;
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    source = lq_format(arena, "%s vhost '%s'", imported.drift.source,
+                       imported.drift.vhost);
+    if (imported.adopted == imported.entries && imported.impossible == 0) {
+        report_note(
+            invocation, "adopted: %s holds what %s", source,
+            imported.entries == 1
+                ? "the entry plans"
+                : lq_format(arena, "the %zu entries plan", imported.entries));
+        return EXIT_DONE;
+    }
+    if (!output_findings(invocation)) {
+        return command_out_of_memory(invocation);
+    }
+    report_note(
+        invocation, "adopted %zu of %s from %s", imported.adopted,
+        lq_counted(arena, imported.entries + imported.impossible, "entry"),
+        source);
+    if (imported.impossible > 0) {
+        report_note(invocation,
+                    "v2 cannot express %s; these work on any topology:",
+                    lq_counted(arena, imported.impossible, "queue"));
+        if (!file) {
+            report_note(invocation, "  lilyq export > definitions.json");
+        }
+        report_note(invocation, "  lilyq plan|diff|apply %s",
+                    file && !lq_str_equal(file, "-")
+                        ? lq_shell_quoted(arena, file)
+                        : "definitions.json");
+        report_note(invocation, "  lilyq lint --all-queues");
+        report_note(invocation, "  lilyq dlq list --all-queues");
+        report_note(invocation,
+                    "  lilyq dlq show|export|replay|discard --dlq NAME");
+    }
+    return EXIT_DRIFT;
 }
 
 const struct command cmd_import = {

@@ -115,7 +115,7 @@ static enum exit_code run_command(struct invocation *invocation)
                    "Lines that start with '#' or ';' are comments. A key "
                    "after a ';' shows its default, or an example if "
                    "it has none.");
-    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(parts); ++i) {
         output_text(output, "\n");
         output_wrapped(output, "# ", "# ", parts[i].intro);
         output_text(output, parts[i].header);

@@ -61,7 +61,7 @@ static bool has_only_broker(const struct invocation *invocation)
 {
     struct lilyq_setting api;
 
-    return invocation->run && invocation->options.operand_count == 0 &&
+    return invocation->options.operand_count == 0 &&
            !lilyq_name_at(invocation->run, LILYQ_NAME_QUEUE, 0) &&
            !lilyq_has_queue_list(invocation->run) &&
            lilyq_broker_setting(invocation->run, "management_url", &api) ==
@@ -90,31 +90,8 @@ static bool is_consistent(const struct invocation *invocation)
 }
 
 /* Checks the plan, with a broker or definitions if the options name them. */
-static enum exit_code check_all(struct invocation *invocation,
-                                struct lilyq_lint_options wanted,
-                                struct lilyq_findings *out)
-{
-    struct input_source live;
-
-    if (option_text(invocation, &option_definitions) ||
-        (definitions_file(invocation)
-             ? option_text(invocation, &option_management_url) != NULL
-             : asks_broker(invocation))) {
-        const enum exit_code code = input_source(invocation, &live);
-
-        if (code != EXIT_DONE) {
-            return code;
-        }
-        wanted.source = &live.source;
-    }
-    return watch_outcome(
-        invocation,
-        lilyq_lint(invocation->run, &wanted, watch_begin(invocation), out),
-        "checked");
-}
-
 static enum exit_code lint(struct invocation *invocation,
-                           const struct lilyq_lint_options *wanted)
+                           struct lilyq_lint_options wanted)
 {
     struct lq_arena *const arena = invocation->arena;
     const struct lilyq_lint_style style = {
@@ -122,11 +99,23 @@ static enum exit_code lint(struct invocation *invocation,
         .colour = invocation->reporter.output_colour,
         .columns = invocation->reporter.output_columns,
     };
+    struct input_source live;
     struct lilyq_findings found;
     enum exit_code code = options_pass(invocation);
 
+    if (code == EXIT_DONE &&
+        (option_text(invocation, &option_definitions) ||
+         (definitions_file(invocation)
+              ? option_text(invocation, &option_management_url) != NULL
+              : asks_broker(invocation)))) {
+        code = input_source(invocation, &live);
+        wanted.source = &live.source;
+    }
     if (code == EXIT_DONE) {
-        code = check_all(invocation, *wanted, &found);
+        code = watch_outcome(invocation,
+                             lilyq_lint(invocation->run, &wanted,
+                                        watch_begin(invocation), &found),
+                             "checked");
     }
     if (code == EXIT_DONE) {
         code = output_rendered(
@@ -171,7 +160,7 @@ static enum exit_code lint_all_queues(struct invocation *invocation,
                options_absent(invocation, policy_dlq_options, why)) {
         code = input_all_queues(invocation);
     }
-    return code == EXIT_DONE ? lint(invocation, wanted) : code;
+    return code == EXIT_DONE ? lint(invocation, *wanted) : code;
 }
 
 /* Refuses the options that entries alone give no meaning. */
@@ -243,7 +232,7 @@ static enum exit_code run_command(struct invocation *invocation)
     if (wanted.policies) {
         wanted.broker_version = wanted.policies->broker_version;
     }
-    return code == EXIT_DONE ? lint(invocation, &wanted) : code;
+    return code == EXIT_DONE ? lint(invocation, wanted) : code;
 }
 
 const struct command cmd_lint = {

@@ -114,36 +114,27 @@ static bool make_directory(const struct invocation *invocation,
     return false;
 }
 
-static bool read_settings(const struct invocation *invocation,
-                          struct mcp_settings *out)
+static enum exit_code run_command(struct invocation *invocation)
 {
     const char *const rate = option_text(invocation, &rate_option);
     const unsigned seconds = option_number(invocation, &call_timeout_option);
-    double per_second = 0;
-
-    *out = (struct mcp_settings){
+    const struct mcp_settings settings = {
         .invocation = invocation,
         .directory = find_directory(invocation),
         .rate = rate ? rate : rate_option.preset,
         .call_millis = UINT64_C(1000) * (seconds ? seconds : CALL_SECONDS),
         .writes = option_text(invocation, &writes_option) != NULL};
-    if (!lq_str_equal(out->rate, "max") &&
-        !lq_parse_rate(out->rate, &per_second)) {
+    struct target target;
+    double per_second = 0;
+    enum exit_code code = EXIT_INVALID;
+
+    if (!lq_str_equal(settings.rate, "max") &&
+        !lq_parse_rate(settings.rate, &per_second)) {
         (void)option_refuse(invocation, &rate_option,
                             "messages in a time, such as 50/s or 30/m, or max");
-        return false;
+    } else if (settings.directory && check_files(invocation)) {
+        code = input_optional(invocation);
     }
-    return out->directory && check_files(invocation);
-}
-
-static enum exit_code run_command(struct invocation *invocation)
-{
-    struct mcp_settings settings;
-    struct target target;
-    enum exit_code code = read_settings(invocation, &settings)
-                              ? input_optional(invocation)
-                              : EXIT_INVALID;
-
     if (code == EXIT_DONE) {
         /* Wrong settings end the start; a broker that is down does not. */
         code = connection_find(invocation, &target);

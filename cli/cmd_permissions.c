@@ -56,7 +56,7 @@ static enum exit_code run_command(struct invocation *invocation)
     }
     code = input_plan(invocation);
     if (code == EXIT_DONE) {
-        code = connection_vhost(invocation, &vhost_option, &accounts.vhost);
+        code = connection_vhost(invocation, &accounts.vhost);
     }
     if (code != EXIT_DONE) {
         return code;

@@ -71,47 +71,6 @@ static enum lilyq_format format_of(const struct invocation *invocation)
     return (enum lilyq_format)option_number(invocation, &format_option);
 }
 
-static enum exit_code print_plan(struct invocation *invocation,
-                                 const struct lilyq_policy_options *policies)
-{
-    const char *const declares = declarations[format_of(invocation)];
-    struct lilyq_render_options wanted = {
-        .cluster = option_text(invocation, &cluster_option),
-        .policies = option_text(invocation, &option_policies) ? policies : NULL,
-    };
-    struct lilyq_planned planned;
-    enum exit_code code =
-        declares ? connection_vhost(invocation, &vhost_option, &wanted.vhost)
-                 : EXIT_DONE;
-
-    if (code != EXIT_DONE) {
-        return code;
-    }
-    if (option_text(invocation, &boot_option)) {
-        report_note(
-            invocation,
-            "a node that loads definitions at boot creates no default user, "
-            "and "
-            "this file resets the vhost's description, tags and default queue "
-            "type: see lilyq-plan(1)");
-    }
-    code = output_rendered(invocation,
-                           lilyq_render(invocation->run, format_of(invocation),
-                                        &wanted, &invocation->sink));
-    lilyq_count_planned(invocation->run, &planned);
-    /* whoever loads the plan must not declare external entries either */
-    if (code == EXIT_DONE && declares && planned.external > 0) {
-        report_warning(
-            invocation, "%s not in the %s: others declare external entries",
-            lq_counted(invocation->arena, planned.external, "external entry"),
-            declares);
-    }
-    if (code == EXIT_DONE && wanted.policies && !definitions_only(invocation)) {
-        policy_options_tell(invocation, policies->broker_version);
-    }
-    return code;
-}
-
 /* Some options are for some formats only, and one format needs an option. */
 static bool is_consistent(const struct invocation *invocation)
 {
@@ -143,6 +102,13 @@ static enum exit_code run_command(struct invocation *invocation)
 {
     struct lilyq_policy_options policies;
     enum exit_code code = EXIT_DONE;
+    const char *const declares = declarations[format_of(invocation)];
+    struct lilyq_render_options wanted = {
+        .cluster = option_text(invocation, &cluster_option),
+        .policies =
+            option_text(invocation, &option_policies) ? &policies : NULL,
+    };
+    struct lilyq_planned planned;
 
     if (!is_consistent(invocation) ||
         policy_options_read(invocation, &policies) != EXIT_DONE) {
@@ -150,15 +116,42 @@ static enum exit_code run_command(struct invocation *invocation)
     }
     code = input_plan(invocation);
     /* entries are the same in every virtual host */
-    if (code == EXIT_DONE && !declarations[format_of(invocation)] &&
-        !definitions_file(invocation) &&
+    if (code == EXIT_DONE && !declares && !definitions_file(invocation) &&
         !option_absent(invocation, &vhost_option, NEEDS_DECLARATIONS)) {
         return EXIT_INVALID;
     }
     if (code == EXIT_DONE && option_text(invocation, &option_policies)) {
         code = policy_options_complete(invocation, &policies);
     }
-    return code == EXIT_DONE ? print_plan(invocation, &policies) : code;
+    if (code == EXIT_DONE && declares) {
+        code = connection_vhost(invocation, &wanted.vhost);
+    }
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    if (option_text(invocation, &boot_option)) {
+        report_note(
+            invocation,
+            "a node that loads definitions at boot creates no default user, "
+            "and "
+            "this file resets the vhost's description, tags and default queue "
+            "type: see lilyq-plan(1)");
+    }
+    code = output_rendered(invocation,
+                           lilyq_render(invocation->run, format_of(invocation),
+                                        &wanted, &invocation->sink));
+    lilyq_count_planned(invocation->run, &planned);
+    /* whoever loads the plan must not declare external entries either */
+    if (code == EXIT_DONE && declares && planned.external > 0) {
+        report_warning(
+            invocation, "%s not in the %s: others declare external entries",
+            lq_counted(invocation->arena, planned.external, "external entry"),
+            declares);
+    }
+    if (code == EXIT_DONE && wanted.policies && !definitions_only(invocation)) {
+        policy_options_tell(invocation, policies.broker_version);
+    }
+    return code;
 }
 
 const struct command cmd_plan = {

@@ -45,7 +45,7 @@ static enum exit_code run_command(struct invocation *invocation)
         code = policy_options_complete(invocation, &wanted);
     }
     if (code == EXIT_DONE) {
-        code = connection_vhost(invocation, &vhost_option, &vhost);
+        code = connection_vhost(invocation, &vhost);
     }
     if (code == EXIT_DONE) {
         code = output_rendered(

@@ -42,36 +42,49 @@ static const struct option_row *const options[] = {
     &option_definitions, &option_policies,
     &option_no_policies, NULL};
 
-static bool read_options(const struct invocation *invocation,
-                         struct lilyq_rehearse_options *out)
+static enum exit_code run_command(struct invocation *invocation)
 {
     const char *const scale = option_text(invocation, &scale_option);
-
-    if (scale && (!lq_parse_ratio(scale, &out->scale) || out->scale <= 0)) {
-        return option_refuse(invocation, &scale_option,
-                             "a number over 0 and up to 1, such as 0.01");
-    }
-    out->scratch_vhost = option_text(invocation, &scratch_option);
-    return option_duration(invocation, &tolerance_option, MOST_DAYS,
-                           &out->tolerance_millis);
-}
-
-static enum exit_code rehearse(struct invocation *invocation,
-                               const struct lilyq_rehearse_options *wanted)
-{
+    struct lilyq_rehearse_options wanted = {
+        .scratch_vhost = option_text(invocation, &scratch_option)};
+    struct lilyq_policy_options policies;
+    struct lilyq_definitions definitions;
+    enum exit_code code = EXIT_DONE;
     struct lilyq_rehearsal rehearsal;
     struct target target;
     const char *cases = NULL;
     const char *time = NULL;
-    enum exit_code code = connection_find(invocation, &target);
 
+    if (scale && (!lq_parse_ratio(scale, &wanted.scale) || wanted.scale <= 0)) {
+        (void)option_refuse(invocation, &scale_option,
+                            "a number over 0 and up to 1, such as 0.01");
+        return EXIT_INVALID;
+    }
+    if (!option_duration(invocation, &tolerance_option, MOST_DAYS,
+                         &wanted.tolerance_millis) ||
+        policy_options_read(invocation, &policies) != EXIT_DONE) {
+        return EXIT_INVALID;
+    }
+    if (option_text(invocation, &option_definitions)) {
+        code = input_definitions(invocation, &definitions);
+        wanted.definitions = &definitions;
+    }
+    if (code == EXIT_DONE) {
+        code = input_plan(invocation);
+    }
+    if (code == EXIT_DONE) {
+        code = policy_options_settle(invocation, &policies, &wanted.policies);
+    }
+    if (code == EXIT_DONE) {
+        code = connection_find(invocation, &target);
+    }
     if (code != EXIT_DONE) {
         return code;
     }
     interrupt_hold(invocation);
     code = watch_outcome(invocation,
                          lilyq_rehearse(invocation->run, &target.connection,
-                                        wanted, watch_begin(invocation),
+                                        &wanted, watch_begin(invocation),
                                         &rehearsal),
                          "rehearsed");
     if (code == EXIT_DONE) {
@@ -95,30 +108,6 @@ static enum exit_code rehearse(struct invocation *invocation,
     report_error(invocation, "%zu of %s failed on %s in %s", rehearsal.failed,
                  cases, rehearsal.broker, time);
     return EXIT_DRIFT;
-}
-
-static enum exit_code run_command(struct invocation *invocation)
-{
-    struct lilyq_rehearse_options wanted = {0};
-    struct lilyq_policy_options policies;
-    struct lilyq_definitions definitions;
-    enum exit_code code = EXIT_DONE;
-
-    if (!read_options(invocation, &wanted) ||
-        policy_options_read(invocation, &policies) != EXIT_DONE) {
-        return EXIT_INVALID;
-    }
-    if (option_text(invocation, &option_definitions)) {
-        code = input_definitions(invocation, &definitions);
-        wanted.definitions = &definitions;
-    }
-    if (code == EXIT_DONE) {
-        code = input_plan(invocation);
-    }
-    if (code == EXIT_DONE) {
-        code = policy_options_settle(invocation, &policies, &wanted.policies);
-    }
-    return code == EXIT_DONE ? rehearse(invocation, &wanted) : code;
 }
 
 const struct command cmd_rehearse = {

@@ -115,31 +115,6 @@ static const char *const tail =
     "\n"
     "complete -F _lilyq lilyq\n";
 
-/* A command of a group has two words. */
-static void print_groups(struct output *output)
-{
-    for (size_t i = 0; i < COMMAND_COUNT; ++i) {
-        if (commands[i]->operands == OPERAND_VERB) {
-            output_format(
-                output,
-                "    if [[ $command == help && ${typed[i + 1]-} == %s ]] "
-                "&&\n"
-                "        ((i + 1 < last)); then\n"
-                "        command=${typed[++i]}\n"
-                "    fi\n"
-                "    if [[ $command == %s ]]; then\n"
-                "        for ((i++; i < last; i++)); do\n"
-                "            [[ ${typed[i]} != -* ]] || continue\n"
-                "            command+=\" ${typed[i]}\"\n"
-                "            break\n"
-                "        done\n"
-                "    fi\n",
-                commands[i]->name, commands[i]->name);
-        }
-    }
-    output_text(output, "    case $command:$previous in\n");
-}
-
 /* "    'plan':-o | 'plan':--output) words='json tree' ;;" */
 static void print_value_case(struct output *output, const char *command,
                              const struct option_row *row)
@@ -208,7 +183,27 @@ void completion_bash(struct output *output)
 
     output_text(output, helpers);
     output_text(output, head);
-    print_groups(output);
+    /* A command of a group has two words. */
+    for (size_t i = 0; i < COMMAND_COUNT; ++i) {
+        if (commands[i]->operands == OPERAND_VERB) {
+            output_format(
+                output,
+                "    if [[ $command == help && ${typed[i + 1]-} == %s ]] "
+                "&&\n"
+                "        ((i + 1 < last)); then\n"
+                "        command=${typed[++i]}\n"
+                "    fi\n"
+                "    if [[ $command == %s ]]; then\n"
+                "        for ((i++; i < last; i++)); do\n"
+                "            [[ ${typed[i]} != -* ]] || continue\n"
+                "            command+=\" ${typed[i]}\"\n"
+                "            break\n"
+                "        done\n"
+                "    fi\n",
+                commands[i]->name, commands[i]->name);
+        }
+    }
+    output_text(output, "    case $command:$previous in\n");
     for (size_t c = 0; c < COMMAND_COUNT; ++c) {
         for (size_t i = 0; (row = option_at(commands[c], i)); ++i) {
             if (row->metavar) {

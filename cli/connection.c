@@ -206,8 +206,7 @@ static enum exit_code find_parts(struct search *search)
     unsigned *const parts = search->sources.parts;
     enum exit_code code = EXIT_DONE;
 
-    for (size_t i = 0; code == EXIT_DONE && i < sizeof(rows) / sizeof(*rows);
-         ++i) {
+    for (size_t i = 0; code == EXIT_DONE && i < LQ_COUNT_OF(rows); ++i) {
         const unsigned part = rows[i].part;
 
         code = input_setting(invocation, rows[i].key, rows[i].setting);
@@ -710,7 +709,7 @@ static enum exit_code note_unused(struct search *search)
     enum exit_code code = EXIT_DONE;
 
     for (size_t i = 0; code == EXIT_DONE && !search->choice.section_counts &&
-                       i < sizeof(keys) / sizeof(*keys);
+                       i < LQ_COUNT_OF(keys);
          ++i) {
         struct lilyq_setting setting;
 
@@ -882,8 +881,7 @@ static enum exit_code find(struct invocation *invocation, bool only_looks,
             .timeout_millis = option_number(invocation, &timeout_option) * 1000,
             .wait_millis = option_number(invocation, &wait_option) * 1000,
             .insecure = option_text(invocation, &insecure_option) != NULL}};
-    for (size_t i = 0; code == EXIT_DONE && i < sizeof(steps) / sizeof(*steps);
-         ++i) {
+    for (size_t i = 0; code == EXIT_DONE && i < LQ_COUNT_OF(steps); ++i) {
         code = steps[i](&search);
     }
     if (code != EXIT_DONE) {
@@ -1030,15 +1028,13 @@ enum exit_code connection_named_vhost(struct invocation *invocation,
     return code;
 }
 
-enum exit_code connection_vhost(struct invocation *invocation,
-                                const struct option_row *option,
-                                const char **out)
+enum exit_code connection_vhost(struct invocation *invocation, const char **out)
 {
     struct search search = {.invocation = invocation};
     bool assumed = false;
     enum exit_code code = EXIT_DONE;
 
-    *out = option_text(invocation, option);
+    *out = option_named(invocation, option_vhost.name);
     code = *out ? EXIT_DONE : find_named_vhost(&search, &assumed, out);
     if (code != EXIT_DONE) {
         return code;
@@ -1054,8 +1050,9 @@ enum exit_code connection_vhost(struct invocation *invocation,
     }
     consumer_compare_vhost(invocation, *out);
     if (assumed) {
-        report_warning(invocation, "assuming vhost '%s'; '--%s' names another",
-                       lq_shown(invocation->arena, *out), option->name);
+        report_warning(invocation,
+                       "assuming vhost '%s'; '--vhost' names another",
+                       lq_shown(invocation->arena, *out));
     }
     return EXIT_DONE;
 }

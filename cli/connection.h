@@ -43,13 +43,12 @@ enum exit_code connection_find_view(struct invocation *invocation,
 
 /*
  * Finds the virtual host that connection_find() would find, for commands that
- * only print it: that of `option` if given, else that of the same URLs. Notes
+ * only print it: that of '--vhost' if given, else that of the same URLs. Notes
  * where it comes from unless that is the option or the default, and reports
  * what is wrong. Needs no secret: if a reference has no value, or if an
  * application's variable has no valid URL, it says which vhost it assumes.
  */
 enum exit_code connection_vhost(struct invocation *invocation,
-                                const struct option_row *option,
                                 const char **out);
 
 /*

@@ -47,7 +47,7 @@ static enum exit_code set_scope(struct invocation *invocation)
         (command == &cmd_diff && option_named(invocation, "against"));
     bool narrowed = false;
 
-    for (size_t i = 0; i < sizeof(narrowing) / sizeof(*narrowing); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(narrowing); ++i) {
         if (whole && option_named(invocation, narrowing[i])) {
             return command_refuse(invocation,
                                   "'--whole-file' cannot be used with '--%s'",

@@ -4,29 +4,6 @@
 #include "output.h"
 #include "json/write.h"
 
-static bool wants_json(const struct options *given)
-{
-    for (size_t i = 0; i < given->count; ++i) {
-        if (given->values[i].row->letter == 'o') {
-            return lq_str_equal(given->values[i].text, "json");
-        }
-    }
-    return false;
-}
-
-static void write_errors(struct lq_json *json, const struct lilyq *run)
-{
-    lq_json_array_begin(json, "errors");
-    for (size_t i = 0; i < lilyq_problem_count(run); ++i) {
-        const struct lilyq_problem *const problem = lilyq_problem_at(run, i);
-
-        if (!problem->warning) {
-            lq_json_text(json, NULL, problem->message);
-        }
-    }
-    lq_json_array_end(json);
-}
-
 void failure_print(struct invocation *invocation, enum exit_code code)
 {
     struct lq_json json;
@@ -34,13 +11,22 @@ void failure_print(struct invocation *invocation, enum exit_code code)
     if ((code != EXIT_CONFLICT && code != EXIT_FAILED) ||
         invocation->rendered || !invocation->run ||
         !command_verb(invocation->command, &cmd_dlq) ||
-        !wants_json(&invocation->options) ||
+        !lq_str_equal_or_null(option_named(invocation, "output"), "json") ||
         !info_text(invocation, LILYQ_INFO_FIRST_ERROR)) {
         return;
     }
     lq_json_begin_format(&json, &invocation->sink, "lilyq-dlq-error");
     lq_json_bool(&json, "refused", code == EXIT_CONFLICT);
-    write_errors(&json, invocation->run);
+    lq_json_array_begin(&json, "errors");
+    for (size_t i = 0; i < lilyq_problem_count(invocation->run); ++i) {
+        const struct lilyq_problem *const problem =
+            lilyq_problem_at(invocation->run, i);
+
+        if (!problem->warning) {
+            lq_json_text(&json, NULL, problem->message);
+        }
+    }
+    lq_json_array_end(&json);
     lq_arena_note(invocation->arena, lq_json_end(&json));
     (void)output_finish(invocation);
 }

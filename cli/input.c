@@ -158,7 +158,7 @@ enum exit_code input_definitions(const struct invocation *invocation,
 
     *out = (struct lilyq_definitions){file.name, file.text, file.length,
                                       option_text(invocation, &option_vhost)};
-    return code == EXIT_DONE && !out->vhost && invocation->run
+    return code == EXIT_DONE && !out->vhost
                ? consumer_vhost(invocation, NULL, &out->vhost)
                : code;
 }
@@ -268,17 +268,6 @@ static const char *default_file(void)
                                                          : DEFAULT_FILE;
 }
 
-/* A run that reads TOML too; NULL: out of memory. */
-static struct lilyq *new_run(void)
-{
-    struct lilyq *const run = lilyq_new();
-
-    if (run) {
-        toml_enable(run);
-    }
-    return run;
-}
-
 /* What a file has, as bits. */
 enum { HAS_ENTRIES = 1, HAS_DEFINITIONS = 2, HAS_MANAGEMENT_URL = 4 };
 
@@ -286,12 +275,16 @@ enum { HAS_ENTRIES = 1, HAS_DEFINITIONS = 2, HAS_MANAGEMENT_URL = 4 };
  */
 static unsigned contents_of(const char *file, enum lilyq_input input)
 {
-    struct lilyq *const run = new_run();
+    struct lilyq *const run = lilyq_new();
     struct lilyq_setting api = {.text = NULL};
     const char *name = NULL;
     unsigned contents = 0;
 
-    if (run && lilyq_load_file(run, file, input) == LILYQ_OK) {
+    if (!run) {
+        return 0;
+    }
+    toml_enable(run);
+    if (lilyq_load_file(run, file, input) == LILYQ_OK) {
         (void)lilyq_get_info_text(run, LILYQ_INFO_DEFINITIONS_FILE, &name);
         (void)lilyq_broker_setting(run, "management_url", &api);
         contents = (lilyq_name_at(run, LILYQ_NAME_QUEUE, 0) ? HAS_ENTRIES : 0) |
@@ -505,24 +498,6 @@ void input_tell_left_out(const struct invocation *invocation, const char *done)
     }
 }
 
-/*
- * Definitions have no [broker:NAME]. If they are all the input, an environment
- * comes from the lilyq.ini beside `file`.
- */
-static void add_environments(const struct invocation *invocation,
-                             const char *file, struct loading *loading)
-{
-    const char *const slash = strrchr(file, '/');
-    const char *const beside =
-        lq_format(invocation->arena, "%.*s" DEFAULT_FILE,
-                  slash ? (int)(slash + 1 - file) : 0, file);
-    const char *const others = info_text(invocation, LILYQ_INFO_ENTRY_FILES);
-
-    if (loading->status == LILYQ_OK && !*others && exists(beside)) {
-        load_file(invocation->run, beside, LILYQ_INPUT_BROKERS, loading);
-    }
-}
-
 /* Loads the files that are named, or the default one, even if some are wrong.
  */
 static struct loading load_all(const struct invocation *invocation,
@@ -558,7 +533,21 @@ static struct loading load_all(const struct invocation *invocation,
         }
     }
     if (input_environment(invocation)) {
-        add_environments(invocation, given->operands[0], &loading);
+        const char *const file = given->operands[0];
+        const char *const slash = strrchr(file, '/');
+        const char *const beside =
+            lq_format(invocation->arena, "%.*s" DEFAULT_FILE,
+                      slash ? (int)(slash + 1 - file) : 0, file);
+        const char *const others =
+            info_text(invocation, LILYQ_INFO_ENTRY_FILES);
+
+        /*
+         * Definitions have no [broker:NAME]. If they are all the input, an
+         * environment comes from the lilyq.ini beside `file`.
+         */
+        if (loading.status == LILYQ_OK && !*others && exists(beside)) {
+            load_file(invocation->run, beside, LILYQ_INPUT_BROKERS, &loading);
+        }
     }
     return loading;
 }
@@ -641,13 +630,10 @@ static enum exit_code report_plan(struct invocation *invocation)
 
 bool input_load_default(struct invocation *invocation)
 {
-    struct loading loading = {.status = LILYQ_NOMEM};
+    struct loading loading = {.status = LILYQ_OK};
 
-    invocation->run = new_run();
-    if (invocation->run) {
-        load_file(invocation->run, default_file(), LILYQ_INPUT_AUTO, &loading);
-        add_framework_file(invocation, false, &loading);
-    }
+    load_file(invocation->run, default_file(), LILYQ_INPUT_AUTO, &loading);
+    add_framework_file(invocation, false, &loading);
     return loading.status != LILYQ_NOMEM;
 }
 
@@ -663,8 +649,7 @@ static enum exit_code load_and_plan(struct invocation *invocation,
         return command_refuse(invocation,
                               "'-', standard input, can be named only once");
     }
-    invocation->run = new_run();
-    if (!invocation->run || !option_names(invocation, &option_only, &only)) {
+    if (!option_names(invocation, &option_only, &only)) {
         return command_out_of_memory(invocation);
     }
     if (invocation->command->operands == OPERAND_PLAN &&
@@ -733,8 +718,7 @@ enum exit_code input_optional(struct invocation *invocation)
         !option_text(invocation, &option_definitions)) {
         return load_and_plan(invocation, false);
     }
-    invocation->run = lilyq_new();
-    return invocation->run ? EXIT_DONE : command_out_of_memory(invocation);
+    return EXIT_DONE;
 }
 
 enum exit_code input_all_queues(struct invocation *invocation)

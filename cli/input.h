@@ -34,7 +34,7 @@ extern const struct option_row option_dlq;
  */
 enum exit_code input_plan(struct invocation *invocation);
 
-/* The same if there is a file; otherwise starts a run without a plan. */
+/* The same if there is a file; otherwise leaves the run without a plan. */
 enum exit_code input_optional(struct invocation *invocation);
 
 /*
@@ -51,7 +51,7 @@ size_t input_stdin_count(const struct invocation *invocation);
 bool input_is_given(const struct invocation *invocation);
 
 /*
- * Starts a run with LILYQ_OPTION_ALL_QUEUES. It needs no entry file, but loads
+ * Gives the run LILYQ_OPTION_ALL_QUEUES. It needs no entry file, but loads
  * one as input_plan() does, for its [broker], unless it reads definitions.
  */
 enum exit_code input_all_queues(struct invocation *invocation);
@@ -60,7 +60,7 @@ enum exit_code input_all_queues(struct invocation *invocation);
 enum exit_code input_dlq(struct invocation *invocation);
 
 /*
- * Loads as much of the default file as is valid into a new run, and reports
+ * Loads as much of the default file as is valid into the run, and reports
  * nothing. False: out of memory.
  */
 bool input_load_default(struct invocation *invocation);

@@ -81,7 +81,7 @@ static const struct option_row match_option = {
     .help =
         "only messages whose JSON body has this value at this JSON pointer, "
         "such as /order/country=DE"};
-const struct option_row option_limit = {
+static const struct option_row option_limit = {
     .name = "limit",
     .kind = OPTION_COUNT,
     .metavar = "NUMBER",

@@ -7,7 +7,6 @@
 
 /* Options of commands that choose letters. */
 extern const struct option_row *const letters_options[];
-extern const struct option_row option_limit;
 extern const struct option_row option_spend_delivery;
 extern const struct option_row option_read_audit;
 extern const struct option_row option_group_by;

@@ -3,6 +3,7 @@
 #include "failure.h"
 #include "input.h"
 #include "output.h"
+#include "toml.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -39,6 +40,11 @@ static enum exit_code run_command(struct invocation *invocation)
                         : command->operands == OPERAND_SHELL ? 1
                                                              : SIZE_MAX;
 
+    invocation->run = lilyq_new();
+    if (!invocation->run) {
+        return command_out_of_memory(invocation);
+    }
+    toml_enable(invocation->run);
     if (input_stdin_count(invocation) > 0) {
         report_open_keyboard();
     }

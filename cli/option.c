@@ -388,7 +388,7 @@ static const char *find_ambiguity(const struct grammar *grammar,
 
     for (const struct option *at = grammar->longs;
          names && *name && at < grammar->longs + grammar->spelled; ++at) {
-        if (strncmp(at->name, name, strlen(name)) == 0) {
+        if (lq_has_prefix(at->name, name)) {
             names[count++] = lq_format(arena, "'--%s'", at->name);
         }
     }

@@ -17,7 +17,9 @@ static void note_failure(struct output *output)
     }
 }
 
-void output_bytes(struct output *output, const char *bytes, size_t length)
+/* Writes all bytes, unless an earlier write has failed. */
+static void output_bytes(struct output *output, const char *bytes,
+                         size_t length)
 {
     errno = 0;
     if (output->error == 0 && fwrite(bytes, 1, length, stdout) != length) {
@@ -82,8 +84,10 @@ struct lilyq_sink output_sink(struct output *output)
     return (struct lilyq_sink){write_output, output};
 }
 
-bool output_close(struct output *output, const struct invocation *invocation)
+enum exit_code output_finish(struct invocation *invocation)
 {
+    struct output *const output = &invocation->output;
+
     errno = 0;
     if (fflush(stdout) || ferror(stdout)) {
         note_failure(output);
@@ -96,13 +100,7 @@ bool output_close(struct output *output, const struct invocation *invocation)
         report_error(invocation, "cannot write to standard output: %s",
                      strerror(output->error));
     }
-    return output->error == 0;
-}
-
-enum exit_code output_finish(struct invocation *invocation)
-{
-    return output_close(&invocation->output, invocation) ? EXIT_DONE
-                                                         : EXIT_FAILED;
+    return output->error == 0 ? EXIT_DONE : EXIT_FAILED;
 }
 
 enum exit_code output_rendered(struct invocation *invocation,

@@ -8,9 +8,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Writes all bytes, unless an earlier write has failed. */
-void output_bytes(struct output *output, const char *bytes, size_t length);
-
+/* Each writes all of a text, unless an earlier write has failed. */
 void output_text(struct output *output, const char *text);
 
 void output_format(struct output *output, const char *format, ...)
@@ -31,12 +29,9 @@ void output_within(struct output *output, size_t columns, const char *first,
 struct lilyq_sink output_sink(struct output *output);
 
 /*
- * Flushes and closes standard output. False if a write has failed, after
- * reporting why.
+ * Flushes and closes standard output. EXIT_FAILED if a write has failed,
+ * after reporting why.
  */
-bool output_close(struct output *output, const struct invocation *invocation);
-
-/* The same for the invocation's output: EXIT_DONE or EXIT_FAILED. */
 enum exit_code output_finish(struct invocation *invocation);
 
 /*

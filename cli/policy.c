@@ -36,7 +36,7 @@ const struct option_row option_broker_version = {
     .name = "broker-version",
     .metavar = "VERSION",
     .help = "version of the broker, such as 4.0"};
-const struct option_row option_dlq_delivery_limit = {
+static const struct option_row option_dlq_delivery_limit = {
     .name = "dlq-delivery-limit",
     .kind = OPTION_NUMBER,
     .metavar = "NUMBER",
@@ -44,7 +44,7 @@ const struct option_row option_dlq_delivery_limit = {
     .preset = "no limit",
     .help = "how often a quorum DLQ of RabbitMQ 4.0 or later redelivers a "
             "message before dropping it"};
-const struct option_row option_dlq_retention = {
+static const struct option_row option_dlq_retention = {
     .name = "dlq-retention",
     .metavar = "DURATION",
     .preset = "for ever",
@@ -83,33 +83,28 @@ static bool is_asked_for(const struct invocation *invocation)
            is_unrefined(invocation);
 }
 
-static bool read_retention(const struct invocation *invocation, unsigned *out)
-{
-    uint64_t millis = 0;
-
-    if (!option_duration(invocation, &option_dlq_retention, RETENTION_MAX_DAYS,
-                         &millis)) {
-        return false;
-    }
-    *out = (unsigned)(millis / 1000);
-    return millis % 1000 == 0 ||
-           option_refuse(invocation, &option_dlq_retention,
-                         "a whole number of seconds");
-}
-
 enum exit_code policy_options_read(const struct invocation *invocation,
                                    struct lilyq_policy_options *out)
 {
+    uint64_t millis = 0;
+
     *out = (struct lilyq_policy_options){
         .name = option_text(invocation, &name_option),
         .priority = option_number(invocation, &priority_option),
         .dlq_delivery_limit =
             option_number(invocation, &option_dlq_delivery_limit),
     };
-    return is_asked_for(invocation) &&
-                   option_version_text(invocation, &option_broker_version,
-                                       &out->broker_version) &&
-                   read_retention(invocation, &out->dlq_retention_seconds)
+    if (!is_asked_for(invocation) ||
+        !option_version_text(invocation, &option_broker_version,
+                             &out->broker_version) ||
+        !option_duration(invocation, &option_dlq_retention, RETENTION_MAX_DAYS,
+                         &millis)) {
+        return EXIT_INVALID;
+    }
+    out->dlq_retention_seconds = (unsigned)(millis / 1000);
+    return millis % 1000 == 0 ||
+                   option_refuse(invocation, &option_dlq_retention,
+                                 "a whole number of seconds")
                ? EXIT_DONE
                : EXIT_INVALID;
 }
@@ -195,7 +190,7 @@ enum exit_code policy_options_complete(struct invocation *invocation,
 {
     enum exit_code worst = input_set_environment(invocation);
 
-    for (size_t i = 0; i < sizeof(policy_keys) / sizeof(*policy_keys); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(policy_keys); ++i) {
         const enum exit_code code =
             take_key(invocation, &policy_keys[i], options);
 

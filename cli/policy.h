@@ -12,8 +12,6 @@ extern const struct option_row option_expect_dropped;
 /* How policies are named, and what they set for DLQs. */
 extern const struct option_row *const policy_name_options[];
 extern const struct option_row *const policy_dlq_options[];
-extern const struct option_row option_dlq_delivery_limit;
-extern const struct option_row option_dlq_retention;
 
 /* The version of the broker, for commands that do not ask the broker. */
 extern const struct option_row option_broker_version;

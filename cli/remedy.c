@@ -175,30 +175,6 @@ static bool selects_broker(const struct option_row *row)
     return row == &option_env || row == &option_input;
 }
 
-static void suggest_restore(const struct invocation *invocation,
-                            const char *file, const char *queue)
-{
-    const struct options *const given = &invocation->options;
-    struct command_line line = begin(
-        invocation, lq_format(invocation->arena, "dlq restore --expect %zu",
-                              info_count(invocation, LILYQ_INFO_RESCUE_COUNT)));
-
-    for (size_t i = 0; i < given->count; ++i) {
-        if (selects_broker(given->values[i].row)) {
-            add_option(&line, &given->values[i]);
-        }
-    }
-    if (*queue && input_is_given(invocation)) {
-        add_word(&line, "--queue");
-        add_word(&line, queue);
-    }
-    report_error(invocation, "%s",
-                 finish(&line, given, file,
-                        "to restore the messages, as a user who may publish to "
-                        "the queue",
-                        true));
-}
-
 static bool has_option(const char *const *words, const struct option_row *row)
 {
     while (*words && !(lq_has_prefix(*words, "--") &&
@@ -300,7 +276,27 @@ void remedy_report(const struct invocation *invocation, const char *queue)
                      policy);
     }
     if (file) {
-        suggest_restore(invocation, file, operand);
+        const struct options *const given = &invocation->options;
+        struct command_line line =
+            begin(invocation,
+                  lq_format(invocation->arena, "dlq restore --expect %zu",
+                            info_count(invocation, LILYQ_INFO_RESCUE_COUNT)));
+
+        for (size_t i = 0; i < given->count; ++i) {
+            if (selects_broker(given->values[i].row)) {
+                add_option(&line, &given->values[i]);
+            }
+        }
+        if (*operand && input_is_given(invocation)) {
+            add_word(&line, "--queue");
+            add_word(&line, operand);
+        }
+        report_error(
+            invocation, "%s",
+            finish(&line, given, file,
+                   "to restore the messages, as a user who may publish to "
+                   "the queue",
+                   true));
     } else if (added) {
         remedy_suggest(invocation, "to accept the above and go ahead", added,
                        operand);

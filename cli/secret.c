@@ -116,7 +116,7 @@ bool secret_is_missing(const struct lilyq_setting *setting)
 /* Those that would leave a terminal without echo. */
 static const int signals[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGTSTP};
 
-#define SIGNAL_COUNT (sizeof(signals) / sizeof(signals[0]))
+#define SIGNAL_COUNT LQ_COUNT_OF(signals)
 #define SLICE_MILLIS 50 /* how soon a signal is noticed */
 
 /* Reads what is typed in a line; -1: a signal came first. */

@@ -24,24 +24,6 @@ static void add_option(struct mcp_call *call, const char *name,
     add_word(call, lq_format(call->arena, "--%s=%s", name, value));
 }
 
-static void add_server_options(struct mcp_call *call)
-{
-    const struct options *const given = &call->settings->invocation->options;
-
-    for (size_t i = 0; i < given->count; ++i) {
-        const struct option_row *const row = given->values[i].row;
-
-        if (!option_applies(&cmd_dlq_list, row) || option_applies(NULL, row)) {
-            continue; /* it is the server's own, or about its messages */
-        }
-        if (!row->metavar) {
-            add_word(call, lq_format(call->arena, "--%s", row->name));
-        } else {
-            add_option(call, row->name, given->values[i].text);
-        }
-    }
-}
-
 static const char *option_value(const json_t *value, struct lq_arena *arena)
 {
     struct lq_buffer list;
@@ -136,50 +118,55 @@ static const char *find_entry(const struct lilyq *run, const char *queue)
     }
 }
 
-/* The rest of a command that works on one queue, up to its files. */
-static void add_queue(struct mcp_call *call)
-{
-    const struct mcp_settings *const settings = call->settings;
-    const char *const entry =
-        find_entry(settings->invocation->run, call->queue);
-
-    add_option(
-        call, "audit",
-        lq_format(call->arena, "%s/lilyq-audit.jsonl", settings->directory));
-    if (call->handle) {
-        add_acting(call, entry != NULL);
-    } else {
-        add_reading(call);
-    }
-    if (!entry) {
-        add_option(call, "dlq", call->queue);
-    }
-    add_word(call, "--");
-    if (entry) {
-        add_word(call, entry);
-    }
-}
-
 static void build_command(struct mcp_call *call)
 {
     const struct invocation *const server = call->settings->invocation;
+    const struct options *const given = &server->options;
 
     lq_array_init(&call->argv, sizeof(char *));
     add_word(call, "lilyq");
     add_word(call, "dlq");
     add_word(call, call->queue ? call->tool->verb : "list");
     add_option(call, "output", "json");
-    add_server_options(call);
+    for (size_t i = 0; i < given->count; ++i) {
+        const struct option_row *const row = given->values[i].row;
+
+        if (!option_applies(&cmd_dlq_list, row) || option_applies(NULL, row)) {
+            continue; /* it is the server's own, or about its messages */
+        }
+        if (!row->metavar) {
+            add_word(call, lq_format(call->arena, "--%s", row->name));
+        } else {
+            add_option(call, row->name, given->values[i].text);
+        }
+    }
     if (call->queue) {
-        add_queue(call);
+        const char *const entry = find_entry(server->run, call->queue);
+
+        /* the rest of a command that works on one queue, up to its files */
+        add_option(call, "audit",
+                   lq_format(call->arena, "%s/lilyq-audit.jsonl",
+                             call->settings->directory));
+        if (call->handle) {
+            add_acting(call, entry != NULL);
+        } else {
+            add_reading(call);
+        }
+        if (!entry) {
+            add_option(call, "dlq", call->queue);
+        }
+        add_word(call, "--");
+        if (entry) {
+            add_word(call, entry);
+        }
     } else {
         if (!lilyq_name_at(server->run, LILYQ_NAME_QUEUE, 0)) {
             add_word(call, "--all-queues");
         }
         add_word(call, "--");
     }
-    for (size_t i = 0; i < server->options.operand_count; ++i) {
-        add_word(call, server->options.operands[i]);
+    for (size_t i = 0; i < given->operand_count; ++i) {
+        add_word(call, given->operands[i]);
     }
     add_word(call, NULL);
 }
@@ -199,11 +186,4 @@ const char *mcp_call_prepare(struct mcp_call *call)
         build_command(call);
     }
     return call->arena->failed ? "out of memory" : problem;
-}
-
-void mcp_call_end(const struct mcp_call *call)
-{
-    if (call->previews && !call->handle_given) {
-        mcp_preview_remove(call);
-    }
 }

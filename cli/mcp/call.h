@@ -10,7 +10,7 @@
 /* What is fixed when the server starts. */
 struct mcp_settings {
     /* Each command gets its files, and those of its options that it has too. */
-    const struct invocation *invocation;
+    struct invocation *invocation;
     const char *directory; /* of previews, journals and the audit */
     const char *rate;      /* of a retry, as for 'dlq replay --rate' */
     uint64_t call_millis;  /* after which a call is stopped */
@@ -36,8 +36,5 @@ const char *mcp_call_prepare(struct mcp_call *call);
 
 /* The most rows that a call of list_dead_letters returns. */
 size_t mcp_call_limit(const struct mcp_call *call);
-
-/* Removes a preview that the call made and that nobody can use. */
-void mcp_call_end(const struct mcp_call *call);
 
 #endif

@@ -45,8 +45,7 @@ const char *mcp_preview_create(struct mcp_call *call)
                      directory, strerror(errno));
 }
 
-/* The arguments of the preview; NULL if this tool made none of that name. */
-static json_t *load_arguments(const struct mcp_call *call)
+const char *mcp_preview_open(struct mcp_call *call)
 {
     json_t *saved = NULL;
 
@@ -54,13 +53,7 @@ static json_t *load_arguments(const struct mcp_call *call)
         !strchr(call->handle, '/')) {
         saved = json_load_file(path_of(call, ARGUMENTS_FILE), 0, NULL);
     }
-    return saved ? lq_json_keep(saved, call->arena) : NULL;
-}
-
-const char *mcp_preview_open(struct mcp_call *call)
-{
-    const json_t *const saved = load_arguments(call);
-
+    saved = saved ? lq_json_keep(saved, call->arena) : NULL;
     call->queue = lq_json_get_text(saved, "queue", NULL);
     if (!call->queue) {
         return "this tool made no preview with that handle; call it with "
@@ -85,7 +78,9 @@ const char *mcp_preview_open(struct mcp_call *call)
 
 void mcp_preview_remove(const struct mcp_call *call)
 {
-    (void)unlink(path_of(call, ARGUMENTS_FILE));
-    (void)unlink(mcp_preview_selection(call));
-    (void)rmdir(path_of(call, ""));
+    if (call->previews && !call->handle_given) {
+        (void)unlink(path_of(call, ARGUMENTS_FILE));
+        (void)unlink(mcp_preview_selection(call));
+        (void)rmdir(path_of(call, ""));
+    }
 }

@@ -19,7 +19,7 @@ const char *mcp_preview_open(struct mcp_call *call);
 /* The path of the selection of the call's handle. */
 const char *mcp_preview_selection(const struct mcp_call *call);
 
-/* Removes a preview that was never acted on. */
+/* Removes a preview that the call made and that nobody can use. */
 void mcp_preview_remove(const struct mcp_call *call);
 
 #endif

@@ -105,16 +105,6 @@ static void add_queues(const struct tool_result *out)
     add_rows(out, "queues", rows, mcp_call_limit(out->call));
 }
 
-static void add_messages(const struct tool_result *out)
-{
-    json_t *const rows = member(out, "letters");
-
-    for (size_t i = 0; i < json_array_size(rows); ++i) {
-        (void)json_object_del(json_array_get(rows, i), "message");
-    }
-    add_rows(out, "messages", rows, mcp_call_limit(out->call));
-}
-
 /* Headers and body are members of their own, so that each is cut alone. */
 static void add_message(const struct tool_result *out)
 {
@@ -152,7 +142,12 @@ static void add_reading(const struct tool_result *out)
     } else if (out->call->tool->id == MCP_INSPECT) {
         add_message(out);
     } else {
-        add_messages(out);
+        json_t *const rows = member(out, "letters");
+
+        for (size_t i = 0; i < json_array_size(rows); ++i) {
+            (void)json_object_del(json_array_get(rows, i), "message");
+        }
+        add_rows(out, "messages", rows, mcp_call_limit(out->call));
     }
 }
 
@@ -178,12 +173,21 @@ static void offer(const struct tool_result *out, const char *lead,
     }
 }
 
-/* A consumer takes time to fail, and the call does not wait for that. */
-static void add_outlook(const struct tool_result *out, json_t *counts)
+static void add_progress(const struct tool_result *out, json_t *counts)
 {
     struct lq_arena *const arena = out->call->arena;
     const json_int_t millis = json_integer_value(member(out, "retry_millis"));
 
+    set(out, "status",
+        json_string(says(out, "ending", "done") ? "done" : "stopped"));
+    copy(out, "done", json_object_get(counts, "done"));
+    copy(out, "doneBefore",
+         json_object_get(member(out, "selection"), "done_before"));
+    copy(out, "left", member(out, "left"));
+    copy(out, "doubtful", json_object_get(counts, "doubtful"));
+    copy(out, "failedAgain", json_object_get(counts, "bounces"));
+    copy(out, "journal", member(out, "journal"));
+    /* A consumer takes time to fail, and the call does not wait for that. */
     if (out->call->tool->id == MCP_RETRY &&
         json_integer_value(json_object_get(counts, "done")) > 0) {
         set(out, "outlook",
@@ -195,20 +199,6 @@ static void add_outlook(const struct tool_result *out, json_t *counts)
                 "%s or more, once the destinations have consumers.",
                 lq_counted(arena, ((uint64_t)millis + 999) / 1000, "second"))));
     }
-}
-
-static void add_progress(const struct tool_result *out, json_t *counts)
-{
-    set(out, "status",
-        json_string(says(out, "ending", "done") ? "done" : "stopped"));
-    copy(out, "done", json_object_get(counts, "done"));
-    copy(out, "doneBefore",
-         json_object_get(member(out, "selection"), "done_before"));
-    copy(out, "left", member(out, "left"));
-    copy(out, "doubtful", json_object_get(counts, "doubtful"));
-    copy(out, "failedAgain", json_object_get(counts, "bounces"));
-    copy(out, "journal", member(out, "journal"));
-    add_outlook(out, counts);
     offer(out,
           says(out, "stop", "stopped") ? "To continue"
                                        : "Once the cause is mended",
@@ -222,22 +212,6 @@ static void copy_count(const struct tool_result *out, const char *key,
     copy(out, key, json_integer_value(count) > 0 ? count : NULL);
 }
 
-static void add_preview(const struct tool_result *out, json_t *count)
-{
-    const bool replaced = json_integer_value(member(out, "replaced")) > 0;
-    json_t *const reasons = member(out, "reasons");
-
-    set(out, "status", json_string("preview"));
-    copy(out, "count", count);
-    offer(out,
-          lq_format(
-              out->call->arena, "No message was %s yet%s. If the user agrees",
-              out->call->tool->id == MCP_RETRY ? "retried" : "discarded",
-              replaced ? ", but reading has replaced some by copies" : ""),
-          count);
-    add_rows(out, "reasons", reasons, REASONS_MAX);
-}
-
 static void add_report(const struct tool_result *out)
 {
     json_t *const counts = member(out, "letters");
@@ -248,7 +222,19 @@ static void add_report(const struct tool_result *out)
     copy_count(out, "wouldBeRefused", json_object_get(counts, "refused"));
     if (says(out, "ending", "dry") &&
         json_array_size(member(out, "errors")) == 0) {
-        add_preview(out, count);
+        const bool replaced = json_integer_value(member(out, "replaced")) > 0;
+        json_t *const reasons = member(out, "reasons");
+
+        set(out, "status", json_string("preview"));
+        copy(out, "count", count);
+        offer(out,
+              lq_format(
+                  out->call->arena,
+                  "No message was %s yet%s. If the user agrees",
+                  out->call->tool->id == MCP_RETRY ? "retried" : "discarded",
+                  replaced ? ", but reading has replaced some by copies" : ""),
+              count);
+        add_rows(out, "reasons", reasons, REASONS_MAX);
     } else if (says(out, "ending", "done") || says(out, "ending", "partly")) {
         add_progress(out, counts);
     } else {
@@ -278,31 +264,6 @@ static void add_lines(const struct tool_result *out, json_t *list,
         arena->failed |=
             json_array_append_new(
                 list, lq_json_string(lq_next_part(&text, "\n", arena))) != 0;
-    }
-}
-
-/* Notes only sum up what is under "untrusted", and are found there too. */
-static void add_remarks(const struct tool_result *out,
-                        const struct mcp_wording *wording, bool failed)
-{
-    struct lq_arena *const arena = out->call->arena;
-    const struct lq_buffer *const notes = &wording->notes;
-    json_t *const warnings = lq_json_keep(json_array(), arena);
-
-    add_lines(out, warnings, lq_buffer_text(&wording->warnings));
-    if (!failed) {
-        add_lines(out, warnings, lq_buffer_text(&wording->errors));
-    }
-    if (json_array_size(warnings) > 0) {
-        copy(out, "warnings", warnings);
-    }
-    if (notes->length > 0) {
-        quote(
-            out, "notes",
-            lq_json_keep(lq_json_string(lq_strndup(arena, lq_buffer_text(notes),
-                                                   notes->length - 1)),
-                         arena),
-            SIZE_MAX);
     }
 }
 
@@ -373,9 +334,27 @@ static void add_outcome(const struct tool_result *out,
     const bool failed = !has_succeeded(out, child->status);
     struct mcp_wording wording = {
         .tool = call->tool, .queue = call->queue, .arena = call->arena};
+    struct lq_arena *const arena = call->arena;
+    const struct lq_buffer *const notes = &wording.notes;
+    json_t *const warnings = lq_json_keep(json_array(), arena);
 
     mcp_word_messages(&wording, lq_buffer_text(&child->messages.text));
-    add_remarks(out, &wording, failed);
+    /* Notes only sum up what is under "untrusted", and are found there too. */
+    add_lines(out, warnings, lq_buffer_text(&wording.warnings));
+    if (!failed) {
+        add_lines(out, warnings, lq_buffer_text(&wording.errors));
+    }
+    if (json_array_size(warnings) > 0) {
+        copy(out, "warnings", warnings);
+    }
+    if (notes->length > 0) {
+        quote(
+            out, "notes",
+            lq_json_keep(lq_json_string(lq_strndup(arena, lq_buffer_text(notes),
+                                                   notes->length - 1)),
+                         arena),
+            SIZE_MAX);
+    }
     if (!failed) {
         return;
     }

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "child.h"
+#include "preview.h"
 #include "protocol.h"
 #include "result.h"
 #include "json/dump.h"
@@ -45,7 +46,7 @@ struct mcp_server {
     struct mcp_line line;
     struct pending_call pending[PENDING_MAX]; /* only the first may run */
     size_t count;
-    struct output output;
+    struct output *output; /* of the invocation */
     bool input_ended;
     bool out_of_memory;
 };
@@ -57,10 +58,10 @@ static void send_line(struct mcp_server *server, json_t *value,
         lq_json_print(json_incref(value), JSON_COMPACT, arena);
 
     if (!arena->failed) {
-        output_format(&server->output, "%s\n", text);
+        output_format(server->output, "%s\n", text);
     }
     if (fflush(stdout)) {
-        server->output.error = errno;
+        server->output->error = errno;
     }
 }
 
@@ -220,17 +221,6 @@ static void start(struct mcp_server *server, struct pending_call *pending)
     }
 }
 
-static void conclude(struct mcp_server *server, struct pending_call *pending)
-{
-    if (pending->answered) {
-        /* The log is the only place left, and a rescue file may be named. */
-        (void)fputs(lq_buffer_text(&pending->child.messages.text), stderr);
-    } else {
-        answer_call(server, pending,
-                    mcp_result(&pending->call, &pending->child));
-    }
-}
-
 static void enforce_deadline(struct mcp_server *server,
                              struct pending_call *pending)
 {
@@ -261,15 +251,22 @@ static void advance(struct mcp_server *server)
         struct pending_call *const pending = &server->pending[i];
 
         if (pending->child.pid && mcp_child_reap(&pending->child)) {
-            conclude(server, pending);
+            if (pending->answered) {
+                /* Only the log is left, and a rescue file may be named. */
+                (void)fputs(lq_buffer_text(&pending->child.messages.text),
+                            stderr);
+            } else {
+                answer_call(server, pending,
+                            mcp_result(&pending->call, &pending->child));
+            }
         }
         enforce_deadline(server, pending);
         if (kept == 0 && !pending->answered && !pending->child.pid &&
-            !server->output.error) {
+            !server->output->error) {
             start(server, pending);
         }
         if (pending->answered && !pending->child.pid) {
-            mcp_call_end(&pending->call);
+            mcp_preview_remove(&pending->call);
             release(server, pending->line);
         } else {
             server->pending[kept++] = *pending;
@@ -293,7 +290,7 @@ static void await_events(struct mcp_server *server)
         read_input(server);
     }
     if (watched[1].revents) {
-        server->output.error = EPIPE;
+        server->output->error = EPIPE;
     }
     if (watched[2].revents) {
         mcp_stream_read(&child->output);
@@ -305,7 +302,7 @@ static void await_events(struct mcp_server *server)
 
 enum exit_code mcp_serve(const struct mcp_settings *settings)
 {
-    const struct invocation *const invocation = settings->invocation;
+    struct invocation *const invocation = settings->invocation;
     struct mcp_server *const server =
         lq_alloc(invocation->arena, sizeof(*server));
 
@@ -313,7 +310,8 @@ enum exit_code mcp_serve(const struct mcp_settings *settings)
         return command_out_of_memory(invocation);
     }
     server->settings = settings;
-    while (!server->output.error && !server->out_of_memory &&
+    server->output = &invocation->output;
+    while (!server->output->error && !server->out_of_memory &&
            (!server->input_ended || server->count > 0)) {
         await_events(server);
         advance(server);
@@ -324,5 +322,5 @@ enum exit_code mcp_serve(const struct mcp_settings *settings)
     if (server->out_of_memory) {
         return command_out_of_memory(invocation);
     }
-    return output_close(&server->output, invocation) ? EXIT_DONE : EXIT_FAILED;
+    return output_finish(invocation);
 }

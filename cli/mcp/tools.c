@@ -130,7 +130,9 @@ static json_t *type_schema(const struct mcp_argument *row)
     return json_pack("{sssi}", "type", "string", "minLength", 1);
 }
 
-static json_t *input_schema(const struct mcp_tool *tool)
+/* None is read-only: a read of a quorum queue may replace messages by copies.
+ */
+static json_t *describe(const struct mcp_tool *tool)
 {
     json_t *properties = json_object();
     json_t *schema = NULL;
@@ -145,18 +147,12 @@ static json_t *input_schema(const struct mcp_tool *tool)
     }
     schema = json_pack("{sssosb}", "type", "object", "properties", properties,
                        "additionalProperties", false);
-    return tool->id == MCP_INSPECT
-               ? lq_json_with(schema, "required", json_pack("[s]", "queue"))
-               : schema;
-}
-
-/* None is read-only: a read of a quorum queue may replace messages by copies.
- */
-static json_t *describe(const struct mcp_tool *tool)
-{
+    if (tool->id == MCP_INSPECT) {
+        schema = lq_json_with(schema, "required", json_pack("[s]", "queue"));
+    }
     return json_pack("{sssssos{sbsbsbsb}}", "name", tool->name, "description",
-                     tool->description, "inputSchema", input_schema(tool),
-                     "annotations", "readOnlyHint", false, "destructiveHint",
+                     tool->description, "inputSchema", schema, "annotations",
+                     "readOnlyHint", false, "destructiveHint",
                      (tool->id & MCP_WRITES) != 0, "idempotentHint", true,
                      "openWorldHint", true);
 }

@@ -139,7 +139,7 @@ static const char *translate(const struct mcp_wording *wording, const char *at,
                   wording->tool, lq_strndup(wording->arena, text + 2, name - 2))
             : NULL;
 
-    for (size_t i = 0; i < sizeof(equivalents) / sizeof(equivalents[0]); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(equivalents); ++i) {
         if (lq_has_prefix(text, equivalents[i].start)) {
             return equivalents[i].words;
         }
