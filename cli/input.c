@@ -617,6 +617,7 @@ static enum exit_code report_plan(struct invocation *invocation)
                   lq_counted(arena, planned.queues, "queue"),
                   lq_counted(arena, planned.bindings, "binding"));
     if (command == &cmd_sync && !option_named(invocation, "against") &&
+        !option_named(invocation, "steps") &&
         input_check_compared(invocation, &(struct lilyq_drift){0}) !=
             EXIT_DONE) {
         return EXIT_INVALID;

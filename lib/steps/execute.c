@@ -440,7 +440,8 @@ static void report_progress(const struct lq_execution *execution)
     }
 }
 
-/* Names each queue that a stage has put back in service, if there are several.
+/* Names each queue that a stage has put back in service, unless it is the only
+ * one of the run.
  */
 static void report_finished(const struct lq_stage *stage, size_t total,
                             size_t *finished)
@@ -448,13 +449,17 @@ static void report_finished(const struct lq_stage *stage, size_t total,
     const struct lq_session *const session = stage->execution->session;
     struct lq_arena *const arena = session->diags->arena;
 
-    for (size_t i = 0; i < stage->count && total > 1; ++i) {
-        if (lq_step_finishes(&stage->steps[i])) {
+    for (const struct lq_step *step = stage->steps;
+         step < stage->steps + stage->count; ++step) {
+        if (lq_step_finishes(step) && (total > 1 || step->vhost)) {
+            const char *const queue =
+                lq_format(arena, "queue '%s'", lq_shown(arena, step->partner));
+
             lq_hooks_notice(
                 session->hooks,
-                lq_format(arena, "queue '%s' is in service again (%zu of %zu)",
-                          lq_shown(arena, stage->steps[i].partner), ++*finished,
-                          total));
+                lq_format(arena, "%s is in service again (%zu of %zu)",
+                          lq_text_in_vhost(queue, step->vhost, arena),
+                          ++*finished, total));
         }
     }
 }

@@ -8,5 +8,5 @@
 export BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
 tap_done=true # progress_cases.py prints the plan
 LILYQ=$lilyq BROKER_VERSION=$release \
-    PYTHONPATH=$root/tests/conservation:$root/tests/migrate:$root/tests/definitions \
+    PYTHONPATH=$root/tests/conservation:$root/tests/migrate:$root/tests/definitions:$root/tests/compare \
     /usr/bin/python3 -B "$root/tests/sync/progress_cases.py"
