@@ -17,7 +17,8 @@ struct lq_prune_case {
     /* Names of the entries to prune, of either plan, ending with NULL; NULL:
        all. With definitions also of objects, and `plan` is their part. */
     const char *const *only;
-    const char *vhost; /* as in a step */
+    const char *vhost;     /* as in a step */
+    struct lq_map renames; /* of the run: the old name, by the new name */
     /* Saved changes: what they keep stays, though it could go now; or NULL. */
     const struct lq_changes *reviewed;
     /* The set of the lq_step_id() of all that may go; NULL: anything may. */

@@ -1,5 +1,6 @@
 #include "prune/renamed.h"
 
+#include "base/text.h"
 #include "compare/compare.h"
 #include "live/planned.h"
 
@@ -33,16 +34,21 @@ enum lq_status lq_change_with_renames(const struct lq_prune_case *about,
     }
     for (size_t i = 0; gone.count > 0 && i < plan->queue_count; ++i) {
         const struct lq_queue *const queue = &plan->queues[i];
+        const bool is_new = !lq_map_get(&earlier_queues, queue->name);
+        const char *const old_name = lq_map_get(&about->renames, queue->name);
 
         for (const struct lq_live_binding *at =
                  lq_live_bindings_to(about->live, queue->name);
-             at && !lq_map_get(&earlier_queues, queue->name); at = at->next) {
+             at && (is_new || old_name); at = at->next) {
             const struct lq_binding *const live =
                 lq_planned_binding_of(at, arena);
             const struct lq_binding *const former =
                 live ? lq_map_get(&gone, route_id(*live, arena)) : NULL;
             struct lq_binding *const moved =
-                former ? lq_array_add(&bindings, former, arena) : NULL;
+                former &&
+                        (is_new || lq_str_equal(former->destination, old_name))
+                    ? lq_array_add(&bindings, former, arena)
+                    : NULL;
 
             if (moved) {
                 moved->destination = queue->name;

@@ -7,8 +7,9 @@
 
 /*
  * As lq_change() from `about->before` to `plan`. A binding to a queue that is
- * gone counts as the earlier plan's on each new queue that has it now: a rename
- * moves all bindings, even those that the plan has dropped.
+ * gone counts as the earlier plan's on each new queue that has it now, and on
+ * the queue that it is renamed to: a rename moves all bindings, even those that
+ * the plan has dropped.
  */
 enum lq_status lq_change_with_renames(const struct lq_prune_case *about,
                                       const struct lq_topology *plan,

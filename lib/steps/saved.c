@@ -290,9 +290,12 @@ enum lq_status lq_saved_changes_match(const struct lq_saved_steps *saved,
 
         if (is_compared(then) && is_missed(&plan->changes, then, arena)) {
             (void)lq_error(diags, NULL,
-                           CHANGED "the run would not %s; it needs the same "
-                                   "files, and '--publishers-stopped' again",
-                           saved->file, lq_shown(arena, then->text));
+                           CHANGED "the run would not %s; give it the files "
+                                   "and options of the review%s",
+                           saved->file, lq_shown(arena, then->text),
+                           lq_str_equal(then->kind, "exchange")
+                               ? ", '--publishers-stopped' too"
+                               : "");
             status = LQ_REFUSED;
         }
     }

@@ -385,6 +385,17 @@ static enum lq_status add_deletions(struct lq_steps_run *run,
     part->about.vhost = vhost->name;
     part->about.reviewed = run->saved ? &run->saved->changes : NULL;
     part->about.kept = &part->kept;
+    lq_map_init(&part->about.renames, run->diags->arena);
+    for (size_t i = 0;
+         run->migrate && vhost->all && i < run->migrate->renames.count; ++i) {
+        const struct lq_rename *const rename =
+            (const struct lq_rename *)run->migrate->renames.items + i;
+
+        if (lq_rename_applies(rename, vhost->plan)) {
+            (void)lq_map_keep(&part->about.renames, rename->new_name,
+                              rename->old_name);
+        }
+    }
     /* the dry run that found these steps has warned already */
     part->about.quiet = run->saved && !run->apply && !run->options->dry_run;
     return add_steps(run, part);

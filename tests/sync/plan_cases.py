@@ -168,7 +168,7 @@ def refuses_an_option_that_contradicts_the_steps(test, saved, given):
     deploy(test)
     save(test, "other.json", definitions(queue("old")))
     review(test, document, *saved.split())
-    writes_nothing(test, document, *STEPS, *given.split(), status=2)
+    writes_nothing(test, document, *STEPS, *given.split())
 
 
 def needs_stopped_publishers_again(test):
