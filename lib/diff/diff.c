@@ -419,6 +419,21 @@ static enum lq_status compare_records(const struct lq_diff_request *request,
     return status;
 }
 
+/* Adds the findings about records, or about parameters that are not compared.
+ */
+static void add_records(const struct lq_diff_request *request,
+                        struct lq_records_job *job,
+                        struct lq_diff_document *out)
+{
+    if (!job->wanted && !request->earlier && out->plan->has_parameters) {
+        list_parameters(request->wanted, out->vhost, job);
+    }
+    out->records = job->findings;
+    for (size_t i = 0; i < LILYQ_FINDING_COUNT; ++i) {
+        out->diff.counts[i] += job->counts[i];
+    }
+}
+
 enum lq_status lq_find_drift(const struct lq_diff_request *request,
                              struct lq_diags *diags,
                              struct lq_diff_document *out,
@@ -483,13 +498,8 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
     out->plan = wanted->first.plan;
     out->has_policies = source->policies != NULL;
     /* Then what is outside the topologies. */
-    if (status == LQ_OK && !survey.records.wanted &&
-        wanted->first.plan->has_parameters && !request->earlier) {
-        list_parameters(wanted, out->vhost, &survey.records);
-    }
-    out->records = survey.records.findings;
-    for (size_t i = 0; i < LILYQ_FINDING_COUNT; ++i) {
-        out->diff.counts[i] += survey.records.counts[i];
+    if (status == LQ_OK) {
+        add_records(request, &survey.records, out);
     }
     if (status == LQ_OK && wanted->records) {
         lq_advise_whole_file(&advice, out);
