@@ -236,12 +236,6 @@ void lq_json_null(struct lq_json *json, const char *key)
     lq_json_value(json, key, json_null());
 }
 
-void lq_json_text_or_null(struct lq_json *json, const char *key,
-                          const char *text)
-{
-    lq_json_text(json, key, text);
-}
-
 void lq_json_count_or_null(struct lq_json *json, const char *key,
                            uint64_t number)
 {

@@ -65,6 +65,7 @@ void lq_json_array_end(struct lq_json *json);
 /* Adds any value and takes the reference; NULL counts as out of memory. */
 void lq_json_value(struct lq_json *json, const char *key, json_t *value);
 
+/* null for a NULL text. */
 void lq_json_text(struct lq_json *json, const char *key, const char *text);
 void lq_json_integer(struct lq_json *json, const char *key, int64_t number);
 void lq_json_count(struct lq_json *json, const char *key, uint64_t number);
@@ -74,9 +75,7 @@ void lq_json_number(struct lq_json *json, const char *key, const char *digits);
 void lq_json_bool(struct lq_json *json, const char *key, bool value);
 void lq_json_null(struct lq_json *json, const char *key);
 
-/* null for a NULL text and for a count of 0. */
-void lq_json_text_or_null(struct lq_json *json, const char *key,
-                          const char *text);
+/* null for a count of 0. */
 void lq_json_count_or_null(struct lq_json *json, const char *key,
                            uint64_t number);
 

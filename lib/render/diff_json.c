@@ -15,10 +15,10 @@ static void write_text(struct lq_json *json, const char *key, const char *text)
     struct lq_arena scratch;
 
     lq_arena_init(&scratch);
-    lq_json_text_or_null(json, key,
-                         text && !lq_utf8_valid(text, strlen(text))
-                             ? lq_shown(&scratch, text)
-                             : text);
+    lq_json_text(json, key,
+                 text && !lq_utf8_valid(text, strlen(text))
+                     ? lq_shown(&scratch, text)
+                     : text);
     lq_writer_fail(&json->writer, lq_arena_status(&scratch, LQ_OK));
     lq_arena_free(&scratch);
 }

@@ -56,8 +56,8 @@ static void write_step(struct lq_json *json, const struct lq_step *step,
     if (step->why) {
         lq_json_text(json, "why", step->why);
     }
-    lq_json_text_or_null(json, "logical_queue",
-                         step->logical ? step->logical->entry->name : NULL);
+    lq_json_text(json, "logical_queue",
+                 step->logical ? step->logical->entry->name : NULL);
     if (step->queue) {
         lq_json_bool(json, "durable", step->queue->durable);
         lq_json_bool(json, "auto_delete", step->queue->auto_delete);
@@ -127,7 +127,7 @@ static void write_disk(struct lq_json *json, const struct lq_disk_needs *needs)
         const struct lq_node_disk *const node = &needs->nodes[i];
 
         lq_json_object_begin(json, NULL);
-        lq_json_text_or_null(json, "name", node->name);
+        lq_json_text(json, "name", node->name);
         lq_json_count(json, "needed_bytes", node->needed);
         if (node->known) {
             lq_json_count(json, "free_bytes", lq_disk_room(node));
@@ -224,7 +224,7 @@ enum lq_status lq_steps_json_render(const struct lq_change_plan *about,
     lq_json_text(&json, "command", about->command);
     lq_json_text(&json, "source", about->source);
     write_name(&json, "vhost", about->vhost, arena);
-    lq_json_text_or_null(&json, "broker_version", about->version);
+    lq_json_text(&json, "broker_version", about->version);
     write_report(&json, &about->report);
     if (about->compared) {
         lq_json_count(&json, "drift", about->drift);
