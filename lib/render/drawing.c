@@ -91,11 +91,25 @@ static enum lq_status render(const struct lq_topology *topology,
     return lq_writer_end(&writer);
 }
 
-/* "rejected", or "rejected or after 15 min" */
-static void write_rejected(struct lq_writer *writer, uint64_t millis)
+/* How each kind of edge is drawn. */
+static const struct {
+    const char *label;
+    const char *dot_style;
+    const char *mermaid_arrow;
+} edge_styles[] = {
+    [LQ_EDGE_BINDING] = {"by key", "", " -->|"},
+    [LQ_EDGE_RETRY] = {"retry", ", style=bold", " ==>|"},
+    [LQ_EDGE_RETURN] = {"after the delay", "", " -->|"},
+    [LQ_EDGE_DEAD_LETTER] = {"rejected", ", style=dashed", " -.->|"}};
+
+/* Of an edge without a key, in quotes: "retry", "rejected or after 15 min". */
+static void write_edge_label(struct lq_writer *writer,
+                             const struct lq_edge *edge)
 {
-    lq_write_texts(writer, "rejected", millis ? " or after " : "",
-                   millis ? lq_duration_of(millis).text : "", NULL);
+    lq_write_texts(writer, "\"", edge_styles[edge->kind].label,
+                   edge->millis ? " or after " : "",
+                   edge->millis ? lq_duration_of(edge->millis).text : "", "\"",
+                   NULL);
 }
 
 static const char dot_head[] =
@@ -230,32 +244,25 @@ static void write_dot_edge(struct lq_writer *writer,
                            const struct lq_graph *graph,
                            const struct lq_edge *edge)
 {
-    enum lq_role role = edge->to->role; /* what the edge is for */
+    /* what the edge is for */
+    const enum lq_role role = edge->kind == LQ_EDGE_RETURN ? LQ_ROLE_RETRY
+                              : edge->kind == LQ_EDGE_DEAD_LETTER
+                                  ? LQ_ROLE_DEAD_LETTER
+                                  : edge->to->role;
 
     lq_write_text(writer, "  ");
     write_dot_id(writer, graph, edge->from);
     lq_write_text(writer, " -> ");
     write_dot_id(writer, graph, edge->to);
     lq_write_text(writer, " [");
-    switch (edge->kind) {
-    case LQ_EDGE_BINDING:
-        write_dot_label(writer, edge->key ? edge->key : "by key");
-        break;
-    case LQ_EDGE_RETRY:
-        lq_write_text(writer, "label=\"retry\", style=bold");
-        break;
-    case LQ_EDGE_RETURN:
-        role = LQ_ROLE_RETRY;
-        lq_write_text(writer, "label=\"after the delay\"");
-        break;
-    case LQ_EDGE_DEAD_LETTER:
-        role = LQ_ROLE_DEAD_LETTER;
-        lq_write_text(writer, "label=\"");
-        write_rejected(writer, edge->millis);
-        lq_write_text(writer, "\", style=dashed");
-        break;
+    if (edge->key) {
+        write_dot_label(writer, edge->key);
+    } else {
+        lq_write_text(writer, "label=");
+        write_edge_label(writer, edge);
     }
-    lq_write_texts(writer, ", color=\"", styles[role].edge, "\"]\n", NULL);
+    lq_write_texts(writer, edge_styles[edge->kind].dot_style, ", color=\"",
+                   styles[role].edge, "\"]\n", NULL);
 }
 
 static void begin_dot_group(struct lq_writer *writer, const char *name,
@@ -421,27 +428,11 @@ static void write_mermaid_edge(struct lq_writer *writer,
 {
     lq_write_text(writer, "  ");
     write_mermaid_id(writer, graph, edge->from);
-    lq_write_text(writer, " ");
-    switch (edge->kind) {
-    case LQ_EDGE_BINDING:
-        lq_write_text(writer, "-->|");
-        if (edge->key) {
-            write_mermaid_label(writer, edge->key);
-        } else {
-            lq_write_text(writer, "\"by key\"");
-        }
-        break;
-    case LQ_EDGE_RETRY:
-        lq_write_text(writer, "==>|\"retry\"");
-        break;
-    case LQ_EDGE_RETURN:
-        lq_write_text(writer, "-->|\"after the delay\"");
-        break;
-    case LQ_EDGE_DEAD_LETTER:
-        lq_write_text(writer, "-.->|\"");
-        write_rejected(writer, edge->millis);
-        lq_write_text(writer, "\"");
-        break;
+    lq_write_text(writer, edge_styles[edge->kind].mermaid_arrow);
+    if (edge->key) {
+        write_mermaid_label(writer, edge->key);
+    } else {
+        write_edge_label(writer, edge);
     }
     lq_write_text(writer, "| ");
     write_mermaid_id(writer, graph, edge->to);
