@@ -94,25 +94,13 @@ struct lq_peak lq_ramp_peak(const struct lq_curve *slope, double start)
     return peak;
 }
 
-/* The highest rate that a curve jumps to or from. */
-static double scale_of(const struct lq_curve *curve)
-{
-    double most = fabs(curve->start);
-    double value = curve->start;
-
-    for (size_t i = 0; i < curve->count; ++i) {
-        value += curve->jumps[i].by;
-        most = fmax(most, fabs(value));
-    }
-    return most;
-}
-
 double lq_ramp_reach(const struct lq_curve *slope, double start, double level)
 {
     const double wanted = level * (1 - NOISE);
     double rate = slope->start;
     double now = start;
     double time = 0;
+    double most = fabs(rate); /* the highest rate that it jumps to or from */
 
     if (now >= wanted) {
         return 0;
@@ -126,9 +114,9 @@ double lq_ramp_reach(const struct lq_curve *slope, double start, double level)
         now = next;
         time = slope->jumps[i].time;
         rate += slope->jumps[i].by;
+        most = fmax(most, fabs(rate));
     }
-    return rate > scale_of(slope) * NOISE ? time + (wanted - now) / rate
-                                          : INFINITY;
+    return rate > most * NOISE ? time + (wanted - now) / rate : INFINITY;
 }
 
 double lq_ramp_at(const struct lq_curve *slope, double start, double time)

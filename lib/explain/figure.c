@@ -129,7 +129,7 @@ struct lq_size lq_size_about(double bytes)
 
 double lq_scale_step(double span, unsigned most)
 {
-    static const double nice[] = {1, 2, 5, 10};
+    static const double nice[] = {1, 2, 5};
     const double least = span / most;
     double power = 1;
 

@@ -1,6 +1,7 @@
 #include "import/foreign.h"
 
 #include "base/buffer.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "config/value.h"
 #include "import/entry.h"
@@ -19,8 +20,7 @@
 static const char *name_queues(struct lq_import *import,
                                const struct lq_array *stations, bool delays)
 {
-    const size_t named =
-        stations->count <= NAMED_MOST ? stations->count : NAMED_MOST;
+    const size_t named = lq_min_size(stations->count, NAMED_MOST);
     struct lq_buffer buffer;
 
     for (size_t i = 0; i < stations->count; ++i) {

@@ -51,7 +51,7 @@ static const char *fault_of(const struct lq_diags *diags)
 {
     const char *const text = lq_diags_at(diags, 0)->text;
     const char *const end =
-        strncmp(text, "[queue:", 7) == 0 ? strstr(text, "] ") : NULL;
+        lq_has_prefix(text, "[queue:") ? strstr(text, "] ") : NULL;
 
     return end ? end + 2 : text;
 }

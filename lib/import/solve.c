@@ -1,5 +1,6 @@
 #include "import/solve.h"
 
+#include "base/quantity.h"
 #include "base/text.h"
 #include "model/schema.h"
 #include "model/topology.h"
@@ -209,10 +210,7 @@ static uint64_t clamp(uint64_t number, enum lq_entry_field field)
 {
     const struct lq_key *const key = lq_key_of(field);
 
-    if (number < key->min) {
-        return key->min;
-    }
-    return number < key->max ? number : key->max;
+    return lq_max(key->min, lq_min(number, key->max));
 }
 
 void lq_near_backoff(const struct lq_delay_set *delays, struct lq_entry *entry)

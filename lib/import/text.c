@@ -23,9 +23,9 @@ static void add_comment(struct lq_buffer *buffer, const char *text)
     while (*text) {
         const size_t length = strcspn(text, " ");
         /* a part of a name must not start a line as a directive */
-        const bool fits = column > 0 && (column + 1 + length <= WIDTH ||
-                                         strncmp(text + strspn(text, "#; "),
-                                                 "lilyq:", 6) == 0);
+        const bool fits =
+            column > 0 && (column + 1 + length <= WIDTH ||
+                           lq_has_prefix(text + strspn(text, "#; "), "lilyq:"));
 
         lq_buffer_add(buffer, fits ? " " : column > 0 ? "\n# " : "# ");
         column = (fits ? column + 1 : 2) + length;

@@ -173,7 +173,7 @@ static void set_retries(struct lq_import *import, struct lq_import_entry *entry,
         return;
     }
     lq_fill_defaults(&solved, import->arena);
-    qsort(item->delays.items, delays.count, sizeof(uint64_t), compare_delays);
+    lq_array_sort(&item->delays, compare_delays);
     if (!lq_solve_backoff(&delays, import->arena, &solved)) {
         lq_near_backoff(&delays, &solved);
         lq_import_remark(&entry->remarks, import->arena,

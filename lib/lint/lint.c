@@ -5,13 +5,10 @@
 
 #include <string.h>
 
-static void add(struct lq_lint_run *run, struct lq_lint_finding finding,
-                const char *format, va_list args)
-    __attribute__((format(printf, 3, 0)));
-
 /* Completes and adds a finding, unless its rule does not hold. */
-static void add(struct lq_lint_run *run, struct lq_lint_finding finding,
-                const char *format, va_list args)
+__attribute__((format(printf, 3, 0))) static void
+add(struct lq_lint_run *run, struct lq_lint_finding finding, const char *format,
+    va_list args)
 {
     const struct lq_lint_rule *const rule = lq_lint_rule(finding.code);
 

@@ -23,7 +23,7 @@ static bool has_quotes(const char *text)
                                          "„",  "‘", "’", "«", "»"};
 
     for (size_t i = 0; i < LQ_COUNT_OF(quotes); ++i) {
-        if (strncmp(text, quotes[i], strlen(quotes[i])) == 0 ||
+        if (lq_has_prefix(text, quotes[i]) ||
             lq_ascii_has_suffix(text, quotes[i])) {
             return true;
         }
@@ -49,7 +49,7 @@ static uint32_t find_invisible(const char *text)
 static bool has_wildcard(const char *key)
 {
     return strchr(key, '*') || lq_str_equal(key, "#") ||
-           strncmp(key, "#.", 2) == 0 || strstr(key, ".#.") ||
+           lq_has_prefix(key, "#.") || strstr(key, ".#.") ||
            lq_ascii_has_suffix(key, ".#");
 }
 

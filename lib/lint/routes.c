@@ -137,23 +137,17 @@ void lq_lint_routes(struct lq_lint_run *run)
 static const char *effect_of(const struct lq_finding *finding)
 {
     /* only bindings that are not planned count here */
-    if (finding->code == LQ_MAIN_KEY_SHARED) {
-        return finding->logical->bucket_count > 0
-                   ? "it gets a copy of each retry"
-                   : NULL;
-    }
-    if (finding->code == LQ_RETRY_SHARED) {
-        return "it may get what should wait for a retry";
-    }
-    if (finding->code == LQ_DEAD_LETTERS_SHARED) {
-        return "it may get dead letters";
-    }
-    if (finding->code == LQ_RETRY_FED) {
-        return "what others publish there is retried";
-    }
-    return finding->code == LQ_DEAD_LETTERS_FED
-               ? "what others publish there is a dead letter"
-               : NULL;
+    static const char *const effects[LQ_FINDING_CODE_COUNT] = {
+        [LQ_MAIN_KEY_SHARED] = "it gets a copy of each retry",
+        [LQ_RETRY_SHARED] = "it may get what should wait for a retry",
+        [LQ_DEAD_LETTERS_SHARED] = "it may get dead letters",
+        [LQ_RETRY_FED] = "what others publish there is retried",
+        [LQ_DEAD_LETTERS_FED] = "what others publish there is a dead letter"};
+
+    return finding->code == LQ_MAIN_KEY_SHARED &&
+                   finding->logical->bucket_count == 0
+               ? NULL
+               : effects[finding->code];
 }
 
 void lq_lint_bindings(struct lq_lint_run *run)

@@ -129,7 +129,7 @@ static void check_headers(const struct object_lint *check,
     for (size_t i = 0; i < binding->argument_count; ++i) {
         const char *const key = binding->arguments[i].key;
 
-        if (strncmp(key, "x-", 2) == 0 && !lq_str_equal(key, "x-match") &&
+        if (lq_has_prefix(key, "x-") && !lq_str_equal(key, "x-match") &&
             !lq_str_equal(key, "x-bound-from")) {
             report(check, subject, LQ_LINT_HEADER_IGNORED,
                    lq_format(check->arena,

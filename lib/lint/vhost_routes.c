@@ -98,11 +98,10 @@ static bool may_return_by_cc(const struct lq_queue_graph *graph,
     for (size_t i = 0; i < any.count; ++i) {
         const struct lq_live_binding *const binding = any.items[i].binding;
         const char *const queue = any.items[i].queue->name;
-        const size_t length = strlen(queue);
 
-        if (binding && strncmp(binding->routing_key, queue, length) == 0 &&
-            binding->routing_key[length] == '.' &&
-            strncmp(name_of(node), queue, length) != 0) {
+        if (binding && lq_has_prefix(binding->routing_key, queue) &&
+            binding->routing_key[strlen(queue)] == '.' &&
+            !lq_has_prefix(name_of(node), queue)) {
             return true;
         }
     }

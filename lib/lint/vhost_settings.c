@@ -29,9 +29,7 @@ const char *lq_vhost_setting(const struct lq_vhost_lint *lint,
 static bool is_set_to(const struct lq_queue_node *node, const char *argument,
                       const char *value)
 {
-    const char *const text = lq_queue_text(node, argument);
-
-    return text && lq_str_equal(text, value);
+    return lq_str_equal_or_null(lq_queue_text(node, argument), value);
 }
 
 /* The argument of a length limit that is in force, or NULL. */
@@ -86,8 +84,7 @@ static bool is_relevant(const struct lq_live_policy *policy)
 
     for (size_t i = 0; policy && i < policy->definition.count; ++i) {
         for (size_t j = 0; j < LQ_COUNT_OF(prefixes); ++j) {
-            if (strncmp(policy->definition.items[i].key, prefixes[j],
-                        strlen(prefixes[j])) == 0) {
+            if (lq_has_prefix(policy->definition.items[i].key, prefixes[j])) {
                 return true;
             }
         }

@@ -137,8 +137,7 @@ static bool uses(const struct lq_logical *logical, const char *exchange)
 {
     return lq_str_equal(logical->entry->exchange_name, exchange) ||
            lq_str_equal(logical->dead_letter_exchange, exchange) ||
-           (logical->retry_exchange &&
-            lq_str_equal(logical->retry_exchange, exchange));
+           lq_str_equal_or_null(logical->retry_exchange, exchange);
 }
 
 /* Whether a finding about the real virtual host may explain a failure. */

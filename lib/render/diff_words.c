@@ -178,12 +178,6 @@ static const char *unseen_detail(const struct lq_finding *finding,
                          "%s '%s' has the same priority as the one in force",
                          kind, policy);
     }
-    if (finding->code == LQ_POLICIES_NOT_SEEN) {
-        return "policies are not shown";
-    }
-    if (finding->code == LQ_OPERATOR_POLICIES_NOT_SEEN) {
-        return "operator policies are not shown";
-    }
     if (finding->resource == LQ_VHOST && !finding->field) {
         return "what exists beyond the plan is not shown";
     }
@@ -241,6 +235,8 @@ static const char *const outcomes[LQ_FINDING_CODE_COUNT] = {
     [LQ_QUEUE_STAND_IN] = "temporary queue of an unfinished migration",
     [LQ_BINDING_DUPLICATE] = "duplicates the planned binding",
     [LQ_QUEUE_LEADERLESS] = "has no leader",
+    [LQ_POLICIES_NOT_SEEN] = "policies are not shown",
+    [LQ_OPERATOR_POLICIES_NOT_SEEN] = "operator policies are not shown",
     [LQ_MAIN_KEY_SHARED] = "gets what the main queue gets",
     [LQ_RETRY_SHARED] = "may get retries",
     [LQ_DEAD_LETTERS_SHARED] = "may get dead-lettered messages",

@@ -386,12 +386,10 @@ static enum lq_status write_json(const struct lq_stock_list *list,
     return lq_json_end(&json);
 }
 
-struct metric {
+static const struct {
     const char *name;
     const char *help;
-};
-
-static const struct metric metrics[] = {
+} metrics[] = {
     {"lilyq_dead_letters", "Messages that wait in a dead-letter queue."},
     {"lilyq_dead_letters_unacknowledged",
      "Messages that were delivered and not acknowledged."},

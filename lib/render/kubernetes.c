@@ -16,17 +16,12 @@ static const struct lq_label_rule names = {.mark = "-",
                                            .other = '-',
                                            .lower = true};
 
-/* A RabbitmqCluster. */
-struct cluster {
-    const char *name;
-    const char *space; /* its namespace; NULL: that of the resources */
-};
-
 /* A list in the making. */
 struct manifests {
     struct lq_json json;
     struct lq_arena *arena;
-    struct cluster cluster;
+    const char *cluster; /* the name of a RabbitmqCluster */
+    const char *space;   /* its namespace; NULL: that of the resources */
     const char *vhost;
     const char *deletion_policy;
 };
@@ -40,18 +35,17 @@ static bool is_name(const char *text, size_t most, const char *allowed)
 }
 
 static enum lq_status read_cluster(const char *text, struct lq_diags *diags,
-                                   struct cluster *out)
+                                   struct manifests *out)
 {
     const char *const slash = text ? strchr(text, '/') : NULL;
 
     if (!text) {
         return lq_error(diags, NULL, "manifests need the name of a cluster");
     }
-    *out = (struct cluster){
-        .name = slash ? slash + 1 : text,
-        .space = slash ? lq_strndup(diags->arena, text, (size_t)(slash - text))
-                       : NULL};
-    return is_name(out->name, NAME_MAX_BYTES, SMALL ".-") &&
+    out->cluster = slash ? slash + 1 : text;
+    out->space =
+        slash ? lq_strndup(diags->arena, text, (size_t)(slash - text)) : NULL;
+    return is_name(out->cluster, NAME_MAX_BYTES, SMALL ".-") &&
                    (!slash ||
                     is_name(out->space, NAMESPACE_MAX_BYTES, SMALL "-"))
                ? LQ_OK
@@ -81,9 +75,9 @@ static void end_resource(struct manifests *manifests)
 
     lq_json_text(json, "vhost", manifests->vhost);
     lq_json_object_begin(json, "rabbitmqClusterReference");
-    lq_json_text(json, "name", manifests->cluster.name);
-    if (manifests->cluster.space) {
-        lq_json_text(json, "namespace", manifests->cluster.space);
+    lq_json_text(json, "name", manifests->cluster);
+    if (manifests->space) {
+        lq_json_text(json, "namespace", manifests->space);
     }
     lq_json_object_end(json);
     lq_json_object_end(json);
@@ -171,19 +165,6 @@ static void write_binding(void *to, const struct lq_binding *binding)
 static const struct lq_tool_format format = {write_policy, write_exchange,
                                              write_queue, write_binding};
 
-static enum lq_status check(const struct lq_topology *topology,
-                            const char *vhost, struct lq_diags *diags)
-{
-    const size_t errors = diags->error_count;
-
-    if (!*vhost) {
-        /* the operator takes it for one that is not given, which is '/' */
-        return lq_error(diags, NULL, "vhost must not be empty for Kubernetes");
-    }
-    lq_tool_check(topology, "Kubernetes", diags);
-    return lq_diags_status(diags, errors);
-}
-
 enum lq_status lq_kubernetes_render(const struct lq_topology *topology,
                                     const struct lq_policy_set *set,
                                     const struct lq_kubernetes_options *options,
@@ -193,11 +174,16 @@ enum lq_status lq_kubernetes_render(const struct lq_topology *topology,
     struct manifests manifests = {.arena = diags->arena,
                                   .vhost = set->vhost,
                                   .deletion_policy = options->deletion_policy};
-    enum lq_status status =
-        read_cluster(options->cluster, diags, &manifests.cluster);
+    const size_t errors = diags->error_count;
+    enum lq_status status = read_cluster(options->cluster, diags, &manifests);
 
+    if (status == LQ_OK && !*set->vhost) {
+        /* the operator takes it for one that is not given, which is '/' */
+        return lq_error(diags, NULL, "vhost must not be empty for Kubernetes");
+    }
     if (status == LQ_OK) {
-        status = check(topology, set->vhost, diags);
+        lq_tool_check(topology, "Kubernetes", diags);
+        status = lq_diags_status(diags, errors);
     }
     if (status != LQ_OK) {
         return status;

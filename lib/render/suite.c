@@ -33,11 +33,6 @@ static const char *in_property(uint32_t code)
     }
 }
 
-static void write_message(struct lq_writer *writer, const char *text)
-{
-    lq_write_escaped(writer, text, in_message);
-}
-
 static const char *file_of(const struct lq_case *item, const struct lq_row *row)
 {
     return row->file ? row->file : item->file;
@@ -51,13 +46,9 @@ static unsigned line_of(const struct lq_case *item, const struct lq_row *row)
 static bool are_alike(const struct lq_case *item, const struct lq_row *one,
                       const struct lq_row *other)
 {
-    const char *const file = file_of(item, one);
-    const char *const other_file = file_of(item, other);
-
     return one->level == other->level && lq_str_equal(one->code, other->code) &&
            line_of(item, one) == line_of(item, other) &&
-           (file == other_file ||
-            (file && other_file && lq_str_equal(file, other_file)));
+           lq_str_equal_or_null(file_of(item, one), file_of(item, other));
 }
 
 static void write_head(struct lq_writer *writer, const struct lq_case *item,
@@ -94,11 +85,11 @@ static size_t write_annotation(struct lq_writer *writer,
     const struct lq_row *const first = &item->rows[at];
 
     write_head(writer, item, first);
-    write_message(writer, first->text);
+    lq_write_escaped(writer, first->text, in_message);
     for (++at; at < item->count && are_alike(item, first, &item->rows[at]);
          ++at) {
         lq_write_text(writer, "%0A");
-        write_message(writer, item->rows[at].text);
+        lq_write_escaped(writer, item->rows[at].text, in_message);
     }
     lq_write_text(writer, "\n");
     return at;
@@ -160,9 +151,9 @@ static void write_attribute(struct lq_writer *writer, const char *name,
 static void write_count(struct lq_writer *writer, const char *name,
                         size_t count)
 {
-    lq_write_texts(writer, " ", name, "=\"", NULL);
-    lq_write_number(writer, count);
-    lq_write_text(writer, "\"");
+    char digits[LQ_DIGITS_BYTES];
+
+    write_attribute(writer, name, lq_digits(count, digits));
 }
 
 /* The first row of that result, or NULL. */

@@ -115,7 +115,7 @@ const char *lq_xml_entity(uint32_t code)
 
 struct lq_aside lq_aside_of(const char *key, uint64_t number)
 {
-    const char *const name = strncmp(key, "x-", 2) == 0 ? key + 2 : key;
+    const char *const name = lq_has_prefix(key, "x-") ? key + 2 : key;
     const bool is_time =
         lq_str_equal(name, "message-ttl") || lq_str_equal(name, "expires");
     struct lq_aside aside = {""};
