@@ -161,18 +161,6 @@ void lq_tally_clear(struct lq_jump_tally *tally,
            LQ_TALLY_STRETCHES * LQ_TALLY_CELLS * sizeof(*tally->cells));
 }
 
-/* Adds a second time. */
-static void add_time(struct lq_cell *cell, struct lq_jump jump)
-{
-    const bool before = cell->count > 0 && jump.time < cell->jumps[0].time;
-
-    if (before) {
-        cell->jumps[1] = cell->jumps[0];
-    }
-    cell->jumps[before ? 0 : cell->count] = jump;
-    ++cell->count;
-}
-
 /* Divides a jump between the two of the cell, as weight on a lever. */
 static void divide(struct lq_cell *cell, struct lq_jump jump)
 {
@@ -201,7 +189,14 @@ static void add_jump(struct lq_cell *cell, struct lq_jump jump)
     if (cell->count > 0 && jump.time == first->time) {
         first->by += jump.by;
     } else if (cell->count < 2) {
-        add_time(cell, jump);
+        const bool before = cell->count > 0 && jump.time < first->time;
+
+        /* Adds a second time. */
+        if (before) {
+            *last = *first;
+        }
+        cell->jumps[before ? 0 : cell->count] = jump;
+        ++cell->count;
     } else {
         if (jump.time < first->time) {
             reach(cell, first, jump.time);

@@ -47,20 +47,6 @@ static double longest_wait(const struct lq_flow_plan *plan)
     return sum;
 }
 
-static void clear(struct lq_flow *flow, const struct lq_flow_plan *plan,
-                  const struct lq_flow_case *given)
-{
-    const double span = longest_wait(plan);
-    const double origins[] = {0, given->outage_millis,
-                              given->halts ? given->stop_millis : INFINITY};
-    const double wave[] = {given->stop_millis, INFINITY, INFINITY};
-
-    for (size_t i = 0; i < plan->bucket_count + OTHERS; ++i) {
-        lq_tally_clear(&flow->tallies[i], origins, span);
-    }
-    lq_tally_clear(&flow->tallies[plan->bucket_count + WAVE], wave, span);
-}
-
 /* What enters a bucket leaves it after the delay. */
 static void pass_through(struct lq_jump_tally *tally,
                          const struct lq_stream *stream, double delay)
@@ -100,16 +86,6 @@ static void add_to_wave(struct lq_jump_tally *wave,
     lq_tally_note(wave, 0, (struct lq_jump){delay, -value});
 }
 
-static void add_dead(struct lq_jump_tally *dead, const struct lq_stream *stream)
-{
-    dead->start += stream->start;
-    for (size_t i = 0; i < stream->count; ++i) {
-        lq_tally_note(
-            dead, stream->jumps[i].stretch,
-            (struct lq_jump){stream->jumps[i].since, stream->jumps[i].by});
-    }
-}
-
 static void run_class(struct lq_flow *flow, const struct lq_flow_plan *plan,
                       const struct lq_flow_case *given,
                       struct lq_flow_class *events)
@@ -128,7 +104,12 @@ static void run_class(struct lq_flow *flow, const struct lq_flow_plan *plan,
         }
     }
     lq_stream_enter(events, plan->attempt_count, given, &stream);
-    add_dead(&others[DEAD], &stream);
+    others[DEAD].start += stream.start;
+    for (size_t i = 0; i < stream.count; ++i) {
+        lq_tally_note(
+            &others[DEAD], stream.jumps[i].stretch,
+            (struct lq_jump){stream.jumps[i].since, stream.jumps[i].by});
+    }
 }
 
 void lq_flow_run(struct lq_flow *flow, const struct lq_flow_plan *plan,
@@ -136,8 +117,15 @@ void lq_flow_run(struct lq_flow *flow, const struct lq_flow_plan *plan,
 {
     const unsigned count = lq_flow_class_count(plan);
     struct lq_flow_class events = {.share = 0};
+    const double span = longest_wait(plan);
+    const double origins[] = {0, given->outage_millis,
+                              given->halts ? given->stop_millis : INFINITY};
+    const double wave[] = {given->stop_millis, INFINITY, INFINITY};
 
-    clear(flow, plan, given);
+    for (size_t i = 0; i < plan->bucket_count + OTHERS; ++i) {
+        lq_tally_clear(&flow->tallies[i], origins, span);
+    }
+    lq_tally_clear(&flow->tallies[plan->bucket_count + WAVE], wave, span);
     for (unsigned i = 0; i < count; ++i) {
         lq_flow_class_init(&events, plan, given->failure_ratio, i);
         run_class(flow, plan, given, &events);

@@ -90,30 +90,6 @@ static const char *name_delays(struct lq_import *import,
     return text;
 }
 
-/*
- * Consumers of others decide how often they retry. So that more attempts need
- * no new delay, the longest one is the limit.
- */
-static void set_delays(struct lq_import *import, struct lq_import_entry *entry,
-                       const struct lq_delay_set *delays)
-{
-    struct lq_entry solved;
-    struct lq_entry near;
-
-    lq_fill_defaults(&solved, import->arena);
-    near = solved;
-    lq_near_backoff(delays, &near);
-    if (!lq_solve_backoff(delays, import->arena, &solved)) {
-        lq_import_remark(&entry->remarks, import->arena,
-                         "delays double in v2: the nearest are %s ms",
-                         name_delays(import, &near));
-        solved = near;
-    } else if (solved.retry_jitter_ratio == 0) {
-        solved.max_retry_backoff_millis = delays->millis[delays->count - 1];
-    }
-    lq_import_set_backoff(import, entry, &solved);
-}
-
 static void set_waits(struct lq_import *import, struct lq_import_entry *entry,
                       const struct lq_station *station)
 {
@@ -125,7 +101,25 @@ static void set_waits(struct lq_import *import, struct lq_import_entry *entry,
                      "its messages wait for a retry in %s",
                      name_queues(import, station->waits, true));
     if (delays.count > 0) {
-        set_delays(import, entry, &delays);
+        struct lq_entry solved;
+        struct lq_entry near;
+
+        /*
+         * Consumers of others decide how often they retry. So that more
+         * attempts need no new delay, the longest one is the limit.
+         */
+        lq_fill_defaults(&solved, import->arena);
+        near = solved;
+        lq_near_backoff(&delays, &near);
+        if (!lq_solve_backoff(&delays, import->arena, &solved)) {
+            lq_import_remark(&entry->remarks, import->arena,
+                             "delays double in v2: the nearest are %s ms",
+                             name_delays(import, &near));
+            solved = near;
+        } else if (solved.retry_jitter_ratio == 0) {
+            solved.max_retry_backoff_millis = delays.millis[delays.count - 1];
+        }
+        lq_import_set_backoff(import, entry, &solved);
     } else {
         lq_import_set(entry, LQ_RETRY_ATTEMPTS,
                       lq_key_of(LQ_RETRY_ATTEMPTS)->example,

@@ -104,21 +104,6 @@ static const char *find_obstacle(struct lq_import_entry *entry,
     return status == LQ_OK ? settle(entry, topology, planned, arena) : NULL;
 }
 
-/* Reads and plans each entry on its own: a broker may have a million of them.
- */
-static void judge_entry(struct lq_import_entry *entry, struct lq_map *planned,
-                        struct lq_arena *arena)
-{
-    struct lq_arena scratch;
-    const char *obstacle = NULL;
-
-    lq_arena_init(&scratch);
-    obstacle = find_obstacle(entry, planned, &scratch);
-    entry->obstacle = obstacle ? lq_strdup(arena, obstacle) : NULL;
-    lq_arena_note(arena, lq_arena_status(&scratch, LQ_OK));
-    lq_arena_free(&scratch);
-}
-
 enum lq_status lq_import_find(const struct lq_live *live,
                               struct lq_arena *arena, struct lq_import *out)
 {
@@ -144,7 +129,15 @@ enum lq_status lq_import_find(const struct lq_live *live,
             ((struct lq_import_entry **)out->entries.items)[i];
 
         if (!entry->obstacle) {
-            judge_entry(entry, &planned, arena);
+            struct lq_arena scratch;
+            const char *obstacle = NULL;
+
+            /* each on its own: a broker may have a million of them */
+            lq_arena_init(&scratch);
+            obstacle = find_obstacle(entry, &planned, &scratch);
+            entry->obstacle = obstacle ? lq_strdup(arena, obstacle) : NULL;
+            lq_arena_note(arena, lq_arena_status(&scratch, LQ_OK));
+            lq_arena_free(&scratch);
         }
         out->obstacles += entry->obstacle != NULL;
     }

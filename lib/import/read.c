@@ -25,26 +25,19 @@ static enum lq_status expect_whole(struct lq_diags *diags,
     return LQ_OK;
 }
 
-static size_t count_buckets(const struct lq_import *import)
-{
-    struct lq_import_entry *const *const entries = import->entries.items;
-    size_t count = 0;
-
-    for (size_t i = 0; i < import->entries.count; ++i) {
-        count += entries[i]->obstacle ? 0 : entries[i]->buckets;
-    }
-    return count;
-}
-
 /* Whether the entries fit one file and one topology. */
 static enum lq_status expect_room(struct lq_diags *diags,
                                   const struct lq_import *import)
 {
     const struct lq_place place = {.file = import->live->source};
     const size_t entries = import->entries.count - import->obstacles;
-    const size_t buckets = count_buckets(import);
     const bool many = entries > LQ_ENTRIES_MAX;
+    struct lq_import_entry *const *const all = import->entries.items;
+    size_t buckets = 0;
 
+    for (size_t i = 0; i < import->entries.count; ++i) {
+        buckets += all[i]->obstacle ? 0 : all[i]->buckets;
+    }
     return !many && buckets <= LQ_MAX_BUCKETS
                ? LQ_OK
                : lq_error(

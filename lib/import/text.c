@@ -143,24 +143,6 @@ static void add_comments(struct lq_buffer *buffer, const struct lq_array *texts)
     }
 }
 
-static void add_section(struct file *file, const struct lq_import_entry *entry)
-{
-    struct lq_buffer *const buffer = &file->buffer;
-
-    lq_buffer_add(buffer, "\n");
-    if (entry->obstacle) {
-        add_comment(buffer, lq_format(buffer->arena, "not possible in v2: %s",
-                                      entry->obstacle));
-    }
-    add_comments(buffer, &entry->remarks);
-    for (size_t i = 0; i < entry->dlqs.count; ++i) {
-        lq_buffer_add(buffer,
-                      lq_format(buffer->arena, "# lilyq:dlq %s\n",
-                                ((const char *const *)entry->dlqs.items)[i]));
-    }
-    add_entry(file, entry);
-}
-
 const char *lq_import_text(const struct lq_import *import)
 {
     struct file file = {.import = import};
@@ -172,7 +154,22 @@ const char *lq_import_text(const struct lq_import *import)
                           live->source, lq_shown(import->arena, live->vhost)));
     add_defaults(&file);
     for (size_t i = 0; i < import->entries.count; ++i) {
-        add_section(&file, entry_at(import, i));
+        const struct lq_import_entry *const entry = entry_at(import, i);
+        struct lq_buffer *const buffer = &file.buffer;
+
+        lq_buffer_add(buffer, "\n");
+        if (entry->obstacle) {
+            add_comment(buffer,
+                        lq_format(buffer->arena, "not possible in v2: %s",
+                                  entry->obstacle));
+        }
+        add_comments(buffer, &entry->remarks);
+        for (size_t k = 0; k < entry->dlqs.count; ++k) {
+            lq_buffer_add(
+                buffer, lq_format(buffer->arena, "# lilyq:dlq %s\n",
+                                  ((const char *const *)entry->dlqs.items)[k]));
+        }
+        add_entry(&file, entry);
     }
     if (import->remarks.count > 0) {
         lq_buffer_add(&file.buffer, "\n");

@@ -123,21 +123,6 @@ static size_t longest_history(const struct lq_logical *logical)
     return bytes;
 }
 
-static void check_history(struct lq_lint_run *run,
-                          const struct lq_logical *logical)
-{
-    const size_t bytes = longest_history(logical);
-
-    if (bytes > HEADER_BYTES) {
-        lq_lint_found(run, LQ_LINT_LONG_HISTORY, logical, LQ_RETRY_ATTEMPTS,
-                      "the x-death header of a message grows to %zu bytes in "
-                      "%zu attempts, and the framework takes %d: it refuses "
-                      "the message, which becomes a dead letter without its "
-                      "headers",
-                      bytes, logical->attempt_count, HEADER_BYTES);
-    }
-}
-
 void lq_lint_bounds(struct lq_lint_run *run, const struct lq_logical *logical)
 {
     const struct lq_entry *const entry = logical->entry;
@@ -151,6 +136,7 @@ void lq_lint_bounds(struct lq_lint_run *run, const struct lq_logical *logical)
         "the dead-letter queue", LQ_DEAD_LETTER_MAX_MESSAGES,
         LQ_DEAD_LETTER_MAX_BYTES, entry->dead_letter_max_messages,
         entry->dead_letter_max_bytes};
+    const size_t bytes = longest_history(logical);
 
     check_queue(run, logical, &main);
     if (logical->bucket_count > 0) {
@@ -158,7 +144,14 @@ void lq_lint_bounds(struct lq_lint_run *run, const struct lq_logical *logical)
         check_dead_letters(run, logical, &bucket, &dead);
     }
     check_queue(run, logical, &dead);
-    check_history(run, logical);
+    if (bytes > HEADER_BYTES) {
+        lq_lint_found(run, LQ_LINT_LONG_HISTORY, logical, LQ_RETRY_ATTEMPTS,
+                      "the x-death header of a message grows to %zu bytes in "
+                      "%zu attempts, and the framework takes %d: it refuses "
+                      "the message, which becomes a dead letter without its "
+                      "headers",
+                      bytes, logical->attempt_count, HEADER_BYTES);
+    }
 }
 
 /* Limits for all entries together. */

@@ -154,21 +154,6 @@ static bool can_be_found(const struct lq_lint_run *run, enum lq_lint_code code)
            (rule->needs & ~has) == 0 && !(settings->live && rule->policy_mends);
 }
 
-static void report_unused(struct lq_lint_run *run, const struct ignore *ignore)
-{
-    const char *const code = lq_lint_rule(ignore->code)->code;
-
-    if (ignore->remark->line == 0) {
-        lq_lint_found_at(run, LQ_LINT_IGNORE_UNUSED, &ignore->remark->place,
-                         "%s is ignored, but no line follows", code);
-    } else if (can_be_found(run, ignore->code)) {
-        lq_lint_found_at(run, LQ_LINT_IGNORE_UNUSED, &ignore->remark->place,
-                         "%s is ignored, but not found at the line that the "
-                         "comment is about",
-                         code);
-    }
-}
-
 /* Applies them to the first `count` findings; the rest are about comments. */
 static void apply_all(struct lq_ignores *ignores, struct lq_lint_run *run,
                       size_t count)
@@ -210,8 +195,21 @@ void lq_lint_ignores(struct lq_lint_run *run)
     lq_use_broker_ignores(settings->broker, &ignores, run->arena);
     list = ignores.list.items;
     for (size_t i = 0; i < ignores.list.count; ++i) {
-        if (!list[i]->first->used) {
-            report_unused(run, list[i]);
+        const struct ignore *const ignore = list[i];
+        const char *const code = lq_lint_rule(ignore->code)->code;
+
+        if (ignore->first->used) {
+            continue;
+        }
+        if (ignore->remark->line == 0) {
+            lq_lint_found_at(run, LQ_LINT_IGNORE_UNUSED, &ignore->remark->place,
+                             "%s is ignored, but no line follows", code);
+        } else if (can_be_found(run, ignore->code)) {
+            lq_lint_found_at(
+                run, LQ_LINT_IGNORE_UNUSED, &ignore->remark->place,
+                "%s is ignored, but not found at the line that the "
+                "comment is about",
+                code);
         }
     }
 }

@@ -165,22 +165,6 @@ static void warn_hidden(struct lq_diags *diags,
     }
 }
 
-/* Of an exchange that a file only binds to, the type is not known. */
-static void forget_external(const struct lq_topology *plan,
-                            struct lq_live *live)
-{
-    for (size_t i = 0; i < plan->exchange_count; ++i) {
-        const struct lq_exchange *const exchange = &plan->exchanges[i];
-        struct lq_live_exchange *const item =
-            lq_map_get(&live->exchange_index, exchange->name);
-
-        if (item && !exchange->logical && exchange->ownership == LQ_EXTERNAL &&
-            !lq_name_is_reserved(exchange->name)) {
-            item->type = "unknown";
-        }
-    }
-}
-
 /*
  * The vhost that the input describes. An export also has a version and operator
  * policies, which a plan leaves out.
@@ -193,7 +177,17 @@ static enum lq_status read_input(const struct lint_input *input,
     const enum lq_status status = lq_live_of(plan, input->arena, out);
 
     out->source = lq_wanted_file(wanted);
-    forget_external(plan, out);
+    /* Of an exchange that a file only binds to, the type is not known. */
+    for (size_t i = 0; i < plan->exchange_count; ++i) {
+        const struct lq_exchange *const exchange = &plan->exchanges[i];
+        struct lq_live_exchange *const item =
+            lq_map_get(&out->exchange_index, exchange->name);
+
+        if (item && !exchange->logical && exchange->ownership == LQ_EXTERNAL &&
+            !lq_name_is_reserved(exchange->name)) {
+            item->type = "unknown";
+        }
+    }
     if (!input->is_export) {
         return status;
     }

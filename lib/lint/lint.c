@@ -144,21 +144,6 @@ static bool is_chosen(const struct lq_lint_run *run,
     return logical && run->settings->chosen[logical - run->topology->logicals];
 }
 
-/* Drops what is not about a chosen entry. */
-static void keep_chosen(struct lq_lint_run *run)
-{
-    struct lq_lint_finding *const findings = run->findings.items;
-    size_t kept = 0;
-
-    for (size_t i = 0; i < run->findings.count; ++i) {
-        if (is_chosen(run, findings[i].logical) ||
-            is_chosen(run, findings[i].other)) {
-            findings[kept++] = findings[i];
-        }
-    }
-    run->findings.count = kept;
-}
-
 void lq_lint_count(struct lq_lint_report *report)
 {
     for (size_t i = 0; i < report->findings.count; ++i) {
@@ -202,7 +187,17 @@ enum lq_status lq_lint(const struct lq_topology *topology,
     lq_lint_bindings(&run);
     lq_lint_ignores(&run);
     if (settings->chosen) {
-        keep_chosen(&run);
+        struct lq_lint_finding *const findings = run.findings.items;
+        size_t kept = 0;
+
+        /* Drops what is not about a chosen entry. */
+        for (size_t i = 0; i < run.findings.count; ++i) {
+            if (is_chosen(&run, findings[i].logical) ||
+                is_chosen(&run, findings[i].other)) {
+                findings[kept++] = findings[i];
+            }
+        }
+        run.findings.count = kept;
     }
     lq_lint_sort(&run.findings);
     *out = (struct lq_lint_report){

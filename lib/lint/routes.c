@@ -133,32 +133,23 @@ void lq_lint_routes(struct lq_lint_run *run)
 
 /* Bindings on the broker that take messages where they do not belong. */
 
-/* What a binding that is not planned does; NULL: nothing to report. */
-static const char *effect_of(const struct lq_finding *finding)
+void lq_lint_bindings(struct lq_lint_run *run)
 {
-    /* only bindings that are not planned count here */
+    /* what a binding that is not planned does */
     static const char *const effects[LQ_FINDING_CODE_COUNT] = {
         [LQ_MAIN_KEY_SHARED] = "it gets a copy of each retry",
         [LQ_RETRY_SHARED] = "it may get what should wait for a retry",
         [LQ_DEAD_LETTERS_SHARED] = "it may get dead letters",
         [LQ_RETRY_FED] = "what others publish there is retried",
         [LQ_DEAD_LETTERS_FED] = "what others publish there is a dead letter"};
-
-    return finding->code == LQ_MAIN_KEY_SHARED &&
-                   finding->logical->bucket_count == 0
-               ? NULL
-               : effects[finding->code];
-}
-
-void lq_lint_bindings(struct lq_lint_run *run)
-{
     const struct lq_diff *const diff = run->settings->diff;
 
     for (size_t i = 0; diff && i < diff->findings.count; ++i) {
         const struct lq_finding *const finding = lq_diff_at(diff, i);
-        const char *const effect = effect_of(finding);
+        const char *const effect = effects[finding->code];
 
-        if (effect) {
+        if (effect && (finding->code != LQ_MAIN_KEY_SHARED ||
+                       finding->logical->bucket_count > 0)) {
             lq_lint_found(
                 run, LQ_LINT_FOREIGN_BINDING, finding->logical, LQ_FIELD_COUNT,
                 "%s '%s' is bound to exchange '%s' with key '%s', which "

@@ -144,38 +144,6 @@ static void check_queue(struct lq_vhost_lint *lint,
     }
 }
 
-/* A code that is accepted for all queues need not occur. */
-static void check_accepted(struct lq_vhost_lint *lint)
-{
-    const struct lq_accepted *const rules = lint->accepted.items;
-
-    for (size_t i = 0; i < lint->accepted.count; ++i) {
-        if (!rules[i].used && !lq_str_equal(rules[i].queues, "*")) {
-            add_finding(lint, NULL, LQ_LINT_IGNORE_UNUSED,
-                        lq_format(lint->graph->arena,
-                                  "'%s' is ignored, but no such queue has %s",
-                                  rules[i].text,
-                                  lq_lint_rule(rules[i].code)->code));
-        }
-    }
-}
-
-static void find_places(struct lq_vhost_lint *lint)
-{
-    const struct lq_queue_graph *const graph = lint->graph;
-
-    lint->places = lq_alloc_array(graph->arena, graph->count, sizeof(void *));
-    for (size_t i = 0; lint->places && i < lint->input->queue_count; ++i) {
-        const struct lq_queue *const queue = &lint->input->queues[i];
-        const struct lq_queue_node *const node =
-            lq_graph_node(graph, queue->name);
-
-        if (node && queue->ownership != LQ_EXTERNAL && !queue->logical) {
-            lint->places[node - graph->nodes] = queue->place;
-        }
-    }
-}
-
 enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
                              struct lq_lint_report *out)
 {
@@ -190,7 +158,17 @@ enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
         return LQ_NOMEM;
     }
     if (lint->input) {
-        find_places(lint);
+        lint->places =
+            lq_alloc_array(graph->arena, graph->count, sizeof(void *));
+        for (size_t i = 0; lint->places && i < lint->input->queue_count; ++i) {
+            const struct lq_queue *const queue = &lint->input->queues[i];
+            const struct lq_queue_node *const node =
+                lq_graph_node(graph, queue->name);
+
+            if (node && queue->ownership != LQ_EXTERNAL && !queue->logical) {
+                lint->places[node - graph->nodes] = queue->place;
+            }
+        }
     }
     for (size_t i = 0; i < graph->count; ++i) {
         check_queue(lint, &graph->nodes[i]);
@@ -202,7 +180,19 @@ enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
         add_finding(lint, NULL, LQ_LINT_VERSION_NOT_SHOWN, unverified);
     }
     if (!lint->is_part) {
-        check_accepted(lint);
+        const struct lq_accepted *const rules = lint->accepted.items;
+
+        /* A code that is accepted for all queues need not occur. */
+        for (size_t i = 0; i < lint->accepted.count; ++i) {
+            if (!rules[i].used && !lq_str_equal(rules[i].queues, "*")) {
+                add_finding(
+                    lint, NULL, LQ_LINT_IGNORE_UNUSED,
+                    lq_format(graph->arena,
+                              "'%s' is ignored, but no such queue has %s",
+                              rules[i].text,
+                              lq_lint_rule(rules[i].code)->code));
+            }
+        }
     }
     lq_lint_sort(&lint->findings);
     *out = (struct lq_lint_report){.version = lint->version,

@@ -81,24 +81,6 @@ static void hand_off(struct lq_player *player, const struct arrival *arrival,
                       (struct lq_sending){purpose, owner, to, arrival->tag, 0});
 }
 
-/* A message is out of its bucket. */
-static void take_back(struct lq_player *player, const struct arrival *arrival)
-{
-    struct lq_part *const part = arrival->part;
-
-    part->proof->took_millis = lq_now_millis() - part->sent;
-    part->proof->returned = true;
-    part->state = LQ_PART_BACK;
-    lq_judge_return(part, &arrival->letter, player->rehearsal->tolerance_millis,
-                    lq_pulse_longest(&player->pulse, part->sent));
-    if (part->last) {
-        hand_off(player, arrival, LQ_TO_DIE);
-    } else {
-        let_go(player, arrival->tag);
-    }
-    lq_player_settle(player, part);
-}
-
 /* A message in the main queue. */
 static void take_main(struct lq_player *player, const struct arrival *arrival)
 {
@@ -122,7 +104,19 @@ static void take_main(struct lq_player *player, const struct arrival *arrival)
         hand_off(player, arrival, retried ? LQ_TO_RETRY : LQ_TO_DIE);
     } else if (part->state == LQ_PART_HANDED_OFF &&
                arrival->probe.retries == part->attempt) {
-        take_back(player, arrival);
+        /* A message is out of its bucket. */
+        part->proof->took_millis = lq_now_millis() - part->sent;
+        part->proof->returned = true;
+        part->state = LQ_PART_BACK;
+        lq_judge_return(part, &arrival->letter,
+                        player->rehearsal->tolerance_millis,
+                        lq_pulse_longest(&player->pulse, part->sent));
+        if (part->last) {
+            hand_off(player, arrival, LQ_TO_DIE);
+        } else {
+            let_go(player, arrival->tag);
+        }
+        lq_player_settle(player, part);
     } else {
         if (!part->repeated) {
             lq_part_fault(part, "the main queue gets a message more than once");

@@ -105,20 +105,14 @@ bool lq_probe_read(const struct lq_letter *letter, struct lq_probe *out)
     return true;
 }
 
-/* Whether a hand-off puts another value into a header. */
-static bool is_replaced(struct lq_bytes name)
-{
-    static const char *const replaced[] = {LQ_RETRY_COUNT, LQ_FAILED_ATTEMPT,
-                                           LQ_REJECTION_CODE, TRACE, NULL};
-
-    return lq_bytes_among(name, replaced);
-}
-
 struct lq_message lq_probe_hand_off(const struct lq_letter *letter,
                                     uint32_t retries, const char *code,
                                     const struct lq_target *to,
                                     struct lq_arena *arena)
 {
+    /* the headers that get another value */
+    static const char *const replaced[] = {LQ_RETRY_COUNT, LQ_FAILED_ATTEMPT,
+                                           LQ_REJECTION_CODE, TRACE, NULL};
     const struct lq_bytes headers = letter->properties.parts[LQ_HEADERS];
     struct lq_fields fields = lq_fields_of(headers, true);
     struct lq_properties properties = letter->properties;
@@ -132,7 +126,9 @@ struct lq_message lq_probe_hand_off(const struct lq_letter *letter,
     }
     end = table + 4;
     while (lq_fields_next(&fields, &field)) {
-        end = is_replaced(field.name) ? end : lq_put_bytes(end, field.whole);
+        end = lq_bytes_among(field.name, replaced)
+                  ? end
+                  : lq_put_bytes(end, field.whole);
     }
     end = put_retries(end, retries);
     end = lq_put_int32(end, LQ_FAILED_ATTEMPT, (int32_t)before.retries + 1);

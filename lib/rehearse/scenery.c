@@ -43,23 +43,6 @@ static int64_t room_of(const struct lq_queue *queue)
     return (int64_t)lq_scenery_main_room(queue->logical);
 }
 
-static void adapt_argument(const struct lq_scenery *scenery,
-                           const struct lq_queue *queue,
-                           struct lq_argument *argument)
-{
-    if (lq_str_equal(argument->key, "x-max-length")) {
-        argument->number = room_of(queue);
-    } else if (lq_str_equal(argument->key, "x-max-length-bytes")) {
-        argument->number = larger(argument->number, LEAST_BYTES);
-    } else if (lq_str_equal(argument->key, "x-message-ttl")) {
-        argument->number =
-            queue->role == LQ_ROLE_RETRY
-                ? (int64_t)lq_scenery_millis(scenery->scale,
-                                             (uint64_t)argument->number)
-                : larger(argument->number, LEAST_MAIN_TTL_MILLIS);
-    }
-}
-
 static void adapt_queue(const struct lq_scenery *scenery,
                         struct lq_queue *queue, struct lq_arena *arena)
 {
@@ -67,7 +50,19 @@ static void adapt_queue(const struct lq_scenery *scenery,
         arena, queue->arguments, queue->argument_count * sizeof(*arguments));
 
     for (size_t i = 0; arguments && i < queue->argument_count; ++i) {
-        adapt_argument(scenery, queue, &arguments[i]);
+        struct lq_argument *const argument = &arguments[i];
+
+        if (lq_str_equal(argument->key, "x-max-length")) {
+            argument->number = room_of(queue);
+        } else if (lq_str_equal(argument->key, "x-max-length-bytes")) {
+            argument->number = larger(argument->number, LEAST_BYTES);
+        } else if (lq_str_equal(argument->key, "x-message-ttl")) {
+            argument->number =
+                queue->role == LQ_ROLE_RETRY
+                    ? (int64_t)lq_scenery_millis(scenery->scale,
+                                                 (uint64_t)argument->number)
+                    : larger(argument->number, LEAST_MAIN_TTL_MILLIS);
+        }
     }
     queue->arguments = arguments;
     queue->auto_delete = false; /* its consumer comes and goes */

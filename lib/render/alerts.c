@@ -115,20 +115,6 @@ static void write_ready_and_held(struct rules *rules,
     write_metric(rules, "messages_unacked", queues);
 }
 
-static void write_bunch(struct rules *rules, const struct bunch *bunch)
-{
-    write_metric(rules, "messages_ready", &bunch->names);
-    write_threshold(rules, bunch->messages);
-    lq_write_text(&rules->writer, NEXT_LINE "or ");
-    write_metric(rules, "messages_ready_bytes", &bunch->names);
-    write_threshold(rules, bunch->bytes);
-    if (bunch->may_hold) {
-        lq_write_text(&rules->writer, NEXT_LINE "or ");
-        write_ready_and_held(rules, &bunch->names);
-        write_threshold(rules, bunch->messages);
-    }
-}
-
 /* One rule for all bunches: promtool takes rules of one name for duplicates. */
 static void write_nearly_full(struct rules *rules, const struct alert *alert,
                               const struct bunch *first)
@@ -145,7 +131,16 @@ static void write_nearly_full(struct rules *rules, const struct alert *alert,
                   NEARLY_FULL, bounds);
     begin_alert(rules, &full);
     for (const struct bunch *bunch = first; bunch; bunch = bunch->next) {
-        write_bunch(rules, bunch);
+        write_metric(rules, "messages_ready", &bunch->names);
+        write_threshold(rules, bunch->messages);
+        lq_write_text(&rules->writer, NEXT_LINE "or ");
+        write_metric(rules, "messages_ready_bytes", &bunch->names);
+        write_threshold(rules, bunch->bytes);
+        if (bunch->may_hold) {
+            lq_write_text(&rules->writer, NEXT_LINE "or ");
+            write_ready_and_held(rules, &bunch->names);
+            write_threshold(rules, bunch->messages);
+        }
         lq_write_text(&rules->writer, bunch->next ? NEXT_LINE "or " : "");
     }
     end_alert(rules, &full);

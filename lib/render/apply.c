@@ -183,24 +183,6 @@ static void write_named(struct apply_printer *printer,
     }
 }
 
-static void write_binding(struct apply_printer *printer,
-                          const struct lq_outcome *outcome,
-                          const struct lq_binding *binding)
-{
-    struct lq_writer *const writer = &printer->writer;
-
-    if (is_listed(printer, outcome->result)) {
-        begin_line(printer, outcome->result);
-        lq_write_between(writer, "binding from exchange '", binding->source,
-                         "' to ");
-        lq_write_between(writer,
-                         binding->to_exchange ? "exchange '" : "queue '",
-                         binding->destination, "'");
-        lq_write_between(writer, " with key '", binding->routing_key, "'");
-        write_reason(printer, outcome);
-    }
-}
-
 static void write_resources(struct apply_printer *printer,
                             const struct lq_topology *topology,
                             const struct lq_apply_report *report)
@@ -219,7 +201,20 @@ static void write_resources(struct apply_printer *printer,
                     topology->queues[i].name, &topology->queues[i]);
     }
     for (size_t i = 0; i < topology->binding_count; ++i) {
-        write_binding(printer, &report->bindings[i], &topology->bindings[i]);
+        const struct lq_outcome *const outcome = &report->bindings[i];
+        const struct lq_binding *const binding = &topology->bindings[i];
+        struct lq_writer *const writer = &printer->writer;
+
+        if (is_listed(printer, outcome->result)) {
+            begin_line(printer, outcome->result);
+            lq_write_between(writer, "binding from exchange '", binding->source,
+                             "' to ");
+            lq_write_between(writer,
+                             binding->to_exchange ? "exchange '" : "queue '",
+                             binding->destination, "'");
+            lq_write_between(writer, " with key '", binding->routing_key, "'");
+            write_reason(printer, outcome);
+        }
     }
 }
 
@@ -295,26 +290,6 @@ static size_t declared(const size_t *counts)
 {
     return counts[LQ_CREATED] + counts[LQ_EXISTING] + counts[LQ_ENSURED] +
            counts[LQ_DECLARED];
-}
-
-/* The six numbers of the framework's own report. */
-static void write_framework_counts(struct lq_json *json,
-                                   const struct tallies *tallies)
-{
-    lq_json_object_begin(json, "framework_counts");
-    lq_json_count(json, "managed_exchanges_declared",
-                  declared(tallies->of[EXCHANGES]));
-    lq_json_count(json, "managed_queues_declared",
-                  declared(tallies->of[QUEUES]));
-    lq_json_count(json, "managed_bindings_declared",
-                  declared(tallies->of[BINDINGS]));
-    lq_json_count(json, "external_exchanges_verified",
-                  tallies->of[EXCHANGES][LQ_VERIFIED]);
-    lq_json_count(json, "external_queues_verified",
-                  tallies->of[QUEUES][LQ_VERIFIED]);
-    lq_json_count(json, "external_bindings_unverified",
-                  tallies->external_unverified);
-    lq_json_object_end(json);
 }
 
 static void write_result(struct apply_document *document,
@@ -450,7 +425,21 @@ enum lq_status lq_apply_json_render(const struct lq_topology *topology,
     lq_json_text(json, "vhost", report->broker ? report->vhost : NULL);
     lq_json_text(json, "management", report->management);
     write_summary(json, &tallies);
-    write_framework_counts(json, &tallies);
+    /* The six numbers of the framework's own report. */
+    lq_json_object_begin(json, "framework_counts");
+    lq_json_count(json, "managed_exchanges_declared",
+                  declared(tallies.of[EXCHANGES]));
+    lq_json_count(json, "managed_queues_declared",
+                  declared(tallies.of[QUEUES]));
+    lq_json_count(json, "managed_bindings_declared",
+                  declared(tallies.of[BINDINGS]));
+    lq_json_count(json, "external_exchanges_verified",
+                  tallies.of[EXCHANGES][LQ_VERIFIED]);
+    lq_json_count(json, "external_queues_verified",
+                  tallies.of[QUEUES][LQ_VERIFIED]);
+    lq_json_count(json, "external_bindings_unverified",
+                  tallies.external_unverified);
+    lq_json_object_end(json);
     for (enum tally_row row = EXCHANGES; row < RECORDS; ++row) {
         if (tallies.has_row[row]) {
             write_list(&document, row);

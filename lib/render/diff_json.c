@@ -23,23 +23,6 @@ static void write_text(struct lq_json *json, const char *key, const char *text)
     lq_arena_free(&scratch);
 }
 
-static void write_source(struct lq_json *json,
-                         const struct lq_diff_document *about)
-{
-    static const char *const kinds[] = {
-        [LILYQ_SOURCE_MANAGEMENT] = "management",
-        [LILYQ_SOURCE_AMQP] = "amqp",
-        [LILYQ_SOURCE_EARLIER] = "plan",
-        [LILYQ_SOURCE_DEFINITIONS] = "definitions"};
-
-    lq_json_object_begin(json, "source");
-    lq_json_text(json, "kind", kinds[about->kind]);
-    write_text(json, "name", about->source);
-    write_text(json, "vhost", about->vhost);
-    write_text(json, "broker_version", about->version);
-    lq_json_object_end(json);
-}
-
 /* Integers and booleans are JSON's own, other values are texts. */
 static void write_value(struct lq_json *json, const char *key,
                         const struct lq_side_value *value)
@@ -84,31 +67,6 @@ static void write_resource(struct lq_json *json,
     }
 }
 
-/* The logical queue, and its place in the input. */
-static void write_owner(struct lq_json *json, const struct lq_finding *finding)
-{
-    const struct lq_place *const place = lq_finding_place(finding);
-
-    if (finding->logical) {
-        write_text(json, "logical_queue", finding->logical->entry->name);
-        lq_json_text(json, "role",
-                     finding->resource == LQ_EXCHANGE
-                         ? lq_exchange_role_word(finding->role)
-                         : lq_queue_role_word(finding->role));
-    } else {
-        lq_json_null(json, "logical_queue");
-    }
-    if (place->file) {
-        write_text(json, "file", place->file);
-    }
-    if (place->line || (place->file && !place->path)) {
-        lq_json_count(json, "line", place->line);
-    }
-    if (place->path) {
-        write_text(json, "path", place->path);
-    }
-}
-
 /* A priority that is not a whole number is a text. */
 static void write_policy(struct lq_json *json, const struct lq_finding *finding)
 {
@@ -134,6 +92,8 @@ static void write_policy(struct lq_json *json, const struct lq_finding *finding)
 static void write_finding(struct lq_json *json,
                           const struct lq_finding *finding)
 {
+    const struct lq_place *const place = lq_finding_place(finding);
+
     lq_json_object_begin(json, NULL);
     lq_json_text(json, "kind",
                  lq_finding_kind_name(lq_finding_kind(finding->code)));
@@ -142,7 +102,25 @@ static void write_finding(struct lq_json *json,
         write_text(json, "vhost", finding->vhost);
     }
     write_resource(json, finding);
-    write_owner(json, finding);
+    /* The logical queue, and its place in the input. */
+    if (finding->logical) {
+        write_text(json, "logical_queue", finding->logical->entry->name);
+        lq_json_text(json, "role",
+                     finding->resource == LQ_EXCHANGE
+                         ? lq_exchange_role_word(finding->role)
+                         : lq_queue_role_word(finding->role));
+    } else {
+        lq_json_null(json, "logical_queue");
+    }
+    if (place->file) {
+        write_text(json, "file", place->file);
+    }
+    if (place->line || (place->file && !place->path)) {
+        lq_json_count(json, "line", place->line);
+    }
+    if (place->path) {
+        write_text(json, "path", place->path);
+    }
     if (finding->field) {
         write_text(json, "field", finding->field);
         write_value(json, "planned", &finding->planned);
@@ -186,13 +164,23 @@ enum lq_status lq_diff_json_render(const struct lq_diff_document *about,
                                    struct lq_arena *arena,
                                    const struct lilyq_sink *sink)
 {
+    static const char *const kinds[] = {
+        [LILYQ_SOURCE_MANAGEMENT] = "management",
+        [LILYQ_SOURCE_AMQP] = "amqp",
+        [LILYQ_SOURCE_EARLIER] = "plan",
+        [LILYQ_SOURCE_DEFINITIONS] = "definitions"};
     const struct lq_record_finding *const records = about->records.items;
     struct lq_json json;
     bool drift = false;
 
     lq_json_begin_format(&json, sink, "lilyq-diff");
     lq_json_text(&json, "topology_version", "v2");
-    write_source(&json, about);
+    lq_json_object_begin(&json, "source");
+    lq_json_text(&json, "kind", kinds[about->kind]);
+    write_text(&json, "name", about->source);
+    write_text(&json, "vhost", about->vhost);
+    write_text(&json, "broker_version", about->version);
+    lq_json_object_end(&json);
     lq_json_bool(&json, "policies", about->has_policies);
     lq_json_array_begin(&json, "fail_on");
     for (enum lilyq_finding kind = 0; kind < LILYQ_FINDING_COUNT; ++kind) {

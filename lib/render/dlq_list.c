@@ -277,17 +277,6 @@ static void write_figure(struct lq_json *json, const char *key,
     }
 }
 
-static void write_limit(struct lq_json *json, const struct lq_stock *row)
-{
-    if (!is_quorum(row) || !row->limit_known) {
-        lq_json_null(json, "delivery_limit");
-    } else if (row->delivery_limit < 0) {
-        lq_json_text(json, "delivery_limit", "none");
-    } else {
-        lq_json_integer(json, "delivery_limit", row->delivery_limit);
-    }
-}
-
 /* What was seen of its letters, or null. */
 static void write_scan(struct lq_json *json, const struct lq_scan *scan)
 {
@@ -321,18 +310,6 @@ static void write_scan(struct lq_json *json, const struct lq_scan *scan)
     lq_json_object_end(json);
 }
 
-static void write_feeders(struct lq_json *json, const struct lq_stock *row)
-{
-    const char *const *const names = row->fed_by.items;
-
-    lq_json_text(json, "found_by", row->by_name ? "name" : "routing");
-    lq_json_array_begin(json, "fed_by");
-    for (size_t i = 0; i < row->fed_by.count; ++i) {
-        lq_json_text(json, NULL, names[i]);
-    }
-    lq_json_array_end(json);
-}
-
 static void write_row(struct lq_json *json, const struct lq_stock *row)
 {
     lq_json_object_begin(json, NULL);
@@ -346,11 +323,24 @@ static void write_row(struct lq_json *json, const struct lq_stock *row)
     write_figure(json, "max_messages", bound_of(row));
     write_figure(json, "max_bytes", byte_bound_of(row));
     write_figure(json, "consumers", row->consumers);
-    write_limit(json, row);
+    if (!is_quorum(row) || !row->limit_known) {
+        lq_json_null(json, "delivery_limit");
+    } else if (row->delivery_limit < 0) {
+        lq_json_text(json, "delivery_limit", "none");
+    } else {
+        lq_json_integer(json, "delivery_limit", row->delivery_limit);
+    }
     lq_json_text(json, "refusal", row->refusal);
     write_scan(json, row->scan);
     if (!row->logical && !row->former) {
-        write_feeders(json, row);
+        const char *const *const names = row->fed_by.items;
+
+        lq_json_text(json, "found_by", row->by_name ? "name" : "routing");
+        lq_json_array_begin(json, "fed_by");
+        for (size_t i = 0; i < row->fed_by.count; ++i) {
+            lq_json_text(json, NULL, names[i]);
+        }
+        lq_json_array_end(json);
     }
     lq_json_object_end(json);
 }

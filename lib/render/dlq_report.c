@@ -21,20 +21,6 @@ static const char *const stops[] = {[LILYQ_DLQ_NO_STOP] = NULL,
                                     [LILYQ_DLQ_LOST] = "connection-lost",
                                     [LILYQ_DLQ_RECORD] = "record"};
 
-static void write_counts(struct lq_json *json,
-                         const struct lilyq_dlq_report *report)
-{
-    lq_json_object_begin(json, "letters");
-    lq_json_count(json, "waiting", report->waiting);
-    lq_json_count(json, "chosen", report->chosen);
-    lq_json_count(json, "refused", report->refused);
-    lq_json_count(json, "done", report->done);
-    lq_json_count(json, "doubtful", report->doubtful);
-    lq_json_count(json, "doubled", report->doubled);
-    lq_json_count(json, "bounces", report->bounces);
-    lq_json_object_end(json);
-}
-
 static void write_targets(struct lq_json *json,
                           const struct lq_targets *targets)
 {
@@ -69,6 +55,8 @@ static void write_obstacle(struct lq_json *json,
 static void write_not_returned(struct lq_json *json,
                                const struct lq_targets *targets)
 {
+    const struct lq_left_message *const left = targets->left.items;
+
     lq_json_array_begin(json, "not_returned");
     for (const struct lq_target_queue *at = targets->first; at; at = at->next) {
         if (at->obstacle != LQ_OBSTACLE_NONE && at->messages > 0) {
@@ -80,13 +68,6 @@ static void write_not_returned(struct lq_json *json,
         }
     }
     lq_json_array_end(json);
-}
-
-static void write_left_messages(struct lq_json *json,
-                                const struct lq_targets *targets)
-{
-    const struct lq_left_message *const left = targets->left.items;
-
     lq_json_array_begin(json, "not_returned_messages");
     for (size_t i = 0; i < targets->left.count; ++i) {
         lq_json_object_begin(json, NULL);
@@ -97,37 +78,6 @@ static void write_left_messages(struct lq_json *json,
         lq_json_object_end(json);
     }
     lq_json_array_end(json);
-}
-
-static void write_reasons(struct lq_json *json,
-                          const struct lq_dlq_result *result)
-{
-    lq_json_array_begin(json, "reasons");
-    for (size_t i = 0; i < result->reasons.rows.count; ++i) {
-        const struct lq_histogram_row *const row =
-            lq_histogram_at(&result->reasons, i);
-
-        lq_json_object_begin(json, NULL);
-        lq_json_text(json, "reason",
-                     *row->text ? lq_cell_text(lq_bytes_of(row->text),
-                                               LQ_GROUP_KEY_COLUMNS,
-                                               result->diags->arena)
-                                : NULL);
-        lq_json_count(json, "messages", row->count);
-        lq_json_object_end(json);
-    }
-    lq_json_array_end(json);
-}
-
-static void write_selection(struct lq_json *json,
-                            const struct lq_dlq_result *result)
-{
-    lq_json_object_begin(json, "selection");
-    lq_json_text(json, "file", result->selection);
-    lq_json_count(json, "messages", result->selected);
-    lq_json_count(json, "done_before", result->done_before);
-    lq_json_count(json, "missing", result->missing);
-    lq_json_object_end(json);
 }
 
 static void write_problems(struct lq_json *json, const char *key,
@@ -162,19 +112,45 @@ enum lq_status lq_dlq_report_render(const struct lq_dlq_result *result,
     lq_json_text(&json, "ending", endings[report->ending]);
     lq_json_text(&json, "stop", stops[report->stop]);
     lq_json_text(&json, "words", report->words);
-    write_counts(&json, report);
+    lq_json_object_begin(&json, "letters");
+    lq_json_count(&json, "waiting", report->waiting);
+    lq_json_count(&json, "chosen", report->chosen);
+    lq_json_count(&json, "refused", report->refused);
+    lq_json_count(&json, "done", report->done);
+    lq_json_count(&json, "doubtful", report->doubtful);
+    lq_json_count(&json, "doubled", report->doubled);
+    lq_json_count(&json, "bounces", report->bounces);
+    lq_json_object_end(&json);
     lq_json_count(&json, "left", report->chosen - report->done);
     lq_json_count(&json, "replaced", result->replaced);
     if (result->reasons.rows.count > 0) {
-        write_reasons(&json, result);
+        lq_json_array_begin(&json, "reasons");
+        for (size_t i = 0; i < result->reasons.rows.count; ++i) {
+            const struct lq_histogram_row *const row =
+                lq_histogram_at(&result->reasons, i);
+
+            lq_json_object_begin(&json, NULL);
+            lq_json_text(&json, "reason",
+                         *row->text ? lq_cell_text(lq_bytes_of(row->text),
+                                                   LQ_GROUP_KEY_COLUMNS,
+                                                   result->diags->arena)
+                                    : NULL);
+            lq_json_count(&json, "messages", row->count);
+            lq_json_object_end(&json);
+        }
+        lq_json_array_end(&json);
     }
     if (targets) {
         write_targets(&json, targets);
         write_not_returned(&json, targets);
-        write_left_messages(&json, targets);
     }
     if (result->selection) {
-        write_selection(&json, result);
+        lq_json_object_begin(&json, "selection");
+        lq_json_text(&json, "file", result->selection);
+        lq_json_count(&json, "messages", result->selected);
+        lq_json_count(&json, "done_before", result->done_before);
+        lq_json_count(&json, "missing", result->missing);
+        lq_json_object_end(&json);
     }
     lq_json_count(&json, "millis", report->millis);
     lq_json_count(&json, "retry_millis", report->retry_millis);

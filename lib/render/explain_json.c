@@ -94,23 +94,6 @@ static void write_dead_letter(struct lq_json *json, const struct lq_life *life)
     lq_json_object_end(json);
 }
 
-static void write_header_types(struct lq_json *json)
-{
-    lq_json_lines_begin(json, "header_types");
-    for (size_t i = 0; i < LQ_HEADER_COUNT; ++i) {
-        const struct lq_hand_off_header *const header = &lq_headers[i];
-        const bool kept = header->value == LQ_HEADER_EVENT_ID ||
-                          header->value == LQ_HEADER_OWN;
-
-        lq_json_object_begin(json, NULL);
-        lq_json_text(json, "name", header->name);
-        lq_json_text(json, "type", header->type);
-        lq_json_text(json, "origin", kept ? "kept" : "set");
-        lq_json_object_end(json);
-    }
-    lq_json_lines_end(json);
-}
-
 #define DECIMALS 3
 #define RATE_DECIMALS 6
 
@@ -132,19 +115,6 @@ static void write_messages(struct lq_json *json, const char *key, double number)
 static void write_whole(struct lq_json *json, const char *key, double number)
 {
     write_decimal(json, key, number, 0);
-}
-
-static void write_given(struct lq_json *json, const struct lq_load_case *given)
-{
-    lq_json_object_begin(json, "load");
-    write_decimal(json, "rate_per_second", given->rate_per_second,
-                  RATE_DECIMALS);
-    write_decimal(json, "failure_ratio", given->failure_ratio, RATE_DECIMALS);
-    write_whole(json, "outage_millis",
-                given->outage_millis ? (double)given->outage_millis : INFINITY);
-    write_whole(json, "message_bytes",
-                given->message_bytes ? (double)given->message_bytes : INFINITY);
-    lq_json_object_end(json);
 }
 
 /*
@@ -222,15 +192,6 @@ static void write_first(struct lq_json *json, const struct lq_load *load)
     lq_json_object_end(json);
 }
 
-static void write_outage(struct lq_json *json, const struct lq_load *load)
-{
-    lq_json_object_begin(json, "outage");
-    write_messages(json, "peak_messages", load->peak);
-    write_whole(json, "peak_after_millis", load->peak_millis);
-    write_messages(json, "dead_lettered_messages", load->dead);
-    lq_json_object_end(json);
-}
-
 /* What happens after the first queue is full; null if none is. */
 static void write_course(struct lq_json *json, const struct lq_logical *logical,
                          const struct lq_load *load)
@@ -259,26 +220,6 @@ static void write_course(struct lq_json *json, const struct lq_logical *logical,
     write_whole(json, "consumer_starts_after_millis", course->start_millis);
     write_messages(json, "backlog_messages", course->backlog);
     lq_json_object_end(json);
-}
-
-static void write_waves(struct lq_json *json, const struct lq_load *load)
-{
-    lq_json_lines_begin(json, "return_waves");
-    for (size_t i = 0; i < 2; ++i) {
-        const struct lq_wave *const wave = &load->waves[i];
-
-        lq_json_object_begin(json, NULL);
-        write_decimal(json, "jitter_ratio", wave->jitter_ratio, RATE_DECIMALS);
-        lq_json_bool(json, "configured", i == 0);
-        write_messages(json, "messages", wave->messages);
-        write_decimal(json, "peak_per_second", wave->peak_per_second,
-                      RATE_DECIMALS);
-        write_whole(json, "peak_after_millis", wave->peak_millis);
-        write_whole(json, "half_after_millis", wave->half_millis);
-        write_whole(json, "all_after_millis", wave->all_millis);
-        lq_json_object_end(json);
-    }
-    lq_json_lines_end(json);
 }
 
 static void write_timeline(struct lq_json *json, const struct lq_load *load)
@@ -322,17 +263,62 @@ enum lq_status lq_explain_json_render(const struct lq_explanation *explanation,
     lq_json_text(&json, "retry_exchange", life->logical->retry_exchange);
     write_retries(&json, life);
     write_dead_letter(&json, life);
-    write_header_types(&json);
+    lq_json_lines_begin(&json, "header_types");
+    for (size_t i = 0; i < LQ_HEADER_COUNT; ++i) {
+        const struct lq_hand_off_header *const header = &lq_headers[i];
+        const bool kept = header->value == LQ_HEADER_EVENT_ID ||
+                          header->value == LQ_HEADER_OWN;
+
+        lq_json_object_begin(&json, NULL);
+        lq_json_text(&json, "name", header->name);
+        lq_json_text(&json, "type", header->type);
+        lq_json_text(&json, "origin", kept ? "kept" : "set");
+        lq_json_object_end(&json);
+    }
+    lq_json_lines_end(&json);
     if (load) {
-        write_given(&json, &load->given);
+        const struct lq_load_case *const given = &load->given;
+
+        lq_json_object_begin(&json, "load");
+        write_decimal(&json, "rate_per_second", given->rate_per_second,
+                      RATE_DECIMALS);
+        write_decimal(&json, "failure_ratio", given->failure_ratio,
+                      RATE_DECIMALS);
+        write_whole(&json, "outage_millis",
+                    given->outage_millis ? (double)given->outage_millis
+                                         : INFINITY);
+        write_whole(&json, "message_bytes",
+                    given->message_bytes ? (double)given->message_bytes
+                                         : INFINITY);
+        lq_json_object_end(&json);
         write_levels(&json, load);
         write_first(&json, load);
         lq_json_capacity(&json, "worst_case", &life->logical->capacity);
     }
     if (load && load->given.outage_millis > 0) {
-        write_outage(&json, load);
+        lq_json_object_begin(&json, "outage");
+        write_messages(&json, "peak_messages", load->peak);
+        write_whole(&json, "peak_after_millis", load->peak_millis);
+        write_messages(&json, "dead_lettered_messages", load->dead);
+        lq_json_object_end(&json);
         write_course(&json, life->logical, load);
-        write_waves(&json, load);
+        lq_json_lines_begin(&json, "return_waves");
+        for (size_t i = 0; i < 2; ++i) {
+            const struct lq_wave *const wave = &load->waves[i];
+
+            lq_json_object_begin(&json, NULL);
+            write_decimal(&json, "jitter_ratio", wave->jitter_ratio,
+                          RATE_DECIMALS);
+            lq_json_bool(&json, "configured", i == 0);
+            write_messages(&json, "messages", wave->messages);
+            write_decimal(&json, "peak_per_second", wave->peak_per_second,
+                          RATE_DECIMALS);
+            write_whole(&json, "peak_after_millis", wave->peak_millis);
+            write_whole(&json, "half_after_millis", wave->half_millis);
+            write_whole(&json, "all_after_millis", wave->all_millis);
+            lq_json_object_end(&json);
+        }
+        lq_json_lines_end(&json);
         write_timeline(&json, load);
     }
     return lq_json_end(&json);

@@ -131,26 +131,6 @@ static size_t count_characters(const char *text)
     return count;
 }
 
-static void draw_given(const struct lq_chart *chart)
-{
-    const struct lq_load_case *const given = &chart->load->given;
-    const double bytes =
-        chart->bytes ? chart->size : (double)given->message_bytes;
-    char size[80] = "";
-
-    if (bytes > 0) {
-        (void)snprintf(size, sizeof(size), " with messages of %.0f byte%s%s",
-                       bytes, bytes == 1 ? "" : "s",
-                       given->message_bytes > 0 ? "" : " (the largest)");
-    }
-    lq_svg_label(chart->writer, "given", (struct lq_point){32, 60},
-                 "queue depth at %s/s%s; failure rate %s %%, and 100 %% "
-                 "during an outage of %s",
-                 lq_decimal_of(given->rate_per_second, 6).text, size,
-                 lq_decimal_of(given->failure_ratio * 100, 4).text,
-                 lq_duration_of(given->outage_millis).text);
-}
-
 /* A band of time through both panels. */
 static void draw_band(const struct lq_chart *chart, const char *class_name,
                       double from, double to)
@@ -178,17 +158,6 @@ static void draw_outage(const struct lq_chart *chart)
                  end > seen
                      ? lq_duration_about(chart->load->given.outage_millis).text
                      : "");
-}
-
-/* The time in which the consumer stands still. */
-static void draw_stop(const struct lq_chart *chart)
-{
-    const struct lq_course *const course = &chart->load->course;
-
-    if (course->level && course->stop_millis < lq_chart_last(chart)) {
-        draw_band(chart, "full", course->stop_millis,
-                  fmin(course->start_millis, lq_chart_last(chart)));
-    }
 }
 
 static void draw_messages_axis(const struct lq_chart *chart,
@@ -358,6 +327,10 @@ static void draw_legends(const struct lq_chart *chart)
 static void draw_head(const struct lq_chart *chart, const char *name)
 {
     struct lq_writer *const writer = chart->writer;
+    const struct lq_load_case *const given = &chart->load->given;
+    const double bytes =
+        chart->bytes ? chart->size : (double)given->message_bytes;
+    char size[80] = "";
 
     lq_write_format(writer,
                     "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"%.0f\" "
@@ -374,27 +347,17 @@ static void draw_head(const struct lq_chart *chart, const char *name)
     lq_write_text(writer, "px\">");
     lq_svg_text(writer, name);
     lq_write_text(writer, "</text>\n");
-    draw_given(chart);
-}
-
-static void draw(const struct lq_chart *chart)
-{
-    draw_head(chart, chart->logical->entry->name);
-    draw_outage(chart);
-    draw_stop(chart);
-    draw_messages_axis(chart, &chart->panels[0]);
-    if (chart->shown) {
-        draw_messages_axis(chart, &chart->panels[1]);
+    if (bytes > 0) {
+        (void)snprintf(size, sizeof(size), " with messages of %.0f byte%s%s",
+                       bytes, bytes == 1 ? "" : "s",
+                       given->message_bytes > 0 ? "" : " (the largest)");
     }
-    draw_time_axis(chart);
-    lq_chart_draw_events(chart);
-    draw_legends(chart);
-    for (size_t i = 0; i < chart->load->level_count; ++i) {
-        if (panel_of(chart, i)) {
-            draw_curve(chart, i);
-        }
-    }
-    lq_write_text(chart->writer, "</svg>\n");
+    lq_svg_label(writer, "given", (struct lq_point){32, 60},
+                 "queue depth at %s/s%s; failure rate %s %%, and 100 %% "
+                 "during an outage of %s",
+                 lq_decimal_of(given->rate_per_second, 6).text, size,
+                 lq_decimal_of(given->failure_ratio * 100, 4).text,
+                 lq_duration_of(given->outage_millis).text);
 }
 
 /* Places the panels; the lower one grows with its legend. */
@@ -437,9 +400,29 @@ enum lq_status lq_explain_svg_render(const struct lq_explanation *explanation,
         .bytes = bound != LQ_BOUND_MESSAGES,
         .size = load->sizes[bound],
     };
+    const struct lq_course *const course = &load->course;
 
     lq_writer_init(&writer, sink);
     lay_out(&chart);
-    draw(&chart);
+    draw_head(&chart, chart.logical->entry->name);
+    draw_outage(&chart);
+    /* The time in which the consumer stands still. */
+    if (course->level && course->stop_millis < lq_chart_last(&chart)) {
+        draw_band(&chart, "full", course->stop_millis,
+                  fmin(course->start_millis, lq_chart_last(&chart)));
+    }
+    draw_messages_axis(&chart, &chart.panels[0]);
+    if (chart.shown) {
+        draw_messages_axis(&chart, &chart.panels[1]);
+    }
+    draw_time_axis(&chart);
+    lq_chart_draw_events(&chart);
+    draw_legends(&chart);
+    for (size_t i = 0; i < load->level_count; ++i) {
+        if (panel_of(&chart, i)) {
+            draw_curve(&chart, i);
+        }
+    }
+    lq_write_text(&writer, "</svg>\n");
     return lq_writer_end(&writer);
 }

@@ -34,24 +34,6 @@ static void write_range(struct lq_writer *writer, uint64_t least, uint64_t most)
     }
 }
 
-static void write_head(struct lq_writer *writer, const struct lq_life *life)
-{
-    const struct lq_logical *const logical = life->logical;
-    const struct lq_entry *const entry = logical->entry;
-
-    lq_write_shown(writer, entry->name);
-    lq_write_texts(writer, "\n  ", lq_queue_type_word(entry->queue_type), ", ",
-                   lq_owner(logical) == LQ_EXTERNAL
-                       ? "declared by others: lilyq only checks that it exists"
-                       : "declared by the framework and by lilyq",
-                   "\n\n", NULL);
-    lq_write_between(writer, "  exchange      ", entry->exchange_name, "\n");
-    lq_write_between(writer, "  routing key   ", entry->routing_key, "\n");
-    if (life->event_id) {
-        lq_write_between(writer, "  event id      ", life->event_id, "\n");
-    }
-}
-
 /* A row with the possible waits, such as "1.6 s, 2 s or 2.4 s". */
 static void write_retry(struct lq_writer *writer, const struct lq_retry *retry)
 {
@@ -136,16 +118,6 @@ static const char *value_of(enum lq_header_value value,
         break;
     }
     return "as it was";
-}
-
-static void write_headers(struct lq_writer *writer, const struct lq_life *life)
-{
-    lq_write_text(writer, "\nHeaders of a message that is handed on:\n\n");
-    for (size_t i = 0; i < LQ_HEADER_COUNT; ++i) {
-        lq_write_format(writer, "  %-32s %-8s %s\n", lq_headers[i].name,
-                        lq_headers[i].type,
-                        value_of(lq_headers[i].value, life));
-    }
 }
 
 static void write_dead_letter(struct lq_writer *writer,
@@ -361,45 +333,14 @@ static void write_wave(struct lq_writer *writer, const struct lq_wave *wave,
                    lq_decimal_of(wave->jitter_ratio, 6).text, "\n", NULL);
 }
 
-static void write_outage(struct lq_writer *writer,
-                         const struct lq_logical *logical,
-                         const struct lq_load *load)
+static void write_load(struct lq_writer *writer,
+                       const struct lq_logical *logical,
+                       const struct lq_load *load)
 {
-    if (logical->bucket_count > 0) {
-        lq_write_texts(writer, "  in buckets     up to ",
-                       lq_decimal_about(load->peak).text, " messages, after ",
-                       time_of(load->peak_millis).text, "\n", NULL);
-    }
-    lq_write_texts(writer, "  dead letters   ",
-                   lq_decimal_about(load->dead).text,
-                   " messages in the outage\n", NULL);
-    if (load->waves[0].messages > 0) {
-        write_wave(writer, &load->waves[0], "  comes back     ");
-        write_wave(writer, &load->waves[1], "  for comparison ");
-    }
-}
-
-static void write_disk(struct lq_writer *writer,
-                       const struct lq_logical *logical)
-{
+    const struct lq_load_case *const given = &load->given;
+    const struct lq_decimal rate = lq_decimal_of(given->rate_per_second, 6);
     const struct lq_sum *const bytes = &logical->capacity.bytes;
     const bool quorum = logical->entry->queue_type == LQ_QUORUM;
-
-    lq_write_text(writer, "  disk at worst  ");
-    if (bytes->known) {
-        write_bytes(writer, bytes->value);
-    } else {
-        lq_write_text(writer, "over 9223372036854775807 bytes");
-    }
-    lq_write_texts(writer, quorum ? " on each member" : "",
-                   bytes->known ? ", " : ",\n                 ",
-                   "when every bound is reached\n", NULL);
-}
-
-static void write_given(struct lq_writer *writer,
-                        const struct lq_load_case *given)
-{
-    const struct lq_decimal rate = lq_decimal_of(given->rate_per_second, 6);
 
     lq_write_texts(writer, "\nLoad: ", rate.text,
                    strcmp(rate.text, "1") == 0 ? " message" : " messages",
@@ -411,29 +352,42 @@ static void write_given(struct lq_writer *writer,
                        lq_duration_of(given->outage_millis).text,
                        ", every delivery fails", NULL);
     }
-    lq_write_text(writer, ".\n");
-}
-
-static void write_load(struct lq_writer *writer,
-                       const struct lq_logical *logical,
-                       const struct lq_load *load)
-{
-    write_given(writer, &load->given);
     lq_write_text(
         writer,
+        ".\n"
         "Normal, needs: what normal time and an endless outage need, if no "
         "queue is\never full.\nFull after: how long an outage has lasted by "
         "then; for the main queue, how long\nnothing was consumed.\n");
     write_table(writer, load, LQ_BOUND_MESSAGES);
-    if (load->given.message_bytes > 0) {
+    if (given->message_bytes > 0) {
         write_table(writer, load, LQ_BOUND_BYTES);
     }
     write_table(writer, load, LQ_BOUND_LARGEST);
     write_first(writer, load);
-    if (load->given.outage_millis > 0) {
-        write_outage(writer, logical, load);
+    if (given->outage_millis > 0) {
+        if (logical->bucket_count > 0) {
+            lq_write_texts(writer, "  in buckets     up to ",
+                           lq_decimal_about(load->peak).text,
+                           " messages, after ", time_of(load->peak_millis).text,
+                           "\n", NULL);
+        }
+        lq_write_texts(writer, "  dead letters   ",
+                       lq_decimal_about(load->dead).text,
+                       " messages in the outage\n", NULL);
+        if (load->waves[0].messages > 0) {
+            write_wave(writer, &load->waves[0], "  comes back     ");
+            write_wave(writer, &load->waves[1], "  for comparison ");
+        }
     }
-    write_disk(writer, logical);
+    lq_write_text(writer, "  disk at worst  ");
+    if (bytes->known) {
+        write_bytes(writer, bytes->value);
+    } else {
+        lq_write_text(writer, "over 9223372036854775807 bytes");
+    }
+    lq_write_texts(writer, quorum ? " on each member" : "",
+                   bytes->known ? ", " : ",\n                 ",
+                   "when every bound is reached\n", NULL);
     if (load->course.level) {
         write_course(writer, logical, load);
     }
@@ -443,23 +397,40 @@ enum lq_status lq_explain_text_render(const struct lq_explanation *explanation,
                                       const struct lilyq_sink *sink)
 {
     const struct lq_life *const life = &explanation->life;
+    const struct lq_logical *const logical = life->logical;
+    const struct lq_entry *const entry = logical->entry;
     struct lq_writer writer;
 
     lq_writer_init(&writer, sink);
-    write_head(&writer, life);
+    lq_write_shown(&writer, entry->name);
+    lq_write_texts(&writer, "\n  ", lq_queue_type_word(entry->queue_type), ", ",
+                   lq_owner(logical) == LQ_EXTERNAL
+                       ? "declared by others: lilyq only checks that it exists"
+                       : "declared by the framework and by lilyq",
+                   "\n\n", NULL);
+    lq_write_between(&writer, "  exchange      ", entry->exchange_name, "\n");
+    lq_write_between(&writer, "  routing key   ", entry->routing_key, "\n");
+    if (life->event_id) {
+        lq_write_between(&writer, "  event id      ", life->event_id, "\n");
+    }
     if (life->retry_count > 0) {
         write_retries(&writer, life);
     } else {
         lq_write_text(&writer, "\nNothing is retried: there is no retry "
                                "exchange and no bucket.\n");
     }
-    write_headers(&writer, life);
+    lq_write_text(&writer, "\nHeaders of a message that is handed on:\n\n");
+    for (size_t i = 0; i < LQ_HEADER_COUNT; ++i) {
+        lq_write_format(&writer, "  %-32s %-8s %s\n", lq_headers[i].name,
+                        lq_headers[i].type,
+                        value_of(lq_headers[i].value, life));
+    }
     write_dead_letter(&writer, life);
     lq_write_text(&writer,
                   "\nTimes are the waits alone; each delivery adds its "
                   "time in the queue and the\nhandler's.\n");
     if (explanation->load) {
-        write_load(&writer, life->logical, explanation->load);
+        write_load(&writer, logical, explanation->load);
     }
     return lq_writer_end(&writer);
 }

@@ -86,21 +86,6 @@ static void add_binding(struct graph_builder *builder,
     add_edge(builder, (struct lq_edge){from, to, LQ_EDGE_BINDING, key, 0});
 }
 
-static void add_retries(struct graph_builder *builder,
-                        const struct lq_logical *logical,
-                        const struct lq_graph_node *exchange,
-                        const struct lq_graph_node *queue)
-{
-    const struct lq_graph_node *const retry =
-        use_exchange(builder, logical->retry_exchange, logical);
-    const struct lq_graph_node *const buckets = builder->next_queue++;
-
-    add_edge(builder, (struct lq_edge){queue, retry, LQ_EDGE_RETRY, NULL, 0});
-    add_binding(builder, retry, buckets, NULL);
-    add_edge(builder,
-             (struct lq_edge){buckets, exchange, LQ_EDGE_RETURN, NULL, 0});
-}
-
 /* The topology has the main queue, buckets and DLQ in this order. */
 static void add_logical(struct graph_builder *builder,
                         const struct lq_logical *logical)
@@ -114,7 +99,15 @@ static void add_logical(struct graph_builder *builder,
 
     add_binding(builder, exchange, queue, entry->routing_key);
     if (logical->retry_exchange) {
-        add_retries(builder, logical, exchange, queue);
+        const struct lq_graph_node *const retry =
+            use_exchange(builder, logical->retry_exchange, logical);
+        const struct lq_graph_node *const buckets = builder->next_queue++;
+
+        add_edge(builder,
+                 (struct lq_edge){queue, retry, LQ_EDGE_RETRY, NULL, 0});
+        add_binding(builder, retry, buckets, NULL);
+        add_edge(builder,
+                 (struct lq_edge){buckets, exchange, LQ_EDGE_RETURN, NULL, 0});
     }
     add_edge(builder, (struct lq_edge){queue, dead_letter, LQ_EDGE_DEAD_LETTER,
                                        NULL, entry->message_ttl_ms});
@@ -191,37 +184,6 @@ static void add_defined_queues(struct graph_builder *builder)
     }
 }
 
-static void add_defined_binding(struct graph_builder *builder,
-                                const struct lq_binding *binding)
-{
-    const char *const key = binding->routing_key;
-    const char *const arguments =
-        lq_binding_arguments_text(binding, builder->arena);
-    const char *const label =
-        lq_format(builder->arena, "%s%s%s", key, *key && *arguments ? " " : "",
-                  arguments);
-
-    add_binding(builder, lq_map_get(&builder->exchanges, binding->source),
-                lq_map_get(binding->to_exchange ? &builder->exchanges
-                                                : &builder->queues,
-                           binding->destination),
-                *label ? label : "(no key)");
-}
-
-static void add_alternate(struct graph_builder *builder, size_t index)
-{
-    const struct lq_exchange *const exchange =
-        &builder->topology->exchanges[index];
-    const char *const name = lq_argument_text(
-        exchange->arguments, exchange->argument_count, "alternate-exchange");
-    const struct lq_graph_node *const to =
-        name ? lq_map_get(&builder->exchanges, name) : NULL;
-
-    if (to) {
-        add_binding(builder, &builder->graph->nodes[index], to, "(unroutable)");
-    }
-}
-
 /* The default exchange has no node: its edge leads straight to the queue. */
 static void add_dead_lettering(struct graph_builder *builder,
                                const struct lq_queue *queue)
@@ -254,10 +216,31 @@ static void add_defined(struct graph_builder *builder)
     add_defined_queues(builder);
     for (size_t i = plan->entries->binding_count; i < plan->binding_count;
          ++i) {
-        add_defined_binding(builder, &plan->bindings[i]);
+        const struct lq_binding *const binding = &plan->bindings[i];
+        const char *const key = binding->routing_key;
+        const char *const arguments =
+            lq_binding_arguments_text(binding, builder->arena);
+        const char *const label =
+            lq_format(builder->arena, "%s%s%s", key,
+                      *key && *arguments ? " " : "", arguments);
+
+        add_binding(builder, lq_map_get(&builder->exchanges, binding->source),
+                    lq_map_get(binding->to_exchange ? &builder->exchanges
+                                                    : &builder->queues,
+                               binding->destination),
+                    *label ? label : "(no key)");
     }
     for (size_t i = 0; i < plan->exchange_count; ++i) {
-        add_alternate(builder, i);
+        const struct lq_exchange *const exchange = &plan->exchanges[i];
+        const char *const name =
+            lq_argument_text(exchange->arguments, exchange->argument_count,
+                             "alternate-exchange");
+        const struct lq_graph_node *const to =
+            name ? lq_map_get(&builder->exchanges, name) : NULL;
+
+        if (to) {
+            add_binding(builder, &builder->graph->nodes[i], to, "(unroutable)");
+        }
     }
     for (size_t i = plan->entries->queue_count; i < plan->queue_count; ++i) {
         add_dead_lettering(builder, &plan->queues[i]);

@@ -31,13 +31,6 @@ void lq_grid_measure(struct lq_grid *grid, const char *const *cells)
     }
 }
 
-static void write_pad(struct lq_writer *writer, size_t count)
-{
-    for (; count > 0; --count) {
-        lq_write_text(writer, " ");
-    }
-}
-
 void lq_grid_write(const struct lq_grid *grid, struct lq_writer *writer,
                    const char *const *cells)
 {
@@ -52,9 +45,10 @@ void lq_grid_write(const struct lq_grid *grid, struct lq_writer *writer,
         }
         owed += is_number ? pad : 0;
         if (*cells[c]) {
-            write_pad(writer, owed);
+            for (; owed > 0; --owed) {
+                lq_write_text(writer, " ");
+            }
             lq_write_text(writer, cells[c]);
-            owed = 0;
         }
         owed += 2 + (is_number ? 0 : pad);
     }

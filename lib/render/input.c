@@ -164,32 +164,6 @@ static void write_object(struct lq_json *json, const char *prefix)
     lq_json_bool(json, "additionalProperties", false);
 }
 
-static void write_definitions(struct lq_json *json)
-{
-    lq_json_members_begin(json, "definitions");
-    lq_json_value(json, "queues",
-                  json_pack("{s:[s, s], s:{s:s}}", "type", "array", "null",
-                            "items", "$ref", "#/definitions/queue"));
-    lq_json_object_begin(json, "queue");
-    write_object(json, "");
-    lq_json_object_end(json);
-    for (size_t i = 0; i < lq_key_count; ++i) {
-        if (lq_keys[i].section == LQ_SECTION_QUEUE) {
-            write_key(json, &lq_keys[i]);
-        }
-    }
-    lq_json_object_begin(json, RETENTION);
-    lq_json_text(json, "description", "how much each queue may hold");
-    write_object(json, RETENTION_PREFIX);
-    lq_json_object_end(json);
-    lq_json_value(
-        json, "transactional_inbox",
-        json_pack("{s:s, s:[s, s]}", "description",
-                  "storage policy of the framework; no part of the topology",
-                  "type", "object", "null"));
-    lq_json_members_end(json);
-}
-
 /* Returns the schema of an object that must have a member; takes its schema. */
 static json_t *having(const char *key, json_t *schema)
 {
@@ -200,25 +174,6 @@ static json_t *having(const char *key, json_t *schema)
 static json_t *having_queues(void)
 {
     return having("queues", json_pack("{s:s}", "type", "array"));
-}
-
-/* The queues are in one of two places; other members are not lilyq's. */
-static void write_places(struct lq_json *json)
-{
-    lq_json_members_begin(json, "properties");
-    write_reference(json, "queues", "queues");
-    lq_json_value(json, "rabbitmq",
-                  json_pack("{s:{s:{s:[s, s], s:{s:{s:s}}, s:b}}}",
-                            "properties", "topology", "type", "object", "null",
-                            "properties", "queues", "$ref",
-                            "#/definitions/queues", "additionalProperties",
-                            false));
-    lq_json_members_end(json);
-    lq_json_lines_begin(json, "oneOf");
-    lq_json_value(json, NULL, having_queues());
-    lq_json_value(json, NULL,
-                  having("rabbitmq", having("topology", having_queues())));
-    lq_json_lines_end(json);
 }
 
 enum lq_status lq_input_schema_render(const struct lilyq_sink *sink)
@@ -233,7 +188,42 @@ enum lq_status lq_input_schema_render(const struct lilyq_sink *sink)
     lq_json_text(&json, "description",
                  "Queue entries as `lilyq plan -i json` reads them.");
     lq_json_text(&json, "type", "object");
-    write_places(&json);
-    write_definitions(&json);
+    /* The queues are in one of two places; other members are not lilyq's. */
+    lq_json_members_begin(&json, "properties");
+    write_reference(&json, "queues", "queues");
+    lq_json_value(&json, "rabbitmq",
+                  json_pack("{s:{s:{s:[s, s], s:{s:{s:s}}, s:b}}}",
+                            "properties", "topology", "type", "object", "null",
+                            "properties", "queues", "$ref",
+                            "#/definitions/queues", "additionalProperties",
+                            false));
+    lq_json_members_end(&json);
+    lq_json_lines_begin(&json, "oneOf");
+    lq_json_value(&json, NULL, having_queues());
+    lq_json_value(&json, NULL,
+                  having("rabbitmq", having("topology", having_queues())));
+    lq_json_lines_end(&json);
+    lq_json_members_begin(&json, "definitions");
+    lq_json_value(&json, "queues",
+                  json_pack("{s:[s, s], s:{s:s}}", "type", "array", "null",
+                            "items", "$ref", "#/definitions/queue"));
+    lq_json_object_begin(&json, "queue");
+    write_object(&json, "");
+    lq_json_object_end(&json);
+    for (size_t i = 0; i < lq_key_count; ++i) {
+        if (lq_keys[i].section == LQ_SECTION_QUEUE) {
+            write_key(&json, &lq_keys[i]);
+        }
+    }
+    lq_json_object_begin(&json, RETENTION);
+    lq_json_text(&json, "description", "how much each queue may hold");
+    write_object(&json, RETENTION_PREFIX);
+    lq_json_object_end(&json);
+    lq_json_value(
+        &json, "transactional_inbox",
+        json_pack("{s:s, s:[s, s]}", "description",
+                  "storage policy of the framework; no part of the topology",
+                  "type", "object", "null"));
+    lq_json_members_end(&json);
     return lq_json_end(&json);
 }

@@ -20,34 +20,6 @@ static void write_version(struct lq_json *json, const char *key,
     lq_json_text(json, key, text);
 }
 
-static void write_finding(struct lq_json *json,
-                          const struct lq_lint_finding *finding)
-{
-    const struct lq_lint_rule *const rule = lq_lint_rule(finding->code);
-
-    lq_json_object_begin(json, NULL);
-    lq_json_text(json, "code", rule->code);
-    lq_json_text(json, "slug", rule->slug);
-    lq_json_text(json, "severity", lq_lint_severity_word(rule->severity));
-    if (finding->vhost) {
-        lq_json_text(json, "vhost", finding->vhost);
-    }
-    lq_json_text(json, "queue", finding->group);
-    lq_json_text(json, "key",
-                 finding->field < LQ_FIELD_COUNT ? lq_field_name(finding->field)
-                                                 : NULL);
-    lq_json_text(json, "file", finding->place.file);
-    lq_json_count_or_null(json, "line", finding->place.line);
-    lq_json_count_or_null(json, "column", finding->place.column);
-    lq_json_text(json, "path", finding->place.path);
-    lq_json_text(json, "text", finding->text);
-    lq_json_text(json, "advice", finding->advice);
-    write_version(json, "since", lq_lint_rule_range(rule).since);
-    write_version(json, "before", lq_lint_rule_range(rule).before);
-    lq_json_text(json, "ignored", finding->reason);
-    lq_json_object_end(json);
-}
-
 enum lq_status lq_lint_json_render(const struct lq_lint_report *report,
                                    const struct lilyq_sink *sink)
 {
@@ -63,7 +35,31 @@ enum lq_status lq_lint_json_render(const struct lq_lint_report *report,
     lq_json_object_end(&json);
     lq_json_lines_begin(&json, "findings");
     for (size_t i = 0; i < report->findings.count; ++i) {
-        write_finding(&json, lq_lint_at(report, i));
+        const struct lq_lint_finding *const finding = lq_lint_at(report, i);
+        const struct lq_lint_rule *const rule = lq_lint_rule(finding->code);
+
+        lq_json_object_begin(&json, NULL);
+        lq_json_text(&json, "code", rule->code);
+        lq_json_text(&json, "slug", rule->slug);
+        lq_json_text(&json, "severity", lq_lint_severity_word(rule->severity));
+        if (finding->vhost) {
+            lq_json_text(&json, "vhost", finding->vhost);
+        }
+        lq_json_text(&json, "queue", finding->group);
+        lq_json_text(&json, "key",
+                     finding->field < LQ_FIELD_COUNT
+                         ? lq_field_name(finding->field)
+                         : NULL);
+        lq_json_text(&json, "file", finding->place.file);
+        lq_json_count_or_null(&json, "line", finding->place.line);
+        lq_json_count_or_null(&json, "column", finding->place.column);
+        lq_json_text(&json, "path", finding->place.path);
+        lq_json_text(&json, "text", finding->text);
+        lq_json_text(&json, "advice", finding->advice);
+        write_version(&json, "since", lq_lint_rule_range(rule).since);
+        write_version(&json, "before", lq_lint_rule_range(rule).before);
+        lq_json_text(&json, "ignored", finding->reason);
+        lq_json_object_end(&json);
     }
     lq_json_lines_end(&json);
     return lq_json_end(&json);
@@ -152,28 +148,6 @@ static void write_result(struct lq_json *json,
     lq_json_object_end(json);
 }
 
-static void write_tool(struct lq_json *json)
-{
-    lq_json_object_begin(json, "tool");
-    lq_json_object_begin(json, "driver");
-    lq_json_text(json, "name", "lilyq");
-    lq_json_text(json, "version", LILYQ_VERSION);
-    lq_json_array_begin(json, "rules");
-    for (unsigned code = 0; code < LQ_LINT_CODE_COUNT; ++code) {
-        const struct lq_lint_rule *const rule = lq_lint_rule(code);
-
-        lq_json_value(json, NULL,
-                      json_pack("{ss ss s{ss} s{ss} s{ss}}", "id", rule->code,
-                                "name", rule->slug, "shortDescription", "text",
-                                rule->happens, "help", "text", rule->advice,
-                                "defaultConfiguration", "level",
-                                lq_lint_severity_word(rule->severity)));
-    }
-    lq_json_array_end(json);
-    lq_json_object_end(json);
-    lq_json_object_end(json);
-}
-
 enum lq_status lq_lint_sarif_render(const struct lq_lint_report *report,
                                     struct lq_arena *arena,
                                     const struct lilyq_sink *sink)
@@ -185,7 +159,24 @@ enum lq_status lq_lint_sarif_render(const struct lq_lint_report *report,
     lq_json_text(&json, "version", "2.1.0");
     lq_json_array_begin(&json, "runs");
     lq_json_object_begin(&json, NULL);
-    write_tool(&json);
+    lq_json_object_begin(&json, "tool");
+    lq_json_object_begin(&json, "driver");
+    lq_json_text(&json, "name", "lilyq");
+    lq_json_text(&json, "version", LILYQ_VERSION);
+    lq_json_array_begin(&json, "rules");
+    for (unsigned code = 0; code < LQ_LINT_CODE_COUNT; ++code) {
+        const struct lq_lint_rule *const rule = lq_lint_rule(code);
+
+        lq_json_value(&json, NULL,
+                      json_pack("{ss ss s{ss} s{ss} s{ss}}", "id", rule->code,
+                                "name", rule->slug, "shortDescription", "text",
+                                rule->happens, "help", "text", rule->advice,
+                                "defaultConfiguration", "level",
+                                lq_lint_severity_word(rule->severity)));
+    }
+    lq_json_array_end(&json);
+    lq_json_object_end(&json);
+    lq_json_object_end(&json);
     lq_json_array_begin(&json, "results");
     for (size_t i = 0; i < report->findings.count; ++i) {
         write_result(&json, report, lq_lint_at(report, i), arena);

@@ -102,23 +102,6 @@ static bool is_told_once(const struct lint_printer *printer,
     return rule->common && rule->severity < printer->style->fails_from;
 }
 
-/* All findings of a code have the same advice: once is enough. */
-static void print_advice(struct lint_printer *printer,
-                         const struct lq_lint_finding *finding)
-{
-    const size_t others = printer->counts[finding->code] - 1;
-
-    lq_write_text(&printer->writer, "    ");
-    lq_write_prose(&printer->writer, finding->advice, 4,
-                   printer->style->columns);
-    if (others > 0 && is_told_once(printer, finding->code)) {
-        lq_write_text(&printer->writer, "    the same applies to ");
-        lq_write_number(&printer->writer, others);
-        lq_write_text(&printer->writer,
-                      others == 1 ? " more entry\n" : " more entries\n");
-    }
-}
-
 /* Prints "orders.ini:1: warning: ", and returns its width. */
 static size_t print_place(struct lint_printer *printer,
                           const struct lq_lint_finding *finding)
@@ -156,7 +139,18 @@ static void print_finding(struct lint_printer *printer,
     lq_write_hanging(&printer->writer, lq_shown(printer->arena, message),
                      print_place(printer, finding), 2, printer->style->columns);
     if (!printer->told[finding->code]) {
-        print_advice(printer, finding);
+        const size_t others = printer->counts[finding->code] - 1;
+
+        /* All findings of a code have the same advice: once is enough. */
+        lq_write_text(&printer->writer, "    ");
+        lq_write_prose(&printer->writer, finding->advice, 4,
+                       printer->style->columns);
+        if (others > 0 && is_told_once(printer, finding->code)) {
+            lq_write_text(&printer->writer, "    the same applies to ");
+            lq_write_number(&printer->writer, others);
+            lq_write_text(&printer->writer,
+                          others == 1 ? " more entry\n" : " more entries\n");
+        }
     }
     printer->told[finding->code] = true;
     printer->last = finding;
@@ -191,20 +185,6 @@ static void print_named(struct lint_printer *printer)
     }
 }
 
-static void count(struct lint_printer *printer)
-{
-    for (size_t i = 0; i < printer->report->findings.count; ++i) {
-        const struct lq_lint_finding *const finding =
-            lq_lint_at(printer->report, i);
-        struct finding_group *const group = group_of(printer, finding);
-
-        printer->counts[finding->code] += !finding->reason;
-        if (group && group->count++ < NAMED_MAX) {
-            group->names[group->count - 1] = finding->queue;
-        }
-    }
-}
-
 enum lq_status lq_lint_text_render(const struct lq_lint_report *report,
                                    const struct lilyq_lint_style *style,
                                    struct lq_arena *arena,
@@ -214,7 +194,15 @@ enum lq_status lq_lint_text_render(const struct lq_lint_report *report,
         .arena = arena, .report = report, .style = style};
 
     lq_map_init(&printer.groups, arena);
-    count(&printer);
+    for (size_t i = 0; i < report->findings.count; ++i) {
+        const struct lq_lint_finding *const finding = lq_lint_at(report, i);
+        struct finding_group *const group = group_of(&printer, finding);
+
+        printer.counts[finding->code] += !finding->reason;
+        if (group && group->count++ < NAMED_MAX) {
+            group->names[group->count - 1] = finding->queue;
+        }
+    }
     lq_writer_init(&printer.writer, sink);
     for (size_t i = 0; i < report->findings.count; ++i) {
         const struct lq_lint_finding *const finding = lq_lint_at(report, i);

@@ -74,26 +74,6 @@ static void write_logical(struct lq_json *json,
     lq_json_object_end(json);
 }
 
-static void write_summary(struct lq_json *json,
-                          const struct lq_topology *topology)
-{
-    struct lq_topology sum = *topology;
-
-    for (const struct lq_topology *at = topology->next; at; at = at->next) {
-        sum.exchange_count += at->exchange_count;
-        sum.queue_count += at->queue_count;
-        sum.binding_count += at->binding_count;
-    }
-    lq_json_object_begin(json, "summary");
-    lq_json_count(json, "logical_queues", sum.logical_count);
-    lq_json_count(json, "exchanges", sum.exchange_count);
-    lq_json_count(json, "queues", sum.queue_count);
-    lq_json_count(json, "bindings", sum.binding_count);
-    lq_json_count(json, "buckets", sum.bucket_count);
-    lq_json_capacity(json, "worst_case", &sum.capacity);
-    lq_json_object_end(json);
-}
-
 /* Ends a resource; in a plan, with what that says beyond the declaration. */
 static void end_resource(struct lq_json *json, bool declares,
                          enum lq_ownership ownership, const char *role,
@@ -253,26 +233,6 @@ static void write_policies(struct lq_json *json,
     lq_json_lines_end(json);
 }
 
-static void write_warnings(struct lq_json *json, const struct lq_diags *diags)
-{
-    lq_json_lines_begin(json, "warnings");
-    for (size_t i = 0; i < diags->items.count; ++i) {
-        const struct lq_diag *const diag = lq_diags_at(diags, i);
-
-        if (diag->severity == LQ_WARNING) {
-            /* A warning may quote bytes that are not UTF-8, such as a file's
-             * name. */
-            lq_json_object_begin(json, NULL);
-            lq_json_text(
-                json, "text",
-                lq_shown(diags->arena,
-                         lq_in_vhost(diags->arena, diag->vhost, diag->text)));
-            lq_json_object_end(json);
-        }
-    }
-    lq_json_lines_end(json);
-}
-
 /* Writes each list of an object, which may be NULL, as a member. */
 static void write_records(struct lq_json *json, json_t *records)
 {
@@ -302,10 +262,23 @@ enum lq_status lq_whole_plan_json_render(const struct lq_topology *topology,
                                          const struct lilyq_sink *sink)
 {
     struct lq_json json;
+    struct lq_topology sum = *topology;
 
     lq_json_begin_format(&json, sink, "lilyq-plan");
     lq_json_text(&json, "topology_version", "v2");
-    write_summary(&json, topology);
+    for (const struct lq_topology *at = topology->next; at; at = at->next) {
+        sum.exchange_count += at->exchange_count;
+        sum.queue_count += at->queue_count;
+        sum.binding_count += at->binding_count;
+    }
+    lq_json_object_begin(&json, "summary");
+    lq_json_count(&json, "logical_queues", sum.logical_count);
+    lq_json_count(&json, "exchanges", sum.exchange_count);
+    lq_json_count(&json, "queues", sum.queue_count);
+    lq_json_count(&json, "bindings", sum.binding_count);
+    lq_json_count(&json, "buckets", sum.bucket_count);
+    lq_json_capacity(&json, "worst_case", &sum.capacity);
+    lq_json_object_end(&json);
     lq_json_lines_begin(&json, "logical_queues");
     for (size_t i = 0; i < topology->logical_count; ++i) {
         write_logical(&json, &topology->logicals[i]);
@@ -318,7 +291,22 @@ enum lq_status lq_whole_plan_json_render(const struct lq_topology *topology,
         lq_json_text(&json, "vhost", topology->listed ? NULL : topology->vhost);
     }
     write_records(&json, records);
-    write_warnings(&json, diags);
+    lq_json_lines_begin(&json, "warnings");
+    for (size_t i = 0; i < diags->items.count; ++i) {
+        const struct lq_diag *const diag = lq_diags_at(diags, i);
+
+        if (diag->severity == LQ_WARNING) {
+            /* A warning may quote bytes that are not UTF-8, such as a file's
+             * name. */
+            lq_json_object_begin(&json, NULL);
+            lq_json_text(
+                &json, "text",
+                lq_shown(diags->arena,
+                         lq_in_vhost(diags->arena, diag->vhost, diag->text)));
+            lq_json_object_end(&json);
+        }
+    }
+    lq_json_lines_end(&json);
     return lq_json_end(&json);
 }
 

@@ -34,24 +34,6 @@ void lq_json_policies(struct lq_json *json, const struct lq_policy_set *set)
     lq_json_lines_end(json);
 }
 
-static void write_attempt(struct lq_json *json,
-                          const struct lq_native_retry *retry, size_t number)
-{
-    const struct lq_attempt *const attempt =
-        &retry->logical->attempts[number - 1];
-
-    lq_json_object_begin(json, NULL);
-    lq_json_count(json, "attempt", number);
-    lq_json_array_begin(json, "v2_millis");
-    for (size_t i = 0; i < attempt->count; ++i) {
-        lq_json_count(json, NULL, attempt->delays_millis[i]);
-    }
-    lq_json_array_end(json);
-    lq_json_count(json, "native_millis",
-                  lq_native_delay(retry->logical, number));
-    lq_json_object_end(json);
-}
-
 static void write_retry(struct lq_json *json,
                         const struct lq_native_retry *retry)
 {
@@ -72,7 +54,17 @@ static void write_retry(struct lq_json *json,
     lq_json_text(json, "policy", retry->policy.name);
     lq_json_array_begin(json, "attempts");
     for (size_t i = 1; i <= logical->attempt_count; ++i) {
-        write_attempt(json, retry, i);
+        const struct lq_attempt *const attempt = &logical->attempts[i - 1];
+
+        lq_json_object_begin(json, NULL);
+        lq_json_count(json, "attempt", i);
+        lq_json_array_begin(json, "v2_millis");
+        for (size_t k = 0; k < attempt->count; ++k) {
+            lq_json_count(json, NULL, attempt->delays_millis[k]);
+        }
+        lq_json_array_end(json);
+        lq_json_count(json, "native_millis", lq_native_delay(logical, i));
+        lq_json_object_end(json);
     }
     lq_json_array_end(json);
     lq_json_count(json, "v2_min_wait_millis", logical->min_wait_millis);
@@ -254,24 +246,6 @@ enum lq_status lq_policies_shell_render(const struct lq_policy_set *set,
     return lq_writer_end(&writer);
 }
 
-static void write_head(struct lq_writer *writer, const struct lq_policy *policy)
-{
-    lq_write_shown(writer, policy->name);
-    lq_write_format(writer, " (priority %" PRIu64 "): %s\n",
-                    (uint64_t)policy->priority, purpose_of(policy->kind));
-    for (size_t i = 0; i < policy->key_count; ++i) {
-        const struct lq_argument *const key = &policy->keys[i];
-
-        lq_write_texts(writer, "  ", key->key, NULL);
-        if (key->type == LQ_LONGSTR) {
-            lq_write_between(writer, " = ", key->text, "\n");
-        } else {
-            lq_write_format(writer, " = %" PRId64 "\n", key->number);
-        }
-    }
-    lq_write_between(writer, "  pattern ", policy->pattern, "\n");
-}
-
 enum lq_status lq_policies_text_render(const struct lq_policy_set *set,
                                        const struct lilyq_sink *sink)
 {
@@ -282,7 +256,20 @@ enum lq_status lq_policies_text_render(const struct lq_policy_set *set,
         const struct lq_policy *const policy = policy_at(set, i);
 
         lq_write_text(&writer, i > 0 ? "\n" : "");
-        write_head(&writer, policy);
+        lq_write_shown(&writer, policy->name);
+        lq_write_format(&writer, " (priority %" PRIu64 "): %s\n",
+                        (uint64_t)policy->priority, purpose_of(policy->kind));
+        for (size_t k = 0; k < policy->key_count; ++k) {
+            const struct lq_argument *const key = &policy->keys[k];
+
+            lq_write_texts(&writer, "  ", key->key, NULL);
+            if (key->type == LQ_LONGSTR) {
+                lq_write_between(&writer, " = ", key->text, "\n");
+            } else {
+                lq_write_format(&writer, " = %" PRId64 "\n", key->number);
+            }
+        }
+        lq_write_between(&writer, "  pattern ", policy->pattern, "\n");
         if (set->is_native) {
             write_native(&writer, &set->native.list[i], "  ");
             continue;

@@ -45,19 +45,6 @@ static const char *title_of(const struct lq_proof *proof,
                      proof->bucket->delay_millis);
 }
 
-static void write_failure(struct lq_writer *writer,
-                          const struct lq_proof *proof, struct lq_arena *arena)
-{
-    for (size_t i = 0; i < proof->faults.count; ++i) {
-        lq_write_texts(writer, "    ", title_of(proof, arena), ": ",
-                       fault_at(proof, i), "\n", NULL);
-    }
-    for (size_t i = 0; i < proof->causes.count; ++i) {
-        lq_write_texts(writer, "      cause: ", cause_at(proof, i, arena), "\n",
-                       NULL);
-    }
-}
-
 /* Writes the proofs of an entry from the first on; returns their number. */
 static size_t write_entry(struct lq_writer *writer,
                           const struct lq_rehearsal *about, size_t first,
@@ -78,7 +65,16 @@ static size_t write_entry(struct lq_writer *writer,
                    : lq_counted(arena, count, "case"),
         "\n", NULL);
     for (size_t i = 0; i < count; ++i) {
-        write_failure(writer, &proofs[i], arena);
+        const struct lq_proof *const proof = &proofs[i];
+
+        for (size_t k = 0; k < proof->faults.count; ++k) {
+            lq_write_texts(writer, "    ", title_of(proof, arena), ": ",
+                           fault_at(proof, k), "\n", NULL);
+        }
+        for (size_t k = 0; k < proof->causes.count; ++k) {
+            lq_write_texts(writer, "      cause: ", cause_at(proof, k, arena),
+                           "\n", NULL);
+        }
     }
     return count;
 }
@@ -97,33 +93,6 @@ enum lq_status lq_rehearsal_text_render(const struct lq_rehearsal *about,
     return lq_writer_end(&writer);
 }
 
-static void write_case(struct lq_json *json, const struct lq_proof *proof,
-                       struct lq_arena *arena)
-{
-    lq_json_object_begin(json, NULL);
-    lq_json_text(json, "logical_queue", proof->logical->entry->name);
-    lq_json_text(json, "role", kinds[proof->kind]);
-    if (proof->bucket) {
-        lq_json_count(json, "delay_millis", proof->bucket->delay_millis);
-        lq_json_count(json, "rehearsed_millis", proof->ttl_millis);
-    }
-    if (proof->returned) {
-        lq_json_count(json, "took_millis", proof->took_millis);
-    }
-    lq_json_bool(json, "passed", !lq_proof_failed(proof));
-    lq_json_array_begin(json, "faults");
-    for (size_t i = 0; i < proof->faults.count; ++i) {
-        lq_json_text(json, NULL, fault_at(proof, i));
-    }
-    lq_json_array_end(json);
-    lq_json_array_begin(json, "causes");
-    for (size_t i = 0; i < proof->causes.count; ++i) {
-        lq_json_text(json, NULL, cause_at(proof, i, arena));
-    }
-    lq_json_array_end(json);
-    lq_json_object_end(json);
-}
-
 enum lq_status lq_rehearsal_json_render(const struct lq_rehearsal *about,
                                         struct lq_arena *arena,
                                         const struct lilyq_sink *sink)
@@ -140,7 +109,30 @@ enum lq_status lq_rehearsal_json_render(const struct lq_rehearsal *about,
     lq_json_count(&json, "failed", about->failed);
     lq_json_lines_begin(&json, "cases");
     for (size_t i = 0; i < about->count; ++i) {
-        write_case(&json, &about->proofs[i], arena);
+        const struct lq_proof *const proof = &about->proofs[i];
+
+        lq_json_object_begin(&json, NULL);
+        lq_json_text(&json, "logical_queue", proof->logical->entry->name);
+        lq_json_text(&json, "role", kinds[proof->kind]);
+        if (proof->bucket) {
+            lq_json_count(&json, "delay_millis", proof->bucket->delay_millis);
+            lq_json_count(&json, "rehearsed_millis", proof->ttl_millis);
+        }
+        if (proof->returned) {
+            lq_json_count(&json, "took_millis", proof->took_millis);
+        }
+        lq_json_bool(&json, "passed", !lq_proof_failed(proof));
+        lq_json_array_begin(&json, "faults");
+        for (size_t k = 0; k < proof->faults.count; ++k) {
+            lq_json_text(&json, NULL, fault_at(proof, k));
+        }
+        lq_json_array_end(&json);
+        lq_json_array_begin(&json, "causes");
+        for (size_t k = 0; k < proof->causes.count; ++k) {
+            lq_json_text(&json, NULL, cause_at(proof, k, arena));
+        }
+        lq_json_array_end(&json);
+        lq_json_object_end(&json);
     }
     lq_json_lines_end(&json);
     return lq_arena_status(arena, lq_json_end(&json));

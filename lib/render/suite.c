@@ -51,16 +51,18 @@ static bool are_alike(const struct lq_case *item, const struct lq_row *one,
            lq_str_equal_or_null(file_of(item, one), file_of(item, other));
 }
 
-static void write_head(struct lq_writer *writer, const struct lq_case *item,
-                       const struct lq_row *row)
+/* Writes the annotation of row `at`, and returns the row after its last. */
+static size_t write_annotation(struct lq_writer *writer,
+                               const struct lq_case *item, size_t at)
 {
     static const char *const levels[] = {[LQ_ROW_ERROR] = "::error ",
                                          [LQ_ROW_WARNING] = "::warning ",
                                          [LQ_ROW_NOTICE] = "::notice "};
-    const char *const file = file_of(item, row);
-    const unsigned line = line_of(item, row);
+    const struct lq_row *const first = &item->rows[at];
+    const char *const file = file_of(item, first);
+    const unsigned line = line_of(item, first);
 
-    lq_write_text(writer, levels[row->level]);
+    lq_write_text(writer, levels[first->level]);
     if (file) {
         lq_write_text(writer, "file=");
         lq_write_escaped(writer, file, in_property);
@@ -74,17 +76,8 @@ static void write_head(struct lq_writer *writer, const struct lq_case *item,
     lq_write_text(writer, "title=");
     lq_write_escaped(writer, item->name, in_property);
     lq_write_escaped(writer, ": ", in_property);
-    lq_write_escaped(writer, row->title, in_property);
+    lq_write_escaped(writer, first->title, in_property);
     lq_write_text(writer, "::");
-}
-
-/* Writes the annotation of row `at`, and returns the row after its last. */
-static size_t write_annotation(struct lq_writer *writer,
-                               const struct lq_case *item, size_t at)
-{
-    const struct lq_row *const first = &item->rows[at];
-
-    write_head(writer, item, first);
     lq_write_escaped(writer, first->text, in_message);
     for (++at; at < item->count && are_alike(item, first, &item->rows[at]);
          ++at) {
@@ -201,32 +194,13 @@ static void write_outcome(struct lq_writer *writer, const char *element,
     lq_write_texts(writer, "</", element, ">\n", NULL);
 }
 
-/* At most one result: readers take the first, and some refuse a second. */
-static void write_outcomes(struct lq_writer *writer, const struct lq_case *item)
+static void write_case(struct lq_writer *writer, const struct lq_suite *suite,
+                       const struct lq_case *item)
 {
     const struct lq_row *const failing = find(item, LQ_ROW_FAILS);
     const struct lq_row *const unknown = find(item, LQ_ROW_UNKNOWN);
     const struct lq_row *const passing = find(item, LQ_ROW_PASSES);
 
-    if (failing) {
-        write_outcome(writer, "failure", item, failing);
-    } else if (unknown) {
-        write_outcome(writer, "skipped", item, unknown);
-    }
-    if (passing || (failing && unknown)) {
-        lq_write_text(writer, "    <system-out>");
-        if (failing && unknown) {
-            write_rows(writer, item, LQ_ROW_UNKNOWN);
-            lq_write_text(writer, passing ? "\n" : "");
-        }
-        write_rows(writer, item, LQ_ROW_PASSES);
-        lq_write_text(writer, "</system-out>\n");
-    }
-}
-
-static void write_case(struct lq_writer *writer, const struct lq_suite *suite,
-                       const struct lq_case *item)
-{
     lq_write_text(writer, "  <testcase");
     write_attribute(writer, "classname", suite->class_name);
     write_attribute(writer, "name", item->name);
@@ -241,7 +215,21 @@ static void write_case(struct lq_writer *writer, const struct lq_suite *suite,
         return;
     }
     lq_write_text(writer, ">\n");
-    write_outcomes(writer, item);
+    /* At most one result: readers take the first, and some refuse a second. */
+    if (failing) {
+        write_outcome(writer, "failure", item, failing);
+    } else if (unknown) {
+        write_outcome(writer, "skipped", item, unknown);
+    }
+    if (passing || (failing && unknown)) {
+        lq_write_text(writer, "    <system-out>");
+        if (failing && unknown) {
+            write_rows(writer, item, LQ_ROW_UNKNOWN);
+            lq_write_text(writer, passing ? "\n" : "");
+        }
+        write_rows(writer, item, LQ_ROW_PASSES);
+        lq_write_text(writer, "</system-out>\n");
+    }
     lq_write_text(writer, "  </testcase>\n");
 }
 

@@ -114,15 +114,6 @@ static void write_exchange(void *to, const struct lq_exchange *exchange)
     end_resource(configuration);
 }
 
-/* The arguments as a text: the provider's own map would make texts of all. */
-static const char *arguments_of(struct lq_arena *arena,
-                                const struct lq_queue *queue)
-{
-    return lq_json_print(
-        lq_arguments_json(queue->arguments, queue->argument_count),
-        JSON_COMPACT, arena);
-}
-
 /*
  * Terraform replaces a queue whose arguments change: it would delete the queue
  * with its messages, unless that is forbidden.
@@ -136,8 +127,11 @@ static void write_queue(void *to, const struct lq_queue *queue)
     lq_json_object_begin(json, "settings");
     lq_json_bool(json, "durable", queue->durable);
     lq_json_bool(json, "auto_delete", queue->auto_delete);
+    /* as a text: the provider's own map would make texts of all */
     write_text(configuration, "arguments_json",
-               arguments_of(configuration->arena, queue));
+               lq_json_print(
+                   lq_arguments_json(queue->arguments, queue->argument_count),
+                   JSON_COMPACT, configuration->arena));
     lq_json_object_end(json);
     lq_json_object_begin(json, "lifecycle");
     lq_json_bool(json, "prevent_destroy", true);
@@ -201,26 +195,6 @@ static void check_entry(const struct lq_entry *entry, struct lq_diags *diags)
     }
 }
 
-static enum lq_status check(const struct lq_topology *topology,
-                            const char *vhost, struct lq_diags *diags)
-{
-    const size_t errors = diags->error_count;
-
-    if (!*vhost || strchr(vhost, '@')) {
-        return lq_error(diags, NULL,
-                        "vhost must not be empty or contain '@' for "
-                        "Terraform, but is '%s'",
-                        vhost);
-    }
-    for (size_t i = 0; i < topology->logical_count; ++i) {
-        if (lq_owner(&topology->logicals[i]) == LQ_FRAMEWORK_MANAGED) {
-            check_entry(topology->logicals[i].entry, diags);
-        }
-    }
-    lq_tool_check(topology, "Terraform", diags);
-    return lq_diags_status(diags, errors);
-}
-
 enum lq_status lq_terraform_render(const struct lq_topology *topology,
                                    const struct lq_policy_set *set,
                                    struct lq_diags *diags,
@@ -228,8 +202,22 @@ enum lq_status lq_terraform_render(const struct lq_topology *topology,
 {
     struct configuration configuration = {.arena = diags->arena,
                                           .vhost = set->vhost};
-    const enum lq_status status = check(topology, set->vhost, diags);
+    const size_t errors = diags->error_count;
+    enum lq_status status = LQ_OK;
 
+    if (!*set->vhost || strchr(set->vhost, '@')) {
+        return lq_error(diags, NULL,
+                        "vhost must not be empty or contain '@' for "
+                        "Terraform, but is '%s'",
+                        set->vhost);
+    }
+    for (size_t i = 0; i < topology->logical_count; ++i) {
+        if (lq_owner(&topology->logicals[i]) == LQ_FRAMEWORK_MANAGED) {
+            check_entry(topology->logicals[i].entry, diags);
+        }
+    }
+    lq_tool_check(topology, "Terraform", diags);
+    status = lq_diags_status(diags, errors);
     if (status != LQ_OK) {
         return status;
     }
