@@ -10,32 +10,36 @@
 
 #define CHANGED "something has changed since '%s' was saved: "
 
-/* Members that may change without changing what a step does. */
-static bool is_remark(const char *key)
+/* Deletes the members that may change without changing what a step does. */
+static void drop_remarks(const json_t *steps)
 {
-    return lq_str_equal(key, "messages") || lq_str_equal(key, "least_millis") ||
-           lq_str_equal(key, "why") || lq_str_equal(key, "precondition") ||
-           lq_str_equal(key, "on_failure");
-}
+    static const char *const keys[] = {"messages",     "least_millis", "why",
+                                       "precondition", "on_failure",   NULL};
 
-/* Whether a step does what a saved step did. */
-static bool is_same_step(const json_t *saved, json_t *step)
-{
-    for (void *at = json_object_iter(step); at;
-         at = json_object_iter_next(step, at)) {
-        const char *const key = json_object_iter_key(at);
-        const json_t *const then = json_object_get(saved, key);
-
-        /* steps that earlier releases saved lack the member "exchange" */
-        if (!is_remark(key) && (then || !lq_str_equal(key, "exchange")) &&
-            !json_equal(then, json_object_iter_value(at))) {
-            return false;
+    for (size_t i = 0; i < json_array_size(steps); ++i) {
+        for (const char *const *key = keys; *key; ++key) {
+            (void)json_object_del(json_array_get(steps, i), *key);
         }
     }
-    return true;
 }
 
-/* " differs: x-max-length: 1 -> 2", of two states of an object. */
+/* The first member of `b` that `a` has otherwise; NULL: none. */
+static const char *first_difference(const json_t *a, json_t *b)
+{
+    for (void *at = json_object_iter(b); at;
+         at = json_object_iter_next(b, at)) {
+        const char *const key = json_object_iter_key(at);
+
+        /* steps that earlier releases saved lack the member "exchange" */
+        if ((!lq_str_equal(key, "exchange") || json_object_get(a, key)) &&
+            !json_equal(json_object_get(a, key), json_object_iter_value(at))) {
+            return key;
+        }
+    }
+    return NULL;
+}
+
+/* " differs: x-max-length: 1 -> 2", of two states of an object or a step. */
 static const char *change_text(json_t *then, json_t *now,
                                struct lq_arena *arena)
 {
@@ -52,38 +56,91 @@ static const char *change_text(json_t *then, json_t *now,
     return *text ? text : " is another";
 }
 
+/* Either step may be NULL: there is none of that number. */
+static enum lq_status refuse(struct lq_json_check *check, size_t number,
+                             json_t *then, json_t *now)
+{
+    struct lq_arena *const arena = check->diags->arena;
+    const char *const was = then ? lq_check_text(check, then, "text") : NULL;
+    const char *const is = lq_json_get_text(now, "text", NULL);
+    const char *change = NULL;
+
+    if (!lq_check_ok(check)) {
+        return lq_check_status(check);
+    }
+    if (was && is && lq_str_equal(was, is)) {
+        change = lq_format(arena, "is to %s, but that step%s", is,
+                           change_text(then, now, arena));
+    } else {
+        change = lq_format(arena, "%s%s, and now %s%s",
+                           was ? "was to " : "did not exist", was ? was : "",
+                           is ? "is to " : "is not needed", is ? is : "");
+    }
+    (void)lq_error(check->diags, NULL, CHANGED "step %zu %s", check->file,
+                   number, change);
+    return lq_arena_status(arena, LQ_REFUSED);
+}
+
+/* Moves the first step from `first` on that is like `step` to that index. */
+static bool bring_forward(json_t *steps, size_t first, json_t *step)
+{
+    for (size_t i = first; step && i < json_array_size(steps); ++i) {
+        json_t *const found = json_array_get(steps, i);
+
+        if (!first_difference(found, step)) {
+            return i == first || (json_array_insert(steps, first, found) == 0 &&
+                                  json_array_remove(steps, i + 1) == 0);
+        }
+    }
+    return false;
+}
+
+/* The first step from `first` on that has the text of `step`, or NULL. */
+static json_t *find_namesake(const json_t *steps, size_t first,
+                             const json_t *step)
+{
+    json_t *found = NULL;
+
+    while ((found = json_array_get(steps, first++)) &&
+           !json_equal(json_object_get(found, "text"),
+                       json_object_get(step, "text"))) {
+    }
+    return found;
+}
+
+/* The order may differ, since it depends on how long the queues are. */
+static enum lq_status compare(struct lq_json_check *check, json_t *saved,
+                              const json_t *present, bool allows_fewer)
+{
+    drop_remarks(saved);
+    drop_remarks(present);
+    for (size_t i = 0; i < json_array_size(present) ||
+                       (!allows_fewer && i < json_array_size(saved));
+         ++i) {
+        json_t *const now = json_array_get(present, i);
+
+        if (!bring_forward(saved, i, now)) {
+            return refuse(check, i + 1,
+                          allows_fewer ? find_namesake(saved, i, now)
+                                       : json_array_get(saved, i),
+                          now);
+        }
+    }
+    return LQ_OK;
+}
+
 enum lq_status lq_saved_steps_match(const struct lq_saved_steps *saved,
                                     const char *current, bool allows_fewer,
                                     struct lq_diags *diags)
 {
-    json_t *const rest = json_object_get(saved->document, "steps");
-    const json_t *const steps = json_object_get(
-        lq_json_try(current, strlen(current), LQ_JSON_EXACT, diags->arena),
-        "steps");
+    struct lq_json_check check = {
+        .diags = diags, .file = saved->file, .document = saved->document};
+    const json_t *const present =
+        lq_json_try(current, strlen(current), LQ_JSON_EXACT, diags->arena);
 
-    for (size_t i = 0; i < json_array_size(steps); ++i) {
-        json_t *const step = json_array_get(steps, i);
-        size_t at = 0;
-
-        while (at < json_array_size(rest) &&
-               !is_same_step(json_array_get(rest, at), step)) {
-            ++at;
-        }
-        if (json_array_remove(rest, at) != 0) {
-            (void)lq_error(diags, NULL,
-                           CHANGED "the run would %s, but no such step with "
-                                   "these values is listed",
-                           saved->file, lq_json_get_text(step, "text", ""));
-            return LQ_REFUSED;
-        }
-    }
-    if (steps && !allows_fewer && json_array_size(rest) > 0) {
-        (void)lq_error(diags, NULL, CHANGED "the step to %s is not needed",
-                       saved->file,
-                       lq_json_get_text(json_array_get(rest, 0), "text", ""));
-        return LQ_REFUSED;
-    }
-    return steps ? LQ_OK : LQ_NOMEM;
+    return present ? compare(&check, json_object_get(saved->document, "steps"),
+                             json_object_get(present, "steps"), allows_fewer)
+                   : LQ_NOMEM;
 }
 
 /* Fails the check unless the document has that member; takes the reference. */

@@ -21,7 +21,7 @@ enum lq_status lq_saved_steps_read(const struct lilyq_earlier *source,
  * Refuses unless each step of `current`, the text of a lilyq-steps document,
  * was saved. Their order and their message counts may differ. Unless it
  * `allows_fewer`, each saved step must still be needed. Uses up the saved
- * steps. LQ_OK, LQ_REFUSED or LQ_NOMEM.
+ * steps. LQ_OK, LQ_REFUSED, LQ_INVALID or LQ_NOMEM.
  */
 enum lq_status lq_saved_steps_match(const struct lq_saved_steps *saved,
                                     const char *current, bool allows_fewer,

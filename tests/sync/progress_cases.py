@@ -19,7 +19,7 @@ STOPPED = "--publishers-stopped"
 def both(first, one, second, other):
     """Return a whole file with the definitions of two vhosts."""
     one, other = whole(first.name, one), whole(second.name, other)
-    return {key: one[key] + other[key] for key in one}
+    return {key: one.get(key, []) + other.get(key, []) for key in {**one, **other}}
 
 
 def fill(vhost, name):

@@ -263,11 +263,11 @@ static void accepts_saved_steps_while_they_fit(void **state)
 static void says_which_saved_step_no_longer_fits(void **state)
 {
     static const char *const lines[] = {
-        "something has changed since 'saved.json' was saved: the step to "
-        "delete queue 'q.lilyq-migrate' is not needed",
-        "something has changed since 'saved.json' was saved: the run would "
-        "declare exchange 'orders', but no such step with these values is "
-        "listed"};
+        "something has changed since 'saved.json' was saved: step 12 was to "
+        "delete queue 'q.lilyq-migrate', and now is not needed",
+        "something has changed since 'saved.json' was saved: step 1 was to "
+        "declare queue 'q.lilyq-migrate', and now is to declare exchange "
+        "'orders'"};
     struct lq_entry entries[] = {entry_at(1, "q"), entry_at(1, "q")};
     struct lq_migration migration;
     struct lq_step *first = NULL;
@@ -285,7 +285,7 @@ static void says_which_saved_step_no_longer_fits(void **state)
     assert_reported(*state, lines, COUNT(lines));
 }
 
-static void refuses_a_step_whose_argument_differs(void **state)
+static void names_the_argument_that_differs(void **state)
 {
     struct lq_entry entries[] = {entry_at(1, "q"), entry_at(1, "q")};
     struct lq_migration migration;
@@ -299,8 +299,8 @@ static void refuses_a_step_whose_argument_differs(void **state)
     assert_int_equal(match(*state, &migration, saved), LQ_REFUSED);
     assert_one_reported(*state,
                         "something has changed since 'saved.json' was saved: "
-                        "the run would declare queue 'q.lilyq-migrate', but no "
-                        "such step with these values is listed");
+                        "step 1 is to declare queue 'q.lilyq-migrate', but "
+                        "that step differs: x-max-length: 7 -> 8");
 }
 
 static void refuses_what_is_no_list_of_such_steps(void **state)
@@ -330,7 +330,7 @@ int main(void)
         TEST(gives_programs_every_detail),
         TEST(accepts_saved_steps_while_they_fit),
         TEST(says_which_saved_step_no_longer_fits),
-        TEST(refuses_a_step_whose_argument_differs),
+        TEST(names_the_argument_that_differs),
         TEST(refuses_what_is_no_list_of_such_steps),
     };
 
