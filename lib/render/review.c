@@ -227,14 +227,29 @@ static const struct risk risks[] = {
      .noun = ""},
 };
 
-#define RISK_COUNT (sizeof(risks) / sizeof(risks[0]))
+/* The sentence on `count` objects; `names` lists all but the `last`. */
+static const char *risk_text(const struct risk *risk, size_t count,
+                             struct lq_buffer *names, const char *last)
+{
+    const char *const noun = risk->noun ? risk->noun : "queue";
+
+    if (!*noun) {
+        return risk->text;
+    }
+    return count == 1
+               ? lq_format(names->arena, "%s: %s '%s'", risk->text, noun, last)
+               : lq_format(names->arena, "%s: %s%s and '%s'", risk->text,
+                           lq_counted(names->arena, count, noun),
+                           lq_buffer_text(names), last);
+}
 
 struct lq_array lq_plan_risks(const struct lq_change_plan *plan,
                               struct lq_arena *arena)
 {
     struct lq_array found = {.item_size = sizeof(struct lq_risk)};
 
-    for (const struct risk *risk = risks; risk < risks + RISK_COUNT; ++risk) {
+    for (const struct risk *risk = risks; risk < risks + LQ_COUNT_OF(risks);
+         ++risk) {
         struct lq_buffer names = {.arena = arena}; /* all but the last */
         const char *last = NULL;
         size_t count = 0;
@@ -259,15 +274,7 @@ struct lq_array lq_plan_risks(const struct lq_change_plan *plan,
             }
         }
         if (count > 0) {
-            const char *const noun = risk->noun ? risk->noun : "queue";
-
-            item.text =
-                !*noun ? risk->text
-                : count == 1
-                    ? lq_format(arena, "%s: %s '%s'", risk->text, noun, last)
-                    : lq_format(arena, "%s: %s%s and '%s'", risk->text,
-                                lq_counted(arena, count, noun),
-                                lq_buffer_text(&names), last);
+            item.text = risk_text(risk, count, &names, last);
             item.brief = risk->brief_holds ? item.brief : item.text;
         }
         if (item.text || item.brief) {

@@ -22,7 +22,7 @@ static enum lq_status choose(struct lq_steps_run *run)
         run->prune ? run->prune->only : run->options->queues;
 
     if (run->wanted.records) {
-        return names || run->prune->moves_letters
+        return names || (run->prune && run->prune->moves_letters)
                    ? lq_error(run->diags, NULL,
                               "'--whole-file' cannot be used with '--%s'",
                               names ? "only" : "move-letters")
