@@ -257,10 +257,9 @@ static const struct lq_queue *under_name(const struct lq_queue *queue,
                                          const char *name,
                                          struct lq_arena *arena)
 {
-    struct lq_queue *const copy = lq_alloc(arena, sizeof(*copy));
+    struct lq_queue *const copy = lq_clone(arena, queue, sizeof(*copy));
 
     if (copy) {
-        *copy = *queue;
         copy->name = name;
     }
     return copy;
@@ -335,7 +334,7 @@ static void for_each_queue(struct planner *planner,
                                          LQ_ROLE_RETRY};
     const struct lq_topology *const plan = planner->plan;
 
-    for (size_t at = 0; at < sizeof(order) / sizeof(order[0]); ++at) {
+    for (size_t at = 0; at < LQ_COUNT_OF(order); ++at) {
         for (size_t i = 0; i < plan->queue_count && !planner->arena->failed;
              ++i) {
             const struct lq_queue *const queue = &planner->states[i].queue;

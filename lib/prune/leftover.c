@@ -9,12 +9,11 @@
 static void add_leftover(struct lq_leftovers *left, struct lq_map *index,
                          struct lq_leftover item)
 {
-    struct lq_leftover *const kept = lq_alloc(left->arena, sizeof(*kept));
+    struct lq_leftover *const kept = lq_clone(left->arena, &item, sizeof(item));
     struct lq_leftover *const first =
         kept ? lq_map_keep(index, item.step.name, kept) : NULL;
 
     if (first) {
-        *kept = item;
         lq_array_add(&left->all, &kept, left->arena);
     }
     if (first && first != kept) {
@@ -512,7 +511,7 @@ void lq_leftovers_steps(const struct lq_leftovers *left, struct lq_steps *out)
                  {LQ_LEFT_FAMILIES, LQ_STEP_DELETE_EXCHANGE, 0}};
     struct lq_leftover *const *const items = left->all.items;
 
-    for (size_t at = 0; at < sizeof(order) / sizeof(order[0]); ++at) {
+    for (size_t at = 0; at < LQ_COUNT_OF(order); ++at) {
         for (size_t i = 0; i < left->all.count; ++i) {
             struct lq_step step = items[i]->step;
 

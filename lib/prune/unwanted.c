@@ -217,10 +217,10 @@ static void build_after(const struct unwanted_search *search,
     for (size_t i = 0; i < live->bindings.count; ++i) {
         const struct lq_live_binding *const at = lq_live_binding_at(live, i);
         struct lq_live_binding *const copy =
-            binding_goes(search, at) ? NULL : lq_alloc(arena, sizeof(*copy));
+            binding_goes(search, at) ? NULL
+                                     : lq_clone(arena, at, sizeof(*copy));
 
         if (copy) {
-            *copy = *at;
             copy->next = NULL;
             lq_arena_note(arena, lq_live_add_binding(out, copy));
         }

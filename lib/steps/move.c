@@ -355,8 +355,7 @@ static void warn_of_stall(const struct move *move)
         return;
     }
     lq_arena_note(arena, lq_queue_graph_build(&session->live, arena, &graph));
-    for (size_t i = 0; i < sizeof(holders) / sizeof(*holders) && !arena->failed;
-         ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(holders) && !arena->failed; ++i) {
         const struct lq_queue_node *const node =
             lq_graph_node(&graph, holders[i]);
 
