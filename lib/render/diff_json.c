@@ -6,22 +6,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-
-/* A broker's texts have U+0000 as two bytes, which are not UTF-8. NULL: null.
- */
-static void write_text(struct lq_json *json, const char *key, const char *text)
-{
-    struct lq_arena scratch;
-
-    lq_arena_init(&scratch);
-    lq_json_text(json, key,
-                 text && !lq_utf8_valid(text, strlen(text))
-                     ? lq_shown(&scratch, text)
-                     : text);
-    lq_writer_fail(&json->writer, lq_arena_status(&scratch, LQ_OK));
-    lq_arena_free(&scratch);
-}
 
 /* Integers and booleans are JSON's own, other values are texts. */
 static void write_value(struct lq_json *json, const char *key,
@@ -38,7 +22,7 @@ static void write_value(struct lq_json *json, const char *key,
     } else if (lq_str_equal(value->type, "boolean")) {
         lq_json_bool(json, "value", lq_str_equal(value->text, "true"));
     } else {
-        write_text(json, "value", value->text);
+        lq_json_name(json, "value", value->text);
     }
     lq_json_object_end(json);
 }
@@ -53,14 +37,14 @@ static void write_resource(struct lq_json *json,
                      ? "vhost"
                      : lq_resource_word(finding->resource));
     if (!binding) {
-        write_text(json, "name", finding->name);
+        lq_json_name(json, "name", finding->name);
         return;
     }
-    write_text(json, "source", binding->source);
-    write_text(json, "destination", binding->destination);
+    lq_json_name(json, "source", binding->source);
+    lq_json_name(json, "destination", binding->destination);
     lq_json_text(json, "destination_type",
                  finding->to_exchange ? "exchange" : "queue");
-    write_text(json, "routing_key", binding->routing_key);
+    lq_json_name(json, "routing_key", binding->routing_key);
     if (binding->argument_count > 0 && !finding->field) {
         lq_json_arguments(json, "arguments", binding->arguments,
                           binding->argument_count);
@@ -75,9 +59,9 @@ static void write_policy(struct lq_json *json, const struct lq_finding *finding)
                        policy->priority == (double)(int64_t)policy->priority;
 
     lq_json_object_begin(json, "policy");
-    write_text(json, "name", policy->name);
+    lq_json_name(json, "name", policy->name);
     lq_json_bool(json, "operator", finding->by_operator);
-    write_text(json, "pattern", policy->pattern);
+    lq_json_name(json, "pattern", policy->pattern);
     if (whole) {
         lq_json_integer(json, "priority", (int64_t)policy->priority);
     } else {
@@ -99,12 +83,12 @@ static void write_finding(struct lq_json *json,
                  lq_finding_kind_name(lq_finding_kind(finding->code)));
     lq_json_text(json, "code", lq_finding_code(finding->code));
     if (finding->vhost) {
-        write_text(json, "vhost", finding->vhost);
+        lq_json_name(json, "vhost", finding->vhost);
     }
     write_resource(json, finding);
     /* The logical queue, and its place in the input. */
     if (finding->logical) {
-        write_text(json, "logical_queue", finding->logical->entry->name);
+        lq_json_name(json, "logical_queue", finding->logical->entry->name);
         lq_json_text(json, "role",
                      finding->resource == LQ_EXCHANGE
                          ? lq_exchange_role_word(finding->role)
@@ -113,22 +97,22 @@ static void write_finding(struct lq_json *json,
         lq_json_null(json, "logical_queue");
     }
     if (place->file) {
-        write_text(json, "file", place->file);
+        lq_json_name(json, "file", place->file);
     }
     if (place->line || (place->file && !place->path)) {
         lq_json_count(json, "line", place->line);
     }
     if (place->path) {
-        write_text(json, "path", place->path);
+        lq_json_name(json, "path", place->path);
     }
     if (finding->field) {
-        write_text(json, "field", finding->field);
+        lq_json_name(json, "field", finding->field);
         write_value(json, "planned", &finding->planned);
         write_value(json, "actual", &finding->actual);
     }
     if (finding->queue) {
-        write_text(json, finding->to_exchange ? "exchange" : "queue",
-                   finding->queue);
+        lq_json_name(json, finding->to_exchange ? "exchange" : "queue",
+                     finding->queue);
         lq_json_count(json, finding->to_exchange ? "exchanges" : "queues",
                       finding->queue_count);
     }
@@ -140,7 +124,7 @@ static void write_finding(struct lq_json *json,
         lq_json_count(json, "consumers", finding->consumers);
     }
     if (finding->accepted) {
-        write_text(json, "reason", finding->accepted);
+        lq_json_name(json, "reason", finding->accepted);
     }
     lq_json_bool(json, "in_place", lq_finding_in_place(finding->code));
     lq_json_text(json, "advice", lq_finding_advice(finding));
@@ -177,9 +161,9 @@ enum lq_status lq_diff_json_render(const struct lq_diff_document *about,
     lq_json_text(&json, "topology_version", "v2");
     lq_json_object_begin(&json, "source");
     lq_json_text(&json, "kind", kinds[about->kind]);
-    write_text(&json, "name", about->source);
-    write_text(&json, "vhost", about->vhost);
-    write_text(&json, "broker_version", about->version);
+    lq_json_name(&json, "name", about->source);
+    lq_json_name(&json, "vhost", about->vhost);
+    lq_json_name(&json, "broker_version", about->version);
     lq_json_object_end(&json);
     lq_json_bool(&json, "policies", about->has_policies);
     lq_json_array_begin(&json, "fail_on");

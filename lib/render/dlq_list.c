@@ -333,14 +333,8 @@ static void write_row(struct lq_json *json, const struct lq_stock *row)
     lq_json_text(json, "refusal", row->refusal);
     write_scan(json, row->scan);
     if (!row->logical && !row->former) {
-        const char *const *const names = row->fed_by.items;
-
         lq_json_text(json, "found_by", row->by_name ? "name" : "routing");
-        lq_json_array_begin(json, "fed_by");
-        for (size_t i = 0; i < row->fed_by.count; ++i) {
-            lq_json_text(json, NULL, names[i]);
-        }
-        lq_json_array_end(json);
+        lq_json_texts(json, "fed_by", row->fed_by);
     }
     lq_json_object_end(json);
 }
@@ -364,14 +358,8 @@ static enum lq_status write_json(const struct lq_stock_list *list,
     }
     lq_json_lines_end(&json);
     if (list->errors.count > 0) {
-        const char *const *const errors = list->errors.items;
-
         lq_json_bool(&json, "refused", list->unscanned > 0);
-        lq_json_array_begin(&json, "errors");
-        for (size_t i = 0; i < list->errors.count; ++i) {
-            lq_json_text(&json, NULL, errors[i]);
-        }
-        lq_json_array_end(&json);
+        lq_json_texts(&json, "errors", list->errors);
     }
     return lq_json_end(&json);
 }

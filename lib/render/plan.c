@@ -118,6 +118,16 @@ static void write_name(struct lq_json *json, const char *key, const char *name,
     }
 }
 
+void lq_json_exchange(struct lq_json *json, const struct lq_exchange *exchange)
+{
+    lq_json_text(json, "type", lq_exchange_type(exchange));
+    lq_json_bool(json, "durable", !exchange->transient);
+    lq_json_bool(json, "auto_delete", exchange->auto_delete);
+    lq_json_bool(json, "internal", exchange->internal);
+    lq_json_arguments(json, "arguments", exchange->arguments,
+                      exchange->argument_count);
+}
+
 static void write_exchanges(struct lq_json *json,
                             const struct lq_topology *topology,
                             struct plan_listing listing)
@@ -129,12 +139,7 @@ static void write_exchanges(struct lq_json *json,
             continue;
         }
         write_name(json, "name", exchange->name, listing.vhost);
-        lq_json_text(json, "type", lq_exchange_type(exchange));
-        lq_json_bool(json, "durable", !exchange->transient);
-        lq_json_bool(json, "auto_delete", exchange->auto_delete);
-        lq_json_bool(json, "internal", exchange->internal);
-        lq_json_arguments(json, "arguments", exchange->arguments,
-                          exchange->argument_count);
+        lq_json_exchange(json, exchange);
         end_resource(json, listing.declares, exchange->ownership,
                      lq_exchange_role_word(exchange->role), exchange->logical);
     }

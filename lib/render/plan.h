@@ -27,6 +27,9 @@ lq_whole_plan_json_render(const struct lq_topology *topology, json_t *records,
 /* The members that describe the main queue of an entry. */
 void lq_json_main_queue(struct lq_json *json, const struct lq_entry *entry);
 
+/* The members that say how an exchange is declared. */
+void lq_json_exchange(struct lq_json *json, const struct lq_exchange *exchange);
+
 /* {"messages": ..., "bytes": ...}, with null for an unknown sum. */
 void lq_json_capacity(struct lq_json *json, const char *key,
                       const struct lq_capacity *capacity);

@@ -122,11 +122,7 @@ enum lq_status lq_rehearsal_json_render(const struct lq_rehearsal *about,
             lq_json_count(&json, "took_millis", proof->took_millis);
         }
         lq_json_bool(&json, "passed", !lq_proof_failed(proof));
-        lq_json_array_begin(&json, "faults");
-        for (size_t k = 0; k < proof->faults.count; ++k) {
-            lq_json_text(&json, NULL, fault_at(proof, k));
-        }
-        lq_json_array_end(&json);
+        lq_json_texts(&json, "faults", proof->faults);
         lq_json_array_begin(&json, "causes");
         for (size_t k = 0; k < proof->causes.count; ++k) {
             lq_json_text(&json, NULL, cause_at(proof, k, arena));

@@ -3,31 +3,9 @@
 #include "base/text.h"
 #include "render/plan.h"
 #include "render/review.h"
+#include "render/text.h"
 #include "steps/private_copy.h"
 #include "json/write.h"
-
-#include <string.h>
-
-/* Names of live resources may have bytes that JSON does not. */
-static void write_name(struct lq_json *json, const char *key, const char *name,
-                       struct lq_arena *arena)
-{
-    const size_t length = strlen(name);
-
-    lq_json_text(
-        json, key,
-        lq_utf8_valid(name, length) ? name : lq_printable(arena, name, length));
-}
-
-static void write_arguments(struct lq_json *json,
-                            const struct lq_argument *arguments, size_t count)
-{
-    lq_json_object_begin(json, "arguments");
-    for (size_t i = 0; i < count; ++i) {
-        lq_json_argument(json, &arguments[i]);
-    }
-    lq_json_object_end(json);
-}
 
 static void write_step(struct lq_json *json, const struct lq_step *step,
                        bool syncs, struct lq_arena *arena)
@@ -36,10 +14,10 @@ static void write_step(struct lq_json *json, const struct lq_step *step,
 
     lq_json_object_begin(json, NULL);
     lq_json_text(json, "kind", lq_step_code(step->kind));
-    write_name(json, "name", step->name, arena);
+    lq_json_name(json, "name", step->name);
     lq_json_text(json, "text", lq_step_text_in_vhost(step, arena));
     if (step->vhost) {
-        write_name(json, "vhost", step->vhost, arena);
+        lq_json_name(json, "vhost", step->vhost);
     }
     /* so that the review of a replacement does not allow a final deletion */
     if (step->prunes && syncs) {
@@ -61,31 +39,27 @@ static void write_step(struct lq_json *json, const struct lq_step *step,
     if (step->queue) {
         lq_json_bool(json, "durable", step->queue->durable);
         lq_json_bool(json, "auto_delete", step->queue->auto_delete);
-        write_arguments(json, step->queue->arguments,
-                        step->queue->argument_count);
+        lq_json_arguments(json, "arguments", step->queue->arguments,
+                          step->queue->argument_count);
     }
     if (step->exchange) {
         lq_json_object_begin(json, "exchange");
-        lq_json_text(json, "type", lq_exchange_type(step->exchange));
-        lq_json_bool(json, "durable", !step->exchange->transient);
-        lq_json_bool(json, "auto_delete", step->exchange->auto_delete);
-        lq_json_bool(json, "internal", step->exchange->internal);
-        write_arguments(json, step->exchange->arguments,
-                        step->exchange->argument_count);
+        lq_json_exchange(json, step->exchange);
         lq_json_object_end(json);
     }
     if (binding) {
-        write_name(json, "source", binding->source, arena);
-        write_name(json, "routing_key", binding->routing_key, arena);
+        lq_json_name(json, "source", binding->source);
+        lq_json_name(json, "routing_key", binding->routing_key);
         if (binding->to_exchange) {
             lq_json_text(json, "destination_type", "exchange");
         }
         if (binding->argument_count > 0) {
-            write_arguments(json, binding->arguments, binding->argument_count);
+            lq_json_arguments(json, "arguments", binding->arguments,
+                              binding->argument_count);
         }
     }
     if (step->to) {
-        write_name(json, "to", step->to, arena);
+        lq_json_name(json, "to", step->to);
     }
     if (step->kind == LQ_STEP_MOVE || step->kind == LQ_STEP_DRAIN) {
         lq_json_count(json, "messages", step->messages);
@@ -138,8 +112,7 @@ static void write_disk(struct lq_json *json, const struct lq_disk_needs *needs)
     lq_json_object_end(json);
 }
 
-static void write_copies(struct lq_json *json, const struct lq_array *list,
-                         struct lq_arena *arena)
+static void write_copies(struct lq_json *json, const struct lq_array *list)
 {
     struct lq_queue_copy *const *const copies =
         (struct lq_queue_copy *const *)list->items;
@@ -150,21 +123,11 @@ static void write_copies(struct lq_json *json, const struct lq_array *list,
 
         if (file->count > 0) {
             lq_json_object_begin(json, NULL);
-            write_name(json, "queue", file->queue, arena);
-            write_name(json, "file", file->path, arena);
+            lq_json_name(json, "queue", file->queue);
+            lq_json_name(json, "file", file->path);
             lq_json_count(json, "messages", file->count);
             lq_json_object_end(json);
         }
-    }
-    lq_json_array_end(json);
-}
-
-static void write_texts(struct lq_json *json, const char *key,
-                        struct lq_array texts)
-{
-    lq_json_array_begin(json, key);
-    for (size_t i = 0; i < texts.count; ++i) {
-        lq_json_text(json, NULL, ((const char **)texts.items)[i]);
     }
     lq_json_array_end(json);
 }
@@ -180,7 +143,7 @@ static void write_change(struct lq_json *json, const struct lq_change *change,
         lq_json_text(json, "vhost", change->vhost);
     }
     lq_json_text(json, "text", change->text);
-    write_texts(json, "details", lq_change_details(change, arena));
+    lq_json_texts(json, "details", lq_change_details(change, arena));
     lq_json_value(json, "before",
                   change->before ? json_deep_copy(change->before)
                                  : json_null());
@@ -223,7 +186,7 @@ enum lq_status lq_steps_json_render(const struct lq_change_plan *about,
     lq_json_begin_format(&json, sink, "lilyq-steps");
     lq_json_text(&json, "command", about->command);
     lq_json_text(&json, "source", about->source);
-    write_name(&json, "vhost", about->vhost, arena);
+    lq_json_name(&json, "vhost", about->vhost);
     lq_json_text(&json, "broker_version", about->version);
     write_report(&json, &about->report);
     if (about->compared) {
@@ -236,7 +199,7 @@ enum lq_status lq_steps_json_render(const struct lq_change_plan *about,
         write_disk(&json, &about->disk);
     }
     if (about->copies.count > 0) {
-        write_copies(&json, &about->copies, arena);
+        write_copies(&json, &about->copies);
     }
     lq_json_count(&json, "least_millis", lq_steps_least_millis(steps));
     lq_json_array_begin(&json, "risks");
@@ -249,7 +212,7 @@ enum lq_status lq_steps_json_render(const struct lq_change_plan *about,
         }
     }
     lq_json_array_end(&json);
-    write_texts(&json, "warnings", about->warnings);
+    lq_json_texts(&json, "warnings", about->warnings);
     lq_json_value(&json, "options",
                   json_is_object(about->options) ? json_incref(about->options)
                                                  : json_object());

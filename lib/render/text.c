@@ -99,6 +99,28 @@ void lq_write_format(struct lq_writer *writer, const char *format, ...)
     va_end(args);
 }
 
+void lq_json_name(struct lq_json *json, const char *key, const char *name)
+{
+    struct lq_arena scratch;
+
+    lq_arena_init(&scratch);
+    lq_json_text(json, key,
+                 name && !lq_utf8_valid(name, strlen(name))
+                     ? lq_shown(&scratch, name)
+                     : name);
+    lq_writer_fail(&json->writer, lq_arena_status(&scratch, LQ_OK));
+    lq_arena_free(&scratch);
+}
+
+void lq_json_texts(struct lq_json *json, const char *key, struct lq_array texts)
+{
+    lq_json_array_begin(json, key);
+    for (size_t i = 0; i < texts.count; ++i) {
+        lq_json_text(json, NULL, ((const char **)texts.items)[i]);
+    }
+    lq_json_array_end(json);
+}
+
 const char *lq_xml_entity(uint32_t code)
 {
     switch (code) {

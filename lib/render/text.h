@@ -5,6 +5,7 @@
 #include "base/shell.h"
 #include "base/writer.h"
 #include "model/topology.h"
+#include "json/write.h"
 
 /* What a terminal takes for bold, and for the end of bold and colours. */
 #define LQ_BOLD "\033[1m"
@@ -52,6 +53,13 @@ void lq_write_between(struct lq_writer *writer, const char *before,
  */
 void lq_write_format(struct lq_writer *writer, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+
+/* A name that a broker has; if it is not UTF-8, as lq_shown() makes it. */
+void lq_json_name(struct lq_json *json, const char *key, const char *name);
+
+/* An array of const char *. */
+void lq_json_texts(struct lq_json *json, const char *key,
+                   struct lq_array texts);
 
 /* The entity of a character that is always markup in XML, or NULL. */
 const char *lq_xml_entity(uint32_t code);
