@@ -4,7 +4,6 @@
 #include "render/text.h"
 #include "json/write.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 /* Integers and booleans are JSON's own, other values are texts. */
@@ -65,10 +64,8 @@ static void write_policy(struct lq_json *json, const struct lq_finding *finding)
     if (whole) {
         lq_json_integer(json, "priority", (int64_t)policy->priority);
     } else {
-        char digits[sizeof("-1.2345678901234567e-308")];
-
-        (void)snprintf(digits, sizeof(digits), "%.17g", policy->priority);
-        lq_json_text(json, "priority", digits);
+        lq_json_value(json, "priority",
+                      json_sprintf("%.17g", policy->priority));
     }
     lq_json_object_end(json);
 }

@@ -5,6 +5,7 @@
 #include "render/dlq.h"
 #include "render/dlq_cell.h"
 #include "render/grid.h"
+#include "render/text.h"
 #include "json/write.h"
 
 #include <inttypes.h>
@@ -228,14 +229,13 @@ static enum lq_body_state write_body(struct lq_writer *writer,
     } else {
         lq_write_text(writer, MARGIN "hex");
         for (size_t i = 0; i < shown; ++i) {
-            lq_write_text(writer, lq_format(arena, " %02x", body.at[i]));
+            lq_write_format(writer, " %02x", body.at[i]);
         }
         lq_write_text(writer, "\n");
     }
     if (shown < body.length) {
-        lq_write_text(writer,
-                      lq_format(arena, MARGIN "... and %zu more bytes\n",
-                                body.length - shown));
+        lq_write_format(writer, MARGIN "... and %zu more bytes\n",
+                        body.length - shown);
     }
     return state;
 }

@@ -428,9 +428,7 @@ static enum lq_status write_metrics(const struct lq_stock_list *list,
             write_label(&writer, "{vhost", list->vhost);
             write_label(&writer, ",queue", name_of(row));
             write_label(&writer, ",dead_letter_queue", lq_stock_queue(row));
-            lq_write_text(&writer, "} ");
-            lq_write_number(&writer, figure.value);
-            lq_write_text(&writer, "\n");
+            lq_write_format(&writer, "} %" PRIu64 "\n", figure.value);
         }
     }
     return lq_writer_end(&writer);

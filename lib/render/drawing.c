@@ -343,9 +343,7 @@ static void write_mermaid_text(struct lq_writer *writer, const char *text)
         } else if (!lq_is_shown(code)) {
             lq_write_hex(writer, text, length, "#92;");
         } else {
-            lq_write_text(writer, "#");
-            lq_write_number(writer, code);
-            lq_write_text(writer, ";");
+            lq_write_format(writer, "#%u;", (unsigned)code);
         }
         before = lq_is_shown(code) ? code : '\0';
         text += length;

@@ -3,21 +3,15 @@
 #include "render/lint.h"
 #include "json/write.h"
 
-#include <stdio.h>
 #include <string.h>
 
-/* Two numbers of at most four digits. */
 static void write_version(struct lq_json *json, const char *key,
                           struct lq_version version)
 {
-    char text[sizeof("4294967295.4294967295")];
-
-    if (!version.known) {
-        lq_json_null(json, key);
-        return;
-    }
-    (void)snprintf(text, sizeof(text), "%u.%u", version.major, version.minor);
-    lq_json_text(json, key, text);
+    lq_json_value(json, key,
+                  version.known
+                      ? json_sprintf("%u.%u", version.major, version.minor)
+                      : json_null());
 }
 
 enum lq_status lq_lint_json_render(const struct lq_lint_report *report,

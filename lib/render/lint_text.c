@@ -146,10 +146,9 @@ static void print_finding(struct lint_printer *printer,
         lq_write_prose(&printer->writer, finding->advice, 4,
                        printer->style->columns);
         if (others > 0 && is_told_once(printer, finding->code)) {
-            lq_write_text(&printer->writer, "    the same applies to ");
-            lq_write_number(&printer->writer, others);
-            lq_write_text(&printer->writer,
-                          others == 1 ? " more entry\n" : " more entries\n");
+            lq_write_format(&printer->writer,
+                            "    the same applies to %zu more %s\n", others,
+                            others == 1 ? "entry" : "entries");
         }
     }
     printer->told[finding->code] = true;

@@ -212,9 +212,9 @@ static void shell_policy(struct lq_writer *writer,
 {
     lq_write_text(writer, "rabbitmqctl set_policy ");
     lq_shell_vhost(writer, vhost);
-    lq_write_text(writer, " --apply-to queues --priority ");
-    lq_write_number(writer, (uint64_t)policy->priority);
-    lq_write_text(writer, " \\\n    ");
+    lq_write_format(writer,
+                    " --apply-to queues --priority %" PRIu64 " \\\n    ",
+                    (uint64_t)policy->priority);
     lq_shell_word(writer, policy->name);
     lq_write_text(writer, " \\\n    ");
     lq_shell_word(writer, policy->pattern);

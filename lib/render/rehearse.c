@@ -57,10 +57,10 @@ static size_t write_entry(struct lq_writer *writer,
     for (size_t i = 0; i < count; ++i) {
         failed += lq_proof_failed(&proofs[i]);
     }
-    lq_write_text(writer, failed > 0 ? "FAIL  " : "ok    ");
-    lq_write_shown(writer, proofs->logical->entry->name);
+    lq_write_between(writer, failed > 0 ? "FAIL  " : "ok    ",
+                     proofs->logical->entry->name, ": ");
     lq_write_texts(
-        writer, ": ",
+        writer,
         failed > 0 ? lq_format(arena, "%zu of %zu cases failed", failed, count)
                    : lq_counted(arena, count, "case"),
         "\n", NULL);

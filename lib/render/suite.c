@@ -69,9 +69,7 @@ static size_t write_annotation(struct lq_writer *writer,
         lq_write_text(writer, ",");
     }
     if (file && line) {
-        lq_write_text(writer, "line=");
-        lq_write_number(writer, line);
-        lq_write_text(writer, ",");
+        lq_write_format(writer, "line=%u,", line);
     }
     lq_write_text(writer, "title=");
     lq_write_escaped(writer, item->name, in_property);
