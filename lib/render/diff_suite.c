@@ -1,6 +1,7 @@
 #include "base/text.h"
 #include "render/diff.h"
 #include "render/suite.h"
+#include "render/text.h"
 
 #include <string.h>
 
@@ -65,15 +66,14 @@ static const char *text_of(const struct lq_finding *finding,
                            const struct lq_finding *next,
                            struct lq_arena *arena)
 {
-    const char *const detail = lq_finding_detail(finding, arena);
+    const char *const text = lq_joined(arena, subject_of(finding, arena), ": ",
+                                       lq_finding_detail(finding, arena));
     const char *const advice = lq_finding_advice(finding);
     const bool advised = !next || next->code != finding->code ||
                          lq_finding_place(next) != lq_finding_place(finding) ||
                          !lq_str_equal(lq_finding_advice(next), advice);
 
-    return lq_format(arena, "%s%s%s%s%s", subject_of(finding, arena),
-                     *detail ? ": " : "", detail, advised ? "\n" : "",
-                     advised ? advice : "");
+    return advised ? lq_format(arena, "%s\n%s", text, advice) : text;
 }
 
 /* Adds a case with the findings of a logical queue, or of none. */

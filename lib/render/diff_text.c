@@ -150,14 +150,14 @@ static void write_advice(struct diff_printer *printer)
 
         for (enum lq_resource kind = 0; kind < LQ_VHOST; ++kind) {
             if (line->resources[kind] > 0) {
-                text = lq_format(arena, "%s%s%s", text, *text ? ", " : "",
+                text = lq_joined(arena, text, ", ",
                                  lq_counted(arena, line->resources[kind],
                                             lq_resource_word(kind)));
             }
         }
-        write_to_do(printer, lq_finding_kind(line->last->code),
-                    lq_format(arena, "%s%s%s", text, *text ? ": " : "",
-                              advice_of(printer, line->last)));
+        write_to_do(
+            printer, lq_finding_kind(line->last->code),
+            lq_joined(arena, text, ": ", advice_of(printer, line->last)));
     }
 }
 
@@ -195,9 +195,7 @@ static void write_finding(struct diff_printer *printer,
     struct lq_buffer text;
 
     lq_buffer_init(&text, printer->arena);
-    lq_buffer_add(&text, subject);
-    lq_buffer_add(&text, *subject && *detail ? ": " : "");
-    lq_buffer_add(&text, detail);
+    lq_buffer_add(&text, lq_joined(printer->arena, subject, ": ", detail));
     if (printer->style->whole &&
         (finding->code == LQ_QUEUE_MISSING ||
          finding->code == LQ_QUEUE_CREATED) &&

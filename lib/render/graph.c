@@ -1,6 +1,7 @@
 #include "render/graph.h"
 
 #include "base/map.h"
+#include "render/text.h"
 
 struct graph_builder {
     const struct lq_topology *topology;
@@ -217,12 +218,9 @@ static void add_defined(struct graph_builder *builder)
     for (size_t i = plan->entries->binding_count; i < plan->binding_count;
          ++i) {
         const struct lq_binding *const binding = &plan->bindings[i];
-        const char *const key = binding->routing_key;
-        const char *const arguments =
-            lq_binding_arguments_text(binding, builder->arena);
         const char *const label =
-            lq_format(builder->arena, "%s%s%s", key,
-                      *key && *arguments ? " " : "", arguments);
+            lq_joined(builder->arena, binding->routing_key, " ",
+                      lq_binding_arguments_text(binding, builder->arena));
 
         add_binding(builder, lq_map_get(&builder->exchanges, binding->source),
                     lq_map_get(binding->to_exchange ? &builder->exchanges

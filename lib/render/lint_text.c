@@ -174,8 +174,8 @@ static void print_named(struct lint_printer *printer)
 
     for (enum lq_lint_code code = 0; code < LQ_LINT_CODE_COUNT; ++code) {
         if (printer->counts[code] > 0 && is_only_named(printer, code)) {
-            codes = lq_format(printer->arena, "%s%s%s", codes,
-                              *codes ? ", " : "", lq_lint_rule(code)->code);
+            codes = lq_joined(printer->arena, codes, ", ",
+                              lq_lint_rule(code)->code);
         }
     }
     if (*codes) {

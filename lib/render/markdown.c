@@ -74,16 +74,16 @@ static void write_title(struct markdown *page, const char *command,
                         const size_t *counts, const char *const *words,
                         const char *none)
 {
-    const char *text = NULL;
+    const char *text = "";
 
     for (size_t i = 0; words[i]; ++i) {
         if (counts[i] > 0) {
-            text = lq_format(page->arena, "%s%s%zu %s", text ? text : "",
-                             text ? ", " : "", counts[i], words[i]);
+            text = lq_format(page->arena, "%s%s%zu %s", text, *text ? ", " : "",
+                             counts[i], words[i]);
         }
     }
     lq_write_texts(&page->writer, "### lilyq ", command, ": ",
-                   text ? text : none, "\n", NULL);
+                   *text ? text : none, "\n", NULL);
 }
 
 static enum lq_status end_page(struct markdown *page)
@@ -179,13 +179,12 @@ enum lq_status lq_diff_markdown_render(const struct lq_diff_document *about,
     page.heading = "Findings";
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(diff, i);
-        const char *const detail = lq_finding_detail(at, arena);
 
         add_finding(&page, lq_finding_kind(at->code),
-                    lq_format(arena, "%s%s%s",
+                    lq_joined(arena,
                               lq_text_in_vhost(lq_finding_subject(at, arena),
                                                at->vhost, arena),
-                              *detail ? ": " : "", detail));
+                              ": ", lq_finding_detail(at, arena)));
     }
     for (size_t i = 0; i < about->records.count; ++i) {
         add_finding(&page, records[i].kind, records[i].text);

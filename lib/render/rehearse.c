@@ -23,10 +23,9 @@ static const char *cause_at(const struct lq_proof *proof, size_t index,
 {
     const struct lq_finding *const finding =
         ((const struct lq_finding *const *)proof->causes.items)[index];
-    const char *const detail = lq_finding_detail(finding, arena);
 
-    return lq_format(arena, "%s%s%s", lq_finding_subject(finding, arena),
-                     *detail ? ": " : "", detail);
+    return lq_joined(arena, lq_finding_subject(finding, arena), ": ",
+                     lq_finding_detail(finding, arena));
 }
 
 /* "retry after 1000 ms" */
@@ -138,18 +137,16 @@ enum lq_status lq_rehearsal_json_render(const struct lq_rehearsal *about,
 static const char *failure_text(const struct lq_proof *proof,
                                 struct lq_arena *arena)
 {
-    struct lq_buffer buffer;
+    const char *text = "";
 
-    lq_buffer_init(&buffer, arena);
     for (size_t i = 0; i < proof->faults.count; ++i) {
-        lq_buffer_add(&buffer, i > 0 ? "\n" : "");
-        lq_buffer_add(&buffer, fault_at(proof, i));
+        text = lq_joined(arena, text, "\n", fault_at(proof, i));
     }
     for (size_t i = 0; i < proof->causes.count; ++i) {
-        lq_buffer_add(&buffer, "\ncause: ");
-        lq_buffer_add(&buffer, cause_at(proof, i, arena));
+        text =
+            lq_format(arena, "%s\ncause: %s", text, cause_at(proof, i, arena));
     }
-    return lq_buffer_text(&buffer);
+    return text;
 }
 
 enum lq_status lq_rehearsal_junit_render(const struct lq_rehearsal *about,

@@ -99,6 +99,13 @@ void lq_write_format(struct lq_writer *writer, const char *format, ...)
     va_end(args);
 }
 
+const char *lq_joined(struct lq_arena *arena, const char *left,
+                      const char *separator, const char *right)
+{
+    return lq_format(arena, "%s%s%s", left, *left && *right ? separator : "",
+                     right);
+}
+
 void lq_json_name(struct lq_json *json, const char *key, const char *name)
 {
     struct lq_arena scratch;

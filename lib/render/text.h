@@ -54,6 +54,10 @@ void lq_write_between(struct lq_writer *writer, const char *before,
 void lq_write_format(struct lq_writer *writer, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
+/* Two texts, with the separator between them unless one is empty. */
+const char *lq_joined(struct lq_arena *arena, const char *left,
+                      const char *separator, const char *right);
+
 /* A name that a broker has; if it is not UTF-8, as lq_shown() makes it. */
 void lq_json_name(struct lq_json *json, const char *key, const char *name);
 
