@@ -98,6 +98,18 @@ static void end_alert(struct rules *rules, const struct alert *alert)
                    "'\n", NULL);
 }
 
+/* A rule whose expression is one metric between two texts. */
+static void write_simple(struct rules *rules, const struct alert *alert,
+                         const char *before, const char *metric,
+                         const struct lq_array *queues, const char *after)
+{
+    begin_alert(rules, alert);
+    lq_write_text(&rules->writer, before);
+    write_metric(rules, metric, queues);
+    lq_write_text(&rules->writer, after);
+    end_alert(rules, alert);
+}
+
 static void write_threshold(struct rules *rules, uint64_t bound)
 {
     lq_write_text(&rules->writer, " >= ");
@@ -235,19 +247,10 @@ static void write_dead_letters(struct rules *rules, const struct lq_array *dead)
         "This is by the timestamp of the message at its head, which only "
         "classic queues show."};
 
-    begin_alert(rules, &some);
-    write_metric(rules, "messages", dead);
-    lq_write_text(&rules->writer, " > 0");
-    end_alert(rules, &some);
-    begin_alert(rules, &forgotten);
-    write_metric(rules, "messages", dead);
-    lq_write_text(&rules->writer, " > 0");
-    end_alert(rules, &forgotten);
-    begin_alert(rules, &old);
-    lq_write_text(&rules->writer, "time() - ");
-    write_metric(rules, "head_message_timestamp", dead);
-    lq_write_text(&rules->writer, " > 86400");
-    end_alert(rules, &old);
+    write_simple(rules, &some, "", "messages", dead, " > 0");
+    write_simple(rules, &forgotten, "", "messages", dead, " > 0");
+    write_simple(rules, &old, "time() - ", "head_message_timestamp", dead,
+                 " > 86400");
 }
 
 static void write_bounds(struct rules *rules,
@@ -325,11 +328,7 @@ static void write_consumers(struct rules *rules, const struct lq_array *queues)
     write_metric(rules, "consumers", queues);
     lq_write_text(&rules->writer, " == 0");
     end_alert(rules, &idle);
-    begin_alert(rules, &blind);
-    lq_write_text(&rules->writer, "absent(");
-    write_metric(rules, "messages_ready", queues);
-    lq_write_text(&rules->writer, ")");
-    end_alert(rules, &blind);
+    write_simple(rules, &blind, "absent(", "messages_ready", queues, ")");
 }
 
 enum lq_status lq_alerts_render(const struct lq_topology *topology,

@@ -133,7 +133,8 @@ static const char dot_legend[] =
 
 /*
  * A label may have escapes such as \n, and entities such as &amp;; that of a
- * table has tags too.
+ * table has tags too. A character that does not show as itself gets no entity,
+ * which would be drawn as that character.
  */
 static const char *dot_entity(uint32_t code)
 {
@@ -148,17 +149,6 @@ static const char *dot_entity(uint32_t code)
 }
 
 /*
- * Writes a name, with \xNN for each byte of a character that does not show as
- * itself: an entity would be drawn as that character. `backslash` stands for
- * the one of \xNN.
- */
-static void write_dot_text(struct lq_writer *writer, const char *text,
-                           const char *backslash)
-{
-    lq_write_escaped_with(writer, text, dot_entity, backslash);
-}
-
-/*
  * An exchange and a queue may share a name. The backslash of \xNN is an entity
  * here, so that no other name gives the same ID; where the ID is shown, as in
  * the titles of an SVG, it still looks like a backslash.
@@ -170,14 +160,14 @@ static void write_dot_id(struct lq_writer *writer, const struct lq_graph *graph,
 
     lq_write_texts(writer, "\"", graph->prefix,
                    is_buckets(node) ? "buckets " : kind, NULL);
-    write_dot_text(writer, node->name, "&#92;");
+    lq_write_escaped_with(writer, node->name, dot_entity, "&#92;");
     lq_write_text(writer, "\"");
 }
 
 static void write_dot_label(struct lq_writer *writer, const char *text)
 {
     lq_write_text(writer, "label=\"");
-    write_dot_text(writer, text, "\\\\");
+    lq_write_escaped_with(writer, text, dot_entity, "\\\\");
     lq_write_text(writer, "\"");
 }
 
@@ -196,7 +186,7 @@ static void write_dot_cell(struct lq_writer *writer,
 {
     lq_write_texts(writer, "<td align=\"left\"",
                    node->external ? " style=\"dashed\"" : "", ">", NULL);
-    write_dot_text(writer, text, "\\\\");
+    lq_write_escaped_with(writer, text, dot_entity, "\\\\");
     lq_write_text(writer, "</td>");
 }
 
