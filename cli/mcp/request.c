@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "json/parse.h"
+#include "json/value.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -77,8 +78,6 @@ static bool is_response(const json_t *message)
 
 static struct mcp_request read_message(const json_t *message)
 {
-    const char *const rpc =
-        json_string_value(json_object_get(message, "jsonrpc"));
     const struct mcp_request request = {
         .id = json_object_get(message, "id"),
         .method = mcp_text(json_object_get(message, "method"), NAME_MAX_BYTES),
@@ -93,7 +92,7 @@ static struct mcp_request read_message(const json_t *message)
             NULL, MCP_INVALID_REQUEST,
             "'id' must be an integer or a string of up to 256 bytes");
     }
-    if (!rpc || !lq_str_equal(rpc, "2.0") || !request.method) {
+    if (!lq_json_text_is(message, "jsonrpc", "2.0") || !request.method) {
         return invalid(request.id, MCP_INVALID_REQUEST,
                        "not a JSON-RPC 2.0 request");
     }

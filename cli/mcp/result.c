@@ -45,12 +45,10 @@ static void copy(const struct tool_result *out, const char *key, json_t *value)
 static void quote(const struct tool_result *out, const char *key, json_t *value,
                   size_t most)
 {
-    struct lq_arena *const arena = out->call->arena;
-
     if (value) {
-        arena->failed |= json_object_set_new(out->untrusted, key,
-                                             mcp_cut_texts(json_incref(value),
-                                                           most, arena)) != 0;
+        out->call->arena->failed |=
+            json_object_set_new(out->untrusted, key,
+                                mcp_cut_texts(json_incref(value), most)) != 0;
     }
 }
 
@@ -154,7 +152,7 @@ static void add_reading(const struct tool_result *out)
 static bool says(const struct tool_result *out, const char *key,
                  const char *text)
 {
-    return lq_str_equal(lq_json_get_text(out->document, key, ""), text);
+    return lq_json_text_is(out->document, key, text);
 }
 
 /* Tells how to act on so many messages. */

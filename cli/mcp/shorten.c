@@ -1,6 +1,5 @@
 #include "shorten.h"
 
-#include "base/buffer.h"
 #include "base/text.h"
 #include "json/dump.h"
 #include "json/value.h"
@@ -17,17 +16,10 @@ size_t mcp_size(json_t *value, struct lq_arena *arena)
     return size;
 }
 
-struct text_limit {
-    size_t most; /* bytes */
-    struct lq_arena *arena;
-};
-
-static json_t *cut_text(json_t *value, void *data)
+static json_t *cut_text(json_t *value, void *most)
 {
-    const struct text_limit *const limit = data;
     const char *const text = lq_json_as_text(value);
-    size_t length = limit->most;
-    struct lq_buffer buffer;
+    size_t length = *(const size_t *)most;
 
     if (!text || json_string_length(value) <= length) {
         return json_incref(value);
@@ -35,17 +27,12 @@ static json_t *cut_text(json_t *value, void *data)
     while (length > 0 && ((unsigned char)text[length] & 0xC0U) == 0x80U) {
         --length; /* within a character */
     }
-    lq_buffer_init(&buffer, limit->arena);
-    lq_buffer_add_bytes(&buffer, text, length);
-    lq_buffer_add(&buffer, "[truncated]");
-    return buffer.failed ? NULL : json_stringn(buffer.bytes, buffer.length);
+    return json_pack("s%+", text, length, "[truncated]");
 }
 
-json_t *mcp_cut_texts(json_t *value, size_t most, struct lq_arena *arena)
+json_t *mcp_cut_texts(json_t *value, size_t most)
 {
-    struct text_limit limit = {most, arena};
-
-    return value ? lq_json_map(value, cut_text, &limit) : NULL;
+    return value ? lq_json_map(value, cut_text, &most) : NULL;
 }
 
 bool mcp_mark_truncated(json_t *result, const char *member)
@@ -79,13 +66,13 @@ static const char *largest_member(json_t *object, struct lq_arena *arena)
 }
 
 /* A new reference to three quarters of a list or text; null for the rest. */
-static json_t *shorter(json_t *value, struct lq_arena *arena)
+static json_t *shorter(json_t *value)
 {
     const size_t count = json_array_size(value);
 
     if (json_is_string(value)) {
         return mcp_cut_texts(json_incref(value),
-                             json_string_length(value) * 3 / 4, arena);
+                             json_string_length(value) * 3 / 4);
     }
     for (size_t i = count; i > count * 3 / 4; --i) {
         (void)json_array_remove(value, i - 1);
@@ -103,6 +90,6 @@ bool mcp_shorten(json_t *result, struct lq_arena *arena)
         key = largest_member(parent, arena);
     }
     return !arena->failed && mcp_mark_truncated(result, key) &&
-           json_object_set_new(
-               parent, key, shorter(json_object_get(parent, key), arena)) == 0;
+           json_object_set_new(parent, key,
+                               shorter(json_object_get(parent, key))) == 0;
 }

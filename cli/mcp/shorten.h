@@ -15,7 +15,7 @@
 size_t mcp_size(json_t *value, struct lq_arena *arena);
 
 /* Cuts each text in a value to `most` bytes. Takes and returns a reference. */
-json_t *mcp_cut_texts(json_t *value, size_t most, struct lq_arena *arena);
+json_t *mcp_cut_texts(json_t *value, size_t most);
 
 /* Adds a name to "truncated". False: out of memory. */
 bool mcp_mark_truncated(json_t *result, const char *member);
