@@ -48,6 +48,8 @@ const char *mcp_preview_create(struct mcp_call *call)
 const char *mcp_preview_open(struct mcp_call *call)
 {
     json_t *saved = NULL;
+    const char *name = NULL;
+    json_t *value = NULL;
 
     if (lq_has_prefix(call->handle, call->tool->verb) &&
         !strchr(call->handle, '/')) {
@@ -59,14 +61,11 @@ const char *mcp_preview_open(struct mcp_call *call)
         return "this tool made no preview with that handle; call it with "
                "'queue' for a new one";
     }
-    for (void *at = json_object_iter(call->arguments); at;
-         at = json_object_iter_next(call->arguments, at)) {
-        const char *const name = json_object_iter_key(at);
-
+    json_object_foreach(call->arguments, name, value)
+    {
         if (!lq_str_equal(name, "handle") &&
             !lq_str_equal(name, "expectedCount") &&
-            !json_equal(json_object_iter_value(at),
-                        json_object_get(saved, name))) {
+            !json_equal(value, json_object_get(saved, name))) {
             return lq_format(call->arena,
                              "'%s' differs from the preview; leave it out, or "
                              "make a new preview",

@@ -52,14 +52,16 @@ static const char *largest_member(json_t *object, struct lq_arena *arena)
 {
     const char *largest = "";
     size_t most = 0;
+    const char *key = NULL;
+    json_t *value = NULL;
 
-    for (void *at = json_object_iter(object); at;
-         at = json_object_iter_next(object, at)) {
-        const size_t size = mcp_size(json_object_iter_value(at), arena);
+    json_object_foreach(object, key, value)
+    {
+        const size_t size = mcp_size(value, arena);
 
         if (size > most) {
             most = size;
-            largest = json_object_iter_key(at);
+            largest = key;
         }
     }
     return largest;

@@ -245,28 +245,24 @@ static const char *find_missing(const struct mcp_tool *tool,
 const char *mcp_arguments_check(const struct mcp_tool *tool, json_t *given,
                                 struct lq_arena *arena)
 {
-    struct lq_buffer problems;
+    struct lq_buffer problems = {.arena = arena};
+    const char *name = NULL;
+    json_t *value = NULL;
+    void *next = NULL;
 
     if (given && !json_is_object(given)) {
         return "'arguments' must be an object";
     }
-    for (const struct mcp_argument *row = arguments; row->name; ++row) {
-        if ((row->tools & tool->id) &&
-            json_is_null(json_object_get(given, row->name))) {
-            (void)json_object_del(given, row->name);
-        }
-    }
-    lq_buffer_init(&problems, arena);
-    for (void *at = json_object_iter(given); at;
-         at = json_object_iter_next(given, at)) {
-        const char *const name = json_object_iter_key(at);
+    json_object_foreach_safe(given, next, name, value)
+    {
         const struct mcp_argument *const row = mcp_argument_find(tool, name);
-        const char *const wanted =
-            row ? expectation(row, json_object_iter_value(at), arena) : NULL;
+        const char *const wanted = row ? expectation(row, value, arena) : NULL;
 
         if (!row) {
             lq_buffer_add(&problems,
                           lq_format(arena, "\nunknown argument '%s'", name));
+        } else if (json_is_null(value)) {
+            (void)json_object_del(given, name);
         } else if (wanted) {
             lq_buffer_add(&problems,
                           lq_format(arena, "\n'%s' must be %s", name, wanted));
