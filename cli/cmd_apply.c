@@ -454,20 +454,18 @@ static enum exit_code check_saved_plan(struct invocation *invocation)
 
 static bool is_consistent(const struct invocation *invocation)
 {
-    static const struct option_pair pairs[] = {
-        {&dry_run_option, &no_preflight_option},
-        {&option_management_url, &no_preflight_option},
-        {&option_policies, &no_preflight_option},
-        {&pause_option, &fail_option},
-        {&confirm_option, &option_no_confirm},
-        {&option_whole_file, &no_preflight_option},
-    };
     static const struct option_row *const updates[] = {
         &update_option, &option_update_passwords, NULL};
 
     return (option_text(invocation, &option_whole_file) ||
             options_absent(invocation, updates, "needs '--whole-file'")) &&
-           option_pairs_agree(invocation, pairs, LQ_COUNT_OF(pairs));
+           options_agree(invocation, &dry_run_option, &no_preflight_option) &&
+           options_agree(invocation, &option_management_url,
+                         &no_preflight_option) &&
+           options_agree(invocation, &option_policies, &no_preflight_option) &&
+           options_agree(invocation, &pause_option, &fail_option) &&
+           options_agree(invocation, &confirm_option, &option_no_confirm) &&
+           options_agree(invocation, &option_whole_file, &no_preflight_option);
 }
 
 static enum exit_code run_command(struct invocation *invocation)

@@ -203,22 +203,22 @@ static enum exit_code compare(struct invocation *invocation,
 
 static bool is_consistent(const struct invocation *invocation)
 {
-    static const struct option_pair pairs[] = {
-        {&option_definitions, &option_management_url},
-        {&option_definitions, &passive_only_option},
-        {&option_definitions, &against_option},
-        {&against_option, &option_management_url},
-        {&against_option, &passive_only_option},
-        {&owns_vhost_option, &option_no_owns_vhost},
-        {&option_management_url, &passive_only_option},
-        {&option_whole_file, &passive_only_option},
-    };
-
     return option_excludes(invocation, &option_definitions,
                            connection_only_options) &&
            option_excludes(invocation, &against_option,
                            connection_only_options) &&
-           option_pairs_agree(invocation, pairs, LQ_COUNT_OF(pairs));
+           options_agree(invocation, &option_definitions,
+                         &option_management_url) &&
+           options_agree(invocation, &option_definitions,
+                         &passive_only_option) &&
+           options_agree(invocation, &option_definitions, &against_option) &&
+           options_agree(invocation, &against_option, &option_management_url) &&
+           options_agree(invocation, &against_option, &passive_only_option) &&
+           options_agree(invocation, &owns_vhost_option,
+                         &option_no_owns_vhost) &&
+           options_agree(invocation, &option_management_url,
+                         &passive_only_option) &&
+           options_agree(invocation, &option_whole_file, &passive_only_option);
 }
 
 static enum exit_code run_command(struct invocation *invocation)

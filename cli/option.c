@@ -534,17 +534,6 @@ bool options_agree(const struct invocation *invocation,
     return true;
 }
 
-bool option_pairs_agree(const struct invocation *invocation,
-                        const struct option_pair *pairs, size_t count)
-{
-    for (size_t i = 0; i < count; ++i) {
-        if (!options_agree(invocation, pairs[i].one, pairs[i].other)) {
-            return false;
-        }
-    }
-    return true;
-}
-
 bool option_excludes(const struct invocation *invocation,
                      const struct option_row *row,
                      const struct option_row *const *table)

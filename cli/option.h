@@ -142,20 +142,10 @@ enum exit_code options_pass(const struct invocation *invocation);
 enum exit_code option_set(const struct invocation *invocation,
                           enum lilyq_option option, int64_t number);
 
-/* Two options that exclude each other. */
-struct option_pair {
-    const struct option_row *one;
-    const struct option_row *other;
-};
-
 /* Reports that both options are given, and returns false. */
 bool options_agree(const struct invocation *invocation,
                    const struct option_row *one,
                    const struct option_row *other);
-
-/* The same for each of several pairs. */
-bool option_pairs_agree(const struct invocation *invocation,
-                        const struct option_pair *pairs, size_t count);
 
 /* The same for an option and each of a table. */
 bool option_excludes(const struct invocation *invocation,
