@@ -34,12 +34,9 @@ static const struct option_row window_option = {
     .metavar = "NUMBER",
     .preset = "1024",
     .help = "how many messages may be in doubt if the run is killed"};
-static const struct option_row journal_option = {
-    .name = "journal",
-    .kind = OPTION_FILE,
-    .metavar = "FILE",
-    .help = "new file that records what happens to each message (by default "
-            "lilyq-VERB-RUN.jsonl)"};
+static const struct option_row journal_option = FILE_OPTION(
+    "journal", "new file that records what happens to each message (by default "
+               "lilyq-VERB-RUN.jsonl)");
 static const struct option_row resume_option = {
     .name = "resume",
     .kind = OPTION_FILE,
@@ -58,12 +55,9 @@ static const struct option_row selection_option = {
     .metavar = "FILE",
     .sets = LILYQ_OPTION_SELECTION,
     .help = "act on exactly the messages of this saved selection, once"};
-static const struct option_row audit_option = {
-    .name = "audit",
-    .kind = OPTION_FILE,
-    .metavar = "FILE",
-    .help = "file that records who did what (by default lilyq-audit.jsonl "
-            "next to the journal)"};
+static const struct option_row audit_option = FILE_OPTION(
+    "audit", "file that records who did what (by default lilyq-audit.jsonl "
+             "next to the journal)");
 static const struct option_row no_lock_option = {
     .name = "no-lock",
     .help = "run even if somebody else may be working on the same messages"};

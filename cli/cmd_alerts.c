@@ -8,12 +8,7 @@ static const char *const formats[] = {[LILYQ_ALERTS_PROMETHEUS] = "prometheus",
 
 static const struct option_row format_option =
     OPTION_FORM("alerts", formats, "prometheus");
-static const struct option_row vhost_option = {
-    .name = "vhost",
-    .kind = OPTION_VHOST,
-    .metavar = "VHOST",
-    .preset = "that of 'lilyq apply'",
-    .help = "virtual host of the queues"};
+static const struct option_row vhost_option = OPTION_VHOST_OF("the queues");
 
 static const struct option_row *const options[] = {
     &format_option, &option_input, &option_env,

@@ -5,11 +5,9 @@
 #include "letters.h"
 #include "output.h"
 
-static const struct option_row file_option = {
-    .name = "output-file",
-    .kind = OPTION_FILE,
-    .metavar = "FILE",
-    .help = "add the messages to this file, except those it already has"};
+static const struct option_row file_option =
+    FILE_OPTION("output-file",
+                "add the messages to this file, except those it already has");
 
 static const struct option_row *const options[] = {
     &file_option, &option_dlq,        &option_input,

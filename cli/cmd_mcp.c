@@ -27,13 +27,9 @@ static const struct option_row rate_option = {
     .metavar = "RATE",
     .preset = "100/s",
     .help = "how fast to retry: 50/s, 30/m or max"};
-static const struct option_row call_timeout_option = {
-    .name = "call-timeout",
-    .kind = OPTION_SECONDS,
-    .metavar = "SECONDS",
-    .least = 1,
-    .preset = "30",
-    .help = "when to stop a call, which then answers within 15 seconds"};
+static const struct option_row call_timeout_option =
+    TIME_OPTION("call-timeout", 1, "30",
+                "when to stop a call, which then answers within 15 seconds");
 
 static const struct option_row *const options[] = {
     &writes_option, &directory_option, &rate_option, &call_timeout_option,

@@ -19,12 +19,8 @@ static const char *const roles[] = {
 
 static const struct option_row format_option =
     OPTION_FORM("permissions", formats, "json");
-static const struct option_row vhost_option = {
-    .name = "vhost",
-    .kind = OPTION_VHOST,
-    .metavar = "VHOST",
-    .preset = "that of 'lilyq apply'",
-    .help = "virtual host of the permissions"};
+static const struct option_row vhost_option =
+    OPTION_VHOST_OF("the permissions");
 static const struct option_row role_option = {.name = "role",
                                               .kind = OPTION_CHOICE,
                                               .metavar = "ROLE",

@@ -30,12 +30,8 @@ static const char *const declarations[] = {
 
 static const struct option_row format_option =
     OPTION_FORM("plan", formats, "json");
-static const struct option_row vhost_option = {
-    .name = "vhost",
-    .kind = OPTION_VHOST,
-    .metavar = "VHOST",
-    .preset = "that of 'lilyq apply'",
-    .help = "virtual host of definitions, kubernetes and terraform"};
+static const struct option_row vhost_option =
+    OPTION_VHOST_OF("definitions, kubernetes and terraform");
 static const struct option_row cluster_option = {
     .name = "cluster",
     .metavar = "NAME",

@@ -12,12 +12,7 @@ static const char *const formats[] = {[LILYQ_POLICIES_JSON] = "json",
 
 static const struct option_row format_option =
     OPTION_FORM("policies", formats, "json");
-static const struct option_row vhost_option = {
-    .name = "vhost",
-    .kind = OPTION_VHOST,
-    .metavar = "VHOST",
-    .preset = "that of 'lilyq apply'",
-    .help = "virtual host of the policies"};
+static const struct option_row vhost_option = OPTION_VHOST_OF("the policies");
 static const struct option_row native_retry_option = {
     .name = "native-retry",
     .help = "print policies that make the broker itself retry instead, on "

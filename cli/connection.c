@@ -20,20 +20,6 @@
 static const char *const application_variables[] = {"RABBITMQ_URL", "AMQP_URL",
                                                     NULL};
 
-/* A file to connect with. */
-#define FILE_OPTION(name_, help_)                                              \
-    {                                                                          \
-        .name = (name_), .kind = OPTION_FILE, .metavar = "FILE",               \
-        .help = (help_)                                                        \
-    }
-
-/* A time, from `least_` seconds on. */
-#define TIME_OPTION(name_, least_, preset_, help_)                             \
-    {                                                                          \
-        .name = (name_), .kind = OPTION_SECONDS, .metavar = "SECONDS",         \
-        .least = (least_), .preset = (preset_), .help = (help_)                \
-    }
-
 static const struct option_row url_option = {
     .name = "url",
     .kind = OPTION_LIST,

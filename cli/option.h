@@ -58,6 +58,27 @@ struct option_row {
         .help = "form of the " what                                            \
     }
 
+/* The --vhost of a command that prints something without a broker. */
+#define OPTION_VHOST_OF(what)                                                  \
+    {                                                                          \
+        .name = "vhost", .kind = OPTION_VHOST, .metavar = "VHOST",             \
+        .preset = "that of 'lilyq apply'", .help = "virtual host of " what     \
+    }
+
+/* A file that is not read like an operand. */
+#define FILE_OPTION(name_, help_)                                              \
+    {                                                                          \
+        .name = (name_), .kind = OPTION_FILE, .metavar = "FILE",               \
+        .help = (help_)                                                        \
+    }
+
+/* A time, from `least_` seconds on. */
+#define TIME_OPTION(name_, least_, preset_, help_)                             \
+    {                                                                          \
+        .name = (name_), .kind = OPTION_SECONDS, .metavar = "SECONDS",         \
+        .least = (least_), .preset = (preset_), .help = (help_)                \
+    }
+
 /*
  * A table of options is a NULL-terminated array of pointers to rows. It belongs
  * to one command, or several commands share it.
