@@ -84,6 +84,9 @@ static const char *counted(struct lq_arena *arena,
     return text;
 }
 
+/* The kinds of findings that count unless '--fail-on' names others. */
+#define DIFFERENCES ((1U << LILYQ_UNVERIFIED) - 1)
+
 static bool fails(const struct lilyq_drift *drift, unsigned fail_on)
 {
     for (unsigned i = 0; i < LILYQ_FINDING_COUNT; ++i) {
@@ -97,13 +100,12 @@ static bool fails(const struct lilyq_drift *drift, unsigned fail_on)
 /* The result in a word. */
 static const char *result(const struct lilyq_drift *drift, unsigned chosen)
 {
-    const unsigned differences = (1U << LILYQ_UNVERIFIED) - 1;
     const bool change = drift->kind == LILYQ_SOURCE_EARLIER;
 
-    if (fails(drift, chosen ? chosen : differences)) {
+    if (fails(drift, chosen ? chosen : DIFFERENCES)) {
         return change ? "a change" : "drift";
     }
-    if (fails(drift, differences)) {
+    if (fails(drift, DIFFERENCES)) {
         return change ? "no change that counts" : "no drift that counts";
     }
     if (change) {
@@ -235,7 +237,6 @@ static enum exit_code run_command(struct invocation *invocation)
     };
     struct lilyq_drift drift;
     bool owns = false;
-    const unsigned differences = (1U << LILYQ_UNVERIFIED) - 1;
 
     if (!is_consistent(invocation) ||
         policy_options_read(invocation, &policies) != EXIT_DONE) {
@@ -274,7 +275,7 @@ static enum exit_code run_command(struct invocation *invocation)
     }
     summarize(invocation, &drift, chosen);
     input_tell_left_out(invocation, "compared");
-    if (!fails(&drift, chosen ? chosen : differences)) {
+    if (!fails(&drift, chosen ? chosen : DIFFERENCES)) {
         return EXIT_DONE;
     }
     remedy_report_commands(invocation, drift.kind == LILYQ_SOURCE_AMQP);

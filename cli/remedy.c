@@ -190,12 +190,9 @@ static bool is_passed_on(const struct invocation *invocation,
                          const struct lilyq_command *advised)
 {
     const struct option_row *const row = given->row;
-    const struct command *command = &cmd_sync;
+    const struct command *const command =
+        command_find(invocation, NULL, advised->name);
 
-    for (size_t i = 0; i < COMMAND_COUNT; ++i) {
-        command = lq_str_equal(commands[i]->name, advised->name) ? commands[i]
-                                                                 : command;
-    }
     if (has_option(advised->arguments,
                    row == &option_whole_file ? &option_vhost : row)) {
         return false;
