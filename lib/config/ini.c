@@ -36,7 +36,6 @@ struct document {
     size_t first_entry;                /* of this file, in the config */
     struct lq_entry blank;             /* the schema's defaults */
     struct lq_entry defaults;          /* [defaults] */
-    unsigned defaults_line;            /* of its header; 0: none so far */
     struct lq_broker_settings *broker; /* where its values go */
     struct lq_broker_settings spare;   /* ... in a second one of its name */
     struct lq_keys broker_keys;
@@ -135,17 +134,15 @@ static void begin_broker(struct document *document,
 
 static void begin_defaults(struct document *document)
 {
-    const struct lq_place first = {.file = document->file,
-                                   .line = document->defaults_line};
+    struct lq_place *const place = &document->defaults.place;
 
     document->section = DEFAULTS;
-    if (document->defaults_line) {
-        report_again(document, &first);
+    if (place->line) {
+        report_again(document, place);
         return;
     }
-    document->defaults_line = document->line.number;
-    document->defaults.place.file = document->file;
-    document->defaults.place.line = document->defaults_line;
+    place->file = document->file;
+    place->line = document->line.number;
 }
 
 static void set(struct document *document, const struct lq_key *key,
@@ -224,7 +221,7 @@ static void begin_unknown(struct document *document,
         return;
     }
     report(document, "unknown section '%s'; did you mean '%s'?", title, meant);
-    if (lq_str_equal(meant, "defaults") && !document->defaults_line) {
+    if (lq_str_equal(meant, "defaults") && !document->defaults.place.line) {
         begin_defaults(document);
     }
 }

@@ -21,13 +21,10 @@ bool lq_is_blank(char c)
 
 void lq_lines_init(struct lq_lines *lines, const char *text, size_t length)
 {
-    const size_t mark = sizeof(byte_order_mark) - 1;
-    const bool marked =
-        length >= mark && memcmp(text, byte_order_mark, mark) == 0;
+    struct lq_slice rest = {text, length};
 
-    lines->at = marked ? text + mark : text;
-    lines->end = text + length;
-    lines->number = 0;
+    (void)lq_cut_prefix(&rest, byte_order_mark);
+    *lines = (struct lq_lines){.at = rest.text, .end = text + length};
 }
 
 /* The first byte sequence that may not stand in a line. */
@@ -61,6 +58,18 @@ struct lq_slice lq_trimmed(const char *text, size_t length)
         --length;
     }
     return (struct lq_slice){text, length};
+}
+
+bool lq_cut_prefix(struct lq_slice *slice, const char *prefix)
+{
+    const size_t length = strlen(prefix);
+
+    if (slice->length < length || memcmp(slice->text, prefix, length) != 0) {
+        return false;
+    }
+    slice->text += length;
+    slice->length -= length;
+    return true;
 }
 
 bool lq_lines_next(struct lq_lines *lines, struct lq_line *out)
@@ -280,18 +289,13 @@ size_t lq_line_content(const struct lq_line *line)
 bool lq_line_directive(const struct lq_line *line, const char *directive,
                        struct lq_slice *out)
 {
-    const size_t word = strlen(directive);
     size_t at = find_comment(line);
 
     while (at < line->length &&
            (is_mark(line->text[at]) || lq_is_blank(line->text[at]))) {
         ++at;
     }
-    if (line->length - at < word ||
-        memcmp(line->text + at, directive, word) != 0) {
-        return false;
-    }
-    at += word;
     *out = (struct lq_slice){line->text + at, line->length - at};
-    return out->length == 0 || lq_is_blank(out->text[0]);
+    return lq_cut_prefix(out, directive) &&
+           (out->length == 0 || lq_is_blank(out->text[0]));
 }

@@ -64,6 +64,9 @@ struct lq_slice {
 /* A text without the blanks at its ends. */
 struct lq_slice lq_trimmed(const char *text, size_t length);
 
+/* Whether a slice begins with `prefix`, which is then cut off. */
+bool lq_cut_prefix(struct lq_slice *slice, const char *prefix);
+
 /* A section header: "[broker]", "[broker:NAME]", "[defaults]", "[queue:NAME]".
  */
 struct lq_header {

@@ -325,8 +325,7 @@ static void load_tree(struct lq_config *config, const char *file,
         report_at(&reader, NULL,
                   "an object with 'queues' or 'rabbitmq.topology.queues'",
                   document);
-    } else if (lq_str_equal(lq_json_get_text(document, "format", ""),
-                            "lilyq-plan")) {
+    } else if (lq_json_text_is(document, "format", "lilyq-plan")) {
         lq_error(diags, &place,
                  "is a saved plan, not queue entries: use the file that it was "
                  "made from; 'lilyq diff --against' takes saved plans");

@@ -96,14 +96,13 @@ static bool is_json(const struct lq_document *document)
 /* The first byte that is neither a byte order mark nor in `skipped`; or 0. */
 static char first_byte(const char *text, size_t length, const char *skipped)
 {
-    static const char mark[] = "\xef\xbb\xbf";
-    const char *const end = text + length;
+    struct lq_lines rest;
 
-    text += length >= 3 && memcmp(text, mark, 3) == 0 ? 3 : 0;
-    while (text < end && *text && strchr(skipped, *text)) {
-        ++text;
+    lq_lines_init(&rest, text, length);
+    while (rest.at < rest.end && *rest.at && strchr(skipped, *rest.at)) {
+        ++rest.at;
     }
-    return (char)(text < end ? *text : '\0');
+    return (char)(rest.at < rest.end ? *rest.at : '\0');
 }
 
 bool lq_looks_like_json(const char *text, size_t length)
@@ -113,9 +112,7 @@ bool lq_looks_like_json(const char *text, size_t length)
 
 static bool begins(const struct lq_line *line, const char *mark)
 {
-    const size_t length = strlen(mark);
-
-    return line->length >= length && memcmp(line->text, mark, length) == 0;
+    return lq_cut_prefix(&(struct lq_slice){line->text, line->length}, mark);
 }
 
 enum language { LANGUAGE_INI, LANGUAGE_TOML, LANGUAGE_YAML };

@@ -40,18 +40,6 @@ const char *lq_spelling_comment(const struct lq_key *key, const char *text)
                                                                       : mark;
 }
 
-static bool cut_prefix(struct lq_slice *slice, const char *prefix)
-{
-    const size_t length = strlen(prefix);
-
-    if (slice->length < length || memcmp(slice->text, prefix, length) != 0) {
-        return false;
-    }
-    slice->text += length;
-    slice->length -= length;
-    return true;
-}
-
 static bool cut_suffix(struct lq_slice *slice, const char *suffix)
 {
     const size_t length = strlen(suffix);
@@ -70,7 +58,7 @@ static struct lq_slice trim(struct lq_slice slice)
     size_t i = 0;
 
     while (i < LQ_COUNT_OF(blanks)) {
-        i = cut_prefix(&slice, blanks[i]) || cut_suffix(&slice, blanks[i])
+        i = lq_cut_prefix(&slice, blanks[i]) || cut_suffix(&slice, blanks[i])
                 ? 0
                 : i + 1;
     }
@@ -85,7 +73,7 @@ static struct lq_slice unquote(struct lq_slice slice)
     for (size_t i = 0; i < LQ_COUNT_OF(pairs); ++i) {
         struct lq_slice inner = slice;
 
-        if (cut_prefix(&inner, pairs[i][0]) &&
+        if (lq_cut_prefix(&inner, pairs[i][0]) &&
             cut_suffix(&inner, pairs[i][1])) {
             return inner;
         }
