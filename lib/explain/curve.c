@@ -296,7 +296,7 @@ void lq_tally_curve(const struct lq_jump_tally *tally, struct lq_curve *out)
         walks[i] = begin(tally, i);
     }
     lq_curve_set(out, tally->start);
-    for (next = earliest(walks); next; next = earliest(walks)) {
+    while ((next = earliest(walks))) {
         lq_curve_push(out, take(next));
     }
 }

@@ -47,6 +47,86 @@ static double longest_wait(const struct lq_flow_plan *plan)
     return sum;
 }
 
+/* The earlier failures of a message, as they enter and leave the outage. */
+struct window {
+    double entering; /* how long ago the next one to enter was */
+    double leaving;
+    size_t entered; /* how many entered */
+    size_t left;
+};
+
+/* The time between the i-th last failure and the one before it. */
+static double step(const struct lq_flow_class *events, size_t n, size_t i)
+{
+    return i < n ? events->delays[n - 1 - i] : INFINITY;
+}
+
+static void push(struct lq_stream *stream, const struct lq_stream_jump *jump)
+{
+    if (jump->by != 0) {
+        stream->jumps[stream->count++] = *jump;
+    }
+}
+
+/* Lets all failures enter or leave that do so at the time of the jump. */
+static void pass(const struct lq_flow_class *events, size_t n,
+                 const struct lq_flow_case *given, struct window *window,
+                 struct lq_stream_jump *jump)
+{
+    const double leave = given->outage_millis + window->leaving;
+
+    jump->stretch = window->entering <= leave ? 0 : 1;
+    jump->since = jump->stretch ? window->leaving : window->entering;
+    jump->time = jump->stretch ? leave : window->entering;
+    if (window->entering <= jump->time) {
+        window->entering += step(events, n, window->entered++);
+    }
+    if (leave <= jump->time) {
+        window->leaving += step(events, n, window->left++);
+    }
+}
+
+/* Stops the flow from a time on. */
+static void halt(struct lq_stream *stream, double time)
+{
+    double value = stream->start;
+    size_t count = 0;
+
+    while (count < stream->count && stream->jumps[count].time < time) {
+        value += stream->jumps[count++].by;
+    }
+    stream->count = count;
+    push(stream, &(struct lq_stream_jump){
+                     .time = time, .since = 0, .stretch = 2, .by = -value});
+}
+
+/* The deliveries that fail for the (n + 1)th time, and so enter retry n + 1. */
+static void enter(const struct lq_flow_class *events, size_t n,
+                  const struct lq_flow_case *given, struct lq_stream *out)
+{
+    const double rate = given->rate * events->share;
+    const size_t count = n + 1;
+    struct window window = {0, 0, 0, 0};
+    double value = rate * events->powers[count];
+
+    out->start = value;
+    out->count = 0;
+    while (window.entered < count ||
+           (!isinf(given->outage_millis) && window.left < count)) {
+        struct lq_stream_jump jump;
+        double next = 0;
+
+        pass(events, n, given, &window, &jump);
+        next = rate * events->powers[count - window.entered + window.left];
+        jump.by = next - value;
+        push(out, &jump);
+        value = next;
+    }
+    if (given->halts) {
+        halt(out, given->stop_millis);
+    }
+}
+
 /* What enters a bucket leaves it after the delay. */
 static void pass_through(struct lq_jump_tally *tally,
                          const struct lq_stream *stream, double delay)
@@ -96,14 +176,14 @@ static void run_class(struct lq_flow *flow, const struct lq_flow_plan *plan,
     for (size_t n = 0; n < plan->attempt_count; ++n) {
         const double delay = events->delays[n];
 
-        lq_stream_enter(events, n, given, &stream);
+        enter(events, n, given, &stream);
         pass_through(&flow->tallies[events->buckets[n]], &stream, delay);
         pass_through(&others[ALL], &stream, delay);
         if (!isinf(given->stop_millis)) {
             add_to_wave(&others[WAVE], &stream, delay, given);
         }
     }
-    lq_stream_enter(events, plan->attempt_count, given, &stream);
+    enter(events, plan->attempt_count, given, &stream);
     others[DEAD].start += stream.start;
     for (size_t i = 0; i < stream.count; ++i) {
         lq_tally_note(
@@ -191,84 +271,5 @@ void lq_flow_class_init(struct lq_flow_class *events,
 
         events->delays[i] = attempt->delays[pick];
         events->buckets[i] = attempt->buckets[pick];
-    }
-}
-
-/* The earlier failures of a message, as they enter and leave the outage. */
-struct window {
-    double entering; /* how long ago the next one to enter was */
-    double leaving;
-    size_t entered; /* how many entered */
-    size_t left;
-};
-
-/* The time between the i-th last failure and the one before it. */
-static double step(const struct lq_flow_class *events, size_t n, size_t i)
-{
-    return i < n ? events->delays[n - 1 - i] : INFINITY;
-}
-
-static void push(struct lq_stream *stream, const struct lq_stream_jump *jump)
-{
-    if (jump->by != 0) {
-        stream->jumps[stream->count++] = *jump;
-    }
-}
-
-/* Lets all failures enter or leave that do so at the time of the jump. */
-static void pass(const struct lq_flow_class *events, size_t n,
-                 const struct lq_flow_case *given, struct window *window,
-                 struct lq_stream_jump *jump)
-{
-    const double leave = given->outage_millis + window->leaving;
-
-    jump->stretch = window->entering <= leave ? 0 : 1;
-    jump->since = jump->stretch ? window->leaving : window->entering;
-    jump->time = jump->stretch ? leave : window->entering;
-    if (window->entering <= jump->time) {
-        window->entering += step(events, n, window->entered++);
-    }
-    if (leave <= jump->time) {
-        window->leaving += step(events, n, window->left++);
-    }
-}
-
-/* Stops the flow from a time on. */
-static void halt(struct lq_stream *stream, double time)
-{
-    double value = stream->start;
-    size_t count = 0;
-
-    while (count < stream->count && stream->jumps[count].time < time) {
-        value += stream->jumps[count++].by;
-    }
-    stream->count = count;
-    push(stream, &(struct lq_stream_jump){
-                     .time = time, .since = 0, .stretch = 2, .by = -value});
-}
-
-void lq_stream_enter(const struct lq_flow_class *events, size_t n,
-                     const struct lq_flow_case *given, struct lq_stream *out)
-{
-    const double rate = given->rate * events->share;
-    const size_t count = n + 1;
-    struct window window = {0, 0, 0, 0};
-    double value = rate * events->powers[count];
-
-    out->start = value;
-    out->count = 0;
-    while (window.entered < count ||
-           (!isinf(given->outage_millis) && window.left < count)) {
-        struct lq_stream_jump jump;
-        double next = 0;
-
-        pass(events, n, given, &window, &jump);
-        next = rate * events->powers[count - window.entered + window.left];
-        jump.by = next - value;
-        push(out, &jump);
-        value = next;
-    }
-    if (given->halts) {
-        halt(out, given->stop_millis);
     }
 }

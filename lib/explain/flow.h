@@ -94,8 +94,4 @@ struct lq_stream {
     size_t count;
 };
 
-/* The deliveries that fail for the (n + 1)th time, and so enter retry n + 1. */
-void lq_stream_enter(const struct lq_flow_class *events, size_t n,
-                     const struct lq_flow_case *given, struct lq_stream *out);
-
 #endif
