@@ -92,6 +92,14 @@ void lq_import_set_limits(struct lq_import_entry *entry,
     set_limit(entry, messages + 1, queue, "x-max-length-bytes");
 }
 
+int lq_import_order(const struct lq_live_binding *a,
+                    const struct lq_live_binding *b)
+{
+    const int order = strcmp(a->source, b->source);
+
+    return order ? order : strcmp(a->routing_key, b->routing_key);
+}
+
 const char *lq_import_number(struct lq_import *import, uint64_t number)
 {
     return lq_format(import->arena, "%" PRIu64, number);

@@ -40,4 +40,8 @@ void lq_import_set_backoff(struct lq_import *import,
                            struct lq_import_entry *entry,
                            const struct lq_entry *solved);
 
+/* Compares bindings by source, then by routing key, as strcmp() does. */
+int lq_import_order(const struct lq_live_binding *a,
+                    const struct lq_live_binding *b);
+
 #endif

@@ -231,14 +231,6 @@ static int rank(const struct lq_import *import,
            !is_return(station, binding->source, binding->routing_key);
 }
 
-static int compare_bindings(const struct lq_live_binding *a,
-                            const struct lq_live_binding *b)
-{
-    const int order = strcmp(a->source, b->source);
-
-    return order ? order : strcmp(a->routing_key, b->routing_key);
-}
-
 static const struct lq_live_binding *
 find_binding(const struct lq_import *import, const struct lq_station *station)
 {
@@ -255,7 +247,7 @@ find_binding(const struct lq_import *import, const struct lq_station *station)
             continue; /* the default binding, or one of lilyq */
         }
         if (order == 0) {
-            order = compare_bindings(best, at);
+            order = lq_import_order(best, at);
         }
         best = order > 0 ? at : best;
     }
@@ -323,7 +315,7 @@ static void tell_others(struct lq_import *import, struct lq_import_entry *entry,
     for (; at; at = at->next) {
         if (at != chosen && *at->source && !lq_name_is_road(at->source) &&
             !is_return(station, at->source, at->routing_key)) {
-            first = first && compare_bindings(first, at) < 0 ? first : at;
+            first = first && lq_import_order(first, at) < 0 ? first : at;
             ++count;
         }
     }

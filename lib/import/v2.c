@@ -97,14 +97,11 @@ static bool is_better(struct lq_import *import, const struct declared *item,
     const char *const target =
         lq_live_text(item->queue, "x-dead-letter-exchange");
     const bool usual = target && is_usual(import, a->source, target);
-    int order = 0;
 
     if (!b || usual != (target && is_usual(import, b->source, target))) {
         return !b || usual;
     }
-    order = strcmp(a->source, b->source);
-    return order < 0 ||
-           (order == 0 && strcmp(a->routing_key, b->routing_key) < 0);
+    return lq_import_order(a, b) < 0;
 }
 
 static const struct lq_live_binding *find_binding(struct lq_import *import,
