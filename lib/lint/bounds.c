@@ -7,20 +7,24 @@
 /* An average message is hardly smaller than this part of the largest. */
 #define UNLIKELY_FRACTION 4096
 
+/* A field of an entry, and its value. */
+struct bound {
+    enum lq_entry_field field;
+    uint64_t most;
+};
+
 /* The bounds of one of an entry's queues. */
 struct bounds {
     const char *queue; /* what messages call it */
-    enum lq_entry_field messages_field;
-    enum lq_entry_field bytes_field;
-    uint64_t messages;
-    uint64_t bytes;
+    struct bound messages;
+    struct bound bytes;
 };
 
 /* "retention.main_max_bytes = 1000" */
-static const char *number_text(struct lq_lint_run *run,
-                               enum lq_entry_field field, uint64_t number)
+static const char *number_text(struct lq_lint_run *run, struct bound bound)
 {
-    return lq_format(run->arena, "%s = %" PRIu64, lq_field_name(field), number);
+    return lq_format(run->arena, "%s = %" PRIu64, lq_field_name(bound.field),
+                     bound.most);
 }
 
 static void check_queue(struct lq_lint_run *run,
@@ -28,26 +32,24 @@ static void check_queue(struct lq_lint_run *run,
                         const struct bounds *bounds)
 {
     const uint64_t largest = logical->entry->max_message_size_bytes;
-    const uint64_t average = bounds->bytes / bounds->messages;
+    const uint64_t average = bounds->bytes.most / bounds->messages.most;
 
-    if (bounds->bytes < largest) {
+    if (bounds->bytes.most < largest) {
         lq_lint_found(
-            run, LQ_LINT_BYTES_BELOW_MESSAGE, logical, bounds->bytes_field,
+            run, LQ_LINT_BYTES_BELOW_MESSAGE, logical, bounds->bytes.field,
             "%s is below max_message_size_bytes = %" PRIu64
             ": %s %s a message of that size",
-            number_text(run, bounds->bytes_field, bounds->bytes), largest,
-            bounds->queue,
+            number_text(run, bounds->bytes), largest, bounds->queue,
             lq_lint_is_quorum(logical) ? "is full with" : "never takes");
     } else if (average < largest / UNLIKELY_FRACTION &&
-               bounds->messages != INT64_MAX) {
+               bounds->messages.most != INT64_MAX) {
         /* the greatest possible bound means that no bound is wanted */
         lq_lint_found(
-            run, LQ_LINT_BYTES_BEFORE_MESSAGES, logical, bounds->messages_field,
+            run, LQ_LINT_BYTES_BEFORE_MESSAGES, logical, bounds->messages.field,
             "%s is out of reach: %s reaches %s first, unless a message has "
             "%" PRIu64 " bytes or less on average, of at most %" PRIu64,
-            number_text(run, bounds->messages_field, bounds->messages),
-            bounds->queue, number_text(run, bounds->bytes_field, bounds->bytes),
-            average, largest);
+            number_text(run, bounds->messages), bounds->queue,
+            number_text(run, bounds->bytes), average, largest);
     }
 }
 
@@ -56,21 +58,19 @@ static void check_dead_letters(struct lq_lint_run *run,
                                const struct bounds *bucket,
                                const struct bounds *dead)
 {
-    const bool fewer = dead->messages < bucket->messages;
+    const bool fewer = dead->messages.most < bucket->messages.most;
+    const struct bound small = fewer ? dead->messages : dead->bytes;
+    const struct bound large = fewer ? bucket->messages : bucket->bytes;
 
-    if (!fewer && dead->bytes >= bucket->bytes) {
+    if (small.most >= large.most) {
         return;
     }
     lq_lint_found(
-        run, LQ_LINT_DLQ_BELOW_BUCKET, logical,
-        fewer ? dead->messages_field : dead->bytes_field,
+        run, LQ_LINT_DLQ_BELOW_BUCKET, logical, small.field,
         "the dead-letter queue, of %s, cannot hold what one bucket, of %s, "
         "may: when a failure outlasts the retries it fills up, and consumers "
         "stop at the first message that they cannot hand to it%s",
-        fewer ? number_text(run, dead->messages_field, dead->messages)
-              : number_text(run, dead->bytes_field, dead->bytes),
-        fewer ? number_text(run, bucket->messages_field, bucket->messages)
-              : number_text(run, bucket->bytes_field, bucket->bytes),
+        number_text(run, small), number_text(run, large),
         lq_lint_is_quorum(logical)
             ? ""
             : "; what expires or is rejected then is lost");
@@ -126,16 +126,18 @@ static size_t longest_history(const struct lq_logical *logical)
 void lq_lint_bounds(struct lq_lint_run *run, const struct lq_logical *logical)
 {
     const struct lq_entry *const entry = logical->entry;
-    const struct bounds main = {"the main queue", LQ_MAIN_MAX_MESSAGES,
-                                LQ_MAIN_MAX_BYTES, entry->main_max_messages,
-                                entry->main_max_bytes};
+    const struct bounds main = {
+        "the main queue",
+        {LQ_MAIN_MAX_MESSAGES, entry->main_max_messages},
+        {LQ_MAIN_MAX_BYTES, entry->main_max_bytes}};
     const struct bounds bucket = {
-        "a bucket", LQ_RETRY_BUCKET_MAX_MESSAGES, LQ_RETRY_BUCKET_MAX_BYTES,
-        entry->retry_bucket_max_messages, entry->retry_bucket_max_bytes};
+        "a bucket",
+        {LQ_RETRY_BUCKET_MAX_MESSAGES, entry->retry_bucket_max_messages},
+        {LQ_RETRY_BUCKET_MAX_BYTES, entry->retry_bucket_max_bytes}};
     const struct bounds dead = {
-        "the dead-letter queue", LQ_DEAD_LETTER_MAX_MESSAGES,
-        LQ_DEAD_LETTER_MAX_BYTES, entry->dead_letter_max_messages,
-        entry->dead_letter_max_bytes};
+        "the dead-letter queue",
+        {LQ_DEAD_LETTER_MAX_MESSAGES, entry->dead_letter_max_messages},
+        {LQ_DEAD_LETTER_MAX_BYTES, entry->dead_letter_max_bytes}};
     const size_t bytes = longest_history(logical);
 
     check_queue(run, logical, &main);
