@@ -384,14 +384,15 @@ static void write_records(struct apply_document *document)
 
     lq_json_lines_begin(&document->json, "records");
     for (size_t i = 0; i < report->record_count; ++i) {
-        json_t *const key =
+        json_t *const identity =
             lq_record_json(lq_record_at(report->records, i), document->arena);
+        const char *key = NULL;
+        json_t *value = NULL;
 
         lq_json_object_begin(&document->json, NULL);
-        for (void *at = json_object_iter(key); at;
-             at = json_object_iter_next(key, at)) {
-            lq_json_value(&document->json, json_object_iter_key(at),
-                          json_incref(json_object_iter_value(at)));
+        json_object_foreach(identity, key, value)
+        {
+            lq_json_value(&document->json, key, json_incref(value));
         }
         write_result(document, &report->record_outcomes[i]);
     }

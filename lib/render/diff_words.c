@@ -145,8 +145,6 @@ static const char *meeting_detail(const struct lq_finding *finding,
                                    .count = finding->queue_count,
                                    .of_exchanges = finding->to_exchange};
     const char *const queues = lq_meeting_objects(&met, arena);
-    const char *const other =
-        finding->policy ? lq_shown(arena, finding->policy->name) : "";
 
     if (!finding->policy) {
         return lq_format(arena,
@@ -156,7 +154,7 @@ static const char *meeting_detail(const struct lq_finding *finding,
     }
     return lq_format(
         arena, "policy '%s' of priority %.15g %s in force instead for %s",
-        other, finding->policy->priority,
+        lq_shown(arena, finding->policy->name), finding->policy->priority,
         lq_finding_kind(finding->code) == LILYQ_UNVERIFIED ? "may be" : "is",
         queues);
 }

@@ -8,6 +8,7 @@
 #include "json/write.h"
 
 #include <inttypes.h>
+#include <math.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -60,10 +61,8 @@ static double percent(struct lq_count used, struct lq_count bound)
 /* How much of its bounds a queue has used, in percent; 0 if that is unknown. */
 static double share_of(const struct lq_stock *row)
 {
-    const double messages = percent(row->ready, bound_of(row));
-    const double bytes = percent(row->bytes, byte_bound_of(row));
-
-    return bytes > messages ? bytes : messages;
+    return fmax(percent(row->ready, bound_of(row)),
+                percent(row->bytes, byte_bound_of(row)));
 }
 
 static const char *share_text(struct lq_arena *arena,

@@ -1,5 +1,6 @@
 #include "render/grid.h"
 
+#include "base/quantity.h"
 #include "base/text.h"
 
 #include <string.h>
@@ -24,9 +25,7 @@ struct lq_grid lq_grid_of(const struct lq_column *columns, size_t count)
 void lq_grid_measure(struct lq_grid *grid, const char *const *cells)
 {
     for (size_t c = 0; c < grid->count; ++c) {
-        const size_t width = width_of(cells[c]);
-
-        grid->widths[c] = width > grid->widths[c] ? width : grid->widths[c];
+        grid->widths[c] = (size_t)lq_max(grid->widths[c], width_of(cells[c]));
         grid->shown[c] |= *cells[c] && strcmp(cells[c], LQ_CELL_UNKNOWN) != 0;
     }
 }

@@ -44,10 +44,9 @@ static void write_type(struct lq_json *json, const struct lq_key *key)
         write_type_name(json, key, "string");
         lq_json_count(json, "minLength", 1);
         lq_json_count(json, "maxLength", key->max);
-        lq_json_object_begin(json, "not");
-        lq_json_text(json, "type", "string");
-        lq_json_text(json, "pattern", NO_IDENTITY);
-        lq_json_object_end(json);
+        lq_json_value(
+            json, "not",
+            json_pack("{s:s, s:s}", "type", "string", "pattern", NO_IDENTITY));
         break;
     case LQ_KEY_INTEGER:
         write_type_name(json, key, "integer");

@@ -74,12 +74,9 @@ static void end_resource(struct manifests *manifests)
     struct lq_json *const json = &manifests->json;
 
     lq_json_text(json, "vhost", manifests->vhost);
-    lq_json_object_begin(json, "rabbitmqClusterReference");
-    lq_json_text(json, "name", manifests->cluster);
-    if (manifests->space) {
-        lq_json_text(json, "namespace", manifests->space);
-    }
-    lq_json_object_end(json);
+    lq_json_value(json, "rabbitmqClusterReference",
+                  json_pack("{ss ss*}", "name", manifests->cluster, "namespace",
+                            manifests->space));
     lq_json_object_end(json);
     lq_json_object_end(json);
 }

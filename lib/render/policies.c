@@ -92,17 +92,12 @@ enum lq_status lq_policies_json_render(const struct lq_policy_set *set,
 }
 
 /* What the policies of a kind do, in a few words. */
-static const char *purpose_of(enum lq_policy_kind kind)
-{
-    static const char *const purposes[] = {
-        [LQ_POLICY_AT_LEAST_ONCE] =
-            "keeps a message until its dead-letter target has it",
-        [LQ_POLICY_DLQ] = "says when quorum DLQs drop a message, if ever",
-        [LQ_POLICY_DLQ_CLASSIC] = "says when classic DLQs drop a message",
-        [LQ_POLICY_NATIVE_RETRY] = "retries by the broker itself"};
-
-    return purposes[kind];
-}
+static const char *const purposes[] = {
+    [LQ_POLICY_AT_LEAST_ONCE] =
+        "keeps a message until its dead-letter target has it",
+    [LQ_POLICY_DLQ] = "says when quorum DLQs drop a message, if ever",
+    [LQ_POLICY_DLQ_CLASSIC] = "says when classic DLQs drop a message",
+    [LQ_POLICY_NATIVE_RETRY] = "retries by the broker itself"};
 
 /* A row of delays: those of v2 as "800 to 1200" or one number, and the
  * broker's. */
@@ -234,7 +229,7 @@ enum lq_status lq_policies_shell_render(const struct lq_policy_set *set,
         if (set->is_native) {
             write_native(&writer, &set->native.list[i], "# ");
         } else {
-            lq_write_texts(&writer, "# ", purpose_of(policy_at(set, i)->kind),
+            lq_write_texts(&writer, "# ", purposes[policy_at(set, i)->kind],
                            "\n", NULL);
         }
         shell_policy(&writer, policy_at(set, i), set->vhost);
@@ -258,7 +253,7 @@ enum lq_status lq_policies_text_render(const struct lq_policy_set *set,
         lq_write_text(&writer, i > 0 ? "\n" : "");
         lq_write_shown(&writer, policy->name);
         lq_write_format(&writer, " (priority %" PRIu64 "): %s\n",
-                        (uint64_t)policy->priority, purpose_of(policy->kind));
+                        (uint64_t)policy->priority, purposes[policy->kind]);
         for (size_t k = 0; k < policy->key_count; ++k) {
             const struct lq_argument *const key = &policy->keys[k];
 

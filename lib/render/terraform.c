@@ -103,14 +103,11 @@ static void write_policy(void *to, const struct lq_policy *policy)
 static void write_exchange(void *to, const struct lq_exchange *exchange)
 {
     struct configuration *const configuration = to;
-    struct lq_json *const json = &configuration->json;
 
     begin_named(configuration, "rabbitmq_exchange", exchange->name);
-    lq_json_object_begin(json, "settings");
-    lq_json_text(json, "type", "direct");
-    lq_json_bool(json, "durable", true);
-    lq_json_bool(json, "auto_delete", false);
-    lq_json_object_end(json);
+    lq_json_value(&configuration->json, "settings",
+                  json_pack("{ss sb sb}", "type", "direct", "durable", true,
+                            "auto_delete", false));
     end_resource(configuration);
 }
 
