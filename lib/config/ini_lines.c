@@ -122,13 +122,17 @@ const char *lq_line_fault_text(struct lq_arena *arena,
     return "";
 }
 
+static bool is_mark(char c)
+{
+    return c == ';' || c == '#';
+}
+
 /* Whether a header may end in front of this: blanks, then a comment or none. */
 static bool is_tail(const char *text, size_t length)
 {
     const struct lq_slice rest = lq_trimmed(text, length);
 
-    return rest.length == 0 ||
-           (rest.text > text && (*rest.text == ';' || *rest.text == '#'));
+    return rest.length == 0 || (rest.text > text && is_mark(*rest.text));
 }
 
 /* Where the bracket stands that ends the title; the length when none does. */
@@ -247,11 +251,6 @@ const char *lq_header_suggest(const struct lq_header *header,
     return lq_format(arena, "%s:%s", near,
                      rest.length ? lq_printable(arena, rest.text, rest.length)
                                  : "NAME");
-}
-
-static bool is_mark(char c)
-{
-    return c == ';' || c == '#';
 }
 
 bool lq_line_is_comment(const struct lq_line *line)

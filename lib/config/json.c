@@ -135,17 +135,19 @@ static void set(const struct entry_reader *reader, struct lq_entry *entry,
 static void read_retention(const struct entry_reader *reader,
                            struct lq_entry *entry, json_t *node)
 {
+    const char *name = NULL;
+    json_t *member = NULL;
+
     if (!json_is_object(node)) {
         lq_fill_spoil_retention(entry);
         report_type(reader, entry, "retention", node);
         return;
     }
-    for (void *at = json_object_iter(node); at;
-         at = json_object_iter_next(node, at)) {
+    json_object_foreach(node, name, member)
+    {
         const struct lq_trial trial = lq_trial_begin(reader->diags);
 
-        set(reader, entry, &reader->retention, json_object_iter_key(at),
-            json_object_iter_value(at));
+        set(reader, entry, &reader->retention, name, member);
         lq_trial_end(&trial, reader->diags);
     }
 }

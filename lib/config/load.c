@@ -13,13 +13,13 @@
 
 void lq_config_init(struct lq_config *config)
 {
-    memset(config, 0, sizeof(*config));
-    lq_array_init(&config->entries, sizeof(struct lq_entry));
-    lq_array_init(&config->unread_entries, sizeof(struct lq_entry));
-    lq_array_init(&config->former_dlqs, sizeof(const char *));
-    lq_array_init(&config->definitions, sizeof(struct lq_json_source));
-    lq_array_init(&config->remarks, sizeof(struct lq_remark));
-    lq_array_init(&config->consumers, sizeof(struct lq_consumer_settings));
+    *config = (struct lq_config){
+        .entries.item_size = sizeof(struct lq_entry),
+        .unread_entries.item_size = sizeof(struct lq_entry),
+        .former_dlqs.item_size = sizeof(const char *),
+        .definitions.item_size = sizeof(struct lq_json_source),
+        .remarks.item_size = sizeof(struct lq_remark),
+        .consumers.item_size = sizeof(struct lq_consumer_settings)};
 }
 
 const char *lq_broker_label(struct lq_arena *arena,
