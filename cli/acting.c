@@ -6,6 +6,7 @@
 #include "remedy.h"
 #include "watch.h"
 
+#include "base/quantity.h"
 #include "base/text.h"
 
 #include <poll.h>
@@ -138,7 +139,7 @@ static void describe_move(const struct invocation *invocation,
     report_paragraph(
         invocation,
         "If lilyq is killed, up to %zu of them may be delivered twice.",
-        intent->letters < intent->window ? intent->letters : intent->window);
+        lq_min_size(intent->letters, intent->window));
     if (intent->unproven > CANARY) {
         report_paragraph(
             invocation,

@@ -2,6 +2,8 @@
 #include "model/schema.h"
 #include "output.h"
 
+#include "base/quantity.h"
+
 #include <inttypes.h>
 #include <string.h>
 
@@ -66,8 +68,7 @@ static size_t measure(struct lq_arena *arena, int widths[COLUMN_COUNT])
             const char *const cells[] = {key->name, key_accepts(arena, key),
                                          key_default(key), key->help};
 
-            width =
-                strlen(cells[column]) > width ? strlen(cells[column]) : width;
+            width = (size_t)lq_max(width, strlen(cells[column]));
         }
         widths[column] = (int)width;
         total += 2 + width;

@@ -470,10 +470,9 @@ static enum exit_code find_url_text(struct search *search)
 /* Shows the library's new problems as notes, since the run continues. */
 static void note_problems(struct invocation *invocation)
 {
-    while (invocation->shown < lilyq_problem_count(invocation->run)) {
-        const struct lilyq_problem *const problem =
-            lilyq_problem_at(invocation->run, invocation->shown++);
+    const struct lilyq_problem *problem = NULL;
 
+    while ((problem = input_next_problem(invocation))) {
         report_note(invocation, "%s%s%s", problem->file ? problem->file : "",
                     problem->file ? ": " : "", problem->text);
     }

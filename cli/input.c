@@ -113,13 +113,19 @@ static void load_file(struct lilyq *run, const char *file,
     }
 }
 
+const struct lilyq_problem *input_next_problem(struct invocation *invocation)
+{
+    return invocation->shown < lilyq_problem_count(invocation->run)
+               ? lilyq_problem_at(invocation->run, invocation->shown++)
+               : NULL;
+}
+
 void input_show_problems(struct invocation *invocation)
 {
-    const size_t count = lilyq_problem_count(invocation->run);
+    const struct lilyq_problem *problem = NULL;
 
-    for (; invocation->shown < count; ++invocation->shown) {
-        report_problem(invocation,
-                       lilyq_problem_at(invocation->run, invocation->shown));
+    while ((problem = input_next_problem(invocation))) {
+        report_problem(invocation, problem);
     }
 }
 
@@ -415,15 +421,13 @@ void input_default_to_definitions(struct invocation *invocation)
 enum exit_code input_conclude(struct invocation *invocation,
                               enum lilyq_status status)
 {
-    const size_t count = lilyq_problem_count(invocation->run);
+    const struct lilyq_problem *problem = NULL;
 
     if (status == LILYQ_NOMEM) {
         return command_out_of_memory(invocation);
     }
-    for (; invocation->shown < count; ++invocation->shown) {
-        report_error(
-            invocation, "%s",
-            lilyq_problem_at(invocation->run, invocation->shown)->message);
+    while ((problem = input_next_problem(invocation))) {
+        report_error(invocation, "%s", problem->message);
     }
     return status == LILYQ_OK ? EXIT_DONE : EXIT_INVALID;
 }
@@ -563,14 +567,12 @@ static enum exit_code plan(struct invocation *invocation,
     const bool has_findings = status == LILYQ_OK &&
                               invocation->command == &cmd_lint &&
                               definitions_only(invocation);
+    const struct lilyq_problem *problem = NULL;
 
     if (status == LILYQ_NOMEM) {
         return command_out_of_memory(invocation);
     }
-    while (invocation->shown < lilyq_problem_count(invocation->run)) {
-        const struct lilyq_problem *const problem =
-            lilyq_problem_at(invocation->run, invocation->shown++);
-
+    while ((problem = input_next_problem(invocation))) {
         if (!has_findings || !problem->warning || problem->line == 0) {
             report_problem(invocation, problem);
         }

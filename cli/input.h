@@ -135,6 +135,9 @@ enum exit_code input_switch(struct invocation *invocation,
                             const struct option_row *no, const char *key,
                             bool *out);
 
+/* The next problem that was not shown, which now counts as shown; or NULL. */
+const struct lilyq_problem *input_next_problem(struct invocation *invocation);
+
 /* Shows the problems of the run that the user has not seen yet. */
 void input_show_problems(struct invocation *invocation);
 
