@@ -165,22 +165,6 @@ static bool may_hold(const struct lq_queue *queue)
            queue->logical->entry->queue_type == LQ_QUORUM;
 }
 
-/* All queues of a role, external ones too. */
-static struct lq_array names_of(struct lq_arena *arena,
-                                const struct lq_topology *topology,
-                                enum lq_role role)
-{
-    struct lq_array names;
-
-    lq_array_init(&names, sizeof(const char *));
-    for (size_t i = 0; i < topology->queue_count; ++i) {
-        if (topology->queues[i].role == role) {
-            lq_array_add(&names, &topology->queues[i].name, arena);
-        }
-    }
-    return names;
-}
-
 /* A bound that every queue of an entry has. */
 static uint64_t bound_of(const struct lq_queue *queue, const char *key)
 {
@@ -281,7 +265,7 @@ static void write_bounds(struct rules *rules,
     }
 }
 
-static void write_held(struct rules *rules, const struct lq_topology *topology)
+static void write_held(struct rules *rules, const struct lq_array *queues)
 {
     static const struct alert held = {
         "LilyqMessagesHeld", "5m", "warning",
@@ -290,19 +274,12 @@ static void write_held(struct rules *rules, const struct lq_topology *topology)
         "The target queue is full or missing. Held messages are neither ready "
         "nor unacknowledged, but count towards the length limit. Make room in "
         "the target."};
-    struct lq_array queues;
 
-    lq_array_init(&queues, sizeof(const char *));
-    for (size_t i = 0; i < topology->queue_count; ++i) {
-        if (may_hold(&topology->queues[i])) {
-            lq_array_add(&queues, &topology->queues[i].name, rules->arena);
-        }
-    }
-    if (queues.count > 0) {
+    if (queues->count > 0) {
         begin_alert(rules, &held);
-        write_ready_and_held(rules, &queues);
+        write_ready_and_held(rules, queues);
         lq_write_text(&rules->writer, NEXT_LINE "- ");
-        write_metric(rules, "messages_ready", &queues);
+        write_metric(rules, "messages_ready", queues);
         lq_write_text(&rules->writer, " > 0");
         end_alert(rules, &held);
     }
@@ -335,10 +312,23 @@ enum lq_status lq_alerts_render(const struct lq_topology *topology,
                                 const char *vhost, struct lq_arena *arena,
                                 const struct lilyq_sink *sink)
 {
-    const struct lq_array dead = names_of(arena, topology, LQ_ROLE_DEAD_LETTER);
-    const struct lq_array mains = names_of(arena, topology, LQ_ROLE_MAIN);
+    struct lq_array dead = {.item_size = sizeof(const char *)};
+    struct lq_array mains = dead;
+    struct lq_array holding = dead;
     struct rules rules = {.arena = arena, .vhost = vhost};
 
+    /* external queues count too */
+    for (size_t i = 0; i < topology->queue_count; ++i) {
+        const struct lq_queue *const queue = &topology->queues[i];
+
+        if (queue->role != LQ_ROLE_RETRY) {
+            lq_array_add(queue->role == LQ_ROLE_MAIN ? &mains : &dead,
+                         &queue->name, arena);
+        }
+        if (may_hold(queue)) {
+            lq_array_add(&holding, &queue->name, arena);
+        }
+    }
     lq_writer_init(&rules.writer, sink);
     lq_write_text(&rules.writer, "# Rules for Prometheus, from 'lilyq alerts'. "
                                  "They need RabbitMQ's metrics of each queue:\n"
@@ -350,7 +340,7 @@ enum lq_status lq_alerts_render(const struct lq_topology *topology,
                                  "    rules:\n");
     write_dead_letters(&rules, &dead);
     write_bounds(&rules, topology);
-    write_held(&rules, topology);
+    write_held(&rules, &holding);
     write_consumers(&rules, &mains);
     return lq_arena_status(arena, lq_writer_end(&rules.writer));
 }

@@ -161,7 +161,8 @@ static void write_native(struct lq_writer *writer,
 }
 
 /* What the broker's way lacks, and what it adds. */
-static void write_terms(struct lq_writer *writer, const char *margin)
+static void write_terms(struct lq_writer *writer,
+                        const struct lq_policy_set *set, const char *margin)
 {
     static const char *const lines[] = {
         "lost: delays grow by the same step instead of doubling, and have no",
@@ -179,6 +180,10 @@ static void write_terms(struct lq_writer *writer, const char *margin)
         "  so it can repeat for ever",
     };
 
+    if (!set->is_native || set->native.count == 0) {
+        return;
+    }
+    lq_write_text(writer, "\n");
     for (size_t i = 0; i < LQ_COUNT_OF(lines); ++i) {
         lq_write_texts(writer, margin, lines[i], "\n", NULL);
     }
@@ -234,10 +239,7 @@ enum lq_status lq_policies_shell_render(const struct lq_policy_set *set,
         }
         shell_policy(&writer, policy_at(set, i), set->vhost);
     }
-    if (set->is_native && set->native.count > 0) {
-        lq_write_text(&writer, "\n");
-        write_terms(&writer, "# ");
-    }
+    write_terms(&writer, set, "# ");
     return lq_writer_end(&writer);
 }
 
@@ -275,9 +277,6 @@ enum lq_status lq_policies_text_render(const struct lq_policy_set *set,
             lq_write_between(&writer, "    ", policy->queues[k]->name, "\n");
         }
     }
-    if (set->is_native && set->native.count > 0) {
-        lq_write_text(&writer, "\n");
-        write_terms(&writer, "");
-    }
+    write_terms(&writer, set, "");
     return lq_writer_end(&writer);
 }

@@ -58,10 +58,13 @@ void lq_write_format(struct lq_writer *writer, const char *format, ...)
 const char *lq_joined(struct lq_arena *arena, const char *left,
                       const char *separator, const char *right);
 
-/* A name that a broker has; if it is not UTF-8, as lq_shown() makes it. */
+/*
+ * Adds a name, or null for NULL. One that is not UTF-8, as when a broker's text
+ * has U+0000, is written as lq_shown() makes it.
+ */
 void lq_json_name(struct lq_json *json, const char *key, const char *name);
 
-/* An array of const char *. */
+/* Adds an array of const char *. */
 void lq_json_texts(struct lq_json *json, const char *key,
                    struct lq_array texts);
 
