@@ -9,7 +9,7 @@ void failure_print(struct invocation *invocation, enum exit_code code)
     struct lq_json json;
 
     if ((code != EXIT_CONFLICT && code != EXIT_FAILED) ||
-        invocation->rendered || !invocation->run ||
+        invocation->rendered || !invocation->run || !invocation->command ||
         !command_verb(invocation->command, &cmd_dlq) ||
         !lq_str_equal_or_null(option_named(invocation, "output"), "json") ||
         !info_text(invocation, LILYQ_INFO_FIRST_ERROR)) {
