@@ -137,7 +137,7 @@ def key_of_another_entry(broker):
     broker.bind(broker.other.main_route, broker.entry.name)
 
 
-@change(DRIFT, meant=(NEIGHBOURS, "only v2 knows that nothing else feeds a dead-letter queue"))
+@change(DRIFT)
 def dead_letter_queue_fed(broker):
     broker.bind(("amq.direct", "any"), broker.entry.dlq)
 
@@ -180,7 +180,7 @@ def former_bucket(broker):
     broker.queue(f"{broker.entry.name}.retry.v2.7ms")
 
 
-@change(IN_SYNC, meant=(NEIGHBOURS, "an entry cannot list further sources of its main queue"))
+@change(IN_SYNC, meant=(DRIFT, "an entry cannot list further sources of its main queue"))
 def main_queue_fed(broker):
     broker.bind(("amq.topic", "#"), broker.entry.name)
 
