@@ -14,13 +14,14 @@ static enum lq_status discover(struct lq_client *client, struct lq_array *rows)
     struct lq_arena *const arena = client->diags->arena;
     struct lq_live live;
     struct lq_queue_graph graph;
-    enum lq_status status =
-        client->management
-            ? lq_live_fetch(client, &wants, &live)
-            : lq_error(client->diags, NULL,
-                       "AMQP cannot list queues: give the URL of the "
-                       "management API with '--management-url'");
+    enum lq_status status = LQ_OK;
 
+    if (!client->management) {
+        return lq_error(client->diags, NULL,
+                        "AMQP cannot list queues: give the URL of the "
+                        "management API with '--management-url'");
+    }
+    status = lq_live_fetch(client, &wants, &live);
     if (status == LQ_OK) {
         status = lq_queue_graph_build(&live, arena, &graph);
     }
