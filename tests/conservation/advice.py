@@ -101,14 +101,14 @@ class Traffic:
             broker.wait_until(lambda: self.vhost.ready(queue) >= count, f"{queue} is filled")
 
     @contextlib.contextmanager
-    def flowing(self, routes):
+    def flowing(self, routes, interval=INTERVAL):
         """Keep publishing during a `with` block."""
         stopping = threading.Event()
 
         def run():
             for route in itertools.cycle(routes):
                 self.publish(route)
-                if stopping.wait(INTERVAL):
+                if stopping.wait(interval):
                     break
             for channel in self._channels.values():
                 broker.disconnect(channel)

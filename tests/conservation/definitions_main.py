@@ -1,9 +1,10 @@
-"""Plays the scenarios of advice.py and of sync.py side by side. Prints TAP.
+"""Plays the scenarios of advice.py, sync.py and routes.py side by side. Prints TAP.
 
 Start this program through definitions.t.
 """
 
 import collections
+import functools
 import os
 import sys
 from concurrent.futures import ThreadPoolExecutor, as_completed
@@ -11,33 +12,39 @@ from concurrent.futures import ThreadPoolExecutor, as_completed
 import advice
 import broker
 import risks
+import routes
+import services
 import sync
 from main import comment, counts, parse_arguments, report, seed_range, summarize
 
-# How a drift is ended: the classes of the scenario and of the operator, and the default seeds.
-WAYS = {"advice": (risks.Scenario, advice.Operator, "1-9 11"),
-        "sync": (sync.Scenario, sync.Operator, "10 21 27")}
+# How a drift is ended: the class of the scenario, what plays it, and the default seeds.
+WAYS = {"advice": (risks.Scenario, functools.partial(advice.judge, operator_class=advice.Operator),
+                   "1-9 11"),
+        "sync": (sync.Scenario, functools.partial(advice.judge, operator_class=sync.Operator),
+                 "10 21 27"),
+        "routes": (services.Scenario, routes.judge, "6 7 15 19")}
 
 
 def main():
     options = parse_arguments(jobs=13)
-    plays = [(scenario_class(seed, broker.version()), operator_class)
+    plays = [(judge, scenario_class(seed, broker.version()))
              for way in os.environ.get("WAYS", " ".join(WAYS)).split()
-             for scenario_class, operator_class, defaults in [WAYS[way]]
+             for scenario_class, judge, defaults in [WAYS[way]]
              for seeds in options.seeds or map(seed_range, defaults.split()) for seed in seeds]
     if options.list:
-        print(*(scenario for scenario, _ in plays), sep="\n")
+        print(*(scenario for _, scenario in plays), sep="\n")
         return 0
     print(f"1..{len(plays)}", flush=True)
     verdicts, by_risk = [], collections.defaultdict(collections.Counter)
     with ThreadPoolExecutor(options.jobs) as pool:
-        for future in as_completed([pool.submit(advice.judge, *each) for each in plays]):
+        for future in as_completed([pool.submit(*each) for each in plays]):
             verdicts.append(verdict := future.result())
             by_risk[verdict.scenario.risk][verdict.outcome] += 1
             report(len(verdicts), verdict, options.verbose)
     for risk, outcomes in sorted(by_risk.items()):
         comment(f"{risk}: {counts(outcomes)}")
     summarize(verdicts, outcomes=())
+    routes.summarize([each for each in verdicts if isinstance(each.scenario, services.Scenario)])
     return int(any(verdict.problems for verdict in verdicts))
 
 
