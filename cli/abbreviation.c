@@ -69,6 +69,7 @@ static const struct {
     {"prune", "p", "password-file"},
     {"prune", "w", "wait"},
     {"rehearse", "pr", "priority"},
+    {"sync", "r", "rename"},
 };
 
 size_t abbreviation_length(const char *command, const char *option)

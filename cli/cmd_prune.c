@@ -39,6 +39,13 @@ static const struct option_row only_option = {
     .metavar = "QUEUE",
     .help = "only what this entry left, or this object of definitions; it may "
             "be a former one, and be given several times"};
+const struct option_row option_retire = {
+    .name = "retire",
+    .kind = OPTION_LINES,
+    .metavar = "QUEUE",
+    .sets = LILYQ_OPTION_RETIRE,
+    .help = "unbind this queue or entry, which has left the file, and delete "
+            "it if it is empty; may be given several times"};
 const struct option_row option_owns_vhost = {
     .name = "owns-vhost",
     .help = "no other topology shares the virtual host: delete all that the "
@@ -51,6 +58,7 @@ static const struct option_row *const options[] = {&expect_option,
                                                    &max_steps_option,
                                                    &option_against,
                                                    &only_option,
+                                                   &option_retire,
                                                    &option_move_letters,
                                                    &steps_no_lock_option,
                                                    &option_owns_vhost,

@@ -26,6 +26,7 @@ static const struct option_row only_option = {
 static const struct option_row *const options[] = {&yes_option,
                                                    &max_deletions_option,
                                                    &only_option,
+                                                   &option_retire,
                                                    &option_against,
                                                    &option_owns_vhost,
                                                    &option_no_owns_vhost,

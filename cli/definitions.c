@@ -83,7 +83,9 @@ enum exit_code definitions_prepare(struct invocation *invocation)
                    ? EXIT_DONE
                    : EXIT_INVALID;
     }
-    if (!option_applies(invocation->command, &from_vhost_option)) {
+    /* '--dlq' needs no entry */
+    if (!option_applies(invocation->command, &from_vhost_option) &&
+        !option_text(invocation, &option_dlq)) {
         return command_refuse(
             invocation,
             "%s is a definitions file, but '%s' needs queue entries; "

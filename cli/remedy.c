@@ -184,19 +184,22 @@ static bool has_option(const char *const *words, const struct option_row *row)
     return *words != NULL;
 }
 
-/* Whether an option of diff or apply matters to a command that they advise. */
+/* Whether an option of the user matters to a command that is advised. */
 static bool is_passed_on(const struct invocation *invocation,
                          const struct option_value *given,
                          const struct lilyq_command *advised)
 {
     const struct option_row *const row = given->row;
-    const struct command *const command =
-        command_find(invocation, NULL, advised->name);
+    const struct command *command = NULL;
 
     if (has_option(advised->arguments,
                    row == &option_whole_file ? &option_vhost : row)) {
         return false;
     }
+    if (lq_has_prefix(advised->name, "dlq ")) {
+        return selects_broker(row);
+    }
+    command = command_find(invocation, NULL, advised->name);
     /* a sync that deletes nothing can do without a pipe that it cannot read */
     if (lq_str_equal(row->name, "against")) {
         return command == &cmd_prune ||

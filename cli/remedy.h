@@ -23,7 +23,7 @@ void remedy_suggest(const struct invocation *invocation, const char *purpose,
 void remedy_report(const struct invocation *invocation, const char *queue);
 
 /*
- * Prints the commands that end what a diff or apply has found, with its files
+ * Prints the commands that end what a run has found or left, with its files
  * and the options that matter. `lacks_api`: no URL is known.
  */
 void remedy_report_commands(const struct invocation *invocation,

@@ -3,6 +3,7 @@
 #include "connection.h"
 #include "input.h"
 #include "output.h"
+#include "remedy.h"
 #include "saved_options.h"
 #include "watch.h"
 
@@ -141,14 +142,15 @@ static const char *aftermath(const struct invocation *invocation)
         command);
 }
 
-/* After the last comparison of sync, shows what still differs. */
+/* Shows what still differs after a sync, and the retired queues that stay. */
 static enum exit_code report_drift(struct invocation *invocation)
 {
+    const size_t retiring = info_count(invocation, LILYQ_INFO_RETIRING_COUNT);
     int64_t drift = -1;
 
     (void)lilyq_get_info_number(invocation->run, LILYQ_INFO_DRIFT_COUNT,
                                 &drift);
-    if (drift <= 0) {
+    if (drift <= 0 && retiring == 0) {
         if (drift == 0) {
             report_note(invocation, "in sync%s",
                         option_named(invocation, "only")
@@ -157,8 +159,16 @@ static enum exit_code report_drift(struct invocation *invocation)
         }
         return EXIT_DONE;
     }
-    if (!output_findings(invocation)) {
+    if (drift > 0 && !output_findings(invocation)) {
         return command_out_of_memory(invocation);
+    }
+    if (retiring > 0) {
+        remedy_report_commands(invocation, false);
+        report_error(invocation,
+                     "kept %s: run the command again when the messages "
+                     "and consumers are gone",
+                     lq_counted(invocation->arena, retiring, "retired queue"));
+        return EXIT_DRIFT;
     }
     report_error(invocation, "not in sync: %s that sync cannot end",
                  lq_counted(invocation->arena, (size_t)drift, "difference"));

@@ -14,6 +14,7 @@ extern const struct option_row steps_no_lock_option;
 extern const struct option_row option_rename;
 extern const struct option_row option_publishers_stopped;
 extern const struct option_row option_against;
+extern const struct option_row option_retire;
 extern const struct option_row option_owns_vhost;
 extern const struct option_row option_no_owns_vhost;
 extern const struct option_row option_move_letters;

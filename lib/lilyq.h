@@ -177,6 +177,9 @@ enum lilyq_option {
     /* text: a JSON object that LILYQ_STEPS_JSON holds as "options", so that a
      * program can give the run of saved steps the options of their dry run */
     LILYQ_OPTION_SAVED_OPTIONS,
+    /* text: lines with names of queues or entries that have left the files;
+     * lilyq_prune() and lilyq_sync() unbind them, and delete the empty ones */
+    LILYQ_OPTION_RETIRE,
 };
 
 /*
@@ -267,12 +270,17 @@ enum lilyq_info {
      * known after a failure, or after a dry run that found steps.
      */
     LILYQ_INFO_DRIFT_COUNT,
+    /*
+     * Number: the queues of LILYQ_OPTION_RETIRE that the last prune or sync has
+     * left. lilyq_command_at() then says how to export or discard messages.
+     */
+    LILYQ_INFO_RETIRING_COUNT,
 };
 
 /* A command of the program that ends drift. The run owns it. */
 struct lilyq_command {
     const char *purpose; /* "to replace what differs", printable */
-    const char *name;    /* "sync", "apply", "migrate" or "prune" */
+    const char *name;    /* "sync", "apply", "dlq export", ... */
     /* Options to give beside the input and the broker, up to a NULL. */
     const char *const *arguments;
     /* The same for those that agree in place of a question; or NULL. */
@@ -281,7 +289,8 @@ struct lilyq_command {
 
 /*
  * The commands of LILYQ_INFO_COMMANDS as argument vectors, which need no
- * unquoting; NULL after the last. Valid until the next diff or apply.
+ * unquoting; NULL after the last. Valid until the next diff or apply, or the
+ * next command that takes steps.
  */
 LILYQ_API const struct lilyq_command *lilyq_command_at(const struct lilyq *run,
                                                        size_t index);

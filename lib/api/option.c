@@ -63,6 +63,7 @@ static const struct option_spec options[] = {
     NUMBER(LILYQ_OPTION_PARTIAL_SCAN, 1),
     TEXT(LILYQ_OPTION_RENAMES, NULL),
     TEXT(LILYQ_OPTION_SAVED_OPTIONS, NULL),
+    TEXT(LILYQ_OPTION_RETIRE, NULL),
 };
 
 #define OPTION_COUNT LQ_COUNT_OF(options)

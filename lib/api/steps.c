@@ -161,6 +161,9 @@ static enum lilyq_status run_steps(struct lilyq *run, const char *command,
                          : LQ_REFUSED;
         }
     }
+    run->commands.count = 0;
+    run->retiring = status == LQ_OK ? lq_run_list_retiring(job, &run->commands) : 0;
+    lq_session_write_commands(run);
     status = lq_run_end(job, status);
     plan->report.millis = lq_now_millis() - began;
     /* a job that found no steps leaves those of an earlier job to render */
@@ -183,6 +186,7 @@ prune_case(const struct lilyq *run, const struct lilyq_steps_options *options,
     return (struct lq_prune_case){
         .only = options && chooses ? options->queues : NULL,
         .owns_vhost = lq_option_number(run, LILYQ_OPTION_OWNS_VHOST),
+        .retire = lq_option_text(run, LILYQ_OPTION_RETIRE),
         .moves_letters = options && options->move_letters};
 }
 

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "compare/defined.h"
 #include "compare/index.h"
+#include "compare/unfinished.h"
 #include "compare/weights.h"
 #include "live/planned.h"
 #include "model/names.h"
@@ -145,10 +146,15 @@ static void leave_behind(const struct change *change, const struct lq_live *new)
         const bool keeps_destination =
             about.code == LQ_BINDING_MISSING &&
             (about.to_exchange || lq_live_queue(new, about.name));
+        const struct lq_queue *const queue =
+            keeps_destination && !about.to_exchange
+                ? lq_managed_queue(change->after, about.name)
+                : NULL;
 
         /* a broker's export may have a policy that only migrate may delete */
         if (!left[about.code] || (about.resource == LQ_POLICY &&
-                                  lq_name_is_migration_policy(about.name))) {
+                                  lq_name_is_migration_policy(about.name)) ||
+            (queue && queue->foreign_bindings)) {
             continue;
         }
         about.reweights = false;

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "compare/compare.h"
 #include "compare/index.h"
+#include "compare/worker.h"
 #include "live/planned.h"
 #include "live/system.h"
 #include "model/names.h"
@@ -23,6 +24,7 @@ struct undefined_search {
     /* What needs no finding here: objects that the plan spares, and those that
        the checks of v2 found. Only the keys count. */
     struct lq_plan_index settled;
+    struct lq_map ends;    /* set of the ends_id() of the planned bindings */
     struct lq_array found; /* struct keyed_finding */
 };
 
@@ -128,6 +130,13 @@ static bool is_stand_in(const struct undefined_search *search,
     return original && managed(search, LQ_QUEUE, original);
 }
 
+/* Identifies the bindings from one exchange to one destination. */
+static const char *ends_id(const struct lq_binding *binding,
+                           struct lq_arena *arena)
+{
+    return lq_format(arena, "%s\n%s", binding->source, binding->destination);
+}
+
 /*
  * Makes an extra binding of one that contradicts a file: it leads to a managed
  * queue, or from what is planned or predeclared to a managed exchange.
@@ -149,27 +158,39 @@ static void mark_extra(const struct undefined_search *search,
         destination->place || !source ? destination->place : source->place;
     if (finding->place) {
         finding->code = LQ_BINDING_EXTRA;
-        finding->source_unplanned = !source;
+        finding->source_unplanned =
+            finding->to_exchange
+                ? !source
+                : !lq_map_get(&search->ends,
+                              ends_id(finding->binding, search->arena));
     }
 }
 
 static void check_binding(struct undefined_search *search,
                           const struct lq_live_binding *binding)
 {
+    const char *const to = binding->destination;
+    const struct lq_indexed *const planned =
+        managed(search, binding->to_exchange ? LQ_EXCHANGE : LQ_QUEUE, to);
     struct lq_finding *finding = NULL;
 
     if (lq_is_system_binding(search->live, binding) ||
-        (!binding->to_exchange &&
-         (lq_is_connection_queue(search->live, binding->destination) ||
-          is_stand_in(search, binding->destination) ||
-          (!search->plan->entries && lq_map_get(&search->settled.maps[LQ_QUEUE],
-                                                binding->destination))))) {
+        (planned && planned->foreign_bindings)) {
+        return;
+    }
+    if (binding->to_exchange
+            ? !planned && lq_is_worker_exchange(search->live, to)
+            : (planned ? lq_is_connection_queue
+                       : lq_is_worker_queue)(search->live, to) ||
+                  is_stand_in(search, to) ||
+                  (!search->plan->entries &&
+                   lq_map_get(&search->settled.maps[LQ_QUEUE], to))) {
         return;
     }
     finding =
         add(search, LQ_BINDING, lq_live_binding_id(binding, search->arena));
     if (finding) {
-        finding->name = binding->destination;
+        finding->name = to;
         finding->binding = lq_planned_binding_of(binding, search->arena);
         finding->to_exchange = binding->to_exchange;
     }
@@ -182,7 +203,7 @@ static void check_queue(struct undefined_search *search, const char *name)
 {
     struct lq_finding *finding = NULL;
 
-    if (lq_is_connection_queue(search->live, name) ||
+    if (lq_is_worker_queue(search->live, name) ||
         lq_is_system_queue(search->live, name)) {
         return;
     }
@@ -200,8 +221,14 @@ static void check_objects(struct undefined_search *search)
     const struct lq_live_exchange *const *const exchanges =
         live->exchanges.items;
 
+    for (size_t i = 0; i < search->plan->binding_count; ++i) {
+        (void)lq_map_keep(&search->ends,
+                          ends_id(&search->plan->bindings[i], search->arena),
+                          search);
+    }
     for (size_t i = 0; i < live->exchanges.count; ++i) {
-        if (!lq_is_system_exchange(live, exchanges[i]->name)) {
+        if (!lq_is_system_exchange(live, exchanges[i]->name) &&
+            !lq_is_worker_exchange(live, exchanges[i]->name)) {
             add(search, LQ_EXCHANGE, exchanges[i]->name);
         }
     }
@@ -238,6 +265,7 @@ void lq_diff_undefined(const struct lq_topology *plan,
             lq_plan_index_of(policies_only ? &policies_alone : plan, arena),
         .settled =
             lq_plan_index_of(plan->spared ? plan->spared : &nothing, arena),
+        .ends.arena = arena,
         .found.item_size = sizeof(struct keyed_finding)};
     struct keyed_finding *found = NULL;
 

@@ -12,8 +12,8 @@ void lq_diff_defined_policies(const struct lq_topology *plan,
 
 /*
  * Revises what the checks of v2 found to be unexpected: drops what the files
- * define, and adds, by name, all else that the plan lacks. Exclusive and
- * server-named queues, system objects and what the plan has as `spared` are
+ * define, and adds, by name, all else that the plan lacks. The objects of
+ * workers, system objects, `foreign_bindings` and what is `spared` are
  * left out. With `policies_only`, the caller knows that there are no further
  * exchanges, queues and bindings. For a plan of entries alone, what it adds
  * are notes.

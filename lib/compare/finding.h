@@ -166,8 +166,8 @@ struct lq_finding {
                        that the plan keeps */
     bool reweights; /* a consistent-hash exchange has, or is to have, another
                        binding to the same destination */
-    /* An extra binding is from an exchange that the files neither declare nor
-       use. Another team may feed the destination that way. */
+    /* An extra binding is from an exchange that the files do not bind to this
+       queue or, for an exchange, do not have. An application may need it. */
     bool source_unplanned;
     bool suggests_rename; /* `advice` does */
     /* These three are set by lq_diff_advise(). */

@@ -20,14 +20,14 @@ struct lq_plan_index lq_plan_index_of(const struct lq_topology *plan,
 
         add(&index.maps[LQ_EXCHANGE], at->name,
             (struct lq_indexed){at->logical ? NULL : at->place, at->group,
-                                at->ownership});
+                                at->ownership, false});
     }
     for (size_t i = 0; i < plan->queue_count; ++i) {
         const struct lq_queue *const at = &plan->queues[i];
 
         add(&index.maps[LQ_QUEUE], at->name,
             (struct lq_indexed){at->logical ? NULL : at->place, at->group,
-                                at->ownership});
+                                at->ownership, at->foreign_bindings});
     }
     for (size_t i = 0; i < plan->binding_count; ++i) {
         const struct lq_binding *const at = &plan->bindings[i];

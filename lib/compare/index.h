@@ -9,6 +9,7 @@ struct lq_indexed {
     const struct lq_place *place; /* in a definitions file; NULL: of an entry */
     const char *group;            /* of an exchange or queue */
     enum lq_ownership ownership;  /* likewise; others count as managed */
+    bool foreign_bindings;        /* of a queue */
 };
 
 struct lq_plan_index {

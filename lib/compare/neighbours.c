@@ -69,12 +69,13 @@ enum lq_status lq_diff_split_neighbours(const struct lq_topology *plan,
             classify_binding(&own, &findings[i], &sources);
         }
         if (findings[i].source_unplanned) {
-            findings[i].advice = lq_format(
-                arena,
-                "another team may publish this way, so sync and prune keep the "
-                "binding: add it to the file, or delete it with 'lilyq prune "
-                "--owns-vhost --only %s'",
-                lq_shell_quoted(arena, findings[i].name));
+            findings[i].advice =
+                lq_format(arena,
+                          "an application or another team may need the "
+                          "binding, so sync and prune keep it: add it to the "
+                          "file, give its queue 'foreign_bindings', or delete "
+                          "it with 'lilyq prune --owns-vhost --only %s'",
+                          lq_shell_quoted(arena, findings[i].name));
         }
     }
     for (size_t i = 0; i < diff->findings.count; ++i) {

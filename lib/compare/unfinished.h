@@ -6,6 +6,10 @@
 #include "broker/broker.h"
 #include "compare/finding.h"
 
+/* The queue of that name, or NULL. `plan` may be NULL. */
+const struct lq_queue *lq_queue_named(const struct lq_topology *plan,
+                                      const char *name);
+
 /* The queue of that name that a plan manages, or NULL. Takes linear time. */
 const struct lq_queue *lq_managed_queue(const struct lq_topology *plan,
                                         const char *name);

@@ -417,7 +417,8 @@ bool lq_looks_like_definitions(const char *text, size_t length)
         "parameters", "rabbit_version", "rabbitmq_version", NULL};
     /* the keys of a queue: of one kind of document, or of both */
     static const char *const of_entry[] = {"exchange_name", "retention", NULL};
-    static const char *const of_defined[] = {"arguments", "vhost", NULL};
+    static const char *const of_defined[] = {"arguments", "vhost",
+                                             "foreign_bindings", NULL};
     static const char *const names[] = {"name", "renamed_from", NULL};
     static const char *const shared[] = {"durable", "auto_delete", "type",
                                          NULL};

@@ -169,6 +169,7 @@ static void add_queue(struct object_merge *merge,
     if (earlier && earlier->ownership == LQ_EXTERNAL) {
         *earlier = *queue;
     } else if (earlier) {
+        earlier->foreign_bindings |= queue->foreign_bindings;
         report_duplicate(merge, object,
                          queue_difference(earlier, queue, merge->arena),
                          earlier->place);

@@ -25,13 +25,17 @@ static const char *const lists[] = {"exchanges",   "queues",
 enum { LIST_VHOSTS = LQ_OBJECT_KINDS, LIST_COUNT = LQ_COUNT_OF(lists) };
 
 /* The members of objects of any kind. The last are those of a saved plan. */
-static const char *const members[] = {
-    "name",           "vhost",        "arguments",   "durable",
-    "auto_delete",    "source",       "destination", "destination_type",
-    "routing_key",    "type",         "internal",    "exclusive",
-    "pattern",        "apply-to",     "priority",    "definition",
-    "properties_key", "renamed_from", "ownership",   "role",
-    "logical_queue"};
+static const char *const members[] = {"name",           "vhost",
+                                      "arguments",      "durable",
+                                      "auto_delete",    "source",
+                                      "destination",    "destination_type",
+                                      "routing_key",    "type",
+                                      "internal",       "exclusive",
+                                      "pattern",        "apply-to",
+                                      "priority",       "definition",
+                                      "properties_key", "renamed_from",
+                                      "ownership",      "role",
+                                      "logical_queue",  "foreign_bindings"};
 
 /* A file while its elements come in. */
 struct file_reader {
@@ -107,6 +111,7 @@ static void read_exchange(struct file_reader *reader, json_t *value,
 static void read_queue(struct file_reader *reader, json_t *value,
                        struct lq_object *out)
 {
+    const json_t *const foreign = lq_json_optional(value, "foreign_bindings");
     struct lq_live_queue found = {0};
     const char *type = NULL;
     const char *former = NULL;
@@ -119,9 +124,12 @@ static void read_queue(struct file_reader *reader, json_t *value,
     }
     former =
         lq_check_text_or(&reader->intake.check, value, "renamed_from", NULL);
-    if (!lq_check_ok(&reader->intake.check)) {
+    if (!lq_check_expect(&reader->intake.check,
+                         !foreign || json_is_boolean(foreign), value,
+                         "foreign_bindings", "true or false")) {
         return;
     }
+    out->as.queue.foreign_bindings = json_is_true(foreign);
     if (former) {
         out->as.queue.renamed_from = lq_strdup(reader->arena, former);
         out->as.queue.renamed_line =

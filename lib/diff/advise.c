@@ -346,12 +346,11 @@ static bool plan_prune(struct adviser *it, const struct lq_topology *plan,
 }
 
 /* Tells apart the objects that steps of one kind delete. */
-static const char *deletion_id(enum lq_step_kind kind, const char *name,
-                               const struct lq_binding *binding,
-                               struct lq_arena *arena)
+static const char *deletion_id(struct lq_step step, struct lq_arena *arena)
 {
-    return lq_format(arena, "%d %s", (int)kind,
-                     binding ? lq_planned_binding_id(binding, arena) : name);
+    return lq_format(arena, "%d %s", (int)step.kind,
+                     step.binding ? lq_planned_binding_id(step.binding, arena)
+                                  : step.name);
 }
 
 /* Why an object that definitions left over is not deleted now. */
@@ -365,9 +364,9 @@ static const char *advice_on_kept(const struct adviser *it,
                "file, or let them be consumed and compare again";
     }
     return is_busy && finding->resource == LQ_QUEUE
-               ? "the queue has messages or consumers: add it to the file; or "
-                 "stop its publishers, let its consumers empty it, stop them, "
-                 "and compare again"
+               ? "the queue has messages or consumers: add it to the file, or "
+                 "sync with '--retire QUEUE', which unbinds it and deletes it "
+                 "once it is empty"
                : "it is not safe to delete now, and 'lilyq prune --dry-run' "
                  "says why: add it to the file, or remove that cause";
 }
@@ -418,9 +417,7 @@ static void account(struct adviser *it)
         it->work.queues += step->kind == LQ_STEP_DELETE_QUEUE;
         it->work.deletions +=
             step->kind != LQ_STEP_DRAIN && step->kind != LQ_STEP_MOVE;
-        (void)lq_map_keep(
-            &deleted,
-            deletion_id(step->kind, step->name, step->binding, it->arena), it);
+        (void)lq_map_keep(&deleted, deletion_id(*step, it->arena), it);
     }
     for (size_t i = 0; i < it->renames.count; ++i) {
         (void)lq_map_keep(&renamed, renames[i].old_name, it);
@@ -434,9 +431,8 @@ static void account(struct adviser *it)
         if (lq_map_get(&renamed, at->name)) {
             at->remark = "";
         } else if (is_deployed(it, at) ||
-                   lq_map_get(&deleted,
-                              deletion_id(lq_deletion_of(at->resource),
-                                          at->name, at->binding, it->arena))) {
+                   lq_map_get(&deleted, deletion_id(lq_deletion_of(at, NULL),
+                                                    it->arena))) {
             at->remark = remark_on(at);
         } else if (lq_is_unwanted(at)) {
             at->advice = advice_on_kept(it, at);

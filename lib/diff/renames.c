@@ -8,7 +8,7 @@
 #include "live/system.h"
 #include "migrate/rename.h"
 
-enum queue_state { LEFT_OVER, MISSING, PRESENT, STATE_COUNT };
+enum queue_state { LEFT_OVER, MISSING, STATE_COUNT };
 
 /* The queues that have the same bindings. */
 struct bound_alike {
@@ -82,22 +82,15 @@ static void add_leftovers(struct groups *groups, const struct lq_live *live,
     }
 }
 
-/*
- * A planned queue that exists may be the new name after an apply, but just as
- * well a second subscriber, which would get every moved message twice.
- */
-static void suggest(const struct bound_alike *group, bool is_change,
-                    struct lq_finding *finding, struct lq_arena *arena,
-                    struct lq_array *renames)
+/* Advises the rename, if the group is one old queue and one new queue. */
+static void suggest(const struct bound_alike *group, struct lq_finding *finding,
+                    struct lq_arena *arena, struct lq_array *renames)
 {
-    const enum queue_state state =
-        is_change || group->count[MISSING] > 0 ? MISSING : PRESENT;
-    const struct lq_rename pair = {group->name[LEFT_OVER], group->name[state],
+    const struct lq_rename pair = {group->name[LEFT_OVER], group->name[MISSING],
                                    false};
-    const bool is_taken = state == MISSING && !group->may_be_foreign;
 
     /* a neighbour's queue has no finding to carry the advice */
-    if (group->count[LEFT_OVER] != 1 || group->count[state] != 1 ||
+    if (group->count[LEFT_OVER] != 1 || group->count[MISSING] != 1 ||
         !lq_str_equal(finding->name,
                       group->may_be_foreign ? pair.new_name : pair.old_name)) {
         return;
@@ -111,8 +104,8 @@ static void suggest(const struct bound_alike *group, bool is_change,
         lq_shown(arena, pair.new_name), lq_shown(arena, pair.old_name),
         lq_shell_quoted(
             arena, lq_format(arena, "%s=%s", pair.old_name, pair.new_name)),
-        is_taken ? "; otherwise leave that out" : "");
-    if (is_taken) {
+        group->may_be_foreign ? "" : "; otherwise leave that out");
+    if (!group->may_be_foreign) {
         lq_array_add(renames, &pair, arena);
     }
 }
@@ -147,10 +140,10 @@ struct lq_array lq_suggest_renames(struct lq_diff_document *drift,
     for (size_t i = 0; i < plan->queue_count; ++i) {
         const struct lq_queue *const queue = &plan->queues[i];
 
-        if (queue->ownership != LQ_EXTERNAL && queue->role == LQ_ROLE_MAIN) {
-            add_queue(&groups, &planned, queue->name,
-                      lq_live_queue(live, queue->name) ? PRESENT : MISSING,
-                      false);
+        /* one that exists may be a subscriber that has had every message */
+        if (queue->ownership != LQ_EXTERNAL && queue->role == LQ_ROLE_MAIN &&
+            !lq_live_queue(live, queue->name)) {
+            add_queue(&groups, &planned, queue->name, MISSING, false);
         }
     }
     for (size_t i = 0; i < drift->diff.findings.count; ++i) {
@@ -158,8 +151,7 @@ struct lq_array lq_suggest_renames(struct lq_diff_document *drift,
             lq_map_get(&groups.by_queue, findings[i].name);
 
         if (group && findings[i].resource == LQ_QUEUE) {
-            suggest(group, drift->kind == LILYQ_SOURCE_EARLIER, &findings[i],
-                    arena, &renames);
+            suggest(group, &findings[i], arena, &renames);
         }
     }
     return renames;

@@ -3,6 +3,7 @@
 #include "apply/policy_order.h"
 #include "base/text.h"
 #include "compare/compare.h"
+#include "compare/worker.h"
 #include "live/cluster.h"
 #include "live/defaults.h"
 #include "live/object.h"
@@ -10,7 +11,6 @@
 #include "live/source.h"
 #include "live/system.h"
 #include "model/names.h"
-#include "policy/pcre.h"
 #include "records/records.h"
 #include "rehearse/scratch.h"
 #include "render/plan.h"
@@ -42,13 +42,24 @@ static int compare_keys(const void *left, const void *right)
     return strcmp(*(const char *const *)left, *(const char *const *)right);
 }
 
-static void take_exchanges(const struct lq_live *live, struct lq_topology *out)
+#define LEFT_TO_WORKER                                                         \
+    "'%s' of vhost '%s' is left out: it deletes itself, and seems to be one "  \
+    "worker's"
+
+static void take_exchanges(const struct lq_live *live, struct lq_diags *diags,
+                           struct lq_topology *out)
 {
     const struct lq_live_exchange *const *const all = live->exchanges.items;
     struct lq_array list = {.item_size = sizeof(struct lq_exchange)};
 
     for (size_t i = 0; i < live->exchanges.count; ++i) {
-        if (!lq_is_system_exchange(live, all[i]->name)) {
+        if (lq_is_system_exchange(live, all[i]->name)) {
+            continue;
+        }
+        if (lq_is_worker_exchange(live, all[i]->name)) {
+            lq_warning(diags, NULL, "exchange " LEFT_TO_WORKER, all[i]->name,
+                       live->vhost);
+        } else {
             const struct lq_exchange item =
                 lq_planned_exchange_of(all[i], live->arena);
 
@@ -60,27 +71,9 @@ static void take_exchanges(const struct lq_live *live, struct lq_topology *out)
     out->exchange_count = list.count;
 }
 
-/*
- * Whether a queue lasts only as long as one worker, as those of Celery and
- * MassTransit do: it deletes itself in both ways, or in one with a random name.
- */
-static bool is_worker_queue(const struct lq_live *live,
-                            const struct lq_live_queue *queue)
-{
-    static const char generated[] =
-        "(?i)[0-9a-f]{8}(-?[0-9a-f]{4}){3}|_(bus|endpoint)_[a-z0-9]{26}";
-    const bool expires = lq_live_argument(&queue->arguments, "x-expires");
-
-    return expires == (queue->auto_delete == LQ_LIVE_YES)
-               ? expires
-               : lq_matches(generated, queue->name, live->arena) ==
-                     LQ_MATCH_YES;
-}
-
 static bool is_exported(const struct lq_live *live, const char *queue)
 {
-    return !lq_is_connection_queue(live, queue) &&
-           !is_worker_queue(live, lq_live_queue(live, queue)) &&
+    return !lq_is_worker_queue(live, queue) &&
            !lq_is_system_queue(live, queue) && !lq_is_temporary(queue);
 }
 
@@ -118,11 +111,10 @@ static void take_queues(const struct lq_live *live, struct lq_diags *diags,
                        "queue '%s' of vhost '%s' is left out: export again "
                        "when 'lilyq migrate' has finished",
                        queue->name, live->vhost);
-        } else if (is_worker_queue(live, queue)) {
-            lq_warning(diags, NULL,
-                       "queue '%s' of vhost '%s' is left out: it deletes "
-                       "itself, and seems to be one worker's",
-                       queue->name, live->vhost);
+        } else if (!lq_is_connection_queue(live, queue->name) &&
+                   !lq_is_system_queue(live, queue->name)) {
+            lq_warning(diags, NULL, "queue " LEFT_TO_WORKER, queue->name,
+                       live->vhost);
         }
     }
     lq_array_sort(&list, compare_keys);
@@ -140,7 +132,8 @@ static void take_bindings(const struct lq_live *live, struct lq_topology *out)
         const struct lq_live_binding *const at = lq_live_binding_at(live, i);
 
         if (!lq_is_system_binding(live, at) &&
-            (at->to_exchange || is_exported(live, at->destination))) {
+            (at->to_exchange ? !lq_is_worker_exchange(live, at->destination)
+                             : is_exported(live, at->destination))) {
             lq_array_add(&list,
                          &(struct sorted_object){
                              lq_live_binding_id(at, live->arena), at},
@@ -256,7 +249,7 @@ static enum lq_status read_vhost(struct export_job *job,
                    "policies are left out: this user may not see them");
     }
     *out = (struct lq_topology){.vhost = live.vhost, .listed = true};
-    take_exchanges(&live, out);
+    take_exchanges(&live, job->diags, out);
     take_queues(&live, job->diags, out);
     take_bindings(&live, out);
     take_policies(&live, out);

@@ -79,6 +79,7 @@ struct lq_queue {
     uint64_t max_message_bytes; /* of one that it may get; 0: unknown */
     uint64_t max_work_millis;   /* of a consumer on one message; 0: unknown */
     bool default_typed; /* x-queue-type is the default of the file's vhost */
+    bool foreign_bindings; /* those that the files lack are an application's */
     const char *renamed_from; /* its former name, or NULL; never declared */
     unsigned renamed_line;    /* of that member; 0: not known */
 };

@@ -1,18 +1,10 @@
 #include "prune/choose.h"
 
 #include "base/text.h"
+#include "compare/unfinished.h"
 #include "live/planned.h"
+#include "prune/retire.h"
 #include "vhosts/choose.h"
-
-static bool has_entry(const struct lq_topology *plan, const char *name)
-{
-    for (size_t i = 0; plan && i < plan->logical_count; ++i) {
-        if (lq_str_equal(plan->logicals[i].entry->name, name)) {
-            return true;
-        }
-    }
-    return false;
-}
 
 enum lq_status lq_prune_choose(const struct lq_topology *all,
                                const struct lq_earlier *against,
@@ -24,7 +16,7 @@ enum lq_status lq_prune_choose(const struct lq_topology *all,
     const struct lq_map planned = lq_topology_names(all, diags->arena);
     const struct lq_map earlier =
         before ? lq_topology_names(before, diags->arena) : planned;
-    enum lq_status status = LQ_OK;
+    enum lq_status status = lq_retire_check(about, diags);
 
     if (before && before->entries && !all->entries) {
         return lq_error(
@@ -40,6 +32,7 @@ enum lq_status lq_prune_choose(const struct lq_topology *all,
             before->vhost, about->live->vhost);
     }
     for (const char *const *name = about->only; name && *name; ++name) {
+        const struct lq_queue *const former = lq_queue_named(before, *name);
         const struct lq_logical *logical = NULL;
 
         if (all->entries && !lq_map_get(&planned, *name) &&
@@ -49,7 +42,7 @@ enum lq_status lq_prune_choose(const struct lq_topology *all,
             status =
                 lq_error(diags, NULL,
                          "no queue, exchange or policy is named '%s'", *name);
-        } else if (!all->entries && !has_entry(before, *name)) {
+        } else if (!all->entries && !(former && former->role == LQ_ROLE_MAIN)) {
             status =
                 lq_worse(status, lq_find_entry(all, *name, diags, &logical));
         }

@@ -1,4 +1,4 @@
-/* Checks '--against' and '--only' for the prune of a single virtual host. */
+/* Checks '--against', '--only' and '--retire' for a single virtual host. */
 #ifndef LQ_PRUNE_CHOOSE_H
 #define LQ_PRUNE_CHOOSE_H
 

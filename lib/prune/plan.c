@@ -82,13 +82,9 @@ static bool is_kept(const struct pruner *pruner,
     return false;
 }
 
-/*
- * A temporary queue still needs its queue, and the routes of both plans. Checks
- * the chosen queues of a plan, if any, that are not `checked` yet.
- */
+/* A temporary queue still needs its queue, and the routes of both plans. */
 static void check_migrations(const struct pruner *pruner,
-                             const struct lq_topology *plan,
-                             struct lq_map *checked)
+                             const struct lq_topology *plan)
 {
     const struct lq_live *const live = pruner->about->live;
 
@@ -97,10 +93,8 @@ static void check_migrations(const struct pruner *pruner,
             pruner->arena, plan->queues[i].name, LQ_TEMPORARY_SUFFIX);
 
         if (is_chosen(pruner, plan->queues[i].logical) &&
-            !lq_map_get(checked, temporary) &&
             (lq_live_queue(live, temporary) ||
              lq_live_bindings_to(live, temporary))) {
-            (void)lq_map_keep(checked, temporary, checked);
             (void)lq_error(
                 pruner->diags, NULL,
                 "an earlier 'lilyq migrate' did not finish, and queue "
@@ -171,8 +165,9 @@ static const char *advise(const struct pruner *pruner,
     }
     switch (leaver->step.role) {
     case LQ_ROLE_MAIN:
-        return "let its consumers empty the queue, or move them to its "
-               "successor with 'lilyq sync --rename OLD=NEW'";
+        return "let its consumers empty the queue, unbind it with '--retire "
+               "QUEUE', or move them to its successor with 'lilyq sync "
+               "--rename OLD=NEW'";
     case LQ_ROLE_RETRY:
         return "they expire into the main queue; let its consumers empty both "
                "queues";
@@ -324,14 +319,13 @@ static enum lq_status check(const struct pruner *pruner)
 {
     const struct lq_prune_case *const about = pruner->about;
     struct lq_leftover *const *const leftovers = pruner->left.all.items;
-    struct lq_map checked = {.arena = pruner->arena};
     const enum lq_status status = check_plan(pruner);
 
     if (pruner->diags->error_count == pruner->errors) {
         check_successors(pruner);
     }
-    check_migrations(pruner, about->plan, &checked);
-    check_migrations(pruner, about->before, &checked);
+    check_migrations(pruner, about->plan);
+    check_migrations(pruner, about->before);
     check_bindings(pruner);
     check_shovels(pruner);
     if (about->plan->entries &&
@@ -406,7 +400,7 @@ enum lq_status lq_prune(const struct lq_prune_case *about,
 
     lq_array_init(&out->items, sizeof(struct lq_step));
     /* The steps for definitions come first; entries get what is then live. */
-    if (about->plan->entries) {
+    if (about->plan->entries || about->retire) {
         if (lq_unwanted_find(about, arena, &files, &entries) != LQ_OK ||
             lq_unwanted_steps(about, &files, diags, out, &after) != LQ_OK) {
             return LQ_NOMEM;

@@ -18,6 +18,7 @@ struct lq_prune_case {
        all. With definitions also of objects, and `plan` is their part. */
     const char *const *only;
     const char *vhost;     /* as in a step */
+    const char *retire;    /* LILYQ_OPTION_RETIRE */
     struct lq_map renames; /* of the run: the old name, by the new name */
     /* Saved changes: what they keep stays, though it could go now; or NULL. */
     const struct lq_changes *reviewed;

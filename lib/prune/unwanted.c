@@ -9,12 +9,14 @@
 #include "compare/chosen.h"
 #include "compare/compare.h"
 #include "compare/defined.h"
+#include "compare/worker.h"
 #include "graph/graph.h"
 #include "live/planned.h"
 #include "live/system.h"
 #include "policy/pcre.h"
 #include "prune/feed.h"
 #include "prune/renamed.h"
+#include "prune/retire.h"
 #include "records/records.h"
 
 #include <string.h>
@@ -46,11 +48,16 @@ struct unwanted_search {
     bool changed;                 /* this round has kept something */
 };
 
+static struct unwanted_object *find(const struct unwanted_search *search,
+                                    enum lq_resource resource, const char *id)
+{
+    return id ? lq_map_get(&search->index[resource], id) : NULL;
+}
+
 static bool goes(const struct unwanted_search *search,
                  enum lq_resource resource, const char *id)
 {
-    const struct unwanted_object *const object =
-        lq_map_get(&search->index[resource], id);
+    const struct unwanted_object *const object = find(search, resource, id);
 
     return object && !object->stays;
 }
@@ -71,12 +78,6 @@ static void keep(struct unwanted_search *search, struct unwanted_object *object,
             name ? lq_format(search->arena, "%s '%s'", text, name) : text;
         search->changed = true;
     }
-}
-
-static struct unwanted_object *find(const struct unwanted_search *search,
-                                    enum lq_resource resource, const char *id)
-{
-    return id ? lq_map_get(&search->index[resource], id) : NULL;
 }
 
 /* Indexes the objects that the broker has; the others lose their finding. */
@@ -141,6 +142,19 @@ static void keep_unprovable(struct unwanted_search *search)
     }
 }
 
+/* Keeps the bindings to a queue; the reason is as for keep(). */
+static void keep_bindings_to(struct unwanted_search *search, const char *queue,
+                             const char *text, const char *name)
+{
+    for (const struct lq_live_binding *at =
+             lq_live_bindings_to(search->live, queue);
+         at; at = at->next) {
+        keep(search,
+             find(search, LQ_BINDING, lq_live_binding_id(at, search->arena)),
+             text, name);
+    }
+}
+
 /* Keeps what shovels name, and the bindings of a queue that only they need. */
 static void keep_shovel_ends(struct unwanted_search *search)
 {
@@ -155,13 +169,41 @@ static void keep_shovel_ends(struct unwanted_search *search)
 
         keep(search, queue, why, end->name);
         keep(search, find(search, LQ_EXCHANGE, end->exchange), why, end->name);
-        for (const struct lq_live_binding *at =
-                 lq_live_bindings_to(live, end->queue);
-             at && queue && end->is_source; at = at->next) {
-            keep(
-                search,
-                find(search, LQ_BINDING, lq_live_binding_id(at, search->arena)),
-                "it feeds shovel", end->name);
+        if (queue && end->is_source) {
+            keep_bindings_to(search, end->queue, "it feeds shovel", end->name);
+        }
+    }
+}
+
+/*
+ * Keeps the retired queues that are in use. A retry has to return to its own
+ * queue, even if another subscriber gets it too.
+ */
+static void keep_busy_retired(struct unwanted_search *search)
+{
+    for (size_t i = 0; i < search->before.count; ++i) {
+        const struct lq_queue_node *const node = &search->before.nodes[i];
+        const struct lq_live_queue *const queue = node->queue;
+
+        if (!lq_is_retired(search->about, queue->name)) {
+            continue;
+        }
+        if (queue->messages > 0 || queue->consumers > 0) {
+            keep(search, find(search, LQ_QUEUE, queue->name),
+                 "it is retired, but has messages or consumers", NULL);
+        }
+        for (const struct lq_queue_edge *at = node->in; at; at = at->next_in) {
+            const struct lq_live_queue *const from = at->from->queue;
+            struct unwanted_object *const source =
+                find(search, LQ_QUEUE, from->name);
+
+            if (source && (from->messages > 0 || queue->consumers > 0)) {
+                keep(search, source, "it returns messages to queue",
+                     queue->name);
+                keep_bindings_to(search, queue->name,
+                                 "messages may still come back from queue",
+                                 from->name);
+            }
         }
     }
 }
@@ -187,8 +229,9 @@ static void keep_foreign_objects(struct unwanted_search *search)
         }
         if (found && found->source_unplanned && !search->about->owns_vhost) {
             keep(search, at,
-                 "the files lack that exchange, so another team may publish "
-                 "this way; '--owns-vhost' deletes the binding",
+                 "the files have no such binding from that exchange, so an "
+                 "application or another team may need it; '--owns-vhost' "
+                 "deletes the binding",
                  NULL);
         }
     }
@@ -342,7 +385,7 @@ static bool stays_routed(const struct unwanted_search *search,
     for (size_t i = 0; i < routing.count; ++i) {
         const struct lq_live_queue *const queue = routing.items[i].queue;
 
-        if (queue->exclusive == LQ_LIVE_YES ||
+        if (lq_is_worker_queue(search->live, queue->name) ||
             queue->auto_delete == LQ_LIVE_YES) {
             routed = false;
         } else if (routing.items[i].certain) {
@@ -527,7 +570,8 @@ static enum lq_status run_round(struct unwanted_search *search,
     return LQ_OK;
 }
 
-enum lq_step_kind lq_deletion_of(enum lq_resource resource)
+struct lq_step lq_deletion_of(const struct lq_finding *finding,
+                              const char *vhost)
 {
     static const enum lq_step_kind kinds[] = {
         [LQ_EXCHANGE] = LQ_STEP_DELETE_EXCHANGE,
@@ -535,7 +579,10 @@ enum lq_step_kind lq_deletion_of(enum lq_resource resource)
         [LQ_BINDING] = LQ_STEP_UNBIND,
         [LQ_POLICY] = LQ_STEP_DELETE_POLICY};
 
-    return kinds[resource];
+    return (struct lq_step){.kind = kinds[finding->resource],
+                            .name = finding->name,
+                            .binding = finding->binding,
+                            .vhost = vhost};
 }
 
 static struct lq_step step_of(const struct unwanted_search *search,
@@ -545,15 +592,12 @@ static struct lq_step step_of(const struct unwanted_search *search,
         finding->resource == LQ_QUEUE
             ? lq_graph_node(&search->before, finding->name)
             : NULL;
+    struct lq_step step = lq_deletion_of(finding, search->about->vhost);
 
-    return (struct lq_step){
-        .kind = lq_deletion_of(finding->resource),
-        .name = finding->name,
-        .binding = finding->binding,
-        .vhost = search->about->vhost,
-        .role = node && node->purpose == LQ_PURPOSE_DLQ ? LQ_ROLE_DEAD_LETTER
-                                                        : LQ_ROLE_MAIN,
-        .type = node && lq_queue_is(node, "quorum") ? LQ_QUORUM : LQ_CLASSIC};
+    step.role = node && node->purpose == LQ_PURPOSE_DLQ ? LQ_ROLE_DEAD_LETTER
+                                                        : LQ_ROLE_MAIN;
+    step.type = node && lq_queue_is(node, "quorum") ? LQ_QUORUM : LQ_CLASSIC;
+    return step;
 }
 
 static void keep_unlisted(struct unwanted_search *search)
@@ -663,6 +707,7 @@ enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
     if (lq_queue_graph_build(&before, arena, &search.before) != LQ_OK) {
         return LQ_NOMEM;
     }
+    keep_busy_retired(&search);
     keep_unlisted(&search);
     find_occupied(&search);
     do {
@@ -693,6 +738,31 @@ bool lq_is_unwanted(const struct lq_finding *finding)
            lq_finding_is_outside_v2(finding);
 }
 
+/* Adds the retired queues and their bindings, whoever has made them. */
+static void add_retired(const struct lq_prune_case *about,
+                        struct lq_arena *arena, struct lq_diff *out)
+{
+    for (size_t i = 0; i < about->live->queues.count; ++i) {
+        struct lq_finding found = {.resource = LQ_QUEUE,
+                                   .name =
+                                       lq_live_queue_at(about->live, i)->name};
+
+        if (!lq_is_retired(about, found.name)) {
+            continue;
+        }
+        lq_diff_add(out, &found, arena);
+        found.resource = LQ_BINDING;
+        for (const struct lq_live_binding *at =
+                 lq_live_bindings_to(about->live, found.name);
+             at; at = at->next) {
+            found.binding = lq_planned_binding_of(at, arena);
+            if (found.binding && !lq_is_system_binding(about->live, at)) {
+                lq_diff_add(out, &found, arena);
+            }
+        }
+    }
+}
+
 enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
                                 struct lq_arena *arena, struct lq_diff *files,
                                 struct lq_diff *entries)
@@ -711,7 +781,10 @@ enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
         const bool undefined = lq_finding_is_undefined(finding);
 
         if (lq_finding_mender(finding) == LILYQ_MENDS_PRUNE &&
-            (about->owns_vhost || !undefined)) {
+            (about->owns_vhost || !undefined) &&
+            !((finding->resource == LQ_QUEUE ||
+               (finding->binding && !finding->to_exchange)) &&
+              lq_is_retired(about, finding->name))) {
             lq_diff_add(lq_is_unwanted(finding) ? files : entries, finding,
                         arena);
         }
@@ -719,6 +792,7 @@ enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
     if (about->plan->whole) {
         lq_diff_keep_part(about->plan, about->only, arena, files);
     }
+    add_retired(about, arena, files);
     return lq_arena_status(arena, status);
 }
 

@@ -10,12 +10,14 @@
 /* Whether a finding is about what definitions files, not entries, left over. */
 bool lq_is_unwanted(const struct lq_finding *finding);
 
-/* The step that deletes an exchange, queue, binding or policy. */
-enum lq_step_kind lq_deletion_of(enum lq_resource resource);
+/* The step that deletes the object of a finding, which is no vhost. */
+struct lq_step lq_deletion_of(const struct lq_finding *finding,
+                              const char *vhost);
 
 /*
  * Finds what a diff with the same options calls left over, and sorts it by
- * whether definitions `files` or `entries` left it. LQ_OK or LQ_NOMEM.
+ * whether definitions `files` or `entries` left it. `files` also gets every
+ * retired queue, with its bindings. LQ_OK or LQ_NOMEM.
  */
 enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
                                 struct lq_arena *arena, struct lq_diff *files,
@@ -31,10 +33,11 @@ enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
  *  - an end of a binding that stays, such as another team's;
  *  - a dead-letter or alternate exchange of what stays;
  *  - the last binding of an auto-delete exchange that stays;
- *  - without `owns_vhost`, a binding from an exchange that the files lack;
+ *  - without `owns_vhost`, a binding that is `source_unplanned`;
+ *  - a retired queue that is in use, and the way back of its retries;
  *  - a stream, an exclusive queue, a system object, and what a shovel names.
  *
- * It does not ask whether a queue to delete is empty. LQ_OK or LQ_NOMEM.
+ * It does not ask whether another queue to delete is empty. LQ_OK or LQ_NOMEM.
  */
 enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
                                  const struct lq_diff *found,

@@ -65,12 +65,8 @@ static enum lq_status count_messages(struct lq_session *session,
     return lq_arena_status(session->diags->arena, status);
 }
 
-/*
- * Counts the queues that definitions may delete and, if a binding may go, those
- * whose messages may need it as dead letters.
- */
-static enum lq_status count_unwanted(struct lq_session *session,
-                                     const struct lq_prune_case *about)
+enum lq_status lq_prune_count(struct lq_session *session,
+                              const struct lq_prune_case *about)
 {
     const struct lq_topology *const whole = lq_whole(about->plan);
     struct lq_arena *const arena = session->diags->arena;
@@ -139,8 +135,9 @@ enum lq_status lq_prune_vhost_plan(struct lq_session *session,
     struct lq_map listed = {.arena = session->diags->arena};
     struct lq_array queues = {.item_size = sizeof(struct lq_live_queue *)};
     struct lq_prune_case first = *about;
-    enum lq_status status =
-        about->plan->entries ? count_unwanted(session, about) : LQ_OK;
+    enum lq_status status = about->plan->entries || about->retire
+                                ? lq_prune_count(session, about)
+                                : LQ_OK;
 
     if (status != LQ_OK) {
         return status;

@@ -16,6 +16,13 @@ enum lq_status lq_prune_vhost_plan(struct lq_session *session,
                                    struct lq_steps *out) LQ_CHECK;
 
 /*
+ * Counts the queues that are retired or that definitions may delete and, if a
+ * binding may go, those whose messages may need it as dead letters.
+ */
+enum lq_status lq_prune_count(struct lq_session *session,
+                              const struct lq_prune_case *about) LQ_CHECK;
+
+/*
  * Refuses steps that delete policies, or operator policies, of the vhost that
  * the session has read, if that would remove messages or may. Connects if need
  * be.

@@ -4,18 +4,11 @@
 #include "base/text.h"
 #include "compare/chosen.h"
 #include "compare/defined.h"
+#include "prune/retire.h"
 #include "prune/unwanted.h"
 #include "steps/deployed.h"
 
-/* The step that would delete the object of a finding, which is no vhost. */
-static struct lq_step deletion_of(const struct lq_finding *finding,
-                                  const char *vhost)
-{
-    return (struct lq_step){.kind = lq_deletion_of(finding->resource),
-                            .name = finding->name,
-                            .binding = finding->binding,
-                            .vhost = vhost};
-}
+#include <inttypes.h>
 
 /* Lists what differs in a vhost once all steps are taken. */
 static void list_differences(struct lq_steps_run *run,
@@ -41,7 +34,7 @@ static void list_differences(struct lq_steps_run *run,
         if (lq_finding_kind(at->code) < LILYQ_UNVERIFIED &&
             at->resource != LQ_VHOST && at->code != LQ_BINDING_UNDEFINED &&
             at->code != LQ_BINDING_OF_GONE_ENTRY) {
-            const struct lq_step step = deletion_of(at, vhost->name);
+            const struct lq_step step = lq_deletion_of(at, vhost->name);
 
             lq_changes_keep(&run->plan.changes, &step,
                             lq_format(arena, "leave %s%s%s",
@@ -51,8 +44,7 @@ static void list_differences(struct lq_steps_run *run,
     }
 }
 
-/* Passes on what diff would suggest, unless the run renames one of the queues.
- */
+/* Passes on what diff would suggest, unless the run renames or retires. */
 static void warn_of_renames(const struct lq_steps_run *run)
 {
     const struct lq_steps *const steps = &run->plan.steps;
@@ -60,7 +52,7 @@ static void warn_of_renames(const struct lq_steps_run *run)
 
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(diff, i);
-        bool warns = at->suggests_rename;
+        bool warns = at->suggests_rename && !run->prune->retire;
 
         for (size_t k = 0; warns && k < steps->items.count; ++k) {
             warns = !lq_step_renames(lq_step_at(steps, k)) ||
@@ -102,6 +94,60 @@ void lq_run_list_left(struct lq_steps_run *run)
     }
 }
 
+/* Adds the commands that export and discard the messages of a queue. */
+static void advise_on_messages(const struct lq_live *live,
+                               const struct lq_live_queue *queue,
+                               struct lq_array *commands)
+{
+    enum { QUEUE_AT = 2, AGREEMENT_AT = 7 };
+    struct lq_arena *const arena = live->arena;
+    const char *const words[] = {"--output-file",
+                                 "retired.jsonl",
+                                 "--dlq",
+                                 queue->name,
+                                 "--vhost",
+                                 live->vhost,
+                                 NULL,
+                                 "--expect",
+                                 lq_format(arena, "%" PRIu64, queue->messages),
+                                 NULL};
+    const char *const *const kept = lq_clone(arena, words, sizeof(words));
+
+    if (kept && queue->messages > 0) {
+        lq_array_add(commands,
+                     &(struct lilyq_command){"to export the messages",
+                                             "dlq export", kept, NULL},
+                     arena);
+        lq_array_add(commands,
+                     &(struct lilyq_command){"to discard them", "dlq discard",
+                                             kept + QUEUE_AT,
+                                             kept + AGREEMENT_AT},
+                     arena);
+    }
+}
+
+size_t lq_run_list_retiring(const struct lq_steps_run *run,
+                            struct lq_array *commands)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < run->parts.count; ++i) {
+        const struct lq_prune_case *const about = &lq_part_at(run, i)->about;
+
+        /* the part has read its vhost again after its deletions */
+        for (size_t k = 0; about->plan && k < about->live->queues.count; ++k) {
+            const struct lq_live_queue *const queue =
+                lq_live_queue_at(about->live, k);
+
+            if (lq_is_retired(about, queue->name)) {
+                ++count;
+                advise_on_messages(about->live, queue, commands);
+            }
+        }
+    }
+    return count;
+}
+
 size_t lq_run_count_drift(const struct lq_steps_run *run)
 {
     const struct lq_diff *const diff = &run->drift->diff;
@@ -117,7 +163,7 @@ size_t lq_run_count_drift(const struct lq_steps_run *run)
         const struct lq_finding *const at = lq_diff_at(diff, i);
 
         if (lq_finding_kind(at->code) == LILYQ_UNEXPECTED) {
-            const struct lq_step step = deletion_of(at, at->vhost);
+            const struct lq_step step = lq_deletion_of(at, at->vhost);
 
             (void)lq_map_keep(&found, lq_step_id(&step, arena), at);
         }

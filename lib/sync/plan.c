@@ -446,7 +446,7 @@ static bool may_prune(const struct lq_steps_run *run)
 {
     const struct lq_steps *const steps = &run->plan.steps;
     bool may = run->drift->diff.counts[LILYQ_UNEXPECTED] > 0 ||
-               run->plan.against || run->prune->only;
+               run->plan.against || run->prune->only || run->prune->retire;
 
     for (size_t i = 0; i < steps->items.count; ++i) {
         may |= lq_step_at(steps, i)->change ||

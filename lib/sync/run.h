@@ -122,6 +122,13 @@ void lq_list_applied(const struct lq_steps_run *run, struct lq_steps *out);
  */
 void lq_run_list_left(struct lq_steps_run *run);
 
+/*
+ * left.c: counts the retired queues that stay, and adds the struct
+ * lilyq_command that export and discard their messages.
+ */
+size_t lq_run_list_retiring(const struct lq_steps_run *run,
+                            struct lq_array *commands);
+
 /* left.c: counts the findings of `drift`, and the other objects that stayed. */
 size_t lq_run_count_drift(const struct lq_steps_run *run);
 

@@ -169,8 +169,12 @@ static enum lq_status take_deletions(struct lq_steps_run *run,
         return status;
     }
     status = execute(run, part, &execution);
-    return lq_prune_finish(session, &part->steps, execution.done, status,
-                           &run->plan);
+    status = lq_prune_finish(session, &part->steps, execution.done, status,
+                             &run->plan);
+    /* a retired queue has been filling until now */
+    return status == LQ_OK && part->about.retire
+               ? lq_prune_count(session, &part->about)
+               : status;
 }
 
 /* Takes the parts that migrate, or else those that delete. */

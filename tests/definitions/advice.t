@@ -68,14 +68,14 @@ ready() {
 }
 
 deploy .
-api POST "bindings/$vhost/e/in/q/b" '{"routing_key": "stray"}'
+api POST "bindings/$vhost/e/in/q/a" '{"routing_key": "stray"}'
 compare base.json
 is "$(commands)" 'prune --expect 0 --max-steps 1 base.json
 sync --yes --max-deletions 1 base.json' 'a stray binding gets two bounded commands'
-write '.bindings = []'
-err=${err//base.json/d.json} paste_commands
+api POST "bindings/$vhost/e/in/q/a" '{"routing_key": "later"}'
+paste_commands
 is "$(grep -o 'nothing was changed' <<<"$failures" | wc -l) $(contents | jq '.bindings | length')" \
-    '2 2' 'and neither deletes more, later'
+    '2 3' 'and neither deletes more, later'
 
 write '.exchanges[0].type = "topic" | .queues[0].arguments["x-max-length"] = 9 |
     .queues += [{name: "c"}] | .bindings += [{source: "in", destination: "c"}]'
@@ -83,7 +83,7 @@ apply d.json "${managed[@]}"
 is "$status $(commands)" '4 migrate --publishers-stopped d.json' \
     'after a conflict, apply advises a command that deletes nothing'
 compare d.json
-is "$(commands)" 'sync --publishers-stopped --yes --max-deletions 1 d.json' \
+is "$(commands)" 'sync --publishers-stopped --yes --max-deletions 2 d.json' \
     'one command replaces an exchange and a queue, declares and unbinds'
 hasnt "$out" "'lilyq " 'and no finding names another'
 follow d.json
@@ -112,8 +112,7 @@ has "$out" '--rename a=a=2' "a queue that may be another team's is mentioned"
 hasnt "$(commands)" --rename 'but not taken'
 apply d.json "${managed[@]}"
 compare --owns-vhost d.json
-has "$out" '--rename a=a=2' 'so is a queue whose successor exists, as that may be a second subscriber'
-hasnt "$(commands)" --rename 'which would get its messages twice'
+hasnt "$out$err" --rename 'a queue that exists may be a second subscriber, which would get the messages twice'
 write "$renamed"' | .bindings += [{source: "in", destination: "c", routing_key: "a"}] |
     .queues += [{name: "c"}]'
 run "$lilyq" diff --against base.json d.json

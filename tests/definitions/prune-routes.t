@@ -96,7 +96,7 @@ deploy .
 api POST "definitions/$vhost" '{"bindings": [
     {"source": "in", "destination": "dlq", "destination_type": "queue", "arguments": {}}]}'
 before=$(bound)
-prune base.json --expect 0
+prune base.json --expect 0 --owns-vhost
 if [[ $(bound) == "$before" ]]; then
     like "$status $err" "^5 .*unbind queue 'dlq' from exchange 'in' .* has had no effect.*0 of 1 step" \
         'an unbind that removes nothing is found'

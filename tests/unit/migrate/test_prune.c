@@ -280,7 +280,7 @@ static void says_which_messages_are_in_the_way(void **state)
         const char *line;
     } cases[] = {
         {"gone", "queue 'gone' has 2 messages: let its consumers empty the "
-                 "queue, or move "
+                 "queue, unbind it with '--retire QUEUE', or move "
                  "them to its successor with 'lilyq sync --rename OLD=NEW'"},
         {"gone.retry.v2.1000ms",
          "queue 'gone.retry.v2.1000ms' has 2 messages: they expire into the "

@@ -1,0 +1,19 @@
+/*
+ * What a running worker declares for itself, and what goes away without it.
+ * export leaves that out, so diff and prune do not call it left over.
+ */
+#ifndef LQ_COMPARE_WORKER_H
+#define LQ_COMPARE_WORKER_H
+
+#include "live/live.h"
+
+/*
+ * Whether a queue belongs to a connection or, as those of Celery and
+ * MassTransit do, deletes itself in both ways, or in one with a random name.
+ */
+bool lq_is_worker_queue(const struct lq_live *live, const char *name);
+
+/* Whether an exchange is auto-delete, and is bound to such queues alone. */
+bool lq_is_worker_exchange(const struct lq_live *live, const char *name);
+
+#endif
