@@ -262,7 +262,7 @@ enum lilyq_status lilyq_sync(struct lilyq *run,
 
     job.diff = &diff;
     job.survey.records.update = true;
-    apply.wanted = &job.wanted;
+    apply.wanted = &job.early;
     apply.survey = &job.survey;
     apply.migrated = &job.migrated;
     status = run_steps(run, "sync", &job, out);

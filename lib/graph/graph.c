@@ -80,7 +80,7 @@ static enum lq_status add_nodes(struct lq_queue_graph *graph,
     return lq_arena_status(graph->arena, LQ_OK);
 }
 
-/* Lists the keys that the messages in a queue can have. */
+/* Appends the keys that the messages in a queue can have. */
 static void collect_keys(const struct lq_queue_graph *graph,
                          const struct lq_queue_node *node,
                          struct lq_array *keys)
@@ -109,6 +109,15 @@ static void collect_keys(const struct lq_queue_graph *graph,
     if (keys->count == 0) {
         lq_array_add(keys, &LQ_EXACT_KEY(node->queue->name), graph->arena);
     }
+}
+
+struct lq_array lq_queue_keys(const struct lq_queue_graph *graph,
+                              const struct lq_queue_node *node)
+{
+    struct lq_array keys = {.item_size = sizeof(struct lq_routing_key)};
+
+    collect_keys(graph, node, &keys);
+    return keys;
 }
 
 static int compare_keys(const void *left, const void *right)

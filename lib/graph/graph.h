@@ -64,6 +64,10 @@ enum lq_status lq_queue_graph_build(const struct lq_live *live,
 struct lq_queue_node *lq_graph_node(const struct lq_queue_graph *graph,
                                     const char *queue);
 
+/* The keys that its routes bring to a queue, as struct lq_routing_key. */
+struct lq_array lq_queue_keys(const struct lq_queue_graph *graph,
+                              const struct lq_queue_node *node);
+
 bool lq_queue_is(const struct lq_queue_node *node, const char *type);
 
 /* Short for the text and the number of lq_setting_of(). */

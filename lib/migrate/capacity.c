@@ -1,6 +1,7 @@
 #include "migrate/capacity.h"
 
 #include "base/text.h"
+#include "migrate/routes.h"
 #include "policy/risk.h"
 #include "policy/transition.h"
 #include "steps/temporary.h"
@@ -46,9 +47,8 @@ struct demand {
     bool blocks;     /* a source cannot be deleted until the inflow is taken */
 };
 
-/* Finds or adds a queue's backlog. NULL: missing, or out of memory. */
-static struct lq_backlog *backlog_of(struct lq_flows *flows, const char *name,
-                                     bool is_own)
+struct lq_backlog *lq_flows_backlog(struct lq_flows *flows, const char *name,
+                                    bool is_own)
 {
     struct lq_live_queue *const queue = lq_live_queue(flows->input->live, name);
     struct lq_backlog *backlog = lq_map_get(&flows->backlog_index, name);
@@ -123,6 +123,7 @@ void lq_backlog_update(struct lq_backlog *backlog,
 {
     struct lq_live_queue *const queue = backlog->queue;
 
+    backlog->keys = found->keys;
     backlog->expiring = found->expiring;
     backlog->grows |= found->empty_tables > 0;
     /* held messages cannot be read, and count as average ones */
@@ -142,7 +143,8 @@ static void add_replaced(struct lq_flows *flows, struct lq_replaced *item)
     }
     for (size_t i = 0; i < LQ_HOLDER_COUNT; ++i) {
         const struct lq_queue *const queue = item->planned[i];
-        struct lq_backlog *const backlog = backlog_of(flows, queue->name, true);
+        struct lq_backlog *const backlog =
+            lq_flows_backlog(flows, queue->name, true);
 
         if (backlog) {
             backlog->is_deleted = i == LQ_TEMPORARY || item->why;
@@ -203,9 +205,9 @@ static void add_sources(struct lq_flows *flows, struct dlx_target *target,
         struct lq_backlog *const backlog =
             at->from == last || at->from == node
                 ? NULL
-                : backlog_of(flows, at->from->queue->name,
-                             is_bucket_of(at->from->queue->name,
-                                          target->planned->group));
+                : lq_flows_backlog(flows, at->from->queue->name,
+                                   is_bucket_of(at->from->queue->name,
+                                                target->planned->group));
 
         last = at->from;
         if (backlog && !has_source(target, known, backlog)) {
@@ -222,7 +224,7 @@ static void add_target(struct lq_flows *flows, const struct lq_queue *planned,
                        const struct lq_replaced *item)
 {
     struct dlx_target *const target =
-        backlog_of(flows, planned->name, true) || item
+        lq_flows_backlog(flows, planned->name, true) || item
             ? lq_array_push(&flows->targets, flows->arena)
             : NULL;
 
@@ -274,6 +276,7 @@ enum lq_status lq_flows_find(const struct lq_migration_input *input,
             add_target(out, queue, item);
         }
     }
+    lq_routes_add_backlogs(out);
     return lq_arena_status(arena, LQ_OK);
 }
 
@@ -554,86 +557,21 @@ static void check_shorter_ttl(const struct lq_flows *flows,
     }
 }
 
-/* Whether a queue's dead letters may reach a queue of `live`. */
-static bool has_way_out(const struct lq_queue_facts *facts,
-                        const struct lq_live *live,
-                        const struct lq_policies *policies,
-                        struct lq_arena *arena)
+/* A delay queue that loses its TTL would keep the messages that it holds. */
+static void check_delay(const struct lq_flows *flows,
+                        const struct demand *demand, struct lq_diags *diags)
 {
-    const char *const exchange =
-        lq_setting_of(facts, "x-dead-letter-exchange").text;
-    const char *const key =
-        lq_setting_of(facts, "x-dead-letter-routing-key").text;
-    struct lq_router *const router =
-        exchange ? lq_router_new(live, policies, arena) : NULL;
-
-    return router && lq_router_route(router, exchange,
-                                     key ? LQ_EXACT_KEY(key) : LQ_ANY_KEY)
-                             .routed != LQ_MATCH_NO;
-}
-
-/* Whether a queue's dead letters reach a queue now, and none afterwards. */
-static bool loses_way_out(const struct lq_flows *flows,
-                          const struct lq_queue_facts *before,
-                          const struct lq_queue_facts *after)
-{
-    const struct lq_migration *const migration = flows->migration;
-    struct lq_arena scratch;
-    struct lq_live deployed;
-    bool loses = false;
-
-    lq_arena_init(&scratch);
-    if (has_way_out(before, flows->input->live, &migration->present,
-                    &scratch) &&
-        lq_live_as_planned(flows->input->plan, flows->input->live, &scratch,
-                           &deployed) == LQ_OK) {
-        loses = !has_way_out(after, &deployed, &migration->future, &scratch);
-    }
-    lq_arena_note(flows->arena, lq_arena_status(&scratch, LQ_OK));
-    lq_arena_free(&scratch);
-    return loses;
-}
-
-/*
- * A message that expires is deleted unless it has a way out. A policy that
- * leads nowhere is refused for any message, as by apply. A delay queue that
- * loses its TTL would keep the messages that it holds.
- */
-static void check_way_out(const struct lq_flows *flows,
-                          const struct demand *demand,
-                          const struct lq_backlog *own, struct lq_diags *diags)
-{
-    const struct lq_queue *const queue = demand->target->planned;
-    const struct lq_queue_facts before =
-        lq_facts_of_live(own->queue, &flows->migration->present);
-    const struct lq_queue_facts after =
-        lq_facts_of_planned(queue, &flows->migration->future);
-    const uint64_t ttl = demand->after.ttl_millis;
-    const bool delays = lq_graph_node(&flows->graph, demand->name)->purpose ==
-                        LQ_PURPOSE_WAITING;
-    const char *const messages =
-        lq_counted(flows->arena, demand->backlog.messages, "message");
-
-    if ((own->expiring > 0 ||
-         ttl <= flows->run_millis + demand->backlog.messages ||
-         (ttl != LQ_UNLIMITED && delays) ||
-         lq_setting_of(&after, "x-dead-letter-exchange").policy) &&
-        loses_way_out(flows, &before, &after)) {
+    if (lq_graph_node(&flows->graph, demand->name)->purpose ==
+            LQ_PURPOSE_WAITING &&
+        demand->after.ttl_millis == LQ_UNLIMITED &&
+        demand->before.ttl_millis != LQ_UNLIMITED) {
         (void)lq_error(
-            diags, queue->place,
-            "queue '%s' holds %s, and would lose its dead-letter %s, so those "
-            "that expire would be deleted: give the new queue one, or wait "
+            diags, demand->target->planned->place,
+            "queue '%s' holds %s, which would never leave without "
+            "its TTL: keep the TTL, or stop its publishers and wait "
             "until the queue is empty",
-            demand->name, messages,
-            lq_setting_of(&after, "x-dead-letter-exchange").text ? "route"
-                                                                 : "exchange");
-    } else if (delays && ttl == LQ_UNLIMITED &&
-               demand->before.ttl_millis != LQ_UNLIMITED) {
-        (void)lq_error(diags, queue->place,
-                       "queue '%s' holds %s, which would never leave without "
-                       "its TTL: keep the TTL, or stop its publishers and wait "
-                       "until the queue is empty",
-                       demand->name, messages);
+            demand->name,
+            lq_counted(flows->arena, demand->backlog.messages, "message"));
     }
 }
 
@@ -720,8 +658,7 @@ static void add_backlog(struct demand *demand, const struct lq_backlog *backlog)
     }
 }
 
-/* Sums up what a target must take, and checks that it has room and a way out.
- */
+/* Sums up what a target must take, and checks that it has room. */
 static struct demand check_room(const struct lq_flows *flows,
                                 const struct dlx_target *target,
                                 struct lq_diags *diags)
@@ -759,7 +696,7 @@ static struct demand check_room(const struct lq_flows *flows,
     check_limits(flows, &demand, diags);
     if (own && item && lq_old_queue(item) && demand.backlog.messages > 0) {
         check_unread(&demand, own, diags);
-        check_way_out(flows, &demand, own, diags);
+        check_delay(flows, &demand, diags);
     }
     return demand;
 }
@@ -801,6 +738,7 @@ void lq_capacity_check(const struct lq_flows *flows, struct lq_diags *diags)
     for (size_t i = 0; i < flows->targets.count; ++i) {
         check_target(flows, &targets[i], diags);
     }
+    lq_routes_check(flows, NULL, diags);
 }
 
 /* Notes whether the old queue could take a backlog back. */
@@ -821,6 +759,7 @@ enum lq_status lq_capacity_measured(struct lq_flows *flows, const char *queue,
                                     struct lq_session *session)
 {
     const struct dlx_target *target = flows->targets.items;
+    struct lq_backlog *const own = lq_map_get(&flows->backlog_index, queue);
     const size_t errors = session->diags->error_count;
 
     if (moved->messages == 0) {
@@ -829,9 +768,12 @@ enum lq_status lq_capacity_measured(struct lq_flows *flows, const char *queue,
     while (!lq_str_equal(target->planned->name, queue)) {
         ++target;
     }
-    lq_backlog_update(lq_map_get(&flows->backlog_index, queue), moved);
+    lq_backlog_update(own, moved);
     mark_growth(flows, queue);
     (void)check_room(flows, target, session->diags);
+    if (!flows->input->consent.given) {
+        lq_routes_check(flows, own, session->diags);
+    }
     return session->diags->error_count > errors ? LQ_REFUSED : LQ_OK;
 }
 

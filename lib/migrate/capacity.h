@@ -14,12 +14,14 @@ struct lq_backlog {
     bool has_amqp10;  /* messages with a sign of AMQP 1.0 */
     bool is_moved;    /* lilyq publishes its messages again */
     bool to_quorum;   /* they move to a quorum queue */
-    bool needs_size;  /* its messages may expire into a replaced queue */
+    bool needs_size;  /* they may expire into a replaced queue, or get another
+                         route */
     bool is_measured; /* as far as it can be; no earlier refusal stopped that */
     bool grows;    /* its messages count for more bytes once they are moved */
     uint64_t held; /* at-least-once dead letters among the messages */
     uint64_t expiring;       /* known to have a short expiration of their own */
     uint64_t property_bytes; /* 0: unknown */
+    struct lq_array keys;    /* as in struct lq_inspection; none: unread */
     /*
      * The new queue and the old queue count the headers of moved messages, and
      * drop the oldest above so many bytes; or LQ_UNLIMITED.
@@ -56,7 +58,14 @@ enum lq_status lq_flows_find(const struct lq_migration_input *input,
                              struct lq_arena *arena,
                              struct lq_flows *out) LQ_CHECK;
 
-/* Adds an error for each queue that would lack room, or expire its backlog. */
+/* Finds or adds a queue's backlog. NULL: missing, or out of memory. */
+struct lq_backlog *lq_flows_backlog(struct lq_flows *flows, const char *name,
+                                    bool is_own);
+
+/*
+ * Adds an error for each queue that would lack room, expire its backlog, or
+ * leave it without a dead-letter route.
+ */
 void lq_capacity_check(const struct lq_flows *flows, struct lq_diags *diags);
 
 /*

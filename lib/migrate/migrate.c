@@ -42,18 +42,13 @@ enum lq_status lq_migrate_compare_policies(struct lq_migrate_job *job,
                                            const struct lq_topology *plan,
                                            const struct lq_live *live)
 {
-    enum lq_status status = LQ_OK;
-
     job->policies = (struct lq_policy_job){.topology = job->vhost->entries,
                                            .updates = job->request->syncs,
                                            .diags = job->session->diags,
-                                           .client = job->session->client};
-    status = lq_drop_consent_read(job->request->expect_dropped,
-                                  job->session->diags, &job->policies.consent);
-    job->policies.consent.counted = job->request->dropped;
-    return status == LQ_OK ? lq_policy_job_compare(&job->policies, plan,
-                                                   job->request->policies, live)
-                           : status;
+                                           .client = job->session->client,
+                                           .consent = job->input.consent};
+    return lq_policy_job_compare(&job->policies, plan, job->request->policies,
+                                 live);
 }
 
 /*
@@ -310,16 +305,21 @@ enum lq_status lq_migrate_plan(struct lq_migrate_job *job)
     const size_t errors = job->session->diags->error_count;
     enum lq_status status = LQ_OK;
 
-    job->input = (struct lq_migration_input){.plan = job->vhost->plan,
-                                             .live = &job->session->live,
-                                             .no_lock = !job->holder,
-                                             .publishers_stopped =
-                                                 request->publishers_stopped};
+    job->input = (struct lq_migration_input){
+        .plan = job->vhost->plan,
+        .live = &job->session->live,
+        .no_lock = !job->holder,
+        .consent.counted = request->dropped,
+        .publishers_stopped = request->publishers_stopped};
     job->exchanges = (struct lq_exchange_changes){
         .session = job->session,
         .input = &job->input,
         .removes_extras = request->syncs && request->publishers_stopped};
-    status = read_limits(job);
+    status = lq_drop_consent_read(request->expect_dropped, job->session->diags,
+                                  &job->input.consent);
+    if (status == LQ_OK) {
+        status = read_limits(job);
+    }
     if (status == LQ_OK) {
         status = lq_exchanges_plan(&job->exchanges, job->steps);
     }

@@ -4,11 +4,12 @@
 #include "compare/answer.h"
 #include "compare/compare.h"
 #include "compare/defined.h"
-#include "graph/graph.h"
 #include "live/planned.h"
 #include "migrate/policies.h"
 #include "policy/during.h"
+#include "policy/transition.h"
 #include "steps/temporary.h"
+#include "transfer/inspect.h"
 
 #include <string.h>
 
@@ -33,7 +34,6 @@ struct planner {
     struct lq_arena *arena;
     struct lq_migration *out;
     const struct lq_topology *plan;  /* of `input` */
-    struct lq_queue_graph graph;     /* of what is live; zeroed until needed */
     struct queue_state *states;      /* parallel to the plan's queues */
     struct binding_state *bindings;  /* and to its bindings */
     struct lq_map queues;            /* the states, by name */
@@ -61,11 +61,24 @@ static bool is_delay_queue(const struct lq_queue_node *node)
     return returns && node->ttl >= 0 && !node->queue->consumed;
 }
 
+/* Whether only the present route delivers what a short delay holds. */
+static bool must_drain(const struct lq_graph_change *routes,
+                       const struct lq_queue_node *old, const char *new_name)
+{
+    const struct lq_queue_node *const new =
+        lq_graph_node(&routes->after, new_name);
+    const struct lq_array keys = lq_queue_keys(&routes->before, old);
+
+    return old->purpose == LQ_PURPOSE_WAITING && old->ttl >= 0 &&
+           old->ttl <= LQ_EXPIRY_HORIZON_MILLIS && !old->queue->consumed &&
+           new &&new->exchange &&lq_stranded_key(routes, old, new, &keys);
+}
+
 /*
  * The role of a queue that no other queue of its group explains. An unfinished
  * migration has changed the routes, so the choice that it made holds.
  */
-static enum lq_role live_role(struct planner *planner,
+static enum lq_role live_role(const struct planner *planner,
                               const struct lq_queue *queue)
 {
     const struct lq_live *const live = planner->input->live;
@@ -74,18 +87,14 @@ static enum lq_role live_role(struct planner *planner,
         live, lq_name_join(arena, queue->name, LQ_TEMPORARY_SUFFIX));
     const char *const old_name =
         lq_map_get(&planner->input->renames, queue->name);
-    const struct lq_queue_node *old = NULL;
+    const struct lq_graph_change *const routes = &planner->out->routes;
+    const struct lq_queue_node *const old =
+        lq_graph_node(&routes->before, old_name ? old_name : queue->name);
 
-    if (!planner->graph.live) {
-        lq_arena_note(arena,
-                      lq_queue_graph_build(live, arena, &planner->graph));
-    }
-    old = arena->failed ? NULL
-                        : lq_graph_node(&planner->graph,
-                                        old_name ? old_name : queue->name);
     if (temporary
             ? lq_live_argument(&temporary->arguments, "x-message-ttl") != NULL
-            : old && is_delay_queue(old)) {
+            : old && (is_delay_queue(old) ||
+                      must_drain(routes, old, queue->name))) {
         return LQ_ROLE_RETRY;
     }
     return old && old->purpose == LQ_PURPOSE_DLQ ? LQ_ROLE_DEAD_LETTER
@@ -568,18 +577,27 @@ static void replace_queues(const struct planner *planner)
     lq_insert_policy_deletions(out, start, planner->arena);
 }
 
-/* Prepares the migration's `present` and `future`. LQ_OK or LQ_NOMEM. */
-static enum lq_status find_policies(const struct planner *planner)
+/* Prepares the migration's `present`, `future` and `routes`. LQ_OK or LQ_NOMEM.
+ */
+static enum lq_status find_states(const struct planner *planner)
 {
     const struct lq_migration_input *const input = planner->input;
     struct lq_arena *const arena = planner->arena;
     struct lq_live *const future = lq_alloc(arena, sizeof(*future));
+    struct lq_live *const deployed = lq_alloc(arena, sizeof(*deployed));
 
-    if (!future) {
+    if (!future || !deployed ||
+        lq_live_as_planned(input->plan, input->live, arena, deployed) !=
+            LQ_OK) {
         return LQ_NOMEM;
     }
     *future = lq_live_without_migration_policies(
         input->policies ? input->policies->live : input->live, arena);
+    deployed->policies = future->policies;
+    if (lq_graph_change_build(input->live, deployed, arena,
+                              &planner->out->routes) != LQ_OK) {
+        return LQ_NOMEM;
+    }
     return lq_worse(
         lq_policies_init(&planner->out->present, input->live, arena),
         lq_policies_init(&planner->out->future, future, arena));
@@ -616,7 +634,7 @@ enum lq_status lq_migration_plan(const struct lq_migration_input *input,
     lq_array_init(&out->locks, sizeof(const char *));
     lq_array_init(&out->extras.findings, sizeof(struct lq_finding));
     lq_array_init(&planner.late.items, sizeof(struct lq_step));
-    if (find_policies(&planner) != LQ_OK ||
+    if (find_states(&planner) != LQ_OK ||
         lq_diff(plan, input->live, arena, &out->diff) != LQ_OK) {
         return LQ_NOMEM;
     }

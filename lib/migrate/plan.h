@@ -2,7 +2,9 @@
 #ifndef LQ_MIGRATE_PLAN_H
 #define LQ_MIGRATE_PLAN_H
 
+#include "apply/policies.h"
 #include "compare/finding.h"
+#include "graph/change.h"
 #include "migrate/replace.h"
 #include "policy/in_force.h"
 
@@ -18,6 +20,7 @@ struct lq_migration_input {
     bool no_lock;            /* no queues are declared as locks */
     bool publishers_stopped; /* those that send by name, says the user */
     struct lq_map renames;   /* the name of a live queue, by its planned name */
+    struct lq_drop_consent consent; /* for backlogs that lose their route */
     /* Steps that set policies which existing objects get; or NULL. */
     const struct lq_steps *late_policies;
     /* The set of the exchanges whose bindings those need; or NULL. */
@@ -48,6 +51,8 @@ struct lq_migration {
     struct lq_topology plan;
     struct lq_policies present; /* before the run */
     struct lq_policies future;  /* after it, without those of policy/during.h */
+    /* The routes likewise; a renamed queue has both names after the run. */
+    struct lq_graph_change routes;
     struct lq_steps steps;
     struct lq_array replaced;     /* struct lq_replaced * */
     struct lq_map replaced_index; /* the same, by name and old name */
@@ -76,9 +81,9 @@ struct lq_migration {
  *
  * The queues of the steps have the type that they will get. A queue that is a
  * group by itself has the role that the broker's routes give it. Only a queue
- * whose TTL returns messages to the queue that rejected them gets
- * LQ_ROLE_RETRY: it drains, and its temporary queue must have an x-message-ttl.
- * No other may.
+ * whose TTL returns messages to the queue that rejected them, or a delay queue
+ * whose messages would lose their route, gets LQ_ROLE_RETRY: it drains, and its
+ * temporary queue must have an x-message-ttl. No other may.
  */
 enum lq_status lq_migration_plan(const struct lq_migration_input *input,
                                  struct lq_arena *arena,

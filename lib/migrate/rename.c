@@ -2,8 +2,6 @@
 
 #include "base/text.h"
 #include "compare/unfinished.h"
-#include "graph/graph.h"
-#include "policy/transition.h"
 
 #include <string.h>
 
@@ -150,24 +148,12 @@ void lq_renames_find(const struct lq_array *pairs,
 }
 
 /* A queue that dead-letters to `queue` by name after the run, or NULL. */
-static const char *dead_letter_source(const struct lq_migration_input *input,
-                                      const struct lq_migration *migration,
-                                      const char *queue, struct lq_arena *arena)
+static const char *dead_letter_source(const struct lq_migration *migration,
+                                      const char *queue)
 {
-    struct lq_live deployed;
-    struct lq_queue_graph graph;
-
-    if (lq_live_as_planned(input->plan, input->live, arena, &deployed) !=
-        LQ_OK) {
-        return NULL;
-    }
-    deployed.policies = migration->future.live->policies;
-    if (lq_queue_graph_build(&deployed, arena, &graph) != LQ_OK ||
-        arena->failed) {
-        return NULL;
-    }
-    for (const struct lq_queue_edge *at = lq_graph_node(&graph, queue)->in; at;
-         at = at->next_in) {
+    for (const struct lq_queue_edge *at =
+             lq_graph_node(&migration->routes.after, queue)->in;
+         at; at = at->next_in) {
         const char *const source = at->from->queue->name;
         const struct lq_replaced *const item =
             lq_map_get(&migration->replaced_index, source);
@@ -187,8 +173,7 @@ void lq_rename_check(const struct lq_migration_input *input,
 {
     const struct lq_queue *const queue = item->planned[LQ_ORIGINAL];
     const char *const old_name = lq_old_queue(item)->name;
-    const char *const source =
-        dead_letter_source(input, migration, old_name, diags->arena);
+    const char *const source = dead_letter_source(migration, old_name);
     const struct lq_queue_facts old =
         lq_facts_of_live(lq_old_queue(item), &migration->future);
     const struct lq_queue_facts new =

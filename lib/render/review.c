@@ -54,9 +54,9 @@ static bool deletes_exchange(const struct lq_step *step)
     return step->kind == LQ_STEP_DELETE_EXCHANGE;
 }
 
-static bool ends_route(const struct lq_step *step)
+static bool moves_key(const struct lq_step *step)
 {
-    return step->kind == LQ_STEP_UNBIND && step->role != LQ_ROLE_RETRY;
+    return step->takes_key;
 }
 
 /* A new record takes nothing away, but for a topic permission. */
@@ -213,10 +213,10 @@ static const struct risk risks[] = {
     {"exchange-deleted", deletes_exchange,
      "a client that still publishes to a deleted exchange fails with 404",
      .noun = "exchange", .prunes = true},
-    {"unbound", ends_route,
-     "a message for a removed binding is dropped unless another binding takes "
-     "it; until the removal, a key that moves reaches both destinations",
-     .noun = "destination", .prunes = true},
+    {"key-moved", moves_key,
+     "a message is duplicated if it arrives in the moment in which a key that "
+     "moves leads to both destinations",
+     .noun = "destination"},
     {"access", changes_access,
      "a client that depends on a former password or permission is refused, "
      "and the connections of a deleted user are closed",
@@ -248,6 +248,10 @@ struct lq_array lq_plan_risks(const struct lq_change_plan *plan,
 {
     struct lq_array found = {.item_size = sizeof(struct lq_risk)};
 
+    for (size_t i = 0; i < plan->risks.count; ++i) {
+        lq_array_add(&found, (const struct lq_risk *)plan->risks.items + i,
+                     arena);
+    }
     for (const struct risk *risk = risks; risk < risks + LQ_COUNT_OF(risks);
          ++risk) {
         struct lq_buffer names = {.arena = arena}; /* all but the last */

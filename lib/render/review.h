@@ -5,14 +5,6 @@
 
 #include "steps/plan.h"
 
-/* A risk of a plan, with the objects that have it. */
-struct lq_risk {
-    const char *code; /* for programs to rely on */
-    const char *text;
-    const char *brief; /* for a summary, which has named them; NULL: omit it */
-    bool announced;    /* by a run that nobody has reviewed, too */
-};
-
 /* The risks of a plan, as struct lq_risk. */
 struct lq_array lq_plan_risks(const struct lq_change_plan *plan,
                               struct lq_arena *arena);

@@ -30,6 +30,14 @@ static inline uint64_t lq_disk_room(const struct lq_node_disk *node)
     return node->known ? node->free - lq_min(node->free, node->limit) : 0;
 }
 
+/* A risk of a plan, with the objects that have it. */
+struct lq_risk {
+    const char *code; /* for programs to rely on */
+    const char *text;
+    const char *brief; /* for a summary, which has named them; NULL: omit it */
+    bool announced;    /* by a run that nobody has reviewed, too */
+};
+
 /* It lives in the arena of the run. */
 struct lq_change_plan {
     const char *command; /* "migrate", "prune" or "sync" */
@@ -44,6 +52,8 @@ struct lq_change_plan {
     struct lq_changes changes;
     struct lq_steps steps;    /* that make the changes */
     struct lq_array warnings; /* const char *, printable */
+    struct lq_array
+        risks; /* struct lq_risk: of its routes, which no step shows */
     struct lq_disk_needs disk;
     const char *disk_text; /* the same in a sentence, or NULL */
     const char *deletions; /* LILYQ_INFO_DELETIONS */

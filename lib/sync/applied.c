@@ -89,7 +89,7 @@ static void list_topology(const struct write_list *list,
 
 void lq_list_applied(const struct lq_steps_run *run, struct lq_steps *out)
 {
-    const struct lq_vhost *vhost = &run->wanted.first;
+    const struct lq_vhost *vhost = &run->early.first;
     const struct write_list all = {.arena = run->diags->arena, .steps = out};
 
     list_records(&all, &run->survey.records, LQ_RECORDS_EARLY);

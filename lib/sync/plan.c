@@ -3,6 +3,7 @@
 #include "sync/run.h"
 
 #include "base/text.h"
+#include "live/planned.h"
 #include "live/status.h"
 #include "prune/choose.h"
 #include "prune/deletions.h"
@@ -168,6 +169,24 @@ static bool is_tidy(struct lq_prune_case about, struct lq_arena *arena)
            steps.items.count + unheard.items.count == 0;
 }
 
+/* Gives a part the held bindings of its vhost that no rename has brought. */
+static enum lq_status take_held_bindings(const struct lq_steps_run *run,
+                                         struct lq_run_part *part)
+{
+    struct lq_live *const live = &part->session.live;
+    struct lq_binding_index bound = {live, {.arena = live->arena}};
+
+    for (size_t i = 0; i < run->held.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&run->held, i);
+
+        if (lq_str_equal_or_null(step->vhost, part->vhost.name) &&
+            lq_binding_index_has(&bound, step->binding) != LQ_LIVE_YES) {
+            lq_steps_add(&part->binds, step, live->arena);
+        }
+    }
+    return lq_live_take_steps(live, &part->binds);
+}
+
 static enum lq_status plan_deletions(struct lq_steps_run *run,
                                      struct lq_run_part *part,
                                      const struct lq_steps *earlier)
@@ -185,6 +204,9 @@ static enum lq_status plan_deletions(struct lq_steps_run *run,
     }
     if (status == LQ_OK && earlier->items.count > 0) {
         status = lq_live_take_steps(&session->live, earlier);
+    }
+    if (status == LQ_OK && run->held.items.count > 0) {
+        status = take_held_bindings(run, part);
     }
     if (status == LQ_OK && run->wanted.records) {
         if (is_tidy(*about, run->diags->arena)) {
@@ -222,7 +244,7 @@ enum lq_status lq_plan_part(struct lq_steps_run *run, struct lq_run_part *part,
     enum lq_status status = LQ_OK;
 
     lq_array_init(&part->steps.items, sizeof(struct lq_step));
-    part->kept = part->last_policies = part->steps;
+    part->kept = part->binds = part->last_policies = part->steps;
     if (!part->vhost.all) {
         status = lq_prune_records_plan(&run->survey, run->plan.against,
                                        &part->about, earlier, &part->steps);
@@ -260,6 +282,7 @@ static enum lq_status add_steps(struct lq_steps_run *run,
 {
     enum lq_status status = lq_plan_part(run, part, &run->plan.steps);
 
+    lq_steps_add_all(&run->plan.steps, &part->binds, run->diags->arena);
     lq_steps_add_all(&run->plan.steps, &part->steps, run->diags->arena);
     if (status == LQ_REFUSED && run->plan.source &&
         !lq_session_is_cancelled(&part->session)) {
@@ -338,7 +361,7 @@ static enum lq_status plan_migrations(struct lq_steps_run *run)
             (void)lq_map_keep(&in_conflict, at->vhost ? at->vhost : "", at);
         }
     }
-    for (const struct lq_vhost *at = &run->wanted.first; at && status == LQ_OK;
+    for (const struct lq_vhost *at = &run->early.first; at && status == LQ_OK;
          at = at->next) {
         if (lq_map_get(&in_conflict, at->name ? at->name : "") ||
             has_rename(run, at)) {
@@ -473,6 +496,16 @@ static void describe(struct lq_steps_run *run, size_t first_diag)
     lq_changes_note_records(&plan->changes, &run->survey.live);
     lq_changes_find(&plan->changes, &writes);
     lq_run_list_left(run);
+    lq_array_init(&plan->risks, sizeof(struct lq_risk));
+    for (const struct lq_vhost *at = &run->wanted.first; run->apply && at;
+         at = at->next) {
+        lq_run_find_route_risks(run, at->name, lq_run_reading(run, at));
+    }
+    for (size_t i = 0; !run->apply && i < run->parts.count; ++i) {
+        const struct lq_run_part *const part = lq_part_at(run, i);
+
+        lq_run_find_route_risks(run, part->vhost.name, &part->session.live);
+    }
     lq_array_init(&plan->warnings, sizeof(const char *));
     for (size_t i = first_diag; i < run->diags->items.count; ++i) {
         const struct lq_diag *const diag = lq_diags_at(run->diags, i);
@@ -523,11 +556,22 @@ static enum lq_status match_saved(const struct lq_steps_run *run)
  * in their vhosts: a shovel that apply starts needs its queues as planned.
  * Deletions come last, when the successors of what they delete are in service.
  */
+static enum lq_status plan_sync(struct lq_steps_run *run)
+{
+    enum lq_status status = read_and_compare(run);
+
+    status = status == LQ_OK ? plan_migrations(run) : status;
+    status = status == LQ_OK ? plan_apply(run) : status;
+    return status == LQ_OK && may_prune(run) ? plan_prune(run) : status;
+}
+
 enum lq_status lq_run_plan(struct lq_steps_run *run)
 {
-    const size_t first_diag = run->diags->items.count;
+    const struct lq_diags before = *run->diags;
     enum lq_status status = choose(run);
 
+    run->early = run->wanted;
+    lq_array_init(&run->held.items, sizeof(struct lq_step));
     lq_array_init(&run->parts, sizeof(struct lq_run_part *));
     run->found = &run->plan.changes;
     lq_map_init(&run->migrated, run->diags->arena);
@@ -544,19 +588,25 @@ enum lq_status lq_run_plan(struct lq_steps_run *run)
                                 run->hooks, true, run->diags);
     }
     if (status == LQ_OK && run->apply) {
-        status = read_and_compare(run);
-        status = status == LQ_OK ? plan_migrations(run) : status;
-        status = status == LQ_OK ? plan_apply(run) : status;
-    } else if (status == LQ_OK && run->migrate) {
-        status = add_migration(run, &run->wanted.first);
+        status = plan_sync(run);
+    } else if (status == LQ_OK) {
+        status = run->migrate ? add_migration(run, &run->wanted.first)
+                              : plan_prune(run);
     }
-    if (status == LQ_OK && run->prune && (!run->apply || may_prune(run))) {
-        status = plan_prune(run);
+    /* only the deletions show which keys move */
+    if (status == LQ_OK && run->apply && !run->refused &&
+        lq_run_hold_moved_keys(run)) {
+        lq_diags_rewind(run->diags, &before);
+        run->plan.steps.items.count = run->parts.count = 0;
+        run->apply->dropped = 0;
+        lq_map_init(&run->migrated, run->diags->arena);
+        status = lq_survey_again(&run->survey);
+        status = status == LQ_OK ? plan_sync(run) : status;
     }
     if (status != LQ_OK) {
         return status;
     }
-    describe(run, first_diag);
+    describe(run, before.items.count);
     if (run->refused) {
         return LQ_REFUSED;
     }

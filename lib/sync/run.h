@@ -27,7 +27,8 @@ struct lq_run_part {
     uint64_t dropped; /* messages that its policies, and earlier ones, drop */
     /* Of deletions. */
     struct lq_prune_case about;
-    struct lq_steps kept; /* as in `about` */
+    struct lq_steps kept;  /* as in `about` */
+    struct lq_steps binds; /* its share of the `held` steps, which come first */
 };
 
 struct lq_steps_run {
@@ -55,6 +56,10 @@ struct lq_steps_run {
     struct lq_changes *found; /* gets the objects that are read */
     struct lq_array parts;    /* struct lq_run_part *, migrations first */
     struct lq_map migrated;   /* as in struct lq_apply_request */
+    /* Of a sync: the bindings that wait for the deletions, and the rest of
+     * `wanted`. */
+    struct lq_steps held;
+    struct lq_wanted early;
     struct lq_apply_run *applying;
     struct lq_apply_report applied;
     size_t apply_steps; /* how many of the plan's steps are of `applying` */
@@ -114,6 +119,20 @@ void lq_run_note_readings(const struct lq_steps_run *run);
 
 /* plan.c: compares the broker with the files, into `drift`. */
 enum lq_status lq_run_compare(const struct lq_steps_run *run) LQ_CHECK;
+
+/*
+ * routes.c: finds the planned bindings whose key the steps unbind elsewhere,
+ * and moves them from `early` to `held`. True if there are some: plan again
+ * then.
+ */
+bool lq_run_hold_moved_keys(struct lq_steps_run *run);
+
+/*
+ * routes.c: adds a risk for each queue of a vhost whose later messages lose
+ * their way out, and for each key of a publisher that loses its route.
+ */
+void lq_run_find_route_risks(struct lq_steps_run *run, const char *vhost,
+                             const struct lq_live *before);
 
 /* applied.c: appends the writes that apply has left to do, as steps. */
 void lq_list_applied(const struct lq_steps_run *run, struct lq_steps *out);

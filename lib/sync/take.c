@@ -15,6 +15,11 @@ static bool has_written(const struct lq_steps_run *run)
     return run->plan.report.ending == LILYQ_STEPS_PARTLY;
 }
 
+static bool has_steps(const struct lq_run_part *part)
+{
+    return part->steps.items.count + part->binds.items.count > 0;
+}
+
 /*
  * Whether the checks of steps are too old to rely on. After other writes, they
  * always are. If only other planners have worked since, that matters for a
@@ -91,7 +96,6 @@ static enum lq_status execute(struct lq_steps_run *run,
     enum lq_status status = LQ_OK;
 
     execution->session = &part->session;
-    execution->steps = &part->steps;
     execution->wait_millis = run->options->wait_millis;
     status = lq_execute(execution);
     report->ending = LILYQ_STEPS_PARTLY; /* until the run ends well */
@@ -104,7 +108,7 @@ static enum lq_status execute(struct lq_steps_run *run,
 static enum lq_status take_migration(struct lq_steps_run *run,
                                      struct lq_run_part *part)
 {
-    struct lq_execution execution = {.done = 0};
+    struct lq_execution execution = {.steps = &part->steps};
     enum lq_status status = LQ_OK;
 
     if (is_outdated(run, &part->steps,
@@ -152,10 +156,10 @@ static enum lq_status take_deletions(struct lq_steps_run *run,
                                      struct lq_run_part *part)
 {
     struct lq_session *const session = &part->session;
-    struct lq_execution execution = {.done = 0};
+    struct lq_execution execution = {.steps = &part->steps};
     enum lq_status status = has_written(run) ? check_again(run, part) : LQ_OK;
 
-    if (status != LQ_OK || part->steps.items.count == 0) {
+    if (status != LQ_OK || !has_steps(part)) {
         return status;
     }
     if (!part->vhost.all) {
@@ -164,6 +168,10 @@ static enum lq_status take_deletions(struct lq_steps_run *run,
     status = session->control ? LQ_OK : lq_session_connect(session);
     if (status == LQ_OK) {
         status = lq_prune_lock(session, &part->steps, lq_run_holder(run));
+    }
+    if (status == LQ_OK && part->binds.items.count > 0) {
+        status =
+            execute(run, part, &(struct lq_execution){.steps = &part->binds});
     }
     if (status != LQ_OK) {
         return status;
@@ -185,8 +193,7 @@ static enum lq_status take_parts(struct lq_steps_run *run, bool migrations)
     for (size_t i = 0; i < run->parts.count && status == LQ_OK; ++i) {
         struct lq_run_part *const part = lq_part_at(run, i);
 
-        if ((part->migration != NULL) == migrations &&
-            part->steps.items.count > 0) {
+        if ((part->migration != NULL) == migrations && has_steps(part)) {
             lq_survey_enter(&run->survey, part->vhost.name);
             status = migrations ? take_migration(run, part)
                                 : take_deletions(run, part);

@@ -29,6 +29,25 @@ bool lq_is_amqp10(const struct lq_message *message)
                            &field));
 }
 
+static void note_key(struct lq_array *keys, struct lq_bytes key,
+                     struct lq_arena *arena)
+{
+    const char *const *const known = keys->items;
+    const char *text = NULL;
+
+    if (keys->count == LQ_MOST_KEYS) {
+        return;
+    }
+    for (size_t i = 0; i < keys->count; ++i) {
+        if (lq_bytes_are(key, known[i])) {
+            return;
+        }
+    }
+    text = lq_strndup(arena, (const char *)key.at, key.length);
+    keys->item_size = sizeof(text);
+    lq_array_add(keys, &text, arena);
+}
+
 void lq_inspect_message(const struct lq_session *session,
                         const struct lq_message *message,
                         struct lq_inspection *inspection)
@@ -38,6 +57,7 @@ void lq_inspect_message(const struct lq_session *session,
     struct lq_properties properties;
 
     ++inspection->messages;
+    note_key(&inspection->keys, message->routing_key, session->diags->arena);
     inspection->body_bytes += message->body.length;
     inspection->property_bytes += message->properties.length;
     if (message->body.length > inspection->largest_body) {

@@ -15,9 +15,13 @@
 /* An empty table of headers, which a message without one gets by a requeue. */
 #define LQ_EMPTY_TABLE_BYTES 4
 
+/* An inspection stops listing routing keys at this number. */
+#define LQ_MOST_KEYS 100
+
 /* A summary of messages. Zeroed at first. */
 struct lq_inspection {
     uint64_t messages;
+    struct lq_array keys; /* const char *: their routing keys, each once */
     uint64_t body_bytes;
     uint64_t property_bytes;
     uint64_t largest_body;
