@@ -263,6 +263,9 @@ def serve(connection, mode, context):
     try:
         if mode == "mute":
             time.sleep(60)
+        if mode == "hangs-up":
+            connection.recv(65536)
+            return
         if mode == "rude":
             connection.sendall(answer(b"400 Bad Request"))
         if context:

@@ -74,7 +74,7 @@ survey "$url" /
 isnt "$status" 0 'a TLS port that is asked in plain'
 has "$err" 'TLS port wants https://' 'a TLS port that is asked in plain: says so'
 : >server.out
-openssl s_server -accept 127.0.0.1:0 -cert certs/server.pem -key certs/server.key \
+openssl s_server -www -accept 127.0.0.1:0 -cert certs/server.pem -key certs/server.key \
     -tls1_1 -cipher DEFAULT@SECLEVEL=0 >>server.out 2>&1 </dev/null &
 at_exit "kill $! 2>/dev/null"
 wait_until 'the TLS server listens' grep -q 'ACCEPT [^:]*:[0-9]' server.out
@@ -84,6 +84,10 @@ url=https://someone:$password@localhost:$port
 refuses 'the TLS handshake failed: ' 'a server of TLS 1.1 only' -k
 
 # --- a peer that keeps silent ------------------------------------------------------------
+
+peer hangs-up
+survey -k "https://someone:$password@localhost:$port" /
+exits "$lost" 'a peer that hangs up in the handshake may be tried again'
 
 peer mute certs/server.pem certs/server.key
 url=https://someone:$password@localhost:$port

@@ -80,6 +80,9 @@ static enum lq_status load_own(struct lq_link *link, SSL_CTX *context)
 static bool expect_peer(const char *host, SSL *tls)
 {
     X509_VERIFY_PARAM *const param = SSL_get0_param(tls);
+    const char *const dot = strrchr(host, '.');
+    /* certificates and SNI have a name without its final dot */
+    const size_t length = strlen(host) - (dot && !dot[1]);
     unsigned char address[16];
 
     if (inet_pton(AF_INET, host, address) == 1) {
@@ -90,7 +93,7 @@ static bool expect_peer(const char *host, SSL *tls)
     }
     X509_VERIFY_PARAM_set_hostflags(param,
                                     X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
-    return X509_VERIFY_PARAM_set1_host(param, host, 0) == 1 &&
+    return X509_VERIFY_PARAM_set1_host(param, host, length) == 1 &&
            SSL_set_tlsext_host_name(tls, X509_VERIFY_PARAM_get0_host(param, 0));
 }
 

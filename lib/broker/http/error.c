@@ -133,6 +133,13 @@ static enum lq_status not_encrypted(const struct lq_management *management,
                                   "the peer does not speak TLS (a plain port "
                                   "wants http://)");
     }
+    /* only the words of libcurl and OpenSSL tell a hang-up from a refusal */
+    if (strstr(management->error, "unexpected eof") ||
+        strstr(management->error, "in connection to") ||
+        strstr(management->error, " failure: ")) {
+        return lq_management_fail(management, LQ_LOST,
+                                  "the peer hung up during the TLS handshake");
+    }
     return fail_in_own_words(management, LQ_REFUSED, code,
                              "the TLS handshake failed: ");
 }
