@@ -10,6 +10,8 @@
 #include "transfer/members.h"
 
 #define POLL_MILLIS 250
+/* For the waits of a replacement and its rollback, beyond the least time. */
+#define TOKEN_MARGIN_SECONDS 30
 
 /*
  * The queue that was declared last, so that nothing can have moved to it yet:
@@ -64,6 +66,24 @@ static enum lq_status renew_replacements(const struct lq_migrate_job *job)
                : lq_leader_renew(job->session, queues.items, queues.count);
 }
 
+/* Once an access token has expired, not even a rollback can log in. */
+static enum lq_status check_token(const struct lq_migrate_job *job)
+{
+    struct lq_session *const session = job->session;
+    const double left =
+        lq_token_expiry(session->connection.password, session->diags->arena) -
+        (double)lq_unix_millis() / 1000;
+    const double needed =
+        TOKEN_MARGIN_SECONDS + (double)lq_steps_least_millis(job->steps) / 1000;
+
+    return job->migration.replaced.count > 0 && left > 0 && left < needed
+               ? lq_session_refuse(session,
+                                   "the access token expires in %.0f s: give "
+                                   "one that lasts well over %.0f s",
+                                   left, needed)
+               : LQ_OK;
+}
+
 enum lq_status lq_migrate_prepare(struct lq_migrate_job *job,
                                   struct lq_execution *execution)
 {
@@ -71,7 +91,7 @@ enum lq_status lq_migrate_prepare(struct lq_migrate_job *job,
     const char *const *const locks = migration->locks.items;
     const char *const holder = job->holder;
     struct lq_session *const session = job->session;
-    enum lq_status status = LQ_OK;
+    enum lq_status status = check_token(job);
 
     execution->policies = job->policies.policies ? &job->policies : NULL;
     execution->check_backlog = lq_capacity_measured;

@@ -1,5 +1,6 @@
 #include "broker/http/management.h"
 
+#include "base/base64.h"
 #include "base/clock.h"
 #include "base/quantity.h"
 #include "base/text.h"
@@ -612,6 +613,28 @@ static bool is_token(const char *password)
     return password && strncmp(password, "eyJ", 3) == 0 &&
            strchr(password, '.') != strrchr(password, '.') &&
            !password[strspn(password, alphabet)];
+}
+
+double lq_token_expiry(const char *password, struct lq_arena *arena)
+{
+    const char *at = is_token(password) ? strchr(password, '.') + 1 : "";
+    const size_t length = strcspn(at, ".");
+    char *const text = lq_alloc(arena, length + 4);
+    struct lq_bytes claims;
+
+    /* from base64url to base64 with padding */
+    for (size_t i = 0; text && (i < length || i % 4 != 0); ++i) {
+        text[i] = (char)(i < length ? at[i] : '=');
+        if (text[i] == '-' || text[i] == '_') {
+            text[i] = text[i] == '-' ? '+' : '/';
+        }
+    }
+    return text && lq_base64_read(text, arena, &claims)
+               ? json_number_value(json_object_get(
+                     lq_json_try((const char *)claims.at, claims.length, 0,
+                                 arena),
+                     "exp"))
+               : 0;
 }
 
 enum lq_status lq_management_open(const struct lq_management_settings *settings,

@@ -114,6 +114,9 @@ void lq_management_set_vhost(struct lq_management *management,
 /* Who logs in; NULL: the user of the client certificate. */
 const char *lq_management_user(const struct lq_management *management);
 
+/* When a JSON Web Token expires, in seconds since 1970; 0 for all else. */
+double lq_token_expiry(const char *password, struct lq_arena *arena);
+
 /* Releases everything but what is in the arena. NULL is fine. */
 void lq_management_close(struct lq_management *management);
 
