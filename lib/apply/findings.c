@@ -220,7 +220,9 @@ static void take_all(struct lq_job *job, const struct lq_diff *diff)
         if (kind == LILYQ_UNEXPECTED || kind == LILYQ_SHADOWED ||
             kind == LILYQ_NOTE ||
             (job->options->is_migrated &&
-             lq_finding_mender(finding) == LILYQ_MENDS_MIGRATE)) {
+             /* the migration has counted the messages, and judges by them */
+             (finding->irreplaceable ||
+              lq_finding_mender(finding) == LILYQ_MENDS_MIGRATE))) {
             continue;
         }
         object = find(&taking, finding);

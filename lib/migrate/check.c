@@ -104,11 +104,8 @@ static void check_obstacles(const struct checker *checker,
     const struct lq_queue *const planned = item->planned[LQ_ORIGINAL];
     const struct lq_queue *const queue =
         item->renames ? item->planned[LQ_TEMPORARY] : planned;
-    const struct lq_array found =
-        item->renames
-            ? lq_rename_obstacles(checker->query, planned, queue->name,
-                                  may_have_switched(checker, item))
-            : lq_replace_obstacles(checker->query, planned);
+    const struct lq_array found = lq_rename_obstacles(
+        checker->query, planned, queue->name, may_have_switched(checker, item));
     const struct lq_obstacle *const items = found.items;
     const struct lq_finding about = lq_about_queue(queue);
 

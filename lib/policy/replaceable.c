@@ -74,11 +74,12 @@ static bool check_kind(struct replacement *it)
         refuse(it, LQ_OBSTACLE_EXCLUSIVE,
                "is exclusive, so only its owner can use it",
                "it is deleted when the owner disconnects");
-    } else if (it->live->auto_delete == LQ_LIVE_YES) {
-        refuse(
-            it, LQ_OBSTACLE_AUTO_DELETE,
-            "is auto-delete, so reading it deletes it",
-            "stop its publishers, let its consumers empty it, and stop them");
+    } else if (it->live->auto_delete == LQ_LIVE_YES &&
+               (!it->live->counted || it->live->messages > 0)) {
+        refuse(it, LQ_OBSTACLE_AUTO_DELETE,
+               "is auto-delete, so reading it deletes it",
+               "stop its publishers, let its consumers empty it, and stop "
+               "them; if it stays, migrate with '" LQ_PUBLISHERS_STOPPED "'");
     } else if (!is_movable_type(it->live->type)) {
         refuse(it, LQ_OBSTACLE_TYPE,
                lq_format(it->arena,
@@ -419,7 +420,10 @@ static void check_by_name(struct replacement *it, bool bound)
     const struct lq_live_queue *const source =
         dead_letter_source(it->query, it->live->name);
 
-    if (source) {
+    if (it->live->auto_delete == LQ_LIVE_YES) {
+        refuse(it, LQ_OBSTACLE_BY_NAME, "is auto-delete, so it must stay empty",
+               "stop its publishers, and add '" LQ_PUBLISHERS_STOPPED "'");
+    } else if (source) {
         refuse(
             it, LQ_OBSTACLE_BY_NAME,
             lq_format(it->arena,
@@ -580,10 +584,4 @@ struct lq_array lq_rename_obstacles(struct lq_replace_query *query,
         check_by_name(&it, bound);
     }
     return it.obstacles;
-}
-
-struct lq_array lq_replace_obstacles(struct lq_replace_query *query,
-                                     const struct lq_queue *planned)
-{
-    return lq_rename_obstacles(query, planned, planned->name, false);
 }

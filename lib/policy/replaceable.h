@@ -49,16 +49,10 @@ struct lq_replace_query {
 };
 
 /*
- * Returns what is in the way of replacing the live queue of that name by
- * `planned`, as struct lq_obstacle; nothing if there is no such queue. A lack
- * of memory is noted in the arena.
- */
-struct lq_array lq_replace_obstacles(struct lq_replace_query *query,
-                                     const struct lq_queue *planned);
-
-/*
- * The same for moving the live queue `old_name` to `planned`. With
- * `may_have_switched`, the bindings of `planned` may have been the old queue's.
+ * Returns what is in the way of replacing the live queue `old_name` by
+ * `planned`, as struct lq_obstacle; nothing if there is no such queue. If the
+ * names differ, `may_have_switched` says that the bindings of `planned` may
+ * have been the old queue's. A lack of memory is noted in the arena.
  */
 struct lq_array lq_rename_obstacles(struct lq_replace_query *query,
                                     const struct lq_queue *planned,

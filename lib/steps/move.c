@@ -494,10 +494,18 @@ enum lq_status lq_move_step(struct lq_execution *execution,
             step->partner &&
             lq_live_queue(&session->live, moves_back ? step->name : step->to)};
     const bool was_over_limit = move.target->excess > 0;
+    const struct lq_live_queue *const live =
+        lq_live_queue(&session->live, step->name);
     enum lq_status status = open_copy(&move);
 
     if (status == LQ_OK) {
         status = lq_queue_stats_read(session, step->name, &move.source_before);
+    }
+    if (move.source_before.ready > 0 && live &&
+        live->auto_delete == LQ_LIVE_YES) {
+        status = lq_session_refuse(
+            session, "queue '%s' is auto-delete, so reading it deletes it",
+            step->name);
     }
     if (status == LQ_OK &&
         (lq_stats_are_proven(&move.source_before) || doubts_zero(&move))) {

@@ -61,7 +61,8 @@ static struct lq_array obstacles(struct scene *scene)
     query.before = &policies;
     query.after = &policies;
     query.arena = arena;
-    return lq_replace_obstacles(&query, &scene->planned);
+    return lq_rename_obstacles(&query, &scene->planned, scene->planned.name,
+                               false);
 }
 
 /* Fails unless this alone is in the way. */
