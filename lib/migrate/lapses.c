@@ -1,7 +1,10 @@
 #include "migrate/lapses.h"
 
 #include "base/text.h"
+#include "broker/url.h"
+#include "migrate/migrate.h"
 #include "policy/own_policies.h"
+#include "steps/replaced.h"
 
 /* Keys such as ha-mode and queue-mode only say how messages are stored. */
 static bool lapses(const struct lq_queue_facts *before,
@@ -115,4 +118,68 @@ void lq_warn_of_lapses(const struct lq_queue_facts *before,
     warn_of_policy(before, after, before->in_force.operator_policy.policy, NULL,
                    diags);
     warn_of_type(before, after, diags);
+}
+
+static enum lq_status warn_of_prefetch(struct lq_session *session)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    json_t *channels = NULL;
+    bool is_shown = false;
+    const enum lq_status status =
+        lq_management_json(session->management,
+                           lq_format(arena, "vhosts/%s/channels",
+                                     lq_url_encode(arena, session->live.vhost)),
+                           LQ_JSON_IF_ANY, &channels);
+
+    for (size_t i = 0; i < json_array_size(channels); ++i) {
+        const json_t *const channel = json_array_get(channels, i);
+        const json_t *const prefetch =
+            json_integer_value(json_object_get(channel, "consumer_count"))
+                ? json_object_get(channel, "global_prefetch_count")
+                : NULL;
+
+        is_shown |= prefetch != NULL;
+        if (json_integer_value(prefetch)) {
+            lq_warning(session->diags, NULL,
+                       "channel '%s' consumes with a global prefetch, which "
+                       "quorum queues refuse: to use one, it must set the "
+                       "prefetch per consumer",
+                       lq_json_get_text(channel, "name", ""));
+        }
+    }
+    if (!is_shown) {
+        lq_warning(session->diags, NULL,
+                   "the broker does not show whether a consumer has a global "
+                   "prefetch, which quorum queues refuse");
+    }
+    return status;
+}
+
+enum lq_status lq_warn_of_quorum(const struct lq_migrate_job *job)
+{
+    struct lq_replaced *const *const items = job->migration.replaced.items;
+    const char *first = NULL;
+    bool is_spread = false;
+    bool has_consumers = false;
+
+    for (size_t i = 0; i < job->migration.replaced.count; ++i) {
+        const struct lq_live_queue *const old = lq_old_queue(items[i]);
+
+        if (old && lq_queue_is_quorum(items[i]->planned[LQ_ORIGINAL])) {
+            const char *const node =
+                lq_cluster_members(&job->cluster, old->name).home;
+
+            first = first ? first : node;
+            is_spread |= node && !lq_str_equal(node, first);
+            has_consumers |= old->consumers > 0 &&
+                             !lq_str_equal_or_null(old->type, "quorum");
+        }
+    }
+    if (is_spread) {
+        lq_warning(job->session->diags, NULL,
+                   "without a leader locator, the new quorum queues have their "
+                   "leaders on one node: spread them afterwards with "
+                   "'rabbitmq-queues rebalance quorum'");
+    }
+    return has_consumers ? warn_of_prefetch(job->session) : LQ_OK;
 }

@@ -5,6 +5,8 @@
 #include "base/diag.h"
 #include "policy/settings.h"
 
+struct lq_migrate_job;
+
 /*
  * Warns of what is in force on the old queue and not on the new one, where the
  * change of arguments does not show it: the keys of policies, priorities, the
@@ -15,5 +17,12 @@ void lq_warn_of_lapses(const struct lq_queue_facts *before,
                        const struct lq_queue_facts *after,
                        const struct lq_policies *policies,
                        struct lq_diags *diags);
+
+/*
+ * For new quorum queues, warns of consumers with a global
+ * prefetch, or that the broker does not show it; and of leaders that were on
+ * several nodes, since each new one starts on the node that declares it.
+ */
+enum lq_status lq_warn_of_quorum(const struct lq_migrate_job *job) LQ_CHECK;
 
 #endif

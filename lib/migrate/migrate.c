@@ -6,6 +6,7 @@
 #include "live/defaults.h"
 #include "live/status.h"
 #include "migrate/check.h"
+#include "migrate/lapses.h"
 #include "migrate/preflight.h"
 #include "steps/replicas.h"
 
@@ -213,6 +214,7 @@ static enum lq_status check(struct lq_migrate_job *job)
     }
     if (status == LQ_OK) {
         lq_migration_check(&job->input, &job->migration, diags);
+        status = lq_warn_of_quorum(job);
     }
     if (status == LQ_OK && diags->error_count == errors) {
         status =
