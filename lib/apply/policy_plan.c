@@ -132,7 +132,9 @@ enum lq_status lq_policy_job_plan(struct lq_policy_job *job,
         }
     }
     warn_left_copies(live, job->diags);
-    warn_outranked(plan, &transition, job->diags);
+    /* a policy that is set also concerns the queues that are not chosen */
+    warn_outranked(transition.write_count > 0 ? lq_whole(plan) : plan,
+                   &transition, job->diags);
     if (transition.write_count == 0) {
         return lq_arena_status(arena, LQ_OK);
     }

@@ -3,9 +3,12 @@
 #include "apply/policy_guard.h"
 #include "base/text.h"
 #include "live/planned.h"
+#include "policy/during.h"
+#include "policy/pcre.h"
 #include "prune/deletions.h"
 #include "prune/links.h"
 #include "prune/unwanted.h"
+#include "steps/deployed.h"
 #include "steps/replicas.h"
 #include "transfer/depth.h"
 
@@ -124,6 +127,52 @@ enum lq_status lq_prune_guard_policies(struct lq_session *session,
     return status == LQ_OK && guard.conflict ? LQ_REFUSED : status;
 }
 
+/* Whether a policy is, or may be, for any queue. */
+static bool matches_queue(const struct lq_live_policy *policy,
+                          const struct lq_live *live)
+{
+    struct lq_regex *const pattern =
+        lq_regex_compile(policy->pattern, live->arena);
+
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
+
+        if (lq_regex_match(pattern, queue->name) != LQ_MATCH_NO &&
+            lq_policy_applies(live, policy, lq_target_of_type(queue->type)) !=
+                LQ_MATCH_NO) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Deletes a policy of a migration after its last queue, if the user may. */
+static enum lq_status add_ended_policies(struct lq_session *session,
+                                         struct lq_steps *steps)
+{
+    const struct lq_live *const live = &session->live;
+    struct lq_live after = *live;
+    const char *lack = NULL;
+    enum lq_status status = lq_live_take_steps(&after, steps);
+
+    for (size_t i = 0; i < live->policies.count && status == LQ_OK; ++i) {
+        const struct lq_live_policy *const policy =
+            lq_live_policy_at(&live->policies, i);
+
+        if (lq_is_migration_policy(policy) && matches_queue(policy, live) &&
+            !matches_queue(policy, &after) &&
+            (status = lq_management_find_tag(session->management, "policymaker",
+                                             &lack)) == LQ_OK &&
+            !lack) {
+            lq_steps_add(steps,
+                         &(struct lq_step){.kind = LQ_STEP_DELETE_POLICY,
+                                           .name = policy->name},
+                         live->arena);
+        }
+    }
+    return status;
+}
+
 /* Plans once to know which queues matter, and once more with their figures. */
 enum lq_status lq_prune_vhost_plan(struct lq_session *session,
                                    const struct lq_prune_case *about,
@@ -162,8 +211,10 @@ enum lq_status lq_prune_vhost_plan(struct lq_session *session,
         status = lq_prune(about, session->diags, out);
     }
     status = status == LQ_OK ? lq_prune_guard_links(session, out) : status;
-    return status == LQ_OK ? lq_prune_guard_policies(session, out, false)
-                           : status;
+    if (status == LQ_OK) {
+        status = lq_prune_guard_policies(session, out, false);
+    }
+    return status == LQ_OK ? add_ended_policies(session, out) : status;
 }
 
 enum lq_status lq_prune_lock(struct lq_session *session,
