@@ -42,17 +42,43 @@ static uint64_t way_out(const struct lq_queue_graph *graph,
     return least;
 }
 
+static bool is_stranded(const struct lq_graph_change *change,
+                        const struct lq_queue_node *old,
+                        const struct lq_queue_node *new,
+                        struct lq_routing_key key)
+{
+    return way_out(&change->after, new, key) <
+           way_out(&change->before, old, key);
+}
+
 const char *lq_stranded_key(const struct lq_graph_change *change,
                             const struct lq_queue_node *old,
                             const struct lq_queue_node *new,
                             const struct lq_array *keys)
 {
     const struct lq_routing_key *const items = keys->items;
+    const struct lq_live *const live = change->before.live;
 
     for (size_t i = 0; i < keys->count; ++i) {
-        if (way_out(&change->after, new, items[i]) <
-            way_out(&change->before, old, items[i])) {
+        if (is_stranded(change, old, new, items[i])) {
             return new->key ? new->key : items[i].text;
+        }
+        if (!items[i].is_pattern ||
+            lq_str_equal_or_null(old->exchange, new->exchange)) {
+            continue;
+        }
+        /* both exchanges may route some of these keys, but not the same */
+        for (size_t k = 0; k < live->bindings.count; ++k) {
+            const struct lq_live_binding *const at =
+                lq_live_binding_at(live, k);
+            const struct lq_routing_key key =
+                lq_binding_keys(change->before.router, at);
+
+            if (lq_str_equal_or_null(at->source, old->exchange) &&
+                lq_topic_match(items[i].text, key) == LQ_MATCH_YES &&
+                is_stranded(change, old, new, key)) {
+                return key.text;
+            }
         }
     }
     return NULL;

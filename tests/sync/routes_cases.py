@@ -1,0 +1,182 @@
+"""Edits that change a route under a waiting message or a publisher. Prints TAP."""
+
+import json
+
+from migrate import DELETE, UNBIND, binding, bindings_of, definitions, policy, queue, run
+from migrate_counts import Before
+from plan_cases import writes_nothing
+from sync_cases import deploy, request
+
+import broker
+import relay
+import states
+from fixture import entry
+
+SYNC = ("sync", "--yes")
+
+
+def with_exchanges(document, **types):
+    document["exchanges"] += [{"name": name, "type": kind, "durable": True}
+                              for name, kind in types.items()]
+    return document
+
+
+def failures(exchange, *keys, name="jobs", **arguments):
+    """Return a file whose queue gets any 'jobs.*', and dead-letters `keys` to 'dead'."""
+    return with_exchanges(definitions(
+        queue(name, dead_letter_exchange=exchange, **arguments), queue("dead"),
+        bindings=[binding("shop", name, "jobs.*"),
+                  *(binding(exchange, "dead", key) for key in keys)]), **{exchange: "direct"})
+
+
+def risks(test, document, *arguments):
+    saved = run(test, document, "sync", "-n", "-o", "json", *arguments, status=3).stdout
+    return {risk["code"]: risk["text"] for risk in json.loads(saved)["risks"]}
+
+
+def reject_all(test, name, count):
+    test.vhost.reconnect()
+    for _ in range(count):
+        test.vhost.channel.basic_reject(test.vhost.channel.basic_get(name)[0].delivery_tag, False)
+
+
+def refuses_to_strand_a_key_and_takes_both_remedies(test, name):
+    rename = ("--rename", f"jobs={name}") if name != "jobs" else ()
+    deploy(test, failures("old", "jobs.a", "jobs.b"))
+    test.fill(range(4), key="jobs.b")
+    said = writes_nothing(test, failures("new", "jobs.a", name=name), *SYNC, *rename)
+    assert "key 'jobs.b'" in said and "'--expect 4'" in said, said
+    risks(test, failures("new", "jobs.a", name=name), "--expect", "4", *rename)
+    # No message has the key 'jobs.a', so that key needs no route.
+    run(test, failures("new", "jobs.b", name=name), "migrate", *rename)
+    reject_all(test, name, 4)
+    broker.wait_until(lambda: test.vhost.ready("dead") == 4, "the dead letters have arrived")
+
+
+def reads_a_key_that_no_binding_shows(test):
+    deploy(test, failures("old", "jobs", "jobs.a"))
+    test.fill(range(2), exchange="")
+    assert "key 'jobs'" in writes_nothing(test, failures("new", "jobs.a"), *SYNC)
+
+
+def rolls_back_for_a_backlog_that_comes_late(test):
+    deploy(test, failures("old", "jobs.b"))
+    after = failures("new", "jobs.a", max_length=99)
+    assert "key 'jobs.b'" in risks(test, after)["dead-letters-dropped"]
+    # The trial of the new arguments follows the plan.
+    with relay.Relay(broker.setting("PORT"), Before, request(DELETE, "lilyq.migrate.jobs"),
+                     [lambda: test.fill(range(3), key="jobs.b")]) as proxy:
+        result = run(test, after, "migrate", port=proxy.port, status=5)
+    assert "key 'jobs.b'" in result.stderr, result
+    reject_all(test, "jobs", 3)
+    broker.wait_until(lambda: test.vhost.ready("dead") == 3, "the dead letters have arrived")
+
+
+def follows_a_rejection_through_a_delay_queue(test):
+    def document(back):
+        return with_exchanges(definitions(
+            queue("jobs", dead_letter_exchange="later"),
+            queue("jobs.retry", message_ttl=60000, dead_letter_exchange=back),
+            bindings=[binding("shop", "jobs", "jobs"), binding("later", "jobs.retry")]),
+            later="fanout", nowhere="direct")
+
+    deploy(test, document("shop"))
+    test.fill(range(2))
+    assert "queue 'jobs' would lose" in writes_nothing(test, document("nowhere"), *SYNC)
+
+
+def waits_for_a_delay_whose_key_loses_its_route(test):
+    def document(exchange, key):
+        return with_exchanges(definitions(
+            queue("delay", message_ttl=8000, dead_letter_exchange=exchange), queue("jobs"),
+            bindings=[binding("shop", "delay", key), binding(exchange, "jobs", key)]),
+            **{exchange: "direct"})
+
+    deploy(test, document("old", "a"))
+    test.fill(range(5), key="a")
+    run(test, document("new", "b"), "migrate")
+    assert sorted(test.take()) == [*range(5)]
+
+
+def names_the_policy_whose_route_an_empty_queue_loses(test):
+    def document(*more):
+        return definitions(queue("jobs"), queue("dead"), policies=[
+            policy("failures", "^jobs$", dead_letter_exchange="",
+                   dead_letter_routing_key="dead"), *more])
+
+    deploy(test, document())
+    catch_all = {**policy("all", ".*", max_length=99), "priority": 2}
+    said = risks(test, document(catch_all))["dead-letters-dropped"]
+    assert "queue 'jobs'" in said and "policy 'failures'" in said, said
+    assert not risks(test, document({**catch_all, "priority": 0}))
+
+
+def names_only_a_key_that_loses_its_last_route(test):
+    def document(*keys):
+        return definitions(queue("jobs"), bindings=[binding("shop", "jobs", key) for key in keys])
+
+    deploy(test, document("order.created"))
+    assert "key 'order.created'" in risks(test, document("order.placed"))["unbound"]
+    assert not risks(test, document("order.*"))
+
+
+def names_the_former_key_of_an_entry(test):
+    test.run(entry(), "apply")
+    test.file.with_name("old.ini").write_text(entry())
+    saved = test.run(entry(routing_key="tasks"), "sync", "-n", "-o", "json",
+                     "--against", "old.ini", status=3).stdout
+    assert any("key 'jobs'" in risk["text"] for risk in json.loads(saved)["risks"]), saved
+
+
+def moves_a_key_after_the_migration(test, replaced):
+    def document(owner, **arguments):
+        return definitions(
+            *(queue(name, **(arguments if name == replaced else {})) for name in ("jobs", "mail")),
+            bindings=[binding("shop", "jobs", "a"), binding("shop", "mail", "b"),
+                      binding("shop", owner, "moved")])
+
+    def owners():
+        seen.append([name for name in ("jobs", "mail", f"{replaced}.lilyq-migrate")
+                     if ("shop", "moved", "{}") in bindings_of(test, name)])
+
+    seen = []
+    deploy(test, document("jobs"))
+    after = document("mail", max_length=99)
+    assert "'mail'" in risks(test, after)["key-moved"]
+    with relay.Relay(broker.setting("PORT"), Before,
+                     request(DELETE, f"{replaced}.lilyq-migrate"), [owners]) as proxy:
+        run(test, after, *SYNC, port=proxy.port)
+    owners()
+    assert seen == [["jobs"], ["mail"]], seen
+
+
+def binds_a_moved_key_before_it_unbinds_it(test):
+    def document(owner):
+        return definitions(queue("jobs"), queue("mail"), bindings=[
+            binding("shop", "jobs", "a"), binding("shop", owner, "moved")])
+
+    seen = []
+    deploy(test, document("jobs"))
+    with relay.Relay(broker.setting("PORT"), Before, request(UNBIND, "jobs", "shop", "moved"),
+                     [lambda: seen.extend(bindings_of(test, "mail"))]) as proxy:
+        run(test, document("mail"), *SYNC, port=proxy.port)
+    assert seen == [("shop", "moved", "{}")], seen
+
+
+CASES = [
+    (refuses_to_strand_a_key_and_takes_both_remedies, "jobs"),
+    (refuses_to_strand_a_key_and_takes_both_remedies, "tasks"),
+    (reads_a_key_that_no_binding_shows,),
+    (rolls_back_for_a_backlog_that_comes_late,),
+    (follows_a_rejection_through_a_delay_queue,),
+    (waits_for_a_delay_whose_key_loses_its_route,),
+    (names_the_policy_whose_route_an_empty_queue_loses,),
+    (names_only_a_key_that_loses_its_last_route,),
+    (names_the_former_key_of_an_entry,),
+    (moves_a_key_after_the_migration, "jobs"),
+    (moves_a_key_after_the_migration, "mail"),
+    (binds_a_moved_key_before_it_unbinds_it,),
+]
+
+if __name__ == "__main__":
+    raise SystemExit(states.main(CASES))
