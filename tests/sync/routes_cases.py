@@ -1,5 +1,6 @@
 """Edits that change a route under a waiting message or a publisher. Prints TAP."""
 
+import hashlib
 import json
 
 from migrate import DELETE, UNBIND, binding, bindings_of, definitions, policy, queue, run
@@ -64,7 +65,8 @@ def rolls_back_for_a_backlog_that_comes_late(test):
     after = failures("new", "jobs.a", max_length=99)
     assert "key 'jobs.b'" in risks(test, after)["dead-letters-dropped"]
     # The trial of the new arguments follows the plan.
-    with relay.Relay(broker.setting("PORT"), Before, request(DELETE, "lilyq.migrate.jobs"),
+    trial = "lilyq.migrate." + hashlib.sha256(b"jobs").hexdigest()[:16]
+    with relay.Relay(broker.setting("PORT"), Before, request(DELETE, trial),
                      [lambda: test.fill(range(3), key="jobs.b")]) as proxy:
         result = run(test, after, "migrate", port=proxy.port, status=5)
     assert "key 'jobs.b'" in result.stderr, result
