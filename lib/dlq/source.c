@@ -282,6 +282,7 @@ enum lq_status lq_source_take(const struct lq_source *source,
     }
     lq_array_init(&browse->chosen, sizeof(struct lq_held));
     browse->spill.diags = diags;
+    browse->spill.directory = browse->session->rescue_directory;
     if (source->copy) {
         for (size_t i = 0; i < source->past.letters.count; ++i) {
             reading.uncopied += is_gone(source, i);

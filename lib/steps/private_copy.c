@@ -19,12 +19,7 @@
 
 void lq_private_copy_init(struct lq_private_copy *copy, struct lq_arena *arena)
 {
-    struct statvfs disk;
-
     *copy = (struct lq_private_copy){.spill.diags = &copy->spill_errors};
-    if (statvfs("/tmp", &disk) == 0) {
-        copy->room = (uint64_t)disk.f_bavail * disk.f_frsize / SPACE_DIVISOR;
-    }
     lq_diags_init(&copy->spill_errors, arena);
     lq_array_init(&copy->list, sizeof(struct lq_queue_copy *));
     lq_map_init(&copy->by_name, arena);
@@ -55,8 +50,14 @@ enum lq_status lq_private_copy_decide(struct lq_session *session,
                                       const struct lq_steps *steps,
                                       const struct lq_partition *partition)
 {
-    const char *directory = NULL;
+    const char *const directory = writable_directory(session);
+    struct statvfs disk;
 
+    session->copy->spill.directory = directory;
+    if (directory && statvfs(directory, &disk) == 0) {
+        session->copy->room =
+            (uint64_t)disk.f_bavail * disk.f_frsize / SPACE_DIVISOR;
+    }
     session->copy->single = partition->state == LQ_CLUSTER_SINGLE;
     session->copy->wanted = partition->state == LQ_CLUSTER_UNKNOWN;
     if (!session->copy->wanted) {
@@ -66,7 +67,6 @@ enum lq_status lq_private_copy_decide(struct lq_session *session,
         lq_warning(session->diags, NULL, UNPROVEN "; " FULL_CHECK);
         return LQ_OK;
     }
-    directory = writable_directory(session);
     if (!directory) {
         return lq_session_refuse(
             session,

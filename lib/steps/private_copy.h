@@ -1,8 +1,8 @@
 /*
  * A copy of the messages that steps move. It is in a file without a name, and
- * becomes a rescue file for each queue that turns out to lack messages. A run
- * that cannot prove that all nodes know its queues writes rescue files at once,
- * which stay: the loss would show only when a node restarts.
+ * becomes a rescue file for each queue that lacks messages, or cannot be
+ * counted. A run that cannot prove that all nodes know its queues writes rescue
+ * files at once, which stay: the loss would show only when a node restarts.
  */
 #ifndef LQ_STEPS_PRIVATE_COPY_H
 #define LQ_STEPS_PRIVATE_COPY_H
@@ -21,7 +21,7 @@ struct lq_queue_copy {
     bool
         covers_temporary; /* it has all that was moved to the temporary queue */
     bool has_gap;         /* the spill had no room for a message */
-    bool is_needed;       /* the queue lacks messages */
+    bool is_needed;       /* the queue lacks messages, or may */
 };
 
 /* Shared by a run and its rollback, as the `copy` of their sessions. */
@@ -39,8 +39,8 @@ struct lq_private_copy {
 void lq_private_copy_init(struct lq_private_copy *copy, struct lq_arena *arena);
 
 /*
- * Decides, before the steps, whether a copy is wanted, and then warns. Refuses
- * if there is no directory to write it in.
+ * Decides, before the steps, where the spill goes, and whether a copy is
+ * wanted, and then warns. Refuses if there is no directory to write it in.
  */
 enum lq_status
 lq_private_copy_decide(struct lq_session *session, const struct lq_steps *steps,

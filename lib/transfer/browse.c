@@ -436,6 +436,7 @@ static void begin(struct lq_browse *browse)
     browse->rescue.room =
         browse->room.known ? browse->room.value : LQ_UNLIMITED;
     browse->spill.diags = browse->session->diags;
+    browse->spill.directory = browse->session->rescue_directory;
     browse->began = lq_now_millis();
     browse->until = browse->began + lq_queue_hold_millis(browse->queue);
     if (browse->queue->rules.type == LQ_QUORUM) {
@@ -586,8 +587,7 @@ static void report_cost(const struct lq_browse *browse, size_t held,
 
 static size_t unsettled(const struct lq_browse *browse)
 {
-    const size_t delivered =
-        browse->requested > browse->looked ? browse->requested : browse->looked;
+    const size_t delivered = (size_t)lq_max(browse->requested, browse->looked);
 
     return delivered - browse->acked - browse->rescue.copied;
 }

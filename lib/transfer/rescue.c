@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/map.h"
+#include "base/quantity.h"
 #include "base/sha256.h"
 #include "base/text.h"
 #include "letter/digest.h"
@@ -77,7 +78,8 @@ void lq_rescue_init(struct lq_rescue *rescue, struct lq_session *session,
                                  .max_body = UINT64_MAX,
                                  .file.directory = session->rescue_directory,
                                  .file.arena = session->diags->arena,
-                                 .spill.diags = session->diags};
+                                 .spill.diags = session->diags,
+                                 .spill.directory = session->rescue_directory};
     lq_array_init(&rescue->copies, sizeof(size_t));
     lq_array_init(&rescue->items, sizeof(struct lq_rescue_item));
 }
@@ -216,16 +218,13 @@ static void note_growth(struct lq_rescue *rescue,
                             ? lq_copy_mark_bytes(rescue->queue->name, message)
                             : 0));
         rescue->growth_due += item->growth;
-        if (item->growth > rescue->growth_most) {
-            rescue->growth_most = item->growth;
-        }
+        rescue->growth_most = lq_max(rescue->growth_most, item->growth);
     }
 }
 
 uint64_t lq_rescue_room_for(const struct lq_rescue *rescue, uint64_t growth)
 {
-    const uint64_t each =
-        growth > rescue->growth_most ? growth : rescue->growth_most;
+    const uint64_t each = lq_max(growth, rescue->growth_most);
 
     if (rescue->room == LQ_UNLIMITED || each == 0) {
         return LQ_UNLIMITED;
@@ -878,12 +877,11 @@ static bool publish_by_exchange(struct rescue_run *run, const char *name,
  */
 static bool try_own_routes(struct rescue_run *run)
 {
-    struct lq_map used;
+    struct lq_map used = {.arena = run->mover.arena};
     size_t rounds = 0;
     size_t failures = 0;
     bool goes_on = true;
 
-    lq_map_init(&used, run->mover.arena);
     run->keeps_routes = true;
     run->by_exchanges = run->rescue->marks;
     while (goes_on && list_copies(run) > 0) {

@@ -27,7 +27,7 @@ const char *lq_rescue_directory(const char *named)
     return named && *named ? named : ".";
 }
 
-static void create(struct lq_rescue_file *file)
+void lq_rescue_file_create(struct lq_rescue_file *file)
 {
     create_in(file, lq_rescue_directory(file->directory));
     if (!file->stream) {
@@ -59,7 +59,7 @@ void lq_rescue_file_add(struct lq_rescue_file *file,
     struct lq_arena scratch;
 
     if (!file->path) {
-        create(file);
+        lq_rescue_file_create(file);
     }
     lq_arena_init(&scratch);
     (void)lq_copy_unmark(file->queue, &original, &scratch);

@@ -16,16 +16,16 @@ struct lq_rescue_file {
     const char *path; /* NULL until a message is added */
     size_t count;     /* messages written */
     bool failed;      /* a message could not be written; nor is any later one */
-    FILE *stream;     /* private */
+    FILE *stream;     /* NULL unless it is open */
 };
 
 /* Returns the named directory, or "." for NULL or "". */
 const char *lq_rescue_directory(const char *named);
 
-/*
- * Appends a message. The first creates the file, with mode 0600, in
- * that directory, or else in /tmp.
- */
+/* Creates the file, with mode 0600, in that directory, or else in /tmp. */
+void lq_rescue_file_create(struct lq_rescue_file *file);
+
+/* Appends a message. The first creates the file. */
 void lq_rescue_file_add(struct lq_rescue_file *file,
                         const struct lq_message *message);
 

@@ -1,6 +1,8 @@
 #include "transfer/spill.h"
 
 #include "base/buffer.h"
+#include "base/quantity.h"
+#include "transfer/rescue_file.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -49,7 +51,14 @@ static enum lq_status fail(const struct lq_spill *spill)
 static enum lq_status file(struct lq_spill *spill)
 {
     if (!spill->file) {
-        spill->file = tmpfile();
+        struct lq_rescue_file made = {.arena = spill->diags->arena,
+                                      .directory = spill->directory};
+
+        lq_rescue_file_create(&made);
+        spill->file = made.stream;
+        if (made.stream) {
+            (void)unlink(made.path);
+        }
     }
     if (!spill->file ||
         fwrite(spill->fresh.at, 1, spill->fresh.length, spill->file) !=
@@ -94,7 +103,7 @@ static enum lq_status load(struct lq_spill *spill, uint64_t at, uint64_t size)
 {
     struct lq_heap *const read = &spill->read;
     const uint64_t end = spill->read_at + read->length;
-    const uint64_t least = size > READ_LEAST ? size : READ_LEAST;
+    const uint64_t least = lq_max(size, READ_LEAST);
     const uint64_t left = spill->filed - at;
     enum lq_status status = LQ_OK;
 
@@ -104,7 +113,7 @@ static enum lq_status load(struct lq_spill *spill, uint64_t at, uint64_t size)
     status = make_room(read, least);
     read->length = 0;
     spill->read_at = at;
-    while (status == LQ_OK && read->length < (least < left ? least : left)) {
+    while (status == LQ_OK && read->length < lq_min(least, left)) {
         const ssize_t got =
             pread(fileno(spill->file), read->at + read->length,
                   (size_t)(least - read->length), (off_t)(at + read->length));
@@ -170,5 +179,6 @@ void lq_spill_free(struct lq_spill *spill)
     if (spill->file) {
         (void)fclose(spill->file);
     }
-    *spill = (struct lq_spill){.diags = spill->diags};
+    *spill =
+        (struct lq_spill){.diags = spill->diags, .directory = spill->directory};
 }

@@ -16,13 +16,14 @@ struct lq_heap {
     size_t length;
 };
 
-/* Zeroed at first, but for the diags. */
+/* Zeroed at first, but for the diags and the directory. */
 struct lq_spill {
     struct lq_diags *diags;
-    struct lq_heap fresh; /* what is not in the file yet */
-    FILE *file;           /* without a name; NULL: all is in memory */
-    uint64_t filed;       /* bytes in it */
-    struct lq_heap read;  /* a part of it */
+    const char *directory; /* of its file, as of a rescue file */
+    struct lq_heap fresh;  /* what is not in the file yet */
+    FILE *file;            /* without a name; NULL: all is in memory */
+    uint64_t filed;        /* bytes in it */
+    struct lq_heap read;   /* a part of it */
     uint64_t read_at;
     uint64_t next; /* the `at` after that of the message read last */
 };

@@ -1,12 +1,16 @@
 #include "transfer/spill.h"
 
+#include <fcntl.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <sys/resource.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -99,6 +103,25 @@ static void few_messages_stay_in_memory(void **state)
     assert_kept(5, at);
 }
 
+static void its_file_is_in_the_named_directory(void **state)
+{
+    char directory[] = "spill-XXXXXX";
+    const struct timespec never[2] = {{.tv_sec = 1}, {.tv_sec = 1}};
+    const struct lq_message put = message(1999);
+    struct stat after;
+    uint64_t at = 0;
+
+    (void)state;
+    spill.directory = mkdtemp(directory);
+    assert_int_equal(utimensat(AT_FDCWD, directory, never, 0), 0);
+    while (!spill.file) {
+        assert_int_equal(lq_spill_add(&spill, &put, &at), LQ_OK);
+    }
+    assert_int_equal(stat(directory, &after), 0);
+    assert_true(after.st_mtime > 1);
+    assert_int_equal(rmdir(directory), 0); /* the file has no name */
+}
+
 static void a_full_disk_is_told(void **state)
 {
     static uint64_t places[MESSAGES];
@@ -124,6 +147,8 @@ static void a_full_disk_is_told(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(its_file_is_in_the_named_directory,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(messages_are_read_as_they_were_put,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(few_messages_stay_in_memory, set_up,
