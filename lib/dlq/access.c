@@ -23,25 +23,6 @@ enum lq_status lq_access_check_queue(struct lq_session *session,
         session, (struct lq_request){LQ_CHECK_QUEUE, {.queue = &queue}}, out);
 }
 
-/*
- * RabbitMQ checks the permission, and then rejects an expiration that is not a
- * number, before it routes the message.
- */
-static enum lq_status try_publish(struct lq_session *session,
-                                  const char *exchange, const char *key,
-                                  struct lq_publisher_event *out)
-{
-    /* the property flag of `expiration`, and a short string */
-    static const uint8_t properties[] = "\x01\x00\x16lilyq-permission-check";
-    const struct lq_message probe = {
-        .exchange = lq_bytes_of(exchange),
-        .routing_key = lq_bytes_of(key),
-        .properties = {properties, sizeof(properties) - 1}};
-
-    *out = (struct lq_publisher_event){.kind = LQ_NO_EVENT};
-    return lq_probe_publish(session, &probe, out);
-}
-
 enum lq_status lq_access_copy(struct lq_session *session,
                               const struct lq_logical *logical,
                               const char **obstacle)
@@ -51,12 +32,13 @@ enum lq_status lq_access_copy(struct lq_session *session,
     const char *const exchange =
         route ? route->source : logical->dead_letter_exchange;
     struct lq_publisher_event event;
-    enum lq_status status = try_publish(
+    enum lq_status status = lq_probe_permission(
         session, exchange,
         route ? route->routing_key : logical->dead_letter_routing_key, &event);
 
     if (status == LQ_OK && event.code == ACCESS_REFUSED && *exchange) {
-        status = try_publish(session, "", logical->dead_letter_queue, &event);
+        status = lq_probe_permission(session, "", logical->dead_letter_queue,
+                                     &event);
     }
     *obstacle = NULL;
     if (event.code == ACCESS_REFUSED) {
@@ -72,7 +54,8 @@ enum lq_status lq_access_publish(struct lq_session *session,
                                  const char **denial)
 {
     struct lq_publisher_event event;
-    const enum lq_status status = try_publish(session, exchange, key, &event);
+    const enum lq_status status =
+        lq_probe_permission(session, exchange, key, &event);
 
     *denial = event.code == ACCESS_REFUSED ? event.text : NULL;
     return status;

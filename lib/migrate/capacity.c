@@ -1,9 +1,12 @@
 #include "migrate/capacity.h"
 
+#include "base/quantity.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "migrate/routes.h"
 #include "policy/risk.h"
 #include "policy/transition.h"
+#include "steps/execute.h"
 #include "steps/temporary.h"
 
 #include <inttypes.h>
@@ -16,9 +19,6 @@
 
 /* The properties of a queue's messages are taken to average at most this. */
 #define MAX_PROPERTY_BYTES 4096
-
-/* What a run may take besides its moves and delays, chiefly for proofs. */
-#define RUN_MILLIS 30000
 
 /* A queue of a migrated group that is no delay queue. */
 struct dlx_target {
@@ -246,18 +246,17 @@ enum lq_status lq_flows_find(const struct lq_migration_input *input,
 {
     struct lq_replaced *const *const items = migration->replaced.items;
     const struct lq_policies *const policies = &migration->future;
-    struct lq_map groups;
+    struct lq_map groups = {.arena = arena};
 
     *out = (struct lq_flows){
         .input = input,
         .arena = arena,
         .migration = migration,
-        .run_millis = RUN_MILLIS + lq_steps_least_millis(&migration->steps)};
+        .run_millis = LQ_RUN_MILLIS + lq_steps_least_millis(&migration->steps)};
     lq_array_init(&out->backlogs, sizeof(struct lq_backlog *));
     lq_array_init(&out->targets, sizeof(struct dlx_target));
     lq_map_init(&out->backlog_index, arena);
     lq_map_init(&out->unfinished, arena);
-    lq_map_init(&groups, arena);
     if (lq_queue_graph_build(policies->live, arena, &out->graph) != LQ_OK) {
         return LQ_NOMEM;
     }
@@ -576,32 +575,75 @@ static void check_delay(const struct lq_flows *flows,
 }
 
 /*
- * A queue waits for its consumers until every delay queue is empty. An expiry
- * within the horizon is among the obstacles of a queue that has no group.
+ * The longest delay that the run waits for. The steps were planned with
+ * statistics, which may lack recent messages.
  */
-static void check_expires(const struct lq_flows *flows,
-                          const struct demand *demand, struct lq_diags *diags)
+static uint64_t longest_delay(const struct lq_flows *flows)
 {
     struct lq_replaced *const *const items = flows->migration->replaced.items;
-    const uint64_t expires = demand->after.expires_millis;
-    uint64_t run_millis = flows->run_millis;
+    uint64_t delay = 0;
 
-    /* the steps were planned with statistics, which may lack recent messages */
     for (size_t i = 0; i < flows->migration->replaced.count; ++i) {
         const struct lq_replaced *const at = items[i];
+        const struct lq_live_queue *const old = lq_old_queue(at);
 
-        if (at->why && at->planned[LQ_ORIGINAL]->role == LQ_ROLE_RETRY &&
-            at->live[LQ_ORIGINAL]->messages > 0 &&
-            at->former.ttl_millis != LQ_UNLIMITED &&
-            RUN_MILLIS + at->former.ttl_millis > run_millis) {
-            run_millis = RUN_MILLIS + at->former.ttl_millis;
+        if (old && old->messages > 0 &&
+            at->planned[LQ_ORIGINAL]->role == LQ_ROLE_RETRY &&
+            at->former.ttl_millis != LQ_UNLIMITED) {
+            delay = lq_max(delay, at->former.ttl_millis);
         }
     }
-    if (lq_old_queue(demand->target->item) &&
-        (expires > LQ_EXPIRY_HORIZON_MILLIS ||
-         lq_queue_is_grouped(demand->target->planned)) &&
-        expires <= run_millis + demand->backlog.messages) {
-        (void)lq_error(diags, demand->target->planned->place,
+    return delay;
+}
+
+/* Whether a replaced queue will have a TTL, and no dead-letter exchange. */
+static bool drops_expired(const struct lq_flows *flows,
+                          const struct lq_replaced *item)
+{
+    const struct lq_queue_facts facts = lq_facts_of_planned(
+        item->planned[LQ_ORIGINAL], &flows->migration->future);
+
+    return item->limits[LQ_ORIGINAL].ttl_millis != LQ_UNLIMITED &&
+           !lq_setting_of(&facts, "x-dead-letter-exchange").text;
+}
+
+/*
+ * A queue waits for its consumers until every delay queue is empty, and
+ * neither it nor its messages should expire meanwhile. An expiry within the
+ * horizon is among the obstacles of a queue that has no group.
+ */
+static void check_outage(const struct lq_flows *flows,
+                         const struct demand *demand, struct lq_diags *diags)
+{
+    const struct lq_queue *const queue = demand->target->planned;
+    const uint64_t ttl = demand->after.ttl_millis;
+    const uint64_t expires = demand->after.expires_millis;
+    const uint64_t delay = longest_delay(flows);
+    const uint64_t run_millis =
+        lq_max(flows->run_millis, LQ_RUN_MILLIS + delay) +
+        demand->backlog.messages;
+    const bool drops =
+        ttl <= run_millis && drops_expired(flows, demand->target->item);
+
+    if (drops && ttl < delay && demand->backlog.messages > 0) {
+        (void)lq_error(
+            diags, queue->place,
+            "the TTL of %" PRIu64 " ms would delete the messages of queue '%s' "
+            "while the run waits for a delay queue: "
+            "consume them first, or run with '--only %s' first and start its "
+            "consumers",
+            ttl, demand->name, lq_shell_quoted(flows->arena, queue->group));
+    } else if (drops) {
+        lq_warning(
+            diags, queue->place,
+            "queue '%s' has a TTL of %" PRIu64
+            " ms and no dead-letter exchange, and its consumers may have to "
+            "stay away for longer: what expires meanwhile is deleted",
+            demand->name, ttl);
+    }
+    if ((expires > LQ_EXPIRY_HORIZON_MILLIS || lq_queue_is_grouped(queue)) &&
+        expires <= run_millis) {
+        (void)lq_error(diags, queue->place,
                        "queue '%s' would expire after %" PRIu64
                        " ms, before consumers are back: raise its expiry, "
                        "or migrate when the delay queues and this queue are "
@@ -717,7 +759,9 @@ static void check_target(const struct lq_flows *flows,
     demand = check_room(flows, target, diags);
     if (item) {
         check_ttl(flows, &demand, has_dlq, diags);
-        check_expires(flows, &demand, diags);
+    }
+    if (item && lq_old_queue(item)) {
+        check_outage(flows, &demand, diags);
     }
     if (has_dlq && demand.after.ttl_millis <= LQ_EXPIRY_HORIZON_MILLIS &&
         demand.after.ttl_millis < demand.before.ttl_millis) {
@@ -741,7 +785,8 @@ void lq_capacity_check(const struct lq_flows *flows, struct lq_diags *diags)
     lq_routes_check(flows, NULL, diags);
 }
 
-/* Notes whether the old queue could take a backlog back. */
+/* Notes whether the old queue could take a backlog back, and what expiry does.
+ */
 static void mark_growth(const struct lq_flows *flows, const char *queue)
 {
     struct lq_replaced *const item =
@@ -749,6 +794,7 @@ static void mark_growth(const struct lq_flows *flows, const char *queue)
     const struct lq_backlog *const own =
         lq_map_get(&flows->backlog_index, queue);
 
+    item->drops_expired = drops_expired(flows, item);
     item->grows = own && own->grows && own->new_max_bytes != LQ_UNLIMITED;
     item->outgrows_old =
         own && own->grows && most_bytes(own) > own->old_max_bytes;

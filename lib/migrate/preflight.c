@@ -351,10 +351,9 @@ enum lq_status lq_preflight_successors(struct lq_session *session,
 {
     struct lq_replaced *const *const items = migration->replaced.items;
     struct lq_arena *const arena = session->diags->arena;
-    struct lq_map tested;
+    struct lq_map tested = {.arena = arena};
     enum lq_status status = LQ_OK;
 
-    lq_map_init(&tested, arena);
     for (size_t i = 0; i < migration->replaced.count && status == LQ_OK; ++i) {
         const struct lq_queue *const planned = items[i]->planned[LQ_ORIGINAL];
         const char *const part = untested_part(items[i], arena);

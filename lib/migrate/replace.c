@@ -1,5 +1,6 @@
 #include "migrate/replace.h"
 
+#include "base/quantity.h"
 #include "base/text.h"
 #include "policy/settings.h"
 
@@ -26,10 +27,8 @@ static enum lq_holder other(enum lq_holder holder)
 
 static struct group slice(struct group group, size_t first, size_t count)
 {
-    const size_t left = group.count - first;
-
     group.items += first;
-    group.count = count < left ? count : left;
+    group.count = lq_min_size(count, group.count - first);
     return group;
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/hooks.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "broker/amqp/amqp.h"
 #include "broker/identity.h"
@@ -423,8 +424,7 @@ static void attempt(struct attempts *attempts)
     lq_arena_note(session.diags->arena, status);
     rollback->complete = status == LQ_OK && session.surveyed;
     attempts->broke |= status == LQ_LOST && session.address;
-    attempts->next_url =
-        (session.url > session.first_url ? session.url : session.first_url) + 1;
+    attempts->next_url = (size_t)lq_max(session.url, session.first_url) + 1;
 }
 
 /* A node that takes clients may still be unable to serve them. */

@@ -280,11 +280,9 @@ static enum lq_status delete_queues(const struct lq_stage *stage)
     }
     for (size_t i = 0; i < stage->count && status == LQ_OK;
          i += DELETIONS_PER_GUARD) {
-        const size_t left = stage->count - i;
-
         status = delete_guarded(&(struct lq_stage){
             stage->execution, stage->steps + i,
-            left < DELETIONS_PER_GUARD ? left : DELETIONS_PER_GUARD});
+            lq_min_size(stage->count - i, DELETIONS_PER_GUARD)});
     }
     return status;
 }
@@ -411,6 +409,7 @@ static void track_queue(struct lq_execution *execution, const char *name)
             : NULL;
 
     if (run) {
+        run->expiries.item_size = sizeof(struct lq_expiry);
         (void)lq_map_keep(&execution->queues, name, run);
     }
 }
@@ -540,6 +539,13 @@ enum lq_status lq_execute(struct lq_execution *execution)
         report_progress(execution);
         if (status == LQ_OK && !execution->rollback) {
             report_finished(&stage, replaced, &finished);
+        }
+    }
+    for (size_t i = 0; i < execution->done && status == LQ_OK; ++i) {
+        const struct lq_step *const step = lq_step_at(execution->steps, i);
+
+        if (lq_step_finishes(step)) {
+            status = lq_count_again(execution, step);
         }
     }
     execution->in_service = is_in_service(execution);

@@ -10,6 +10,7 @@
 #include "steps/headroom.h"
 #include "steps/private_copy.h"
 #include "steps/temporary.h"
+#include "transfer/copy_marks.h"
 #include "transfer/drain.h"
 #include "transfer/inspect.h"
 #include "transfer/republish.h"
@@ -20,6 +21,9 @@
 
 /* With more in flight, the consumers that make room would fall behind. */
 #define OVERFILL_WINDOW 32
+
+/* Messages that expire within this time are noted together. */
+#define EXPIRY_MILLIS 100
 
 struct move {
     struct lq_execution *execution;
@@ -39,6 +43,7 @@ struct move {
     bool deduplicates;
     bool reordered;
     uint64_t moved;
+    uint64_t arrived; /* published, and not moved to the source by lilyq */
     uint64_t dropped;
     uint64_t nacked;
     uint64_t doubtful;
@@ -86,15 +91,37 @@ static enum lq_status copy_message(const struct move *move,
                                               move->copy, message));
 }
 
+/* Notes when a message may expire in the target. */
+static void note_expiry(const struct move *move,
+                        const struct lq_message *message)
+{
+    struct lq_array *const list = &move->target->expiries;
+    struct lq_expiry *const all = list->items;
+    const uint64_t ttl = lq_message_ttl(
+        message, lq_explaining_ttl(move->step->replaced, move->limits));
+    const uint64_t at = (lq_now_millis() + ttl) / EXPIRY_MILLIS * EXPIRY_MILLIS;
+
+    if (ttl == LQ_UNLIMITED) {
+        return;
+    }
+    if (list->count > 0 && all[list->count - 1].at == at) {
+        ++all[list->count - 1].messages;
+    } else {
+        lq_array_add(list, &(struct lq_expiry){at, 1},
+                     move->execution->session->diags->arena);
+    }
+}
+
 /* Sums up a message as it is published. */
 static void measure(struct move *move, const struct lq_message *message,
                     bool returns)
 {
     const struct lq_session *const session = move->execution->session;
 
-    if (move->target->got.messages == 0) {
-        move->target->filled_since = lq_now_millis();
+    if (move->limits) {
+        note_expiry(move, message);
     }
+    move->arrived += !returns;
     lq_inspect_message(session, message, &move->target->got);
     if (move->backlog.messages < move->source_before.ready) {
         lq_inspect_message(session, message, &move->backlog);
@@ -458,9 +485,17 @@ static enum lq_status check_result(const struct move *move)
     if (step->replaced->renames) {
         move->target->backlog = move->backlog;
     }
-    if (move->target_before.consumers == 0) {
-        status = lq_count_target(execution, step, move->target_before.ready,
-                                 move->moved);
+    status =
+        lq_count_target(execution, step, &move->target_before, move->moved);
+    /*
+     * An application may bind the new queue as soon as it exists, and what
+     * arrives from then on is in both queues. Only an exact count rules it out.
+     */
+    if (move->target->has_others && !step->both_bound &&
+        !lq_is_temporary(step->to)) {
+        execution->duplicates +=
+            move->arrived -
+            lq_min(move->arrived, step->replaced->renames ? step->messages : 0);
     }
     if (status != LQ_OK || !lq_is_temporary(step->to)) {
         return status;

@@ -32,7 +32,9 @@ struct lq_replaced {
     bool renames;  /* LQ_TEMPORARY is the queue under its old name */
     bool reverted; /* differs, but stays: a rollback */
     bool grows;    /* its messages may, against a limit that drops the oldest */
-    bool outgrows_old; /* once moved, its messages may not fit the old queue */
+    bool outgrows_old;  /* once moved, its messages may not fit the old queue */
+    bool drops_expired; /* the new queue has a TTL, and no dead-letter exchange
+                         */
     struct lq_queue_limits former; /* of the old queue, before the run */
     /* of each holder, when messages move to it */
     struct lq_queue_limits limits[LQ_HOLDER_COUNT];

@@ -2,10 +2,17 @@
 #ifndef LQ_STEPS_STAGE_H
 #define LQ_STEPS_STAGE_H
 
+#include "base/quantity.h"
 #include "steps/execute.h"
 #include "steps/replaced.h"
 #include "transfer/depth.h"
 #include "transfer/inspect.h"
+
+/* Messages that were published one after another, and expire together. */
+struct lq_expiry {
+    uint64_t at; /* lq_now_millis() at the earliest */
+    uint64_t messages;
+};
 
 /* What a run knows about a queue since the queue was declared. */
 struct lq_queue_run {
@@ -15,10 +22,14 @@ struct lq_queue_run {
     bool bind_failed;
     struct lq_inspection backlog; /* that it had when its first move began */
     struct lq_inspection got;     /* all that was published to it */
-    uint64_t filled_since;        /* lq_now_millis() at the first of those */
-    uint64_t took;                /* confirmed messages among those */
-    uint64_t earlier; /* of a temporary queue: what an earlier run left in it */
-    uint64_t gave;    /* of both: moved on, or reported as missing */
+    struct lq_array expiries;     /* struct lq_expiry: those with a TTL */
+    uint64_t took;                /* confirmed messages among `got` */
+    uint64_t earlier;    /* what it held before this run moved messages to it */
+    uint64_t gave;       /* of both: moved on, or reported as missing */
+    uint64_t expired;    /* reported as missing, and put down to a TTL */
+    uint64_t counted;    /* found after the move of a backlog; 0: no count */
+    uint64_t counted_at; /* lq_now_millis() */
+    bool has_others;     /* consumers, or not just `took`, when last counted */
     bool has_exchange;   /* its transfer exchange was declared */
     uint64_t duplicates; /* that this run may have put in it */
     uint64_t excess;     /* messages moved in after it was full */
@@ -51,17 +62,36 @@ static inline void lq_observe_again(const struct lq_execution *execution,
     run->observed = true;
 }
 
+/*
+ * The TTL in the `limits` of a holder, or LQ_UNLIMITED if it explains no loss:
+ * a temporary queue's counts only if the old or the new queue has it too.
+ */
+static inline uint64_t lq_explaining_ttl(const struct lq_replaced *item,
+                                         const struct lq_queue_limits *limits)
+{
+    return limits->ttl_millis >= lq_min(item->limits[LQ_ORIGINAL].ttl_millis,
+                                        item->former.ttl_millis)
+               ? limits->ttl_millis
+               : LQ_UNLIMITED;
+}
+
 /* move.c: runs a move, and counts its messages and duplicates. */
 enum lq_status lq_move_step(struct lq_execution *execution,
                             const struct lq_step *step) LQ_CHECK;
 
 /*
- * tally.c: counts the target of a move, which had `earlier` messages. A loss is
- * an error and sets `has_loss`, but is LQ_OK: the queue must be in service.
+ * tally.c: counts the target of a move, which had `before` and got `moved`
+ * messages. A loss is an error and sets `has_loss`,
+ * but is LQ_OK: the queue must be in service.
  */
 enum lq_status lq_count_target(struct lq_execution *execution,
-                               const struct lq_step *step, uint64_t earlier,
+                               const struct lq_step *step,
+                               const struct lq_queue_stats *before,
                                uint64_t moved) LQ_CHECK;
+
+/* The same after the last step, for the queue that `step` has finished. */
+enum lq_status lq_count_again(struct lq_execution *execution,
+                              const struct lq_step *step) LQ_CHECK;
 
 /* The same for what has left an empty temporary queue, which `step` deletes. */
 void lq_count_returned(struct lq_execution *execution,

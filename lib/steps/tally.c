@@ -18,10 +18,13 @@ struct tally {
     struct lq_execution *execution;
     const struct lq_replaced *item;
     enum lq_holder holder;
+    const char *queue;               /* of the holder */
     struct lq_queue_run *run;        /* of the holder */
     const struct lq_inspection *got; /* what is known of the messages */
-    uint64_t earlier;                /* that it had before the move */
     uint64_t expected;
+    bool had_consumers; /* before the move */
+    /* Those that its TTL has deleted while the run kept consumers away. */
+    uint64_t overdue;
 };
 
 static struct tally tally_of(struct lq_execution *execution,
@@ -29,33 +32,35 @@ static struct tally tally_of(struct lq_execution *execution,
 {
     return (struct tally){.execution = execution,
                           .item = step->replaced,
+                          .queue = queue,
                           .holder = lq_is_temporary(queue) ? LQ_TEMPORARY
                                                            : LQ_ORIGINAL,
                           .run = lq_queue_run_of(execution, queue),
                           .got = &lq_queue_run_of(execution, queue)->got};
 }
 
-/* A temporary queue's TTL explains nothing unless the queue has that TTL too.
- */
+/* The moved messages whose TTL has ended, less those reported before. */
+static uint64_t count_due(const struct lq_queue_run *run)
+{
+    const struct lq_expiry *const all = run->expiries.items;
+    const uint64_t now = lq_now_millis();
+    uint64_t due = 0;
+
+    for (size_t i = 0; i < run->expiries.count; ++i) {
+        due += all[i].at <= now ? all[i].messages : 0;
+    }
+    return due - run->expired;
+}
+
+/* Nothing tells how old the earlier messages are, so any of them may be due. */
 static uint64_t most_expired(const struct tally *tally)
 {
-    const uint64_t elapsed = lq_now_millis() - tally->run->filled_since;
-    const struct lq_replaced *const item = tally->item;
-    const struct lq_inspection *const got = tally->got;
-    const uint64_t ttl = item->limits[tally->holder].ttl_millis;
     const bool has_ttl =
-        ttl != LQ_UNLIMITED && (ttl >= item->limits[LQ_ORIGINAL].ttl_millis ||
-                                ttl >= item->former.ttl_millis);
+        tally->got->with_ttl > 0 ||
+        lq_explaining_ttl(tally->item, &tally->item->limits[tally->holder]) !=
+            LQ_UNLIMITED;
 
-    if (has_ttl && ttl <= elapsed) {
-        return UINT64_MAX;
-    }
-    /* nothing tells how old the earlier messages are */
-    if (got->with_ttl == 0 || got->shortest_ttl > elapsed) {
-        return has_ttl || got->with_ttl > 0 ? tally->earlier : 0;
-    }
-    return tally->earlier +
-           (elapsed > LQ_EXPIRY_HORIZON_MILLIS ? got->with_ttl : got->expiring);
+    return count_due(tally->run) + (has_ttl ? tally->run->earlier : 0);
 }
 
 static uint64_t bytes_of(const struct lq_inspection *messages,
@@ -85,18 +90,19 @@ static uint64_t most_displaced(const struct tally *tally)
     uint64_t kept = limits->messages;
 
     if (tally->holder == LQ_TEMPORARY || !limits->drops_head ||
-        (item->renames && tally->earlier > 0) ||
+        (item->renames && tally->run->earlier > 0) ||
         (backlog->messages > limits->messages &&
          (!was_capped || item->former.messages > limits->messages)) ||
         (bytes_of(backlog, limits) > limits->bytes &&
          (!was_capped || grew || item->former.bytes > limits->bytes))) {
         return 0;
     }
-    if ((tally->earlier > 0 || bytes_of(got, limits) > limits->bytes) &&
-        limits->bytes / got->largest_message < kept) {
-        kept = limits->bytes / got->largest_message;
+    /* the size of other messages than the moved ones is unknown */
+    if (tally->run->earlier + tally->run->counted > 0 ||
+        bytes_of(got, limits) > limits->bytes) {
+        kept = lq_min(kept, limits->bytes / got->largest_message);
     }
-    return tally->expected > kept ? tally->expected - kept : 0;
+    return tally->expected - lq_min(tally->expected, kept);
 }
 
 /* Writes the rescue file. Returns "", or a clause that says what it lacks. */
@@ -107,77 +113,120 @@ static const char *save_copy(const struct tally *tally)
     if (!lq_queue_copy_save(session, tally->item->planned[LQ_ORIGINAL]->name)) {
         return "; there was no room for a complete copy";
     }
-    return tally->earlier == 0
+    return tally->run->earlier == 0
                ? ""
                : lq_format(session->diags->arena,
                            "; no copy has the %s that it held before the move",
-                           lq_counted(session->diags->arena, tally->earlier,
-                                      "message"));
+                           lq_counted(session->diags->arena,
+                                      tally->run->earlier, "message"));
 }
 
-/* Reports the `missing` messages. All but expired messages stay in a file. */
+/* Reports the `missing` messages. Unless expiry excuses them, they stay in a
+ * file. */
 static void judge(const struct tally *tally, uint64_t missing)
 {
     struct lq_session *const session = tally->execution->session;
-    const char *const queue = tally->item->planned[tally->holder]->name;
     const char *const share = lq_format(
         session->diags->arena, "%" PRIu64 " of %s", missing,
         lq_counted(session->diags->arena, tally->expected, "message"));
-    const uint64_t expired = most_expired(tally);
+    const uint64_t expired = tally->overdue ? 0 : most_expired(tally);
 
+    tally->run->gave += missing;
+    tally->run->expired += lq_min(missing, count_due(tally->run));
     if (missing <= expired) {
         lq_warning(session->diags, NULL,
-                   "%s expired in queue '%s' during the run", share, queue);
+                   "%s expired in queue '%s' during the run", share,
+                   tally->queue);
     } else if (missing - expired <= most_displaced(tally)) {
         lq_warning(session->diags, NULL,
                    "queue '%s' is full with what arrived during the migration, "
                    "and has dropped the oldest %s%s",
-                   queue, share, save_copy(tally));
+                   tally->queue, share, save_copy(tally));
     } else {
         tally->execution->has_loss = true;
         (void)lq_session_refuse(
-            session,
-            "queue '%s' lacks %s: the broker has dropped or dead-lettered "
-            "them, or a client has taken them%s",
-            queue, share, save_copy(tally));
+            session, "queue '%s' lacks %s: %s%s", tally->queue, share,
+            tally->overdue
+                ? "its TTL has ended while the run kept its consumers away"
+                : "the broker has dropped or dead-lettered them, or a client "
+                  "has taken them",
+            save_copy(tally));
     }
 }
 
-enum lq_status lq_count_target(struct lq_execution *execution,
-                               const struct lq_step *step, uint64_t earlier,
-                               uint64_t moved)
+/* Compares the holder with what is expected. */
+static enum lq_status count(const struct tally *tally)
 {
-    struct lq_session *const session = execution->session;
-    struct tally tally = tally_of(execution, step, step->to);
+    struct lq_session *const session = tally->execution->session;
     const struct lq_queue_limits *const limits =
-        &step->replaced->limits[tally.holder];
+        &tally->item->limits[tally->holder];
+    struct lq_queue_run *const run = tally->run;
     const uint64_t until = lq_now_millis() + REQUEUE_MILLIS;
     struct lq_queue_stats stats;
-    enum lq_status status = lq_queue_stats_read(session, step->to, &stats);
+    enum lq_status status = lq_queue_stats_read(session, tally->queue, &stats);
+    uint64_t found = 0;
 
-    tally.earlier = earlier;
-    tally.expected = earlier + moved;
     if (status == LQ_OK && limits->quorum && !lq_stats_are_proven(&stats)) {
-        status = lq_leader_check(session, &step->to, 1);
+        status = lq_leader_check(session, &tally->queue, 1);
         status = status == LQ_OK
-                     ? lq_queue_stats_read(session, step->to, &stats)
+                     ? lq_queue_stats_read(session, tally->queue, &stats)
                      : status;
     }
-    while (status == LQ_OK && stats.ready < tally.expected &&
-           tally.run->excess > 0 && lq_now_millis() < until) {
+    while (status == LQ_OK && stats.ready < tally->expected &&
+           run->excess > 0 && lq_now_millis() < until) {
         status = lq_session_sleep(session, POLL_MILLIS);
         status = status == LQ_OK
-                     ? lq_queue_stats_read(session, step->to, &stats)
+                     ? lq_queue_stats_read(session, tally->queue, &stats)
                      : status;
     }
-    /* consumers that are back take messages, and a delayed retry hides them */
-    if (status == LQ_OK && stats.ready < tally.expected &&
-        stats.consumers == 0 &&
-        !(tally.run->excess > 0 && limits->delays_requeues)) {
-        judge(&tally, tally.expected - stats.ready);
-        tally.run->gave += tally.expected - stats.ready;
+    run->has_others = stats.consumers > 0 || stats.ready != run->took;
+    /* a delayed retry hides the messages that made room */
+    if (status != LQ_OK || (run->excess > 0 && limits->delays_requeues)) {
+        return status;
     }
-    return status;
+    /* newer messages may have taken the place of expired ones */
+    found = lq_min(stats.ready, tally->expected - tally->overdue);
+    if (found < tally->expected &&
+        (stats.consumers > 0 || tally->had_consumers)) {
+        lq_warning(session->diags, NULL,
+                   "queue '%s' has consumers, so the moved messages cannot be "
+                   "counted, and their copy is kept%s",
+                   tally->queue, save_copy(tally));
+        return LQ_OK;
+    }
+    if (found < tally->expected) {
+        judge(tally, tally->expected - found);
+    }
+    run->counted = found;
+    run->counted_at = lq_now_millis();
+    return LQ_OK;
+}
+
+enum lq_status lq_count_target(struct lq_execution *execution,
+                               const struct lq_step *step,
+                               const struct lq_queue_stats *before,
+                               uint64_t moved)
+{
+    struct tally tally = tally_of(execution, step, step->to);
+
+    tally.run->earlier = before->ready;
+    tally.expected = before->ready + moved;
+    tally.had_consumers = before->consumers > 0;
+    return count(&tally);
+}
+
+enum lq_status lq_count_again(struct lq_execution *execution,
+                              const struct lq_step *step)
+{
+    struct tally tally = tally_of(execution, step, step->partner);
+
+    tally.expected = tally.run->counted;
+    /* no run could avoid what expires sooner, and the review warns of it */
+    if (tally.item->drops_expired &&
+        lq_now_millis() - tally.run->counted_at > LQ_RUN_MILLIS) {
+        tally.overdue = lq_min(tally.expected, count_due(tally.run));
+    }
+    return tally.expected > 0 ? count(&tally) : LQ_OK;
 }
 
 void lq_count_returned(struct lq_execution *execution,
@@ -189,8 +238,7 @@ void lq_count_returned(struct lq_execution *execution,
     const struct lq_inspection *const held =
         &lq_queue_run_of(execution, step->partner)->got;
 
-    tally.earlier = tally.run->earlier;
-    tally.expected = tally.earlier + tally.run->took;
+    tally.expected = tally.run->earlier + tally.run->took;
     tally.got = tally.got->messages > 0 ? tally.got : held;
     if (tally.run->depth.empty && tally.run->gave < tally.expected) {
         judge(&tally, tally.expected - tally.run->gave);

@@ -59,12 +59,10 @@ enum lq_status lq_unbind_remaining(const struct lq_stage *stage)
 {
     struct lq_session *const session = stage->execution->session;
     struct lq_arena *const arena = session->diags->arena;
-    struct lq_map ids;
-    struct lq_map paths;
+    struct lq_map ids = {.arena = arena};
+    struct lq_map paths = {.arena = arena};
     enum lq_status status = LQ_OK;
 
-    lq_map_init(&ids, arena);
-    lq_map_init(&paths, arena);
     for (size_t i = 0; i < stage->count; ++i) {
         (void)lq_map_keep(
             &ids, lq_planned_binding_id(stage->steps[i].binding, arena), &ids);

@@ -41,12 +41,10 @@ static void begin(struct drain_wait *wait)
         const struct lq_step *const step = &stage->steps[i];
         const struct lq_queue_run *const run =
             lq_queue_run_of(stage->execution, step->name);
-        const uint64_t delay =
-            step->delay_millis ? step->delay_millis : step->least_millis;
 
         wait->depths[i] = run->observed ? run->depth : lq_depth_of(step->name);
-        wait->delay_millis =
-            delay > wait->delay_millis ? delay : wait->delay_millis;
+        wait->delay_millis = lq_max(
+            wait->delay_millis, lq_max(step->delay_millis, step->least_millis));
         messages += step->messages;
         if ((step->replacement || lq_step_renames(step)) && run->by_name > 0) {
             wait->watch_millis = BY_NAME_MILLIS;

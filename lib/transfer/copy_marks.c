@@ -1,5 +1,6 @@
 #include "transfer/copy_marks.h"
 
+#include "base/quantity.h"
 #include "base/sha256.h"
 #include "base/text.h"
 #include "letter/properties.h"
@@ -65,7 +66,7 @@ uint64_t lq_message_ttl(const struct lq_message *message, uint64_t of_queue)
             ? number_of(lq_property_text(&properties, LQ_EXPIRATION))
             : UINT64_MAX;
 
-    return own < of_queue ? own : of_queue;
+    return lq_min(own, of_queue);
 }
 
 int64_t lq_copy_deadline(uint64_t ttl_millis, int64_t known, int64_t now)

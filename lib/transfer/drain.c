@@ -406,8 +406,7 @@ static enum lq_status stop_consuming(struct drain_round *round,
     const uint64_t filled =
         round->mover.counts.acked + round->dropped + round->mover.pace.window;
     struct lq_answer answer;
-    enum lq_status status =
-        receive_rest(round, filled < round->goal ? filled : round->goal);
+    enum lq_status status = receive_rest(round, lq_min(filled, round->goal));
 
     if (status == LQ_OK) {
         status = lq_consumer_cancel(consumer);

@@ -1,6 +1,7 @@
 #include "transfer/inspect.h"
 
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "letter/properties.h"
 #include "model/table.h"
@@ -60,20 +61,14 @@ void lq_inspect_message(const struct lq_session *session,
     note_key(&inspection->keys, message->routing_key, session->diags->arena);
     inspection->body_bytes += message->body.length;
     inspection->property_bytes += message->properties.length;
-    if (message->body.length > inspection->largest_body) {
-        inspection->largest_body = message->body.length;
-    }
-    if (bytes > inspection->largest_message) {
-        inspection->largest_message = bytes;
-    }
+    inspection->largest_body =
+        lq_max(inspection->largest_body, message->body.length);
+    inspection->largest_message = lq_max(inspection->largest_message, bytes);
     inspection->empty_tables +=
         lq_properties_read(message->properties, &properties) &&
         properties.parts[LQ_HEADERS].length == LQ_EMPTY_TABLE_BYTES;
     inspection->oversized += !lq_consumer_fits(session->consumer, message);
     inspection->expiring += ttl <= LQ_EXPIRY_HORIZON_MILLIS;
-    if (inspection->with_ttl == 0 || ttl < inspection->shortest_ttl) {
-        inspection->shortest_ttl = ttl;
-    }
     inspection->with_ttl += ttl != UINT64_MAX;
     inspection->amqp10 += lq_is_amqp10(message);
 }
@@ -154,9 +149,10 @@ static enum lq_status await_event(struct lq_session *session,
     return status;
 }
 
-enum lq_status lq_probe_publish(struct lq_session *session,
-                                const struct lq_message *probe,
-                                struct lq_publisher_event *out)
+/* Publishes on a new connection, and awaits the outcome in a zeroed `out`. */
+static enum lq_status publish_probe(struct lq_session *session,
+                                    const struct lq_message *probe,
+                                    struct lq_publisher_event *out)
 {
     struct lq_publisher *publisher = NULL;
     size_t taken = 0;
@@ -182,20 +178,38 @@ enum lq_status lq_probe_message_size(struct lq_session *session, uint64_t size,
                                      .body = {body, (size_t)size}};
     struct lq_publisher_event event = {.kind = LQ_NO_EVENT};
     const enum lq_status status =
-        body ? lq_probe_publish(session, &probe, &event) : LQ_NOMEM;
+        body ? publish_probe(session, &probe, &event) : LQ_NOMEM;
 
     free(body);
     *limit = lq_size_limit_in(event.text);
     return status;
 }
 
+/*
+ * RabbitMQ checks the permission, and then rejects an expiration that is not a
+ * number, before it routes the message.
+ */
+enum lq_status lq_probe_permission(struct lq_session *session,
+                                   const char *exchange, const char *key,
+                                   struct lq_publisher_event *out)
+{
+    /* the property flag of `expiration`, and a short string */
+    static const uint8_t properties[] = "\x01\x00\x16lilyq-permission-check";
+    const struct lq_message probe = {
+        .exchange = lq_bytes_of(exchange),
+        .routing_key = lq_bytes_of(key),
+        .properties = {properties, sizeof(properties) - 1}};
+
+    *out = (struct lq_publisher_event){.kind = LQ_NO_EVENT};
+    return publish_probe(session, &probe, out);
+}
+
 /* The broker checks the permission before it looks the exchange up. */
 enum lq_status lq_probe_write(struct lq_session *session, const char *exchange)
 {
-    const struct lq_message probe = {.exchange = lq_bytes_of(exchange),
-                                     .routing_key = lq_bytes_of(NO_QUEUE)};
-    struct lq_publisher_event event = {.kind = LQ_NO_EVENT};
-    const enum lq_status status = lq_probe_publish(session, &probe, &event);
+    struct lq_publisher_event event;
+    const enum lq_status status =
+        lq_probe_permission(session, exchange, NO_QUEUE, &event);
 
     return status == LQ_OK && event.code == ACCESS_REFUSED
                ? lq_session_refuse(

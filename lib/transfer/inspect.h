@@ -28,10 +28,9 @@ struct lq_inspection {
     uint64_t largest_message; /* its body and its properties */
     uint64_t empty_tables;    /* messages that may have grown by a requeue */
     uint64_t oversized;       /* messages whose headers exceed frame_max */
-    uint64_t expiring;     /* messages whose expiration is within the horizon */
-    uint64_t with_ttl;     /* messages with any expiration */
-    uint64_t shortest_ttl; /* of those, in milliseconds */
-    uint64_t amqp10;       /* messages with signs of an AMQP 1.0 publisher */
+    uint64_t expiring; /* messages whose expiration is within the horizon */
+    uint64_t with_ttl; /* messages with any expiration */
+    uint64_t amqp10;   /* messages with signs of an AMQP 1.0 publisher */
 };
 
 /*
@@ -49,10 +48,10 @@ void lq_inspect_message(const struct lq_session *session,
 enum lq_status lq_inspect_queue(struct lq_session *session, const char *queue,
                                 struct lq_inspection *out) LQ_CHECK;
 
-/* Publishes on a new connection, and awaits the outcome in a zeroed `out`. */
-enum lq_status lq_probe_publish(struct lq_session *session,
-                                const struct lq_message *probe,
-                                struct lq_publisher_event *out) LQ_CHECK;
+/* Publishes a message that enters no queue; `out` has the broker's refusal. */
+enum lq_status lq_probe_permission(struct lq_session *session,
+                                   const char *exchange, const char *key,
+                                   struct lq_publisher_event *out) LQ_CHECK;
 
 /*
  * Asks whether the broker accepts a body of `size` bytes, by publishing one

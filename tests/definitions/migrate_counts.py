@@ -5,6 +5,7 @@ import os
 import re
 import shlex
 import signal
+import struct
 
 import pika
 from migrate import (BIND, DECLARE, DELETE, MOMENTS, TEMPORARY, await_policy, binding,
@@ -13,6 +14,8 @@ from migrate import (BIND, DECLARE, DELETE, MOMENTS, TEMPORARY, await_policy, bi
 import broker
 import relay
 import states
+
+PUBLISH = struct.pack(">HHH", 60, 40, 0)
 
 
 class Before(relay.Link):
@@ -468,7 +471,89 @@ def replaces_a_queue_whose_binding_has_no_key(test):
     assert test.take() == [0, 1, 2, 3]
 
 
+def counts_again_at_the_end(test):
+    """An expiration that has not ended explains nothing."""
+    run(test, definitions(queue("jobs")), "apply")
+    for _ in range(9):
+        test.vhost.channel.basic_publish("shop", "jobs", "0",
+                                         pika.BasicProperties(expiration="600000"))
+    test.fill([1])
+    result = migrate_with(test, definitions(queue("jobs", max_length=99)), (DELETE, TEMPORARY),
+                          lambda: test.vhost.channel.queue_purge("jobs"), status=5)
+    assert "queue 'jobs' lacks 10 of 10 messages" in result.stderr, result
+    restore(test, result)
+    assert test.take() == [0] * 9 + [1]
+
+
+def keeps_its_copy_beside_a_consumer_that_binds(test):
+    def return_early():
+        test.vhost.channel.queue_bind("jobs", "shop", "jobs")
+        test.fill(range(10, 15))
+        test.vhost.channel.basic_consume("jobs", lambda *_: None)
+
+    run(test, definitions(queue("jobs")), "apply")
+    test.fill(range(10))
+    result = migrate_with(test, definitions(queue("jobs", max_length=99)),
+                          (BIND, "jobs", states.transfer_exchange("jobs")), return_early, status=0)
+    assert "cannot be counted" in result.stderr and "dlq restore" in result.stderr, result
+    assert "up to 5 messages may be duplicated" in result.stderr, result
+
+
+def with_a_delay_queue(delay, ttl, **arguments):
+    return definitions(
+        queue("jobs", message_ttl=ttl, **arguments),
+        queue("pay", dead_letter_exchange="shop", dead_letter_routing_key="later"),
+        queue("later", message_ttl=delay, dead_letter_exchange="shop",
+              dead_letter_routing_key="pay", **arguments))
+
+
+def refuses_to_let_a_backlog_expire_behind_a_delay(test):
+    new = with_a_delay_queue(900000, 600000, max_length=99)
+    run(test, with_a_delay_queue(900000, 600000), "apply")
+    test.fill([0], key="later")
+    assert "has a TTL of 600000 ms" in run(test, new, "migrate", "-n", status=3).stderr
+    test.fill(range(3))
+    assert "'--only jobs'" in run(test, new, "migrate", status=4).stderr
+    run(test, new, "migrate", "--only", "jobs")
+    run(test, new, "migrate", "-n", status=3)
+    assert test.take() == [0, 1, 2]
+
+
+def fails_if_a_backlog_expires_behind_a_late_retry(test):
+    """The backlog comes while the temporary queue, which has no TTL, is bound."""
+    arrivals = {DELETE + b"\x04jobs": "jobs", BIND + b"\x13later.lilyq-migrate": "later"}
+
+    def publish(data):
+        for request in [each for each in arrivals if each in data]:
+            test.fill(range(3), key=arrivals.pop(request))
+
+    run(test, with_a_delay_queue(32000, 25000), "apply")
+    with relay.Relay(broker.setting("PORT"), Watching, publish) as proxy:
+        result = run(test, with_a_delay_queue(32000, 25000, max_length=99), "migrate",
+                     port=proxy.port, status=5)
+    assert "lacks 3 of 3 messages: its TTL has ended" in result.stderr, result
+
+
+def puts_no_probe_into_a_queue(test):
+    """Another run declares the transfer exchange just before a dry run tries it."""
+    exchange = states.transfer_exchange(TEMPORARY)
+
+    def declare():
+        test.vhost.channel.exchange_declare(exchange, "fanout")
+        test.vhost.channel.queue_bind("jobs", exchange)
+
+    run(test, definitions(queue("jobs")), "apply")
+    migrate_with(test, definitions(queue("jobs", max_length=99)), (PUBLISH, exchange), declare,
+                 "-n", status=3)
+    assert test.vhost.ready("jobs") == 0
+
+
 CASES = [
+    (puts_no_probe_into_a_queue,),
+    (fails_if_a_backlog_expires_behind_a_late_retry,),
+    (refuses_to_let_a_backlog_expire_behind_a_delay,),
+    (counts_again_at_the_end,),
+    (keeps_its_copy_beside_a_consumer_that_binds,),
     (finds_what_a_byte_limit_drops,),
     (finds_what_a_policy_takes_from_the_temporary_queue,),
     *((keeps_a_catch_all_limit_from_the_temporary_queue, guarded) for guarded in (True, False)),

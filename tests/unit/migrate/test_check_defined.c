@@ -160,7 +160,8 @@ static void refuses_a_ttl_that_ends_during_the_run(void **state)
     add_policy(&scene.live, "young jobs", 0, "message-ttl=3000");
     assert_non_null(strstr(check(&scene), "TTL of 3000 ms would expire"));
     lq_live_queue(&scene.live, "jobs")->messages = 0;
-    assert_string_equal(check(&scene), "");
+    assert_non_null(
+        strstr(check(&scene), "1: warning: queue 'jobs' has a TTL of 3000 ms"));
 }
 
 static void refuses_an_expiry_that_a_delay_outlasts(void **state)
