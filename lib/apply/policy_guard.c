@@ -344,8 +344,9 @@ static void judge(struct lq_policy_job *job, const struct risk_count *count,
     }
     advice = ask_consent(&job->consent, total.messages, arena);
     if (job->deletes) {
-        advice = "let the messages be consumed first, or delete the policy by "
-                 "hand";
+        advice =
+            "let the messages be consumed first, and keep the policy in the "
+            "file until then; or delete the policy by hand";
     } else if (!total.known) {
         advice = "try again once the queues can be counted, or set the policy "
                  "by hand";

@@ -298,7 +298,12 @@ static void check_settings(struct risk_search *search,
                   false);
     }
     if (rerouted && loses_route(search, change)) {
-        add_whole(search, change, rerouted, true);
+        struct lq_policy_risk risk = cause_of(change, rerouted);
+
+        risk.by_key = !change->tie && !key_of(&change->facts[1]);
+        list_sources(search, change->node, NULL);
+        add_risk(search, risk,
+                 (struct lq_risk_part){change->node->queue, false, true}, true);
     }
     if ((risks & LQ_RISK_DELIVERIES) && !is_read_limit(change) &&
         follow(&search->after, &change->facts[1]).routed == LQ_MATCH_NO) {

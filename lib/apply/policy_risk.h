@@ -19,6 +19,7 @@ struct lq_policy_risk {
     const char *key;                /* of the setting that changes */
     /* Not NULL: it changes only if another policy wins this tie. */
     const char *tie;
+    bool by_key; /* only messages whose key the new route lacks are lost */
     uint64_t most;
     bool in_bytes; /* the unit of `most`; otherwise messages */
     /* The queue that loses them, then those from which messages are on their

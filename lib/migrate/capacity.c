@@ -817,9 +817,7 @@ enum lq_status lq_capacity_measured(struct lq_flows *flows, const char *queue,
     lq_backlog_update(own, moved);
     mark_growth(flows, queue);
     (void)check_room(flows, target, session->diags);
-    if (!flows->input->consent.given) {
-        lq_routes_check(flows, own, session->diags);
-    }
+    lq_routes_check(flows, own, session->diags);
     return session->diags->error_count > errors ? LQ_REFUSED : LQ_OK;
 }
 

@@ -8,6 +8,7 @@
 #include "migrate/check.h"
 #include "migrate/lapses.h"
 #include "migrate/preflight.h"
+#include "migrate/routes.h"
 #include "steps/replicas.h"
 
 /* Reads what decides whether the new queues can be declared. */
@@ -103,7 +104,8 @@ static enum lq_status plan_policies(struct lq_migrate_job *job)
 
 /*
  * Whether a risk is only that of an old queue, which keeps its former policy:
- * the new queue gets another value for that key.
+ * the new queue gets another value for that key. Nor is a route a risk if the
+ * check of routes has judged each routing key.
  */
 static bool is_averted(const struct lq_migrate_job *job,
                        const struct lq_policy_risk *risk)
@@ -117,6 +119,9 @@ static bool is_averted(const struct lq_migrate_job *job,
     struct lq_queue_facts facts[2];
     struct lq_setting values[2];
 
+    if (risk->by_key && lq_routes_are_read(&job->flows, old->name)) {
+        return true;
+    }
     if (!lq_map_get(&migration->policy_of, old->name)) {
         return false;
     }

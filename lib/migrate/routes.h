@@ -11,6 +11,18 @@
  */
 void lq_routes_add_backlogs(struct lq_flows *flows);
 
+/* Whether lq_routes_check() knows the key of each message of a queue. */
+bool lq_routes_are_read(const struct lq_flows *flows, const char *queue);
+
+/*
+ * For the `routes` of a whole run: whether the migration drains queue `old` or
+ * keeps its policy, or has read its keys and each keeps its way out.
+ */
+bool lq_routes_are_kept(const struct lq_flows *flows,
+                        const struct lq_graph_change *routes,
+                        const struct lq_queue_node *old,
+                        const struct lq_queue_node *new);
+
 /*
  * Adds an error for each backlog that would lose its way out, or a warning if
  * the user has agreed to that. It judges `only` that backlog, or for NULL all.

@@ -211,7 +211,8 @@ static const struct risk risks[] = {
      "send meanwhile is lost",
      .noun = "exchange"},
     {"exchange-deleted", deletes_exchange,
-     "a client that still publishes to a deleted exchange fails with 404",
+     "a client that still publishes to a deleted exchange fails with 404, and "
+     "what it sends just before is dropped",
      .noun = "exchange", .prunes = true},
     {"key-moved", moves_key,
      "a message is duplicated if it arrives in the moment in which a key that "

@@ -478,6 +478,27 @@ static bool may_prune(const struct lq_steps_run *run)
     return may;
 }
 
+/* Checks the routes of each vhost. Only a sync has read the vhosts without a
+ * part. */
+static enum lq_status check_routes(struct lq_steps_run *run)
+{
+    enum lq_status status = LQ_OK;
+
+    lq_array_init(&run->plan.risks, sizeof(struct lq_risk));
+    for (const struct lq_vhost *at = &run->wanted.first;
+         run->apply && at && status == LQ_OK; at = at->next) {
+        status = lq_run_check_routes(run, at->name, lq_run_reading(run, at));
+    }
+    for (size_t i = 0; !run->apply && i < run->parts.count && status == LQ_OK;
+         ++i) {
+        const struct lq_run_part *const part = lq_part_at(run, i);
+
+        status =
+            lq_run_check_routes(run, part->vhost.name, &part->session.live);
+    }
+    return status;
+}
+
 /* Completes a plan that has its steps: its changes, warnings and figures. */
 static void describe(struct lq_steps_run *run, size_t first_diag)
 {
@@ -496,16 +517,6 @@ static void describe(struct lq_steps_run *run, size_t first_diag)
     lq_changes_note_records(&plan->changes, &run->survey.live);
     lq_changes_find(&plan->changes, &writes);
     lq_run_list_left(run);
-    lq_array_init(&plan->risks, sizeof(struct lq_risk));
-    for (const struct lq_vhost *at = &run->wanted.first; run->apply && at;
-         at = at->next) {
-        lq_run_find_route_risks(run, at->name, lq_run_reading(run, at));
-    }
-    for (size_t i = 0; !run->apply && i < run->parts.count; ++i) {
-        const struct lq_run_part *const part = lq_part_at(run, i);
-
-        lq_run_find_route_risks(run, part->vhost.name, &part->session.live);
-    }
     lq_array_init(&plan->warnings, sizeof(const char *));
     for (size_t i = first_diag; i < run->diags->items.count; ++i) {
         const struct lq_diag *const diag = lq_diags_at(run->diags, i);
@@ -603,6 +614,7 @@ enum lq_status lq_run_plan(struct lq_steps_run *run)
         status = lq_survey_again(&run->survey);
         status = status == LQ_OK ? plan_sync(run) : status;
     }
+    status = status == LQ_OK ? check_routes(run) : status;
     if (status != LQ_OK) {
         return status;
     }

@@ -1,9 +1,12 @@
-/* What a plan does to the routes of later messages, seen as a whole. */
+/* What a plan does to the routes of messages, seen as a whole. */
 #include "sync/run.h"
 
+#include "apply/policy_guard.h"
 #include "base/text.h"
 #include "graph/change.h"
 #include "live/planned.h"
+#include "migrate/routes.h"
+#include "prune/retire.h"
 #include "steps/deployed.h"
 
 /* Equal for bindings that take the same messages, wherever they lead. */
@@ -84,14 +87,102 @@ static void add_risk(struct lq_change_plan *plan, const char *code,
                  arena);
 }
 
-void lq_run_find_route_risks(struct lq_steps_run *run, const char *vhost,
-                             const struct lq_live *before)
+/*
+ * Whether the backlog of a queue is no obstacle: the queue is exclusive or
+ * retired, or its migration knows better than its bindings.
+ */
+static bool is_settled(const struct lq_steps_run *run, const char *vhost,
+                       const struct lq_graph_change *routes,
+                       const struct lq_queue_node *old,
+                       const struct lq_queue_node *new)
+{
+    const char *const name = old->queue->name;
+    bool settled = old->queue->exclusive == LQ_LIVE_YES;
+
+    for (size_t i = 0; i < run->parts.count; ++i) {
+        const struct lq_run_part *const part = lq_part_at(run, i);
+
+        if (part->vhost.all && lq_str_equal_or_null(part->vhost.name, vhost)) {
+            settled |= part->migration
+                           ? lq_routes_are_kept(&part->migration->flows, routes,
+                                                old, new)
+                           : lq_is_retired(&part->about, name);
+        }
+    }
+    return settled;
+}
+
+/*
+ * Refuses if a queue has messages, which `text` says to lose their way out. No
+ * planner sees that if it takes the steps of several, or a second queue.
+ */
+static enum lq_status refuse_backlog(struct lq_steps_run *run,
+                                     const char *vhost, const char *queue,
+                                     const char *text)
+{
+    struct lq_session session = {.client = NULL};
+    struct lq_depth depth = lq_depth_of(queue);
+    struct lq_drop_consent consent = {.given = false};
+    enum lq_status status = lq_drop_consent_read(run->migrate->expect_dropped,
+                                                 run->diags, &consent);
+
+    lq_survey_enter(&run->survey, vhost);
+    lq_session_use(&session, run->survey.client);
+    status = status == LQ_OK ? lq_session_connect(&session) : status;
+    status = status == LQ_OK ? lq_depth_read(&session, &depth, 1) : status;
+    if (status == LQ_OK && depth.total.value > consent.most) {
+        run->refused = true;
+        (void)lq_error(
+            run->diags, NULL, "%s: keep that route in the file, %s", text,
+            lq_drop_advice(&consent, depth.total.value, run->diags->arena));
+    }
+    lq_session_close(&session);
+    lq_survey_enter(&run->survey, NULL);
+    return status;
+}
+
+/* Judges the messages that a queue has now, and those that it gets later. */
+static enum lq_status check_queue(struct lq_steps_run *run, const char *vhost,
+                                  const struct lq_graph_change *routes,
+                                  const struct lq_queue_node *old,
+                                  const struct lq_queue_node *new)
+{
+    struct lq_arena *const arena = run->diags->arena;
+    struct lq_array keys = lq_queue_keys(&routes->after, new);
+    const char *key = lq_stranded_key(routes, old, new, &keys);
+
+    /* no message had a new key, so none had a route with that key */
+    if (!key && old->out && old->routed != LQ_MATCH_NO &&
+        new->routed == LQ_MATCH_NO) {
+        key = new->worst_key.text;
+    }
+    if (key) {
+        add_risk(
+            &run->plan, "dead-letters-dropped", vhost,
+            lq_format(
+                arena,
+                "from now on, a rejected or expired message is dropped: %s",
+                lq_stranded_text(old, new, key, arena)),
+            arena);
+    }
+    keys = lq_queue_keys(&routes->before, old);
+    key = lq_stranded_key(routes, old, new, &keys);
+    return key && run->migrate && !run->refused &&
+                   !is_settled(run, vhost, routes, old, new)
+               ? refuse_backlog(run, vhost, old->queue->name,
+                                lq_stranded_text(old, new, key, arena))
+               : LQ_OK;
+}
+
+enum lq_status lq_run_check_routes(struct lq_steps_run *run, const char *vhost,
+                                   const struct lq_live *before)
 {
     struct lq_arena *const arena = run->diags->arena;
     struct lq_change_plan *const plan = &run->plan;
     struct lq_steps steps = {.items.item_size = sizeof(struct lq_step)};
     struct lq_live after = *before;
     struct lq_graph_change routes;
+    enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < plan->steps.items.count; ++i) {
         if (lq_str_equal_or_null(lq_step_at(&plan->steps, i)->vhost, vhost)) {
@@ -101,29 +192,14 @@ void lq_run_find_route_risks(struct lq_steps_run *run, const char *vhost,
     if (steps.items.count == 0 || before->queues.count == 0 ||
         lq_live_take_steps(&after, &steps) != LQ_OK ||
         lq_graph_change_build(before, &after, arena, &routes) != LQ_OK) {
-        return;
+        return lq_arena_status(arena, LQ_OK);
     }
-    for (size_t i = 0; i < routes.after.count; ++i) {
+    for (size_t i = 0; i < routes.after.count && status == LQ_OK; ++i) {
         const struct lq_queue_node *const new = &routes.after.nodes[i];
         const struct lq_queue_node *const old =
             lq_graph_node(&routes.before, lq_present_name(new->queue));
-        const struct lq_array keys = lq_queue_keys(&routes.after, new);
-        const char *key =
-            old ? lq_stranded_key(&routes, old, new, &keys) : NULL;
 
-        /* no message had a new key, so none had a route with that key */
-        if (!key && old && old->out && old->routed != LQ_MATCH_NO &&
-            new->routed == LQ_MATCH_NO) {
-            key = new->worst_key.text;
-        }
-        if (key) {
-            add_risk(plan, "dead-letters-dropped", vhost,
-                     lq_format(arena,
-                               "from now on, a rejected or expired message is "
-                               "dropped: %s",
-                               lq_stranded_text(old, new, key, arena)),
-                     arena);
-        }
+        status = old ? check_queue(run, vhost, &routes, old, new) : LQ_OK;
     }
     for (size_t i = 0; i < steps.items.count; ++i) {
         const struct lq_step *const step = lq_step_at(&steps, i);
@@ -141,4 +217,5 @@ void lq_run_find_route_risks(struct lq_steps_run *run, const char *vhost,
                 arena);
         }
     }
+    return status;
 }

@@ -129,10 +129,11 @@ bool lq_run_hold_moved_keys(struct lq_steps_run *run);
 
 /*
  * routes.c: adds a risk for each queue of a vhost whose later messages lose
- * their way out, and for each key of a publisher that loses its route.
+ * their way out, and for each key of a publisher that loses its route. Sets
+ * `refused` if waiting messages lose their way out. Returns as a session does.
  */
-void lq_run_find_route_risks(struct lq_steps_run *run, const char *vhost,
-                             const struct lq_live *before);
+enum lq_status lq_run_check_routes(struct lq_steps_run *run, const char *vhost,
+                                   const struct lq_live *before) LQ_CHECK;
 
 /* applied.c: appends the writes that apply has left to do, as steps. */
 void lq_list_applied(const struct lq_steps_run *run, struct lq_steps *out);

@@ -31,7 +31,7 @@ rooms=(
     'render: records rehearse steps dlq transfer letter apply lint explain compare graph policy live broker plan model json base'
     'diff: render prune migrate steps apply lint vhosts transfer compare graph policy live broker model json base'
     'export: render rehearse steps apply records compare policy live broker model json base'
-    'sync: diff render prune migrate steps apply vhosts compare graph live base'
+    'sync: diff render prune migrate steps apply vhosts transfer compare graph live base'
     'api: sync diff export prune vhosts records definitions import render rehearse migrate steps dlq transfer letter apply lint explain compare graph policy live broker plan config model json base'
 )
 

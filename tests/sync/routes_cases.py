@@ -87,6 +87,72 @@ def follows_a_rejection_through_a_delay_queue(test):
     assert "queue 'jobs' would lose" in writes_nothing(test, document("nowhere"), *SYNC)
 
 
+def follows_a_rejection_through_another_delay_queue(test, *options):
+    def document(delay, back):
+        return with_exchanges(definitions(
+            queue("jobs", dead_letter_exchange="later"),
+            queue(delay, message_ttl=60000, dead_letter_exchange=back),
+            bindings=[binding("shop", "jobs", "jobs"), binding("later", delay)]),
+            later="fanout", nowhere="direct")
+
+    deploy(test, document("jobs.wait", "shop"))
+    test.fill(range(2))
+    after = document("jobs.delay", "nowhere")
+    assert "'--expect 2'" in writes_nothing(test, after, *SYNC, *options)
+    run(test, after, *SYNC, *options, "--expect", "2", "--owns-vhost")
+
+
+def judges_what_one_delay_queue_drains_into_another(test):
+    def document(back, key):
+        return with_exchanges(definitions(
+            queue("jobs"), queue("delay.2", message_ttl=60000, dead_letter_exchange=back),
+            queue("delay.1", message_ttl=60000, dead_letter_exchange="next", max_length=ord(key)),
+            bindings=[binding("shop", "delay.1", key), binding("next", "delay.2"),
+                      binding(back, "jobs", key)]), next="fanout", **{back: "direct"})
+
+    deploy(test, document("old", "a"))
+    test.fill(range(2), key="a")
+    assert "queue 'delay.2' would lose" in writes_nothing(test, document("new", "b"), "migrate")
+
+
+def takes_no_tap_for_a_way_out(test):
+    deploy(test, with_exchanges(failures("old", "jobs.a"), new="direct"))
+    test.fill(range(2), key="jobs.a")
+    test.vhost.channel.queue_declare("tap", exclusive=True)
+    test.vhost.channel.queue_bind("tap", "new", "jobs.a")
+    assert "key 'jobs.a'" in writes_nothing(test, failures("new"), "migrate")
+
+
+def compares_the_headers_of_two_routes(test):
+    def document(exchange, service):
+        return with_exchanges(definitions(
+            queue("jobs", dead_letter_exchange=exchange), queue("dead"),
+            bindings=[binding("shop", "jobs", "jobs"), binding(exchange, "dead", service=service)]),
+            **{exchange: "headers"})
+
+    deploy(test, document("old", "a"))
+    test.fill(range(2))
+    assert "would lose" in writes_nothing(test, document("new", "b"), *SYNC)
+    assert "dead-letters-dropped" not in risks(test, document("new", "a"))
+
+
+def takes_a_policy_that_routes_the_keys_it_has_read(test):
+    def document(exchange, key, **arguments):
+        return with_exchanges(definitions(
+            queue("jobs"), queue("dead"), queue("other", **arguments),
+            bindings=[binding("shop", "jobs", "jobs"), binding(exchange, "dead", key),
+                      binding("shop", "other")],
+            policies=[policy("failures", "^jobs$", dead_letter_exchange=exchange)]),
+            **{exchange: "direct"})
+
+    deploy(test, document("old", "jobs"))
+    test.fill(range(2))
+    assert "key 'jobs'" in writes_nothing(test, document("new", "tasks", max_length=9), *SYNC)
+    run(test, document("new", "jobs", max_length=9), *SYNC, "--owns-vhost")
+    reject_all(test, "jobs", 2)
+    broker.wait_until(lambda: test.vhost.ready("dead") == 2, "the dead letters have arrived")
+
+
 def waits_for_a_delay_whose_key_loses_its_route(test):
     def document(exchange, key):
         return with_exchanges(definitions(
@@ -171,6 +237,12 @@ CASES = [
     (reads_a_key_that_no_binding_shows,),
     (rolls_back_for_a_backlog_that_comes_late,),
     (follows_a_rejection_through_a_delay_queue,),
+    (follows_a_rejection_through_another_delay_queue, "--rename", "jobs.wait=jobs.delay"),
+    (follows_a_rejection_through_another_delay_queue, "--owns-vhost"),
+    (judges_what_one_delay_queue_drains_into_another,),
+    (takes_no_tap_for_a_way_out,),
+    (compares_the_headers_of_two_routes,),
+    (takes_a_policy_that_routes_the_keys_it_has_read,),
     (waits_for_a_delay_whose_key_loses_its_route,),
     (names_the_policy_whose_route_an_empty_queue_loses,),
     (names_only_a_key_that_loses_its_last_route,),
