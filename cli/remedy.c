@@ -70,9 +70,8 @@ static const char *find_host(const char *text, size_t length)
 static const char *without_passwords(struct lq_arena *arena, const char *text)
 {
     const char *done = text;
-    struct lq_buffer buffer;
+    struct lq_buffer buffer = {.arena = arena};
 
-    lq_buffer_init(&buffer, arena);
     for (const char *at = strstr(text, "://"); at; at = strstr(at, "://")) {
         const size_t length = strcspn(at += strlen("://"), "/");
         const char *const password = memchr(at, ':', length);

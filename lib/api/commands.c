@@ -17,9 +17,8 @@ static void write_arguments(struct lq_buffer *line,
 void lq_session_write_commands(struct lilyq *run)
 {
     const struct lilyq_command *const commands = run->commands.items;
-    struct lq_buffer lines;
+    struct lq_buffer lines = {.arena = &run->arena};
 
-    lq_buffer_init(&lines, &run->arena);
     /* without memory, a list of arguments may lack its NULL */
     for (size_t i = 0; i < run->commands.count && !run->arena.failed; ++i) {
         lq_buffer_add(&lines, lq_format(&run->arena, "%s\t%s",

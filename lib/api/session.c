@@ -109,9 +109,8 @@ size_t lilyq_problem_count(const struct lilyq *run)
 const struct lilyq_problem *lilyq_problem_at(const struct lilyq *run,
                                              size_t index)
 {
-    struct lilyq_problem *const *const problems = run->problems.items;
-
-    return index < run->problems.count ? problems[index] : NULL;
+    return index < run->problems.count ? lq_array_pointer(&run->problems, index)
+                                       : NULL;
 }
 
 size_t lilyq_error_count(const struct lilyq *run)

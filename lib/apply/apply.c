@@ -367,7 +367,7 @@ static json_t *ask_permissions(const struct lq_apply_run *run, const char *kind)
 
 static bool permits_all(const json_t *permission, const char *key)
 {
-    return lq_str_equal(lq_json_get_text(permission, key, ""), ".*");
+    return lq_json_text_is(permission, key, ".*");
 }
 
 /* Finds the vhosts of the whole file where AMQP is known to declare anything.
@@ -376,13 +376,12 @@ static void find_open_vhosts(struct lq_apply_run *run)
 {
     const json_t *plain = NULL;
     const json_t *topics = NULL;
-    struct lq_map limited;
+    struct lq_map limited = {.arena = run->diags->arena};
 
     run->lacks_amqp = run->survey->client->route.is_default;
     plain = ask_permissions(run, "permissions");
     topics = ask_permissions(run, "topic-permissions");
     lq_map_init(&run->open_vhosts, run->diags->arena);
-    lq_map_init(&limited, run->diags->arena);
     for (size_t i = 0; i < json_array_size(topics); ++i) {
         json_t *const item = json_array_get(topics, i);
 

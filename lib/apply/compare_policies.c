@@ -31,10 +31,9 @@ static const char *change_text(const struct lq_policy *planned,
                                struct lq_arena *arena)
 {
     struct lq_diff diff = {.counts = {0}};
-    struct lq_buffer text;
+    struct lq_buffer text = {.arena = arena};
 
     lq_array_init(&diff.findings, sizeof(struct lq_finding));
-    lq_buffer_init(&text, arena);
     lq_diff_policy(planned, actual, arena, &diff);
     for (size_t i = 0; i < diff.findings.count; ++i) {
         lq_buffer_add(&text, i > 0 ? "; " : "");

@@ -57,11 +57,10 @@ static bool is_due(const struct lq_job_object *object,
 /* AMQP shows no binding, but one is certainly new when one of its ends is. */
 static void find_unseen_bindings(const struct lq_job *job)
 {
-    struct lq_map exchanges; /* that are missing, or were before this run */
-    struct lq_map queues;
+    /* that are missing, or were before this run */
+    struct lq_map exchanges = {.arena = job->stages.diags->arena};
+    struct lq_map queues = {.arena = job->stages.diags->arena};
 
-    lq_map_init(&exchanges, job->stages.diags->arena);
-    lq_map_init(&queues, job->stages.diags->arena);
     for (size_t i = 0; !job->options->live && i < job->count; ++i) {
         struct lq_job_object *const at = &job->objects[i];
 

@@ -180,9 +180,8 @@ static void check_binding(struct lq_job *job, size_t index, const char *type,
 static void check_bindings(struct lq_job *job, struct lq_version broker)
 {
     const struct lq_topology *const plan = job->plan;
-    struct lq_map index;
+    struct lq_map index = {.arena = job->stages.diags->arena};
 
-    lq_map_init(&index, job->stages.diags->arena);
     for (size_t i = 0; i < plan->exchange_count; ++i) {
         (void)lq_map_keep(&index, plan->exchanges[i].name,
                           &job->report->exchanges[i]);

@@ -42,7 +42,7 @@ struct restarted_link {
 static struct counted_queue *queue_at(const struct risk_count *count,
                                       size_t index)
 {
-    return ((struct counted_queue *const *)count->queues.items)[index];
+    return lq_array_pointer(&count->queues, index);
 }
 
 static bool is_stream(const struct counted_queue *item)
@@ -482,8 +482,7 @@ static void judge_record(struct lq_records_job *records,
     const struct lq_record *const record = step->record;
 
     for (size_t i = 0; i < losses->count; ++i) {
-        struct lq_link_backlog *const loss =
-            ((struct lq_link_backlog **)losses->items)[i];
+        struct lq_link_backlog *const loss = lq_array_pointer(losses, i);
         const char *const advice =
             loss->reported || loss->messages.value == 0
                 ? NULL
@@ -582,8 +581,7 @@ enum lq_status lq_operator_policy_guard(struct lq_records_job *records,
     }
     for (size_t i = 0; status == LQ_OK && i < list.count; ++i) {
         if (job.steps[i].conflict) {
-            lq_records_mark_conflict(records,
-                                     ((struct lq_record_step **)steps.items)[i],
+            lq_records_mark_conflict(records, lq_array_pointer(&steps, i),
                                      job.steps[i].conflict);
         }
     }

@@ -110,12 +110,10 @@ struct lq_loss lq_policy_losses(const struct lq_array *risks,
     const struct lq_policy_risk *const items = risks->items;
     struct lq_loss total = {.known = true};
     uint64_t distinct = 0;
-    struct lq_map places;
-    struct lq_map seen;
+    struct lq_map places = {.arena = arena};
+    struct lq_map seen = {.arena = arena};
 
     lq_array_init(out, sizeof(struct lq_queue_loss));
-    lq_map_init(&places, arena);
-    lq_map_init(&seen, arena);
     for (size_t i = 0; i < risks->count; ++i) {
         const struct lq_queue_loss found = {&items[i],
                                             loss_of(&items[i], contents)};

@@ -35,11 +35,9 @@ static void find_displaced(const struct lq_policy_job *job,
 static void warn_displaced(const struct lq_policy_job *job,
                            const struct lq_transition *transition)
 {
-    struct lq_array meetings;
-    struct lq_map wanted;
+    struct lq_array meetings = {.item_size = sizeof(struct lq_meeting)};
+    struct lq_map wanted = {.arena = transition->arena};
 
-    lq_array_init(&meetings, sizeof(struct lq_meeting));
-    lq_map_init(&wanted, transition->arena);
     for (size_t i = 0; i < transition->objects.count; ++i) {
         const struct lq_affected *const object =
             lq_affected_at(&transition->objects, i);

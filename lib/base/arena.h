@@ -118,6 +118,12 @@ void *lq_array_push(struct lq_array *array, struct lq_arena *arena);
 void *lq_array_add(struct lq_array *array, const void *item,
                    struct lq_arena *arena);
 
+/* The item at `index` of an array of pointers. */
+static inline void *lq_array_pointer(const struct lq_array *array, size_t index)
+{
+    return ((void *const *)array->items)[index];
+}
+
 /* As qsort(), which must not be given the NULL of an empty array. */
 void lq_array_sort(const struct lq_array *array,
                    int (*compare)(const void *left, const void *right));

@@ -402,7 +402,6 @@ void lq_diags_sort(struct lq_diags *diags)
 {
     const size_t count = diags->items.count;
     struct lq_diag *const items = diags->items.items;
-    const char *const *const noted = diags->files.items;
     struct ranked *ranked = NULL;
     struct lq_map files;
 
@@ -412,7 +411,7 @@ void lq_diags_sort(struct lq_diags *diags)
     ranked = lq_alloc_array(diags->arena, count, sizeof(*ranked));
     lq_map_init(&files, diags->arena);
     for (size_t i = 0; i < diags->files.count; ++i) {
-        (void)rank_file(&files, noted[i]);
+        (void)rank_file(&files, lq_array_pointer(&diags->files, i));
     }
     for (size_t i = 0; ranked && i < count; ++i) {
         ranked[i] = (struct ranked){items[i],

@@ -225,9 +225,7 @@ static enum lq_status add_way(struct builder *builder, size_t to,
 
 static const char *head_at(const struct branch *branch, size_t index)
 {
-    const char *const *const heads = branch->heads.items;
-
-    return heads[index];
+    return lq_array_pointer(&branch->heads, index);
 }
 
 static bool are_single(const struct branch *branch)
@@ -301,9 +299,8 @@ static const char *settle(const struct builder *builder,
                           const struct fork *fork)
 {
     const bool grouped = fork->ends || fork->first != fork->last;
-    struct lq_buffer buffer;
+    struct lq_buffer buffer = {.arena = builder->arena};
 
-    lq_buffer_init(&buffer, builder->arena);
     if (grouped) {
         lq_buffer_add(&buffer, "(");
         add_branches(builder, &buffer, fork);

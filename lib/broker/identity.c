@@ -25,7 +25,7 @@ enum connection_evidence {
 static bool knows_user(const struct lq_connection *connection)
 {
     return connection->username && *connection->username &&
-           connection->password && strncmp(connection->password, "eyJ", 3) != 0;
+           connection->password && !lq_has_prefix(connection->password, "eyJ");
 }
 
 /* The user's connections; NULL: not shown. */

@@ -35,7 +35,7 @@ static const struct endpoint *endpoint_of(const struct lilyq_url *url)
 static bool is_near(const char *host)
 {
     return !host || lq_str_equal(host, "localhost") ||
-           lq_str_equal(host, "::1") || strncmp(host, "127.", 4) == 0;
+           lq_str_equal(host, "::1") || lq_has_prefix(host, "127.");
 }
 
 static bool is_repeated(const struct lq_diags *diags, size_t index)

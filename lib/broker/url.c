@@ -235,7 +235,7 @@ static bool is_start(const char *text, const char *name)
     const size_t length = strlen(name);
 
     return strncasecmp(text, name, length) == 0 &&
-           (strncmp(text + length, "://", 3) == 0 ||
+           (lq_has_prefix(text + length, "://") ||
             strncasecmp(text + length, "s://", 4) == 0);
 }
 

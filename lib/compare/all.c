@@ -49,11 +49,11 @@ enum lq_status lq_diff_order(const struct lq_topology *plan,
 /* How many exchanges there are but for those that every virtual host has. */
 static size_t count_exchanges(const struct lq_live *live)
 {
-    const struct lq_live_exchange *const *const items = live->exchanges.items;
     size_t count = 0;
 
     for (size_t i = 0; i < live->exchanges.count; ++i) {
-        count += *items[i]->name && !lq_name_is_reserved(items[i]->name);
+        count += *lq_live_exchange_at(live, i)->name &&
+                 !lq_name_is_reserved(lq_live_exchange_at(live, i)->name);
     }
     return count;
 }

@@ -54,10 +54,8 @@ static bool is_target(const struct lq_formers *formers, const char *entry,
 
 static bool has_root(const struct lq_former *former, const char *exchange)
 {
-    const char *const *const roots = former->roots.items;
-
     for (size_t i = 0; i < former->roots.count; ++i) {
-        if (lq_str_equal(roots[i], exchange)) {
+        if (lq_str_equal(lq_array_pointer(&former->roots, i), exchange)) {
             return true;
         }
     }

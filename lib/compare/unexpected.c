@@ -89,9 +89,8 @@ static enum trace trace_binding(const struct extras *extras,
 static const char *arguments_text(const struct lq_live_arguments *arguments,
                                   struct lq_arena *arena)
 {
-    struct lq_buffer buffer;
+    struct lq_buffer buffer = {.arena = arena};
 
-    lq_buffer_init(&buffer, arena);
     for (size_t i = 0; i < arguments->count; ++i) {
         lq_buffer_add(&buffer, i > 0 ? ", " : "");
         lq_buffer_add(&buffer, arguments->items[i].key);

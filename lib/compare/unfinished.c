@@ -58,9 +58,8 @@ const struct lq_exchange *lq_managed_exchange(const struct lq_topology *plan,
 /* The exchange whose backup is the one at an index of `live`; or NULL. */
 static const char *original_exchange(const struct lq_live *live, size_t index)
 {
-    const struct lq_live_exchange *const *const all = live->exchanges.items;
-    const struct lq_live_argument *const original =
-        lq_live_argument(&all[index]->arguments, LQ_BACKUP_ARGUMENT);
+    const struct lq_live_argument *const original = lq_live_argument(
+        &lq_live_exchange_at(live, index)->arguments, LQ_BACKUP_ARGUMENT);
 
     return original ? original->text : NULL;
 }

@@ -260,9 +260,8 @@ enum lq_status lq_load_file(struct lq_config *config, const char *path,
     }
     status = lq_list_entry_files(path, diags, &files);
     for (size_t i = 0; i < files.count && status != LQ_NOMEM; ++i) {
-        const char *const *const paths = files.items;
-
-        status = lq_worse(status, load_file(config, paths[i], input, diags));
+        status = lq_worse(status, load_file(config, lq_array_pointer(&files, i),
+                                            input, diags));
     }
     return status;
 }

@@ -22,9 +22,8 @@ static struct vhost_list list_vhosts(const struct lq_objects *objects,
                                      const char *except, struct lq_arena *arena)
 {
     struct vhost_list list = {.text = ""};
-    struct lq_map seen;
+    struct lq_map seen = {.arena = arena};
 
-    lq_map_init(&seen, arena);
     for (struct lq_object *at = objects->first; at; at = at->next) {
         if (!at->vhost || (except && lq_str_equal(at->vhost, except)) ||
             lq_map_keep(&seen, at->vhost, at) != at) {

@@ -42,9 +42,8 @@ void lq_objects_set_operator_policies(const struct lq_objects *objects,
                                       struct lq_arena *arena,
                                       struct lq_topology *plan)
 {
-    struct lq_array list;
+    struct lq_array list = {.item_size = sizeof(struct lq_policy)};
 
-    lq_array_init(&list, sizeof(struct lq_policy));
     for (const struct lq_object *at = objects->operator_policies; at;
          at = at->next) {
         if (!at->vhost || !plan->vhost || plan->portable ||

@@ -76,7 +76,7 @@ static void warn(struct file_reader *reader, const struct lq_object *object,
 /* Only a saved plan says so. */
 static bool is_external(const json_t *value)
 {
-    return lq_str_equal(lq_json_get_text(value, "ownership", ""), "external");
+    return lq_json_text_is(value, "ownership", "external");
 }
 
 /* Sets a member that is left out; whether it was. */

@@ -57,7 +57,7 @@ static void add_queue(struct groups *groups, const struct lq_live *live,
     }
     lq_token_sort(ids.items, ids.count, LQ_GRAIN_CHARACTERS);
     for (size_t i = 0; i < ids.count; ++i) {
-        lq_buffer_add(&key, ((const char **)ids.items)[i]);
+        lq_buffer_add(&key, lq_array_pointer(&ids, i));
         lq_buffer_add(&key, "\n");
     }
     group = lq_map_keep(&groups->by_bindings, lq_buffer_text(&key), group);

@@ -15,9 +15,8 @@ static struct lq_map known_names(const struct lq_topology *plan,
                                  struct lq_array *rows, struct lq_arena *arena)
 {
     const struct lq_stock *const items = rows->items;
-    struct lq_map names;
+    struct lq_map names = {.arena = arena};
 
-    lq_map_init(&names, arena);
     for (size_t i = 0; i < plan->queue_count; ++i) {
         (void)lq_map_keep(&names, plan->queues[i].name, rows);
     }
@@ -47,9 +46,8 @@ void lq_discover_planned(const struct lq_topology *plan,
     const char *const *const names = former->items;
     struct lq_map known = known_names(plan, rows, arena);
     const struct lq_topology *const whole = lq_whole(plan);
-    struct lq_map left_out;
+    struct lq_map left_out = {.arena = arena};
 
-    lq_map_init(&left_out, arena);
     for (size_t i = 0; i < plan->logical_count; ++i) {
         (void)lq_array_add(
             rows, &(struct lq_stock){.logical = &plan->logicals[i]}, arena);

@@ -172,11 +172,10 @@ enum lq_status lq_export_save(struct lq_look *look, const char *audit,
 {
     struct lq_log log = {.file = -1};
     const struct lilyq_sink sink = {write_log, &log};
-    struct lq_map known;
+    struct lq_map known = {.arena = diags->arena};
     enum lq_status status = begin(look, audit, diags);
 
     *out = (struct lilyq_exported){0};
-    lq_map_init(&known, diags->arena);
     if (status == LQ_OK) {
         status = lq_log_open(&log, path, LQ_LOG_ANY, diags);
     }

@@ -30,7 +30,7 @@ void lq_histogram_sort(struct lq_histogram *histogram);
 static inline const struct lq_histogram_row *
 lq_histogram_at(const struct lq_histogram *histogram, size_t index)
 {
-    return ((struct lq_histogram_row *const *)histogram->rows.items)[index];
+    return lq_array_pointer(&histogram->rows, index);
 }
 
 #endif

@@ -264,10 +264,9 @@ static enum lq_status read_rewrite(struct lq_dlq_job *job)
 {
     struct lq_diags *const diags = job->session.diags;
     const char *rest = job->options.set_headers;
-    struct lq_array mends;
+    struct lq_array mends = {.item_size = sizeof(struct lq_mend)};
     enum lq_status status = LQ_OK;
 
-    lq_array_init(&mends, sizeof(struct lq_mend));
     while (rest && status == LQ_OK) {
         struct lq_mend *const mend = lq_array_push(&mends, diags->arena);
 

@@ -57,9 +57,8 @@ enum lq_status lq_queue_name_check(const char *name, struct lq_diags *diags)
 /* A policy's pattern that matches this name alone. */
 static const char *exact_pattern(const char *name, struct lq_arena *arena)
 {
-    struct lq_buffer pattern;
+    struct lq_buffer pattern = {.arena = arena};
 
-    lq_buffer_init(&pattern, arena);
     for (; *name; ++name) {
         lq_buffer_add(&pattern, strchr("\\^$.|?*+()[]{}", *name) ? "\\" : "");
         lq_buffer_add_bytes(&pattern, name, 1);

@@ -559,10 +559,9 @@ const char *lq_targets_summarize(struct lq_targets *targets)
 {
     struct lq_arena *const arena = arena_of(targets);
     const struct lq_target_queue *last = NULL;
-    struct lq_buffer lines;
+    struct lq_buffer lines = {.arena = arena};
     size_t count = 0;
 
-    lq_buffer_init(&lines, arena);
     for (const struct lq_target_queue *at = targets->first; at; at = at->next) {
         if (lq_target_is_used(at)) {
             lq_buffer_add(&lines, describe(at, arena));

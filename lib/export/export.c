@@ -125,9 +125,8 @@ static void take_queues(const struct lq_live *live, struct lq_diags *diags,
 static void take_bindings(const struct lq_live *live, struct lq_topology *out)
 {
     struct lq_binding *items = NULL;
-    struct lq_array list;
+    struct lq_array list = {.item_size = sizeof(struct sorted_object)};
 
-    lq_array_init(&list, sizeof(struct sorted_object));
     for (size_t i = 0; i < live->bindings.count; ++i) {
         const struct lq_live_binding *const at = lq_live_binding_at(live, i);
 

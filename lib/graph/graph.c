@@ -183,9 +183,8 @@ static void route_node(const struct lq_queue_graph *graph,
  */
 static void route_all(const struct lq_queue_graph *graph, bool again)
 {
-    struct lq_array scratch;
+    struct lq_array scratch = {.item_size = sizeof(struct lq_routing_key)};
 
-    lq_array_init(&scratch, sizeof(struct lq_routing_key));
     for (size_t i = 0; i < graph->count; ++i) {
         struct lq_queue_node *const node = &graph->nodes[i];
 

@@ -27,7 +27,7 @@ static bool extends_name(const struct lq_queue_node *longer,
 {
     const char *const stem = shorter->queue->name;
 
-    return strncmp(longer->queue->name, stem, strlen(stem)) == 0;
+    return lq_has_prefix(longer->queue->name, stem);
 }
 
 /*
@@ -157,7 +157,7 @@ static bool collects_errors(const struct lq_queue_graph *graph,
          binding; binding = binding->next) {
         if ((lq_name_hints(binding->source) & LQ_HINT_DLQ) ||
             strstr(binding->source, "errors") ||
-            (strncmp(binding->routing_key, prefix, strlen(prefix)) == 0 &&
+            (lq_has_prefix(binding->routing_key, prefix) &&
              lq_graph_node(graph, binding->routing_key + strlen(prefix)))) {
             return true;
         }

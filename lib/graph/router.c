@@ -144,7 +144,6 @@ struct lq_router *lq_router_new(const struct lq_live *live,
                                 const struct lq_policies *policies,
                                 struct lq_arena *arena)
 {
-    const struct lq_live_exchange *const *const all = live->exchanges.items;
     struct lq_router *const router = lq_alloc(arena, sizeof(*router));
     struct indexed_exchange *const exchanges =
         lq_alloc_array(arena, live->exchanges.count, sizeof(*exchanges));
@@ -162,7 +161,8 @@ struct lq_router *lq_router_new(const struct lq_live *live,
     lq_array_init(&router->prefixes, sizeof(struct topic_prefix));
     lq_array_init(&router->destinations, sizeof(struct lq_destination));
     for (size_t i = 0; i < live->exchanges.count; ++i) {
-        add_exchange(router, policies, all[i], &exchanges[i]);
+        add_exchange(router, policies, lq_live_exchange_at(live, i),
+                     &exchanges[i]);
     }
     distribute_bindings(router);
     for (size_t i = 0; i < live->exchanges.count; ++i) {
@@ -274,7 +274,7 @@ static enum lq_match match_headers(const struct lq_live_arguments *arguments)
     const bool with_x = mode && strstr(mode, "-with-x");
 
     for (size_t i = 0; i < arguments->count; ++i) {
-        if (with_x || strncmp(arguments->items[i].key, "x-", 2) != 0) {
+        if (with_x || !lq_has_prefix(arguments->items[i].key, "x-")) {
             return LQ_MATCH_UNKNOWN;
         }
     }
@@ -512,7 +512,7 @@ struct lq_routing lq_router_route(struct lq_router *router,
                        lq_live_has(router->live, LQ_LIVE_HAS_BINDINGS));
     reach_exchange(router, exchange, true);
     for (size_t i = 0; i < router->pending.count; ++i) {
-        visit(router, ((struct indexed_exchange **)router->pending.items)[i]);
+        visit(router, lq_array_pointer(&router->pending, i));
     }
     return result_of(router);
 }

@@ -413,9 +413,8 @@ static bool has_entry(const struct lq_station *station)
 static void tell(struct lq_import *import, const struct lq_stations *stations,
                  enum lq_use use, const char *what)
 {
-    struct lq_array found;
+    struct lq_array found = {.item_size = sizeof(void *)};
 
-    lq_array_init(&found, sizeof(void *));
     for (size_t i = 0; i < stations->graph->count; ++i) {
         struct lq_station *const station = &stations->items[i];
         const bool is_idle = station->use == LQ_USE_WORK && !has_entry(station);

@@ -126,7 +126,7 @@ enum lq_status lq_import_find(const struct lq_live *live,
     lq_map_init(&planned, arena);
     for (size_t i = 0; i < out->entries.count; ++i) {
         struct lq_import_entry *const entry =
-            ((struct lq_import_entry **)out->entries.items)[i];
+            lq_array_pointer(&out->entries, i);
 
         if (!entry->obstacle) {
             struct lq_arena scratch;

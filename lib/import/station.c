@@ -34,7 +34,7 @@ static struct lq_station *station_of(const struct lq_stations *stations,
 
 struct lq_station *lq_station_at(const struct lq_array *stations, size_t index)
 {
-    return ((struct lq_station *const *)stations->items)[index];
+    return lq_array_pointer(stations, index);
 }
 
 static struct lq_array *new_array(struct lq_arena *arena)
@@ -65,7 +65,7 @@ static void keep(const struct lq_stations *stations, struct lq_array **array,
 static bool holds(const struct lq_array *array, const void *item)
 {
     for (size_t i = 0; i < array->count; ++i) {
-        if (((const void *const *)array->items)[i] == item) {
+        if (lq_array_pointer(array, i) == item) {
             return true;
         }
     }

@@ -12,7 +12,7 @@
 static const struct lq_import_entry *entry_at(const struct lq_import *import,
                                               size_t index)
 {
-    return ((struct lq_import_entry *const *)import->entries.items)[index];
+    return lq_array_pointer(&import->entries, index);
 }
 
 /* Adds a text in lines that begin with '#', broken between words. */
@@ -139,7 +139,7 @@ static void add_defaults(struct file *file)
 static void add_comments(struct lq_buffer *buffer, const struct lq_array *texts)
 {
     for (size_t i = 0; i < texts->count; ++i) {
-        add_comment(buffer, ((const char *const *)texts->items)[i]);
+        add_comment(buffer, lq_array_pointer(texts, i));
     }
 }
 

@@ -213,8 +213,7 @@ enum lq_status lq_import_v2(struct lq_import *import, struct lq_map *taken)
         sort_in(&finder, lq_live_queue_at(live, i));
     }
     for (size_t i = 0; i < finder.list.count; ++i) {
-        const struct declared *const item =
-            ((struct declared *const *)finder.list.items)[i];
+        const struct declared *const item = lq_array_pointer(&finder.list, i);
 
         if (item->queue) {
             add_entry(import, item);

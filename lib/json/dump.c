@@ -179,9 +179,8 @@ void lq_json_dump_line(struct lq_buffer *buffer, json_t *value)
 static const char *text_of(const json_t *value, size_t flags,
                            struct lq_arena *arena)
 {
-    struct lq_buffer buffer;
+    struct lq_buffer buffer = {.arena = arena};
 
-    lq_buffer_init(&buffer, arena);
     lq_json_dump(&buffer, value, flags);
     return lq_buffer_text(&buffer);
 }

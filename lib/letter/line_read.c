@@ -129,7 +129,7 @@ static bool put_decimal(struct building *building, const char *text)
     uint64_t number = 0;
     uint64_t scale = 0;
 
-    if (strncmp(text + length, "e-", 2) != 0 ||
+    if (!lq_has_prefix(text + length, "e-") ||
         !read_integer(digits, false, 4, &number) ||
         !read_integer(text + length + 2, false, 1, &scale)) {
         return false;

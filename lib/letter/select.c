@@ -55,11 +55,6 @@ static void read_words(struct condition_reading *reading, const char *what,
     }
 }
 
-static const char *word_at(const struct lq_array *words, size_t index)
-{
-    return ((const char *const *)words->items)[index];
-}
-
 static void read_set(struct condition_reading *reading, const char *what,
                      const char *list, struct lq_map *out)
 {
@@ -68,7 +63,7 @@ static void read_set(struct condition_reading *reading, const char *what,
     read_words(reading, what, list, &words);
     lq_map_init(out, reading->diags->arena);
     for (size_t i = 0; i < words.count; ++i) {
-        (void)lq_map_keep(out, word_at(&words, i), out);
+        (void)lq_map_keep(out, lq_array_pointer(&words, i), out);
     }
 }
 
@@ -168,7 +163,7 @@ enum lq_status lq_select_read(const struct lilyq_letters *asked,
 static bool has_one(const struct lq_array *words, struct lq_bytes text)
 {
     for (size_t i = 0; i < words->count; ++i) {
-        if (lq_bytes_are(text, word_at(words, i))) {
+        if (lq_bytes_are(text, lq_array_pointer(words, i))) {
             return true;
         }
     }
@@ -180,7 +175,7 @@ static bool has_reason(const struct lq_array *words,
                        const struct lq_letter *letter, struct lq_arena *arena)
 {
     for (size_t i = 0; i < words->count; ++i) {
-        const char *const word = word_at(words, i);
+        const char *const word = lq_array_pointer(words, i);
         const size_t length = strlen(word) - 1;
 
         if (lq_reason_has_key(letter, word, arena)) {

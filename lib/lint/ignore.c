@@ -80,7 +80,7 @@ static void read_remark(struct lq_ignores *ignores, struct lq_lint_run *run,
                          "no reason is given, so nothing is ignored");
     }
     for (size_t i = 0; i < words.count; ++i) {
-        const char *const word = ((const char *const *)words.items)[i];
+        const char *const word = lq_array_pointer(&words, i);
         const enum lq_lint_code code = lq_lint_code_of(word);
 
         if (code != LQ_LINT_CODE_COUNT && *reason) {

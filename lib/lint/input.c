@@ -242,9 +242,8 @@ static void read_files(struct lint_input *input)
         files->file, files->text, files->length,
         from ? from : wanted->first.plan->vhost};
     struct lq_diags ignored;
-    struct lq_map names;
+    struct lq_map names = {.arena = input->arena};
 
-    lq_map_init(&names, input->arena);
     for (size_t i = 0; i < wanted->definitions.count; ++i) {
         (void)lq_map_keep(&names, files[i].file, input);
     }

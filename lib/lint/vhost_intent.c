@@ -242,14 +242,11 @@ static void note_values(struct lq_map *used,
 /* The exchanges that an argument, a policy or a binding leads to. */
 static void find_used(const struct lq_live *live, struct lq_map *used)
 {
-    const struct lq_live_exchange *const *const exchanges =
-        live->exchanges.items;
-
     for (size_t i = 0; i < live->queues.count; ++i) {
         note_values(used, &lq_live_queue_at(live, i)->arguments);
     }
     for (size_t i = 0; i < live->exchanges.count; ++i) {
-        note_values(used, &exchanges[i]->arguments);
+        note_values(used, &lq_live_exchange_at(live, i)->arguments);
     }
     for (size_t i = 0; i < live->policies.count; ++i) {
         note_values(used, &lq_live_policy_at(&live->policies, i)->definition);
@@ -306,10 +303,9 @@ static bool drops_failures(const struct lq_queue_node *node)
 static void check_all_fed(struct lq_vhost_lint *lint)
 {
     const struct lq_queue_graph *const graph = lint->graph;
-    struct lq_map used;
+    struct lq_map used = {.arena = graph->arena};
     bool any_drops = false;
 
-    lq_map_init(&used, graph->arena);
     find_used(graph->live, &used);
     for (size_t i = 0; i < graph->count; ++i) {
         any_drops |= drops_failures(&graph->nodes[i]);

@@ -197,12 +197,9 @@ static void check_input(struct object_lint *check,
 
 static void check_live(struct object_lint *check, const struct lq_live *live)
 {
-    const struct lq_live_exchange *const *const exchanges =
-        live->exchanges.items;
-
     for (size_t i = 0; i < live->exchanges.count; ++i) {
         const struct lq_exchange exchange =
-            lq_planned_exchange_of(exchanges[i], check->arena);
+            lq_planned_exchange_of(lq_live_exchange_at(live, i), check->arena);
 
         if (exchange.arguments) {
             check_exchange(check, &exchange);

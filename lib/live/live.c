@@ -197,27 +197,28 @@ enum lq_status lq_live_add_reserved(struct lq_live *live)
     return status == LQ_NOMEM ? LQ_NOMEM : LQ_OK;
 }
 
-static void *item_at(const struct lq_array *items, size_t index)
+const struct lq_live_exchange *lq_live_exchange_at(const struct lq_live *live,
+                                                   size_t index)
 {
-    return ((void *const *)items->items)[index];
+    return lq_array_pointer(&live->exchanges, index);
 }
 
 const struct lq_live_queue *lq_live_queue_at(const struct lq_live *live,
                                              size_t index)
 {
-    return item_at(&live->queues, index);
+    return lq_array_pointer(&live->queues, index);
 }
 
 const struct lq_live_binding *lq_live_binding_at(const struct lq_live *live,
                                                  size_t index)
 {
-    return item_at(&live->bindings, index);
+    return lq_array_pointer(&live->bindings, index);
 }
 
 const struct lq_live_policy *lq_live_policy_at(const struct lq_array *policies,
                                                size_t index)
 {
-    return item_at(policies, index);
+    return lq_array_pointer(policies, index);
 }
 
 const struct lq_live_exchange *lq_live_exchange(const struct lq_live *live,

@@ -217,6 +217,8 @@ enum lq_status lq_live_add_policy(struct lq_live *live,
                                   struct lq_array *policies,
                                   struct lq_live_policy *item) LQ_CHECK;
 
+const struct lq_live_exchange *lq_live_exchange_at(const struct lq_live *live,
+                                                   size_t index);
 const struct lq_live_queue *lq_live_queue_at(const struct lq_live *live,
                                              size_t index);
 const struct lq_live_binding *lq_live_binding_at(const struct lq_live *live,

@@ -216,8 +216,7 @@ static const char *implied_type(const struct lq_live *live)
 void lq_find_types(const struct lq_live *live)
 {
     for (size_t i = 0; i < live->queues.count; ++i) {
-        struct lq_live_queue *const queue =
-            ((struct lq_live_queue **)live->queues.items)[i];
+        struct lq_live_queue *const queue = lq_array_pointer(&live->queues, i);
         const char *const type = lq_live_text(queue, "x-queue-type");
 
         if (type) {

@@ -234,9 +234,8 @@ static struct lq_live_binding live_binding_of(const struct lq_binding *binding,
 static const char *table_id(const struct lq_live_arguments *table,
                             struct lq_arena *arena)
 {
-    struct lq_buffer id;
+    struct lq_buffer id = {.arena = arena};
 
-    lq_buffer_init(&id, arena);
     for (size_t i = 0; i < table->count; ++i) {
         const struct lq_live_argument *const value = &table->items[i];
         const bool is_string = value->type == LQ_LIVE_STRING;
@@ -400,9 +399,8 @@ struct lq_map lq_policy_index(const struct lq_live *live,
                               struct lq_arena *arena)
 {
     struct lq_live_policy *const *const items = live->policies.items;
-    struct lq_map index;
+    struct lq_map index = {.arena = arena};
 
-    lq_map_init(&index, arena);
     for (size_t i = 0; i < live->policies.count; ++i) {
         (void)lq_map_keep(&index, items[i]->name, items[i]);
     }

@@ -153,7 +153,7 @@ static void expect_definitions(struct lq_live_reader *reader,
     if (lq_json_as_text(format)) {
         /* a plan has parts of the same names, and would pass for a broker */
         lq_check_expect(
-            check, strncmp(lq_json_as_text(format), "lilyq-", 6) != 0, document,
+            check, !lq_has_prefix(lq_json_as_text(format), "lilyq-"), document,
             "format", "missing from a broker's definitions");
     }
     for (size_t i = 0; i < PART_COUNT; ++i) {

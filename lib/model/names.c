@@ -195,7 +195,7 @@ const char *lq_backup_name(const char *exchange, struct lq_arena *arena)
 
 bool lq_name_is_reserved(const char *name)
 {
-    return strncmp(name, "amq.", 4) == 0;
+    return lq_has_prefix(name, "amq.");
 }
 
 /* Whether `open` is followed by `close`. */

@@ -8,7 +8,7 @@
 const struct lq_own_exchange *lq_own_exchange_at(const struct lq_own *own,
                                                  size_t index)
 {
-    return ((void *const *)own->exchanges.items)[index];
+    return lq_array_pointer(&own->exchanges, index);
 }
 
 const struct lq_own_exchange *lq_own_exchange(const struct lq_own *own,

@@ -39,10 +39,9 @@ static void declare_exchanges(struct lq_topology *plan, struct lq_diags *diags)
     struct lq_arena *const arena = diags->arena;
     struct lq_exchange *const exchanges =
         lq_alloc_array(arena, plan->logical_count, 3 * sizeof(*exchanges));
-    struct lq_map by_name;
+    struct lq_map by_name = {.arena = arena};
 
     plan->exchanges = exchanges;
-    lq_map_init(&by_name, arena);
     for (size_t i = 0; exchanges && i < plan->logical_count; ++i) {
         const struct lq_logical *const logical = &plan->logicals[i];
         const struct lq_entry *const entry = logical->entry;

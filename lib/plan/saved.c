@@ -125,7 +125,7 @@ static bool is_argument_key(const char *key)
 {
     static const char letters[] = "abcdefghijklmnopqrstuvwxyz0123456789-";
 
-    return strncmp(key, "x-", 2) == 0 && strspn(key, letters) == strlen(key);
+    return lq_has_prefix(key, "x-") && strspn(key, letters) == strlen(key);
 }
 
 /* Whether an argument that plans have is of its type; others may have any. */

@@ -27,9 +27,8 @@ bool lq_is_migration_policy(const struct lq_live_policy *policy)
 struct lq_live lq_live_without_migration_policies(const struct lq_live *live,
                                                   struct lq_arena *arena)
 {
-    struct lq_map names;
+    struct lq_map names = {.arena = arena};
 
-    lq_map_init(&names, arena);
     for (size_t i = 0; i < live->policies.count; ++i) {
         const struct lq_live_policy *const policy =
             lq_live_policy_at(&live->policies, i);

@@ -392,12 +392,10 @@ static void note_targets(struct lq_replace_query *query,
 static const struct lq_live_queue *
 dead_letter_source(struct lq_replace_query *query, const char *target)
 {
-    struct lq_live_queue *const *const queues = query->live->queues.items;
-
     if (!query->dead_letter_sources.arena) {
         lq_map_init(&query->dead_letter_sources, query->arena);
         for (size_t i = 0; i < query->live->queues.count; ++i) {
-            note_targets(query, queues[i]);
+            note_targets(query, lq_array_pointer(&query->live->queues, i));
         }
     }
     return lq_map_get(&query->dead_letter_sources, target);

@@ -69,7 +69,7 @@ static struct lq_setting from_json(const json_t *object, const char *key,
 
 static const char *policy_key(const char *argument)
 {
-    return strncmp(argument, "x-", 2) == 0 ? argument + 2 : argument;
+    return lq_has_prefix(argument, "x-") ? argument + 2 : argument;
 }
 
 static struct lq_setting from_arguments(const struct lq_queue_facts *facts,

@@ -315,8 +315,6 @@ enum lq_status lq_transition_init(struct lq_transition *transition,
                                   const struct lq_topology *plan)
 {
     const struct lq_live *const live = transition->before;
-    const struct lq_live_exchange *const *const exchanges =
-        live->exchanges.items;
     struct lq_arena *const arena = transition->arena;
     struct candidate_search search = {.transition = transition};
 
@@ -332,9 +330,10 @@ enum lq_status lq_transition_init(struct lq_transition *transition,
     }
     /* the default exchange takes no policy */
     for (size_t i = 0; i < live->exchanges.count && !arena->failed; ++i) {
-        if (*exchanges[i]->name) {
-            check_object(&search, exchanges[i]->name, LQ_TARGET_EXCHANGE,
-                         &exchanges[i]->arguments);
+        if (*lq_live_exchange_at(live, i)->name) {
+            check_object(&search, lq_live_exchange_at(live, i)->name,
+                         LQ_TARGET_EXCHANGE,
+                         &lq_live_exchange_at(live, i)->arguments);
         }
     }
     transition->after = *live;

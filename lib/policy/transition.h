@@ -61,7 +61,7 @@ enum lq_status lq_transition_init(struct lq_transition *transition,
 static inline const struct lq_affected *
 lq_affected_at(const struct lq_array *objects, size_t index)
 {
-    return ((const struct lq_affected *const *)objects->items)[index];
+    return lq_array_pointer(objects, index);
 }
 
 /* Whether a candidate may be in force in a state: in a tie, several may. */

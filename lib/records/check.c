@@ -263,9 +263,8 @@ static const char *differences(const struct lq_records_job *job,
     struct lq_arena *const arena = job->diags->arena;
     const size_t label = strlen(lq_record_label(record, arena)) + 2;
     const char *text = NULL;
-    struct lq_array findings;
+    struct lq_array findings = {.item_size = sizeof(struct lq_record_finding)};
 
-    lq_array_init(&findings, sizeof(struct lq_record_finding));
     lq_record_differences(job, record, fields, actual, &findings);
     for (size_t i = 0; i < findings.count && !arena->failed; ++i) {
         const struct lq_record_finding *const finding =

@@ -35,8 +35,7 @@ static void tidy_settings(json_t *settings)
     if (!json_is_true(json_object_get(settings, "protected_from_deletion"))) {
         (void)json_object_del(settings, "protected_from_deletion");
     }
-    if (lq_str_equal(lq_json_get_text(settings, "default_queue_type", ""),
-                     "undefined")) {
+    if (lq_json_text_is(settings, "default_queue_type", "undefined")) {
         (void)json_object_del(settings, "default_queue_type");
     }
 }
@@ -76,11 +75,9 @@ json_t *lq_records_document(const struct lq_records *records,
         json_pack("{s[]s[]s[]s[]s[]s[]}", "vhosts", "users", "permissions",
                   "topic_permissions", "parameters", "global_parameters"),
         arena);
-    struct lq_map users;
-    struct lq_map limits; /* the parameter of each vhost */
+    struct lq_map users = {.arena = arena};
+    struct lq_map limits = {.arena = arena}; /* the parameter of each vhost */
 
-    lq_map_init(&users, arena);
-    lq_map_init(&limits, arena);
     for (size_t i = 0; i < records->items.count && !arena->failed; ++i) {
         const struct lq_record *const record = lq_record_at(records, i);
         json_t *values = NULL;

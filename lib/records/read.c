@@ -143,8 +143,7 @@ static void add_vhost(struct record_reader *reader, json_t *value)
     if (metadata && reader->input && !is_wanted(reader)) {
         fill_in(value, type, json_string("undefined"), reader->arena);
     }
-    if (is_wanted(reader) &&
-        lq_str_equal(lq_json_get_text(value, type, ""), "undefined")) {
+    if (is_wanted(reader) && lq_json_text_is(value, type, "undefined")) {
         (void)json_object_del(value, type);
     }
     add(reader, LQ_RECORD_VHOST, value);
@@ -347,9 +346,8 @@ static void warn_undefined(const struct record_reader *reader,
                            enum lq_record_kind kind)
 {
     const struct lq_records *const records = reader->records;
-    struct lq_map named;
+    struct lq_map named = {.arena = reader->arena};
 
-    lq_map_init(&named, reader->arena);
     for (size_t i = 0; i < records->items.count; ++i) {
         const struct lq_record *const record = lq_record_at(records, i);
         const char *const name =

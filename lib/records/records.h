@@ -53,7 +53,7 @@ struct lq_records {
 static inline const struct lq_record *
 lq_record_at(const struct lq_records *records, size_t index)
 {
-    return ((const struct lq_record *const *)records->items.items)[index];
+    return lq_array_pointer(&records->items, index);
 }
 
 /* The vhost of that name, or NULL. */

@@ -82,9 +82,8 @@ static const char *variable(struct secret_merge *merge, const char *text)
 /* Replaces references; credentials within a URI are percent-encoded. */
 static const char *expand(struct secret_merge *merge, const char *text)
 {
-    struct lq_buffer out;
+    struct lq_buffer out = {.arena = merge->arena};
 
-    lq_buffer_init(&out, merge->arena);
     for (const char *at = text; *at;) {
         const size_t length = reference_length(at);
         const char *const value = length ? variable(merge, at) : NULL;

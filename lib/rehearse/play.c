@@ -383,7 +383,6 @@ static void join_all(struct lq_player *player)
 {
     const struct lq_scenery *const scenery = &player->rehearsal->scenery;
     const struct lq_topology *const plan = scenery->plan;
-    const char *const *const strays = scenery->strays.items;
     struct lq_answer joined; /* a refusal comes with the next delivery, too */
 
     for (size_t i = 0; i < plan->logical_count; ++i) {
@@ -392,7 +391,8 @@ static void join_all(struct lq_player *player)
     }
     join(player, (struct source){LQ_SCENERY_PULSE, LQ_ROLE_MAIN, NULL});
     for (size_t i = 0; i < scenery->strays.count; ++i) {
-        join(player, (struct source){strays[i], LQ_ROLE_MAIN, NULL});
+        join(player, (struct source){lq_array_pointer(&scenery->strays, i),
+                                     LQ_ROLE_MAIN, NULL});
     }
     if (player->status == LQ_OK) {
         lq_player_fail(player, lq_consumer_sync(player->consumer, &joined));

@@ -340,16 +340,16 @@ static json_t *pack_queue(const char *name)
 static json_t *pack_after(const struct reach *reach)
 {
     const struct lq_scenery *const scenery = reach->scenery;
-    const char *const *const strays = scenery->strays.items;
-    const struct lq_live_binding *const *const bindings = reach->bindings.items;
     json_t *const document = json_pack(
         "{s[o] s[]}", "queues", pack_queue(LQ_SCENERY_PULSE), "bindings");
 
     for (size_t i = 0; i < scenery->strays.count; ++i) {
-        append(document, "queues", pack_queue(strays[i]), reach->arena);
+        append(document, "queues",
+               pack_queue(lq_array_pointer(&scenery->strays, i)), reach->arena);
     }
     for (size_t i = 0; i < reach->bindings.count; ++i) {
-        const struct lq_live_binding *const binding = bindings[i];
+        const struct lq_live_binding *const binding =
+            lq_array_pointer(&reach->bindings, i);
 
         append(document, "bindings",
                json_pack(

@@ -34,13 +34,6 @@ send(struct lq_scratch *scratch, const char *path, const char *body,
                : status;
 }
 
-static const struct lq_live_exchange *exchange_at(const struct lq_live *live,
-                                                  size_t index)
-{
-    return (
-        (const struct lq_live_exchange *const *)live->exchanges.items)[index];
-}
-
 /* Whether the exchange is none of those that every virtual host has. */
 static bool is_own(const struct lq_live_exchange *exchange)
 {
@@ -51,7 +44,7 @@ static bool is_own(const struct lq_live_exchange *exchange)
 static bool is_empty(const struct lq_live *live)
 {
     for (size_t i = 0; i < live->exchanges.count; ++i) {
-        if (is_own(exchange_at(live, i))) {
+        if (is_own(lq_live_exchange_at(live, i))) {
             return false;
         }
     }
@@ -191,8 +184,9 @@ static void empty(struct farewell *farewell)
         take_away(farewell, "queues", lq_live_queue_at(&live, i)->name);
     }
     for (size_t i = 0; i < live.exchanges.count; ++i) {
-        if (is_own(exchange_at(&live, i))) {
-            take_away(farewell, "exchanges", exchange_at(&live, i)->name);
+        if (is_own(lq_live_exchange_at(&live, i))) {
+            take_away(farewell, "exchanges",
+                      lq_live_exchange_at(&live, i)->name);
         }
     }
     for (size_t i = 0; i < live.policies.count; ++i) {

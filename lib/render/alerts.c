@@ -69,7 +69,6 @@ static void write_metric(struct rules *rules, const char *metric,
                          const struct lq_array *queues)
 {
     struct lq_writer *const writer = &rules->writer;
-    const char *const *const names = queues->items;
 
     lq_write_texts(writer, OF_ANY_NODE,
                    "({__name__=~\"rabbitmq_(detailed_)?queue_", metric,
@@ -78,7 +77,7 @@ static void write_metric(struct rules *rules, const char *metric,
     lq_write_text(writer, "\",queue=~\"");
     for (size_t i = 0; i < queues->count; ++i) {
         lq_write_text(writer, i > 0 ? "|" : "");
-        lq_write_escaped(writer, names[i], replace_pattern);
+        lq_write_escaped(writer, lq_array_pointer(queues, i), replace_pattern);
     }
     lq_write_text(writer, "\"})");
 }
@@ -180,9 +179,8 @@ static const struct bunch *bunches_of(struct lq_arena *arena,
 {
     struct bunch *first = NULL;
     struct bunch **last = &first;
-    struct lq_map bunches;
+    struct lq_map bunches = {.arena = arena};
 
-    lq_map_init(&bunches, arena);
     for (size_t i = 0; i < topology->queue_count; ++i) {
         const struct lq_queue *const queue = &topology->queues[i];
         const uint64_t messages = bound_of(queue, "x-max-length");

@@ -145,7 +145,7 @@ static void write_advice(struct diff_printer *printer)
         }
     }
     for (size_t i = 0; i < lines.list.count; ++i) {
-        const struct line *const line = ((struct line **)lines.list.items)[i];
+        const struct line *const line = lq_array_pointer(&lines.list, i);
         const char *text = "";
 
         for (enum lq_resource kind = 0; kind < LQ_VHOST; ++kind) {
@@ -192,9 +192,8 @@ static void write_finding(struct diff_printer *printer,
                 lq_finding_kind(finding->code) == LILYQ_MISSING
             ? "not in the saved plan"
             : lq_finding_detail(finding, printer->arena);
-    struct lq_buffer text;
+    struct lq_buffer text = {.arena = printer->arena};
 
-    lq_buffer_init(&text, printer->arena);
     lq_buffer_add(&text, lq_joined(printer->arena, subject, ": ", detail));
     if (printer->style->whole &&
         (finding->code == LQ_QUEUE_MISSING ||
@@ -229,7 +228,7 @@ static void write_lines(struct diff_printer *printer, const char *heading,
     bool begun = false;
 
     for (size_t i = 0; i < lines->list.count; ++i) {
-        const struct line *const line = ((struct line **)lines->list.items)[i];
+        const struct line *const line = lq_array_pointer(&lines->list, i);
         const struct lq_finding *const first = line->named[0];
 
         if (line->count < least) {

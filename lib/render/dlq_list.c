@@ -151,7 +151,6 @@ static const char *reasons_text(struct lq_arena *arena,
 static const char *feeders_text(struct lq_arena *arena,
                                 const struct lq_stock *row)
 {
-    const char *const *const names = row->fed_by.items;
     const char *text = "";
 
     for (size_t i = 0; i < row->fed_by.count; ++i) {
@@ -160,7 +159,7 @@ static const char *feeders_text(struct lq_arena *arena,
                              row->fed_by.count - i);
         }
         text = lq_format(arena, "%s%s%s", text, i > 0 ? ", " : "",
-                         lq_shown(arena, names[i]));
+                         lq_shown(arena, lq_array_pointer(&row->fed_by, i)));
     }
     if (row->by_name) {
         return *text ? lq_format(arena, "%s (by name)", text) : "unknown";

@@ -68,9 +68,8 @@ static const char *uri_of(const char *file, struct lq_arena *arena)
 {
     static const char plain[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~/";
-    struct lq_buffer uri;
+    struct lq_buffer uri = {.arena = arena};
 
-    lq_buffer_init(&uri, arena);
     lq_buffer_add(&uri, *file == '/' ? "file://" : "");
     for (; *file; ++file) {
         if (strchr(plain, *file)) {

@@ -125,7 +125,7 @@ enum lq_status lq_steps_markdown_render(const struct lq_change_plan *about,
     }
     page.heading = "What to know";
     for (size_t i = 0; i < notes.count; ++i) {
-        add_note(&page, ((const char **)notes.items)[i]);
+        add_note(&page, lq_array_pointer(&notes, i));
     }
     page.heading = "Changes";
     for (size_t i = 0; i < changes->items.count; ++i) {

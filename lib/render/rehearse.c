@@ -14,7 +14,7 @@ static const char *const kinds[] = {[LQ_PROOF_MAIN] = "main",
 
 static const char *fault_at(const struct lq_proof *proof, size_t index)
 {
-    return ((const char *const *)proof->faults.items)[index];
+    return lq_array_pointer(&proof->faults, index);
 }
 
 /* "queue 'a': message-ttl is 500, plan says 1000" */
@@ -22,7 +22,7 @@ static const char *cause_at(const struct lq_proof *proof, size_t index,
                             struct lq_arena *arena)
 {
     const struct lq_finding *const finding =
-        ((const struct lq_finding *const *)proof->causes.items)[index];
+        lq_array_pointer(&proof->causes, index);
 
     return lq_joined(arena, lq_finding_subject(finding, arena), ": ",
                      lq_finding_detail(finding, arena));

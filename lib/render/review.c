@@ -305,7 +305,7 @@ struct lq_array lq_plan_notes(const struct lq_change_plan *plan, bool brief,
     struct lq_array notes = {.item_size = sizeof(const char *)};
 
     for (size_t i = 0; i < plan->warnings.count; ++i) {
-        add_text(&notes, ((const char **)plan->warnings.items)[i], arena);
+        add_text(&notes, lq_array_pointer(&plan->warnings, i), arena);
     }
     for (size_t i = 0; i < list.count; ++i) {
         add_text(&notes, brief ? items[i].brief : items[i].text, arena);

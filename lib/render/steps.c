@@ -52,7 +52,7 @@ static void write_items(struct steps_printer *printer, const char *label,
                         struct lq_array texts)
 {
     for (size_t i = 0; i < texts.count; ++i) {
-        write_item(printer, label, ((const char **)texts.items)[i]);
+        write_item(printer, label, lq_array_pointer(&texts, i));
     }
 }
 

@@ -123,7 +123,7 @@ void lq_json_texts(struct lq_json *json, const char *key, struct lq_array texts)
 {
     lq_json_array_begin(json, key);
     for (size_t i = 0; i < texts.count; ++i) {
-        lq_json_text(json, NULL, ((const char **)texts.items)[i]);
+        lq_json_text(json, NULL, lq_array_pointer(&texts, i));
     }
     lq_json_array_end(json);
 }

@@ -123,11 +123,10 @@ void lq_changes_note_live(struct lq_changes *changes,
                           const struct lq_live *live, const char *vhost)
 {
     struct lq_arena *const arena = changes->present.arena;
-    struct lq_live_exchange *const *const exchanges = live->exchanges.items;
 
     for (size_t i = 0; i < live->exchanges.count && !arena->failed; ++i) {
         const struct lq_exchange exchange =
-            lq_planned_exchange_of(exchanges[i], arena);
+            lq_planned_exchange_of(lq_live_exchange_at(live, i), arena);
 
         note(changes, &(struct lq_step){.kind = LQ_STEP_DECLARE_EXCHANGE,
                                         .name = exchange.name,

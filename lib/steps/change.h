@@ -56,7 +56,7 @@ void lq_changes_init(struct lq_changes *changes, struct lq_arena *arena);
 static inline struct lq_change *lq_change_at(const struct lq_changes *changes,
                                              size_t index)
 {
-    return ((struct lq_change **)changes->items.items)[index];
+    return lq_array_pointer(&changes->items, index);
 }
 
 /* The `id` of a change of the object that a step names. */

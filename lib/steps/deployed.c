@@ -205,7 +205,7 @@ void lq_live_take_shovels(struct lq_live *live,
     for (size_t i = 0; i < records->items.count; ++i) {
         const json_t *const fields = lq_record_at(records, i)->fields;
 
-        if (lq_str_equal(lq_json_get_text(fields, "component", ""), "shovel")) {
+        if (lq_json_text_is(fields, "component", "shovel")) {
             lq_live_add_shovel(live, fields);
         }
     }

@@ -35,10 +35,9 @@ static enum lq_status check_new_queues(struct lq_session *session,
 static size_t list_queues(const struct lq_steps *steps, struct lq_arena *arena,
                           const char **out)
 {
-    struct lq_map listed;
+    struct lq_map listed = {.arena = arena};
     size_t count = 0;
 
-    lq_map_init(&listed, arena);
     for (size_t i = 0; i < steps->items.count; ++i) {
         const struct lq_step *const step = lq_step_at(steps, i);
         const char *const names[] = {step->name, step->partner};

@@ -167,8 +167,7 @@ static void read_change(struct lq_json_check *check, const json_t *item,
                                .after = lq_json_optional(item, "after")};
 
     while (change.action < LQ_ACTION_KEEP &&
-           !lq_str_equal(lq_action_codes[change.action],
-                         lq_json_get_text(item, "action", ""))) {
+           !lq_json_text_is(item, "action", lq_action_codes[change.action])) {
         ++change.action;
     }
     if ((!change.before || lq_check_type(check, change.before, JSON_OBJECT)) &&

@@ -808,10 +808,9 @@ static bool declare_exchange(struct rescue_run *run, const char *name)
 
 static void delete_exchanges(const struct rescue_run *run)
 {
-    const char *const *const names = run->declared.items;
-
     for (size_t i = 0; i < run->declared.count; ++i) {
-        const struct lq_exchange exchange = {.name = names[i]};
+        const struct lq_exchange exchange = {
+            .name = lq_array_pointer(&run->declared, i)};
 
         (void)request(
             run->rescue->session,

@@ -26,11 +26,10 @@ struct lq_map lq_topology_names(const struct lq_topology *plan,
                                 struct lq_arena *arena)
 {
     const struct lq_array list = list_names(plan, arena);
-    const char *const *const items = list.items;
     struct lq_map names = {.arena = arena};
 
     for (size_t i = 0; i < list.count; ++i) {
-        (void)lq_map_keep(&names, items[i], plan);
+        (void)lq_map_keep(&names, lq_array_pointer(&list, i), plan);
     }
     return names;
 }

@@ -610,7 +610,7 @@ static bool is_token(const char *password)
     static const char alphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
                                    "abcdefghijklmnopqrstuvwxyz0123456789-_=.";
 
-    return password && strncmp(password, "eyJ", 3) == 0 &&
+    return lq_has_prefix(password, "eyJ") &&
            strchr(password, '.') != strrchr(password, '.') &&
            !password[strspn(password, alphabet)];
 }
