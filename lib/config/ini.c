@@ -3,6 +3,7 @@
 #include "base/ascii.h"
 #include "base/excerpt.h"
 #include "base/map.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "config/ini_lines.h"
 #include "config/spelling.h"
@@ -497,7 +498,7 @@ static char *give_line(char *buffer, int capacity, void *stream)
 {
     struct document *const document = stream;
     const size_t room = (size_t)capacity - sizeof("\n");
-    const size_t length = document->content < room ? document->content : room;
+    const size_t length = lq_min_size(document->content, room);
 
     if (document->given) {
         return NULL;

@@ -125,7 +125,7 @@ static bool is_factory(const json_t *publisher, char *const *variables,
     const char *const mode =
         variable ? text_of(variable, written != NULL, arena) : written;
 
-    return mode && lq_str_equal(mode, "factory");
+    return lq_str_equal_or_null(mode, "factory");
 }
 
 static void add_cells(struct lq_config *config, const char *file,

@@ -111,16 +111,17 @@ static void read_exchange(struct file_reader *reader, json_t *value,
 static void read_queue(struct file_reader *reader, json_t *value,
                        struct lq_object *out)
 {
+    struct lq_queue *const queue = &out->as.queue;
     const json_t *const foreign = lq_json_optional(value, "foreign_bindings");
     struct lq_live_queue found = {0};
     const char *type = NULL;
     const char *former = NULL;
 
     lq_read_queue(&reader->intake, value, &found);
-    out->as.queue = lq_planned_queue_of(&found, reader->arena);
-    out->as.queue.place = &out->place;
+    *queue = lq_planned_queue_of(&found, reader->arena);
+    queue->place = &out->place;
     if (is_external(value)) {
-        out->as.queue.ownership = LQ_EXTERNAL;
+        queue->ownership = LQ_EXTERNAL;
     }
     former =
         lq_check_text_or(&reader->intake.check, value, "renamed_from", NULL);
@@ -129,13 +130,12 @@ static void read_queue(struct file_reader *reader, json_t *value,
                          "foreign_bindings", "true or false")) {
         return;
     }
-    out->as.queue.foreign_bindings = json_is_true(foreign);
+    queue->foreign_bindings = json_is_true(foreign);
     if (former) {
-        out->as.queue.renamed_from = lq_strdup(reader->arena, former);
-        out->as.queue.renamed_line =
-            lq_json_scan_line(out->text, "renamed_from");
+        queue->renamed_from = lq_strdup(reader->arena, former);
+        queue->renamed_line = lq_json_scan_line(out->text, "renamed_from");
     }
-    type = lq_queue_type_name(&out->as.queue);
+    type = lq_queue_type_name(queue);
     if (found.type && !strstr(found.type, type ? type : "classic")) {
         warn(reader, out, "type",
              "'type' is ignored, as by RabbitMQ: the argument 'x-queue-type' "

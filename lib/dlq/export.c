@@ -1,5 +1,6 @@
 #include "dlq/export.h"
 
+#include "base/quantity.h"
 #include "base/text.h"
 #include "base/writer.h"
 #include "dlq/log.h"
@@ -25,8 +26,8 @@ static enum lq_status cut(const struct lq_log *log,
 {
     const size_t known = strlen(BEGINNING);
 
-    if (strncmp(lines->text, BEGINNING,
-                lines->length < known ? lines->length : known) != 0) {
+    if (strncmp(lines->text, BEGINNING, lq_min_size(lines->length, known)) !=
+        0) {
         return refuse(lines);
     }
     lq_warning(lines->diags, &lines->place,

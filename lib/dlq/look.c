@@ -214,7 +214,7 @@ static void close_browse(void *browse)
 static enum lq_status visit(struct lq_look *look, const char *check)
 {
     struct lq_session *const session = &look->session;
-    const bool checks_only = check && lq_str_equal(check, "only");
+    const bool checks_only = lq_str_equal_or_null(check, "only");
     enum lq_status status = lq_session_open(session);
 
     if (status == LQ_OK) {

@@ -26,7 +26,7 @@ const struct lq_logical *lq_dlq_describe(const char *name, const char *type,
     entry->exchange_name = "";
     entry->routing_key = "";
     entry->queue_type =
-        type && lq_str_equal(type, "classic") ? LQ_CLASSIC : LQ_QUORUM;
+        lq_str_equal_or_null(type, "classic") ? LQ_CLASSIC : LQ_QUORUM;
     logical->entry = entry;
     logical->dead_letter_queue = name;
     logical->dead_letter_exchange = "";

@@ -207,7 +207,7 @@ static bool may_be_copy_from(const struct origin_search *search,
 {
     const char *const type = search->dlq->type;
     const bool by_name = search->message->exchange.length == 0 &&
-                         !(type && lq_str_equal(type, "classic")) &&
+                         !lq_str_equal_or_null(type, "classic") &&
                          search->origin->newest.rejected;
 
     for (const struct lq_queue_edge *edge = node && by_name ? node->out : NULL;

@@ -105,7 +105,7 @@ static enum lq_status scan_queue(struct lq_look *look, struct lq_stock *row,
 {
     struct lq_arena *const arena = look->session.diags->arena;
     struct lq_scan *const scan = lq_alloc(arena, sizeof(*scan));
-    const bool classic = row->type && lq_str_equal(row->type, "classic");
+    const bool classic = lq_str_equal_or_null(row->type, "classic");
     enum lq_status status = LQ_OK;
 
     look->logical = row->logical
@@ -140,7 +140,7 @@ static enum lq_status scan_queue(struct lq_look *look, struct lq_stock *row,
 static bool may_have_messages(const struct lq_stock *row)
 {
     return !row->missing && row->ready.known &&
-           !(row->type && lq_str_equal(row->type, "stream")) &&
+           !lq_str_equal_or_null(row->type, "stream") &&
            (row->ready.value > 0 || row->unacked.value > 0 ||
             !row->unacked.known);
 }

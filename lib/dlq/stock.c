@@ -3,6 +3,7 @@
 #include "base/map.h"
 #include "base/text.h"
 #include "broker/url.h"
+#include "compare/answer.h"
 #include "compare/unfinished.h"
 #include "dlq/discover.h"
 #include "live/source.h"
@@ -247,9 +248,7 @@ static void take_answer(const struct lq_answer *answer, struct lq_stock *out)
         break;
     case LQ_DENIED:
         out->missing = lq_is_missing_queue(answer);
-        out->refusal = out->missing    ? NULL
-                       : answer->shown ? answer->shown
-                                       : answer->text;
+        out->refusal = out->missing ? NULL : lq_answer_words(answer);
         break;
     case LQ_UNSENT:
     case LQ_UNKNOWN:

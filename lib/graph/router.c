@@ -85,7 +85,7 @@ static enum exchange_type type_of(const struct lq_live_exchange *exchange)
                  {"x-random", ONE_OF}};
     const char *name = exchange->type;
 
-    if (name && lq_str_equal(name, "x-delayed-message")) {
+    if (lq_str_equal_or_null(name, "x-delayed-message")) {
         name =
             string_of(lq_live_argument(&exchange->arguments, "x-delayed-type"));
     }
@@ -278,7 +278,7 @@ static enum lq_match match_headers(const struct lq_live_arguments *arguments)
             return LQ_MATCH_UNKNOWN;
         }
     }
-    return mode && lq_str_equal(mode, "any") ? LQ_MATCH_NO : LQ_MATCH_YES;
+    return lq_str_equal_or_null(mode, "any") ? LQ_MATCH_NO : LQ_MATCH_YES;
 }
 
 static enum lq_match match_direct(const char *bound, struct lq_routing_key key)

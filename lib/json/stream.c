@@ -7,6 +7,7 @@
  */
 #include "json/stream.h"
 
+#include "base/quantity.h"
 #include "json/dump.h"
 #include "json/span.h"
 
@@ -206,8 +207,7 @@ void lq_json_stream_feed(struct lq_json_stream *stream, const char *text,
     }
     for (size_t at = 0; at < length && stream->status == LQ_OK;
          at += FRAGMENT_BYTES) {
-        add(stream, text + at,
-            length - at < FRAGMENT_BYTES ? length - at : FRAGMENT_BYTES);
+        add(stream, text + at, lq_min_size(length - at, FRAGMENT_BYTES));
     }
 }
 

@@ -1,5 +1,6 @@
 #include "letter/digest.h"
 
+#include "base/quantity.h"
 #include "letter/properties.h"
 #include "model/table.h"
 
@@ -14,7 +15,7 @@ struct header {
 
 static int compare_names(struct lq_bytes a, struct lq_bytes b)
 {
-    const size_t shorter = a.length < b.length ? a.length : b.length;
+    const size_t shorter = lq_min_size(a.length, b.length);
     const int order = shorter > 0 ? memcmp(a.at, b.at, shorter) : 0;
 
     return order ? order : (a.length > b.length) - (a.length < b.length);

@@ -155,7 +155,7 @@ static void check_binding(struct object_lint *check,
     report_violations(
         check, &subject,
         lq_binding_violations(check->broker, binding, type, check->arena));
-    if (type && lq_str_equal(type, "headers")) {
+    if (lq_str_equal_or_null(type, "headers")) {
         check_headers(check, &subject, binding);
     }
 }

@@ -261,21 +261,22 @@ struct lilyq_sink lq_live_sink(struct lq_live_reader *reader)
 
 enum lq_status lq_live_close(struct lq_live_reader *reader)
 {
+    struct lq_json_check *const check = &reader->intake.check;
     struct lq_live *const live = reader->intake.live;
     json_t *document = NULL;
 
-    reader->intake.check.status = lq_json_stream_close(reader->json, &document);
-    reader->intake.check.document = document;
-    if (!lq_check_ok(&reader->intake.check)) {
-        return lq_check_status(&reader->intake.check);
+    check->status = lq_json_stream_close(reader->json, &document);
+    check->document = document;
+    if (!lq_check_ok(check)) {
+        return lq_check_status(check);
     }
     if (reader->what == LQ_DOCUMENT_DEFINITIONS) {
         end_definitions(reader, document);
     } else if (reader->what < LQ_DOCUMENT_DEFINITIONS) {
-        lq_check_type(&reader->intake.check, document, JSON_ARRAY);
+        lq_check_type(check, document, JSON_ARRAY);
         if (reader->other) {
             lq_check_fail(
-                &reader->intake.check, NULL, NULL,
+                check, NULL, NULL,
                 lq_format(live->arena, "is about vhost '%s', not '%s': %s",
                           reader->other, live->vhost, LQ_DECODED_SLASH_TEXT));
         }
@@ -284,13 +285,13 @@ enum lq_status lq_live_close(struct lq_live_reader *reader)
         if (!json_is_array(document)) {
             lq_take_sums(&reader->intake, document);
         }
-    } else if (lq_check_type(&reader->intake.check, document, JSON_OBJECT)) {
+    } else if (lq_check_type(check, document, JSON_OBJECT)) {
         read_version(reader, document);
     }
     if (reader->what == LQ_DOCUMENT_EXCHANGES) {
         live->parts |= LQ_LIVE_HAS_RESERVED;
     }
-    return lq_check_status(&reader->intake.check);
+    return lq_check_status(check);
 }
 
 enum lq_status lq_live_read(struct lq_live *live, enum lq_live_document what,

@@ -35,10 +35,10 @@ static const struct {
 
 enum lq_target lq_target_of_type(const char *type)
 {
-    if (type && lq_str_equal(type, "stream")) {
+    if (lq_str_equal_or_null(type, "stream")) {
         return LQ_TARGET_STREAM;
     }
-    return type && lq_str_equal(type, "quorum") ? LQ_TARGET_QUORUM
+    return lq_str_equal_or_null(type, "quorum") ? LQ_TARGET_QUORUM
                                                 : LQ_TARGET_CLASSIC;
 }
 

@@ -86,7 +86,7 @@ static bool is_surveyed_quorum(const struct drain_round *round)
             ? lq_live_queue(&round->session->live, round->drain->from)
             : NULL;
 
-    return queue && queue->type && lq_str_equal(queue->type, "quorum");
+    return queue && lq_str_equal_or_null(queue->type, "quorum");
 }
 
 /* With a delivery limit of 0, even the first requeue deletes a message. */

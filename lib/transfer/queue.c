@@ -89,7 +89,7 @@ static struct lq_argument adopt(const struct lq_difference *difference)
     const char *const value = difference->there.value;
     const char *const type = difference->there.type;
     const bool is_text = !type || lq_str_equal(type, "longstr");
-    const bool is_bool = type && lq_str_equal(type, "bool");
+    const bool is_bool = lq_str_equal_or_null(type, "bool");
 
     return (struct lq_argument){
         .key = difference->field,

@@ -729,8 +729,7 @@ static void name_resource(const struct rescue_run *run,
     (void)snprintf(out, ROUTE_TEXT, "%.*s", (int)message->exchange.length,
                    text_of(message->exchange));
     exchange = lq_live_exchange(&run->rescue->session->live, out);
-    if (by_topic && exchange && exchange->type &&
-        lq_str_equal(exchange->type, "topic")) {
+    if (by_topic && exchange && lq_str_equal_or_null(exchange->type, "topic")) {
         name_topic(message, out);
     }
 }

@@ -89,11 +89,6 @@ static size_t take_body(char *bytes, size_t size, size_t count, void *data)
     return length;
 }
 
-static bool is_overdue(const struct lq_management *management, uint64_t now)
-{
-    return now - management->asked >= LQ_WHOLE_MILLIS;
-}
-
 /* Whether the peer has been silent for the answer timeout, or never ends. */
 static bool is_too_slow(struct lq_management *management, curl_off_t bytes)
 {
@@ -103,7 +98,7 @@ static bool is_too_slow(struct lq_management *management, curl_off_t bytes)
         management->progressed = now;
         management->counted = bytes;
     }
-    return is_overdue(management, now) ||
+    return now - management->asked >= LQ_WHOLE_MILLIS ||
            now - management->progressed >=
                management->peer.answer_timeout_millis;
 }
