@@ -280,7 +280,9 @@ struct lq_array lq_plan_risks(const struct lq_change_plan *plan,
         }
         if (count > 0) {
             item.text = risk_text(risk, count, &names, last);
-            item.brief = risk->brief_holds ? item.brief : item.text;
+        }
+        if (!risk->brief_holds) {
+            item.brief = item.text;
         }
         if (item.text || item.brief) {
             lq_array_add(&found, &item, arena);
