@@ -331,7 +331,9 @@ def turns_a_queue_into_an_entry(test):
 def turns_an_entry_into_a_queue(test):
     test.run(entry(), "apply")
     test.fill(range(5))
-    run(test, {**renamed(), "exchanges": [{"name": "shop", "type": "direct"}]}, "migrate", *RENAME)
+    plain = {**renamed(), "exchanges": [{"name": "shop", "type": "direct"}]}
+    assert "would lose its dead-letter exchange" in refused(test, plain, *RENAME)
+    run(test, plain, "migrate", "--expect", "5", *RENAME)
     assert_renamed(test)
     assert test.take("work") == list(range(5))
 

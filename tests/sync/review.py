@@ -58,6 +58,7 @@ class Scenario:
                          policy("unused", "^nothing$", {"max-length": 70003})]}
         self.named(self.old, "queues", self.work[0])["arguments"]["x-dead-letter-exchange"] = "dlx"
         self.options = ["--owns-vhost"] if seed % 3 == 1 else ["--against", "old.json"]
+        self.options.append("--expect=0-99")  # an edit may take a backlog's dead-letter route
         self.present_options = []  # that a steps file cannot give
         self.renames = {}
         if self.is_whole:
