@@ -196,15 +196,19 @@ class Operator:
         return result
 
     def excuse_neighbour(self, result):
-        """Count a run as done if only the other team's bindings are drift. They must stay."""
+        """Count a run as done if the only drift is bindings that may be another team's.
+
+        Without the former file, so may the bindings that it had. The last export shows
+        that those are gone in the end, and that the other team's have stayed.
+        """
         if result.status == DRIFT and self.scenario.has_neighbour:
             theirs = {(each["source"], each["routing_key"])
-                      for each in self.scenario.foreign["bindings"]}
+                      for each in self.scenario.foreign["bindings"] + self.scenario.old["bindings"]}
             only = [f"--only={name}" for option, name in zip(result.arguments, result.arguments[1:])
                     if option == "--only"]
             found = json.loads(self.lilyq.run("diff", "-o", "json", *only, "new.json").stdout)
             drift = [each for each in found["findings"] if each["kind"] in DRIFT_KINDS]
-            if drift and all(each["code"] == "binding-extra" and
+            if drift and all(each["code"] == "binding-extra" and "keep it" in str(each) and
                              (each["source"], each["routing_key"]) in theirs for each in drift):
                 result.status = DONE
         return result
