@@ -41,7 +41,8 @@ static uint64_t way_out(const struct lq_queue_graph *graph,
             const struct lq_live_queue *const queue = routing.items[i].queue;
 
             if (queue->exclusive != LQ_LIVE_YES &&
-                queue->auto_delete != LQ_LIVE_YES) {
+                (queue->auto_delete != LQ_LIVE_YES ||
+                 !(queue->consumed || queue->consumers > 0))) {
                 node = lq_graph_node(graph, queue->name);
                 arrives |= node->purpose != LQ_PURPOSE_WAITING;
             }
