@@ -290,7 +290,7 @@ struct lilyq_command {
 /*
  * The commands of LILYQ_INFO_COMMANDS as argument vectors, which need no
  * unquoting; NULL after the last. Valid until the next diff or apply, or the
- * next command that takes steps.
+ * next prune or sync with LILYQ_OPTION_RETIRE.
  */
 LILYQ_API const struct lilyq_command *lilyq_command_at(const struct lilyq *run,
                                                        size_t index);

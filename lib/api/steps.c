@@ -161,9 +161,14 @@ static enum lilyq_status run_steps(struct lilyq *run, const char *command,
                          : LQ_REFUSED;
         }
     }
-    run->commands.count = 0;
-    run->retiring = status == LQ_OK ? lq_run_list_retiring(job, &run->commands) : 0;
-    lq_session_write_commands(run);
+    run->retiring = 0;
+    /* without that option, the caller may be following the commands of a diff */
+    if (job->prune && job->prune->retire) {
+        run->commands.count = 0;
+        run->retiring =
+            status == LQ_OK ? lq_run_list_retiring(job, &run->commands) : 0;
+        lq_session_write_commands(run);
+    }
     status = lq_run_end(job, status);
     plan->report.millis = lq_now_millis() - began;
     /* a job that found no steps leaves those of an earlier job to render */

@@ -327,6 +327,12 @@ static void gives_its_advice_as_vectors_and_as_text(void **state)
     assert_string_equal(lines,
                         "to sync the part that nothing blocks\tsync\t --only "
                         "'bob'\\''s queue'\t --yes --max-deletions 0\n");
+
+    /* a program takes the commands in turn; this one fails before it connects */
+    assert_int_equal(lilyq_migrate(run, &(struct lilyq_connection){.url = NULL},
+                                   NULL, NULL, &(struct lilyq_steps_report){0}),
+                     LILYQ_INVALID);
+    assert_ptr_equal(lilyq_command_at(run, 0), command);
     lilyq_free(run);
 }
 
