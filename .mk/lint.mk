@@ -1,9 +1,11 @@
 # Static checks.
 
-C_FILES := $(shell find lib cli tests -name '*.[ch]' 2>/dev/null | sort)
-TIDY_FILES := $(filter %.c,$(C_FILES))
+C_FILES := $(shell find .packaging lib cli tests -name '*.[ch]' 2>/dev/null | sort)
+# clang-format and clang-tidy skip the exempt files, as in `make lint-new`.
+STYLED_FILES := $(filter-out $(shell sed '/^\#/d' .mk/lint-exempt),$(C_FILES))
+TIDY_FILES := $(filter %.c,$(STYLED_FILES))
 SHELL_FILES := $(shell grep -rlIE '^\#!/bin/(ba)?sh|^\# shellcheck shell' \
-	.ci .mk .packaging tests 2>/dev/null | sort)
+	.ci .github .mk .packaging tests 2>/dev/null | sort)
 # Checks that need no arguments.
 LINT_SCRIPTS := $(wildcard tests/lint/*.sh)
 
@@ -29,7 +31,7 @@ lint-new-files:
 lint-format:
 	@echo 'clang-format'
 	@if clang-format --version | grep -q 'version 14\.'; then \
-		clang-format --dry-run -Werror $(C_FILES); \
+		clang-format --dry-run -Werror $(STYLED_FILES); \
 	else \
 		echo 'not checked: this needs version 14, which Debian 12 has'; \
 	fi
@@ -60,5 +62,5 @@ lint-shell:
 lint-scripts:
 	@set -e; for script in $(LINT_SCRIPTS); do $$script; done
 
-format: ## format all C files
-	@clang-format -i $(C_FILES)
+format: ## format the C files that .mk/lint-exempt does not list
+	@clang-format -i $(STYLED_FILES)
