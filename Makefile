@@ -100,6 +100,6 @@ clean: ## remove the build directory
 	rm -rf $(BUILD)
 
 include .mk/packages.mk .mk/install.mk .mk/check.mk .mk/lint.mk .mk/fuzz.mk .mk/bench.mk \
-	.mk/compare.mk .mk/cross.mk
+	.mk/compare.mk .mk/cross.mk .mk/dist.mk
 
 -include $(shell find $(BUILD)/obj -name '*.d' 2>/dev/null)

@@ -23,14 +23,16 @@ INPUT_SCHEMA := $(BUILD)/lilyq-input.schema.json
 SCHEMAS := $(wildcard man/schema/*.schema.json) $(INPUT_SCHEMA)
 
 # mode:source:destination, for .mk/install
-INSTALLED = \
-	755:$(BUILD)/lilyq:$(bindir)/lilyq \
+INSTALLED = $(PROGRAM_FILES) $(LIBRARY_FILES)
+LIBRARY_FILES = \
 	644:$(BUILD)/liblilyq.a:$(libdir)/liblilyq.a \
 	755:$(BUILD)/$(SHARED):$(libdir)/$(SHARED) \
 	link:$(SHARED):$(libdir)/$(SONAME) \
 	link:$(SONAME):$(libdir)/$(LINK_NAME) \
 	644:$(BUILD)/lilyq.pc:$(libdir)/pkgconfig/lilyq.pc \
-	644:lib/lilyq.h:$(includedir)/lilyq.h \
+	644:lib/lilyq.h:$(includedir)/lilyq.h
+PROGRAM_FILES = \
+	755:$(BUILD)/lilyq:$(bindir)/lilyq \
 	644:$(BUILD)/completion/bash:$(datadir)/bash-completion/completions/lilyq \
 	644:$(BUILD)/completion/zsh:$(zshdir)/_lilyq \
 	644:$(BUILD)/completion/fish:$(fishdir)/lilyq.fish \

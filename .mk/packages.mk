@@ -15,6 +15,12 @@ LINT_NEW_PACKAGES := $(BUILD_PACKAGES) libcmocka-dev libjansson-dev clang clang-
 	clang-tidy flake8 shellcheck
 DEB_PACKAGES := $(BUILD_PACKAGES) build-essential debhelper
 DEB_LINT_PACKAGES := $(DEB_PACKAGES) lintian
+# Their code is in the static program, beside libcurl and the compiler's libraries.
+# The OpenSSL of Debian 13 needs zstd.
+LINKED_PACKAGES := libc6-dev libinih-dev libjansson-dev libpcre2-dev librabbitmq-dev \
+	libssl-dev libtomlplusplus-dev libzstd-dev zlib1g-dev
+DIST_PACKAGES := $(sort $(BUILD_PACKAGES) $(LINKED_PACKAGES)) g++ cmake dpkg-dev
+DIST_TEST_PACKAGES := rabbitmq-server curl git jq openssl python3
 FUZZ_PACKAGES := $(BUILD_PACKAGES) clang libclang-rt-dev
 BENCH_PACKAGES := $(BUILD_PACKAGES) git jq python3 valgrind
 BENCH_BROKER_PACKAGES := $(BENCH_PACKAGES) rabbitmq-server curl openssl \

@@ -8,6 +8,7 @@ TOML_SHIM := $(BUILD)/obj/cli/toml_shim.o
 ifneq ($(TOML),no)
 CLI_OBJECTS += $(TOML_SHIM)
 CXX_RUNTIME ?= $(if $(filter Linux,$(SYSTEM)),-lstdc++,-lc++)
+TOML_CFLAGS := $(shell $(PKG_CONFIG) --cflags tomlplusplus 2>/dev/null)
 TOML_LIBS := $(shell $(PKG_CONFIG) --libs tomlplusplus 2>/dev/null) $(CXX_RUNTIME)
 $(BUILD)/obj/cli/toml.o: override CPPFLAGS += -DWITH_TOML
 endif
@@ -17,8 +18,7 @@ $(TOML_SHIM): cli/toml_shim.cpp cli/toml_shim.h
 	@$(PKG_CONFIG) --exists tomlplusplus || { \
 		echo "toml++ is missing: run 'make deps', or 'make TOML=no'" >&2; exit 1; }
 	$(call say,CXX,$<)$(CXX) $(CPPFLAGS) -std=c++17 -fPIC -Wall -Wextra $(STRICT) \
-		$(DEP_CFLAGS) $(shell $(PKG_CONFIG) --cflags tomlplusplus 2>/dev/null) \
-		$(CXXFLAGS) -c -o $@ $<
+		$(DEP_CFLAGS) $(TOML_CFLAGS) $(CXXFLAGS) -c -o $@ $<
 
 # Builds again when the setting changes.
 $(BUILD)/obj/cli/toml.o: $(BUILD)/obj/toml-$(TOML)

@@ -11,6 +11,11 @@
 #include <stdio.h>
 #include <unistd.h>
 
+/* Lines for --version from `make dist`: libraries that no system can update. */
+#ifndef LINKED_LIBRARIES
+#define LINKED_LIBRARIES ""
+#endif
+
 /* Reads options, and applies those read so far to the reporter. */
 static enum exit_code read_options(struct invocation *invocation, int argc,
                                    char **argv)
@@ -76,7 +81,8 @@ static enum exit_code run(struct invocation *invocation, int argc, char **argv)
             return run_command(invocation);
         }
         if (option_text(invocation, &option_version)) {
-            output_format(&invocation->output, "lilyq %s\n", lilyq_version());
+            output_format(&invocation->output, "lilyq %s\n" LINKED_LIBRARIES,
+                          lilyq_version());
             return output_finish(invocation);
         }
         if (options->operand_count == 0) {
