@@ -7,8 +7,6 @@
 
 #include <string.h>
 
-#define HTTP_NOT_FOUND 404
-
 enum lq_status lq_records_left_over(struct lq_records_job *job,
                                     const struct lq_records_input *earlier,
                                     struct lq_map *out)
@@ -128,8 +126,6 @@ enum lq_status lq_record_delete(const struct lq_client *client,
 {
     struct lq_arena *const arena = client->diags->arena;
     const char *path = lq_record_path(record, arena);
-    struct lq_response response;
-    enum lq_status status = LQ_OK;
 
     if (record->kind == LQ_RECORD_TOPIC_PERMISSION) {
         path =
@@ -137,10 +133,6 @@ enum lq_status lq_record_delete(const struct lq_client *client,
                       lq_url_encode(arena, lq_record_text(record, "exchange")));
     }
     /* a part of a path could name another record */
-    status = arena->failed
-                 ? LQ_NOMEM
-                 : lq_management_delete(client->management, path, &response);
-    return status == LQ_OK && response.status != HTTP_NOT_FOUND
-               ? lq_management_accept(client->management, &response)
-               : status;
+    return arena->failed ? LQ_NOMEM
+                         : lq_management_remove(client->management, path);
 }

@@ -159,15 +159,9 @@ static void take_away(struct farewell *farewell, const char *kind,
     const char *const path = kind ? lq_format(arena, "%s/%s/%s", kind, vhost,
                                               lq_url_encode(arena, name))
                                   : lq_format(arena, "vhosts/%s", vhost);
-    struct lq_response response = {0};
 
     if (farewell->status == LQ_OK) {
-        farewell->status =
-            lq_management_delete(farewell->management, path, &response);
-    }
-    if (farewell->status == LQ_OK && response.status != 404) {
-        farewell->status =
-            lq_management_accept(farewell->management, &response);
+        farewell->status = lq_management_remove(farewell->management, path);
     }
 }
 

@@ -10,8 +10,6 @@
 #include "live/object.h"
 #include "live/planned.h"
 
-#define HTTP_NOT_FOUND 404
-
 /* The lq_live_binding_id() of an element of a list of bindings. */
 static const char *listed_id(const json_t *object, struct lq_session *session)
 {
@@ -32,7 +30,6 @@ static enum lq_status delete_listed(struct lq_session *session,
                                     const char *path, const struct lq_map *ids)
 {
     struct lq_arena *const arena = session->diags->arena;
-    struct lq_response response;
     json_t *list = NULL;
     enum lq_status status =
         lq_management_json(session->management, path, LQ_JSON_IF_OK, &list);
@@ -41,15 +38,10 @@ static enum lq_status delete_listed(struct lq_session *session,
         const json_t *const object = json_array_get(list, i);
         const char *const key = lq_json_get_text(object, "properties_key", "");
 
-        if (!lq_map_get(ids, listed_id(object, session))) {
-            continue;
-        }
-        status = lq_management_delete(
-            session->management,
-            lq_format(arena, "%s/%s", path, lq_url_encode(arena, key)),
-            &response);
-        if (status == LQ_OK && response.status != HTTP_NOT_FOUND) {
-            status = lq_management_accept(session->management, &response);
+        if (lq_map_get(ids, listed_id(object, session))) {
+            status = lq_management_remove(
+                session->management,
+                lq_format(arena, "%s/%s", path, lq_url_encode(arena, key)));
         }
     }
     return status;

@@ -469,6 +469,18 @@ enum lq_status lq_management_delete(struct lq_management *management,
     return submit(management, "DELETE", path, "", out);
 }
 
+enum lq_status lq_management_remove(struct lq_management *management,
+                                    const char *path)
+{
+    struct lq_response response = {.status = 0};
+    const enum lq_status status =
+        lq_management_delete(management, path, &response);
+
+    return status == LQ_OK && response.status != 404
+               ? lq_management_accept(management, &response)
+               : status;
+}
+
 enum lq_status lq_management_delete_part(struct lq_management *management,
                                          const char *path, const char *body,
                                          struct lq_response *out)

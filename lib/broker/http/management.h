@@ -208,7 +208,11 @@ enum lq_status lq_management_delete(struct lq_management *management,
                                     const char *path,
                                     struct lq_response *out) LQ_CHECK;
 
-/* The same for the part of it that a JSON document names. */
+/* The same, and accepts the answer; what is gone already counts as deleted. */
+enum lq_status lq_management_remove(struct lq_management *management,
+                                    const char *path) LQ_CHECK;
+
+/* Deletes the part of it that a JSON document names. */
 enum lq_status lq_management_delete_part(struct lq_management *management,
                                          const char *path, const char *body,
                                          struct lq_response *out) LQ_CHECK;
