@@ -1,7 +1,10 @@
 #include "transfer/delete.h"
 
+#include "base/text.h"
+#include "broker/url.h"
 #include "compare/answer.h"
 #include "transfer/members.h"
+#include "json/dump.h"
 
 #include <poll.h>
 
@@ -9,6 +12,8 @@
 #define FOLLOWER_STOP_MILLIS 100
 /* For a member that starts or is busy; too short for a node to restart. */
 #define BUSY_MEMBER_MILLIS 1500
+/* Replacements that are declared at once; more would be missing for longer. */
+#define TOGETHER 8
 
 /* Updates all depths, with one wait for those that are not decided yet. */
 static enum lq_status refresh(struct lq_session *session,
@@ -32,21 +37,18 @@ static enum lq_status refresh(struct lq_session *session,
     return status;
 }
 
-static enum lq_status send_request(struct lq_session *session,
-                                   struct lq_request request)
+/* The status of a request that was run with `status`; a denial is an error. */
+static enum lq_status judge(struct lq_session *session,
+                            struct lq_request request,
+                            const struct lq_answer *answer,
+                            enum lq_status status)
 {
-    struct lq_answer answer = {.kind = LQ_UNSENT};
-    enum lq_status status = LQ_OK;
-
-    lq_stages_add(&session->stages, request, &answer);
-    status = lq_stages_run(&session->stages, true);
-    if (answer.kind != LQ_DENIED) {
-        return status;
-    }
-    (void)lq_session_refuse(
-        session, "%s",
-        lq_reason_text(&request, &answer, session->diags->arena));
-    return status == LQ_OK ? LQ_REFUSED : status;
+    return answer->kind == LQ_DENIED
+               ? lq_worse(status, lq_session_refuse(
+                                      session, "%s",
+                                      lq_reason_text(&request, answer,
+                                                     session->diags->arena)))
+               : status;
 }
 
 static enum lq_status delete_if_empty(struct lq_session *session,
@@ -54,9 +56,12 @@ static enum lq_status delete_if_empty(struct lq_session *session,
 {
     struct lq_depth *const depth = deletion->depth;
     const struct lq_queue queue = {.name = depth->queue};
+    const struct lq_request request = {depth->classic ? LQ_DELETE_IDLE_QUEUE
+                                                      : LQ_DELETE_QUEUE,
+                                       {.queue = &queue}};
+    struct lq_answer answer = {.kind = LQ_UNSENT};
     struct lq_queue_stats stats;
-    const enum lq_status status =
-        lq_queue_stats_read(session, depth->queue, &stats);
+    enum lq_status status = lq_queue_stats_read(session, depth->queue, &stats);
 
     if (status != LQ_OK || !stats.exists) {
         return status;
@@ -72,37 +77,9 @@ static enum lq_status delete_if_empty(struct lq_session *session,
             session, "queue '%s' was not deleted: it holds %s", depth->queue,
             lq_depth_text(depth, session->diags->arena));
     }
-    return send_request(session, (struct lq_request){depth->classic
-                                                         ? LQ_DELETE_IDLE_QUEUE
-                                                         : LQ_DELETE_QUEUE,
-                                                     {.queue = &queue}});
-}
-
-/* Waits for the members of all queues; `*replicated` has a flag for each. */
-static enum lq_status await_members(struct lq_session *session,
-                                    const struct lq_deletion *deletions,
-                                    size_t count, bool **replicated)
-{
-    struct lq_arena *const arena = session->diags->arena;
-    const char **const queues =
-        (const char **)lq_alloc_array(arena, count, sizeof(*queues));
-
-    *replicated = lq_alloc_array(arena, count, sizeof(bool));
-    if (!queues || !*replicated) {
-        return LQ_NOMEM;
-    }
-    for (size_t i = 0; i < count; ++i) {
-        queues[i] = deletions[i].depth->queue;
-    }
-    return session->management
-               ? lq_members_require(session,
-                                    &(struct lq_members_check){
-                                        .need = LQ_NEED_WHOLE,
-                                        .queues = queues,
-                                        .count = count,
-                                        .wait_millis = LQ_MEMBERS_WAIT_MILLIS,
-                                        .replicated = *replicated})
-               : LQ_OK;
+    lq_stages_add(&session->stages, request, &answer);
+    status = lq_stages_run(&session->stages, true);
+    return judge(session, request, &answer, status);
 }
 
 static enum lq_status check_members(struct lq_session *session,
@@ -115,34 +92,76 @@ static enum lq_status check_members(struct lq_session *session,
                                             .repairs = is_new});
 }
 
-/* Declares the replacement of a queue that was just deleted. */
-static enum lq_status replace(struct lq_session *session,
-                              struct lq_deletion *deletion)
+/*
+ * Has the deletion's node declare the replacement, and so become its leader
+ * unless a leader locator says otherwise. The declaration over AMQP follows,
+ * whatever the API answers.
+ */
+static enum lq_status declare_on_node(struct lq_session *session,
+                                      const struct lq_deletion *deletion)
 {
+    struct lq_arena *const arena = session->diags->arena;
     const struct lq_queue *const queue = deletion->replacement;
+    struct lq_response response;
+
+    return lq_management_put(
+        session->management,
+        lq_format(arena, "queues/%s/%s",
+                  lq_url_encode(arena, session->connection.vhost),
+                  lq_url_encode(arena, queue->name)),
+        lq_json_print(json_pack("{sbssso}", "durable", true, "node",
+                                deletion->node, "arguments",
+                                lq_arguments_json(queue->arguments,
+                                                  queue->argument_count)),
+                      JSON_COMPACT, arena),
+        &response);
+}
+
+static struct lq_request declaration_of(const struct lq_deletion *deletion)
+{
+    return (struct lq_request){LQ_DECLARE_QUEUE,
+                               {.queue = deletion->replacement}};
+}
+
+/*
+ * Declares the replacements of the queues from `first` to `last` that were just
+ * deleted. Only the last may be `unverified`.
+ */
+static enum lq_status replace(struct lq_session *session,
+                              struct lq_deletion *first,
+                              struct lq_deletion *last)
+{
     enum lq_status status = LQ_OK;
 
-    if (deletion->unverified) {
+    if (last->unverified) {
         (void)poll(NULL, 0, FOLLOWER_STOP_MILLIS);
     }
-    status = send_request(
-        session, (struct lq_request){LQ_DECLARE_QUEUE, {.queue = queue}});
-    deletion->replaced = status == LQ_OK;
-    if (status == LQ_OK && deletion->unverified) {
-        status = check_members(session, queue->name, true);
-        deletion->unverified = status != LQ_OK;
+    for (struct lq_deletion *at = first; at <= last; ++at) {
+        if (at->deleted && at->replacement) {
+            status = at->node && status == LQ_OK ? declare_on_node(session, at)
+                                                 : status;
+            lq_stages_add(&session->stages, declaration_of(at), &at->answer);
+        }
+    }
+    status = lq_worse(status, lq_stages_run(&session->stages, true));
+    for (struct lq_deletion *at = first; at <= last; ++at) {
+        at->replaced = at->answer.kind == LQ_DONE;
+        status = judge(session, declaration_of(at), &at->answer, status);
+    }
+    if (status == LQ_OK && last->unverified) {
+        status = check_members(session, last->replacement->name, true);
+        last->unverified = status != LQ_OK;
     }
     return status;
 }
 
 /* A queue that has messages or consumers stays, and that is LQ_OK too. */
 static enum lq_status run_deletion(struct lq_session *session,
-                                   struct lq_deletion *deletion,
-                                   bool replicated)
+                                   struct lq_deletion *deletion)
 {
     const char *const queue = deletion->depth->queue;
     enum lq_status status =
-        replicated ? check_members(session, queue, false) : LQ_OK;
+        deletion->replicated ? check_members(session, queue, false) : LQ_OK;
 
     if (status != LQ_OK) {
         return status;
@@ -151,7 +170,7 @@ static enum lq_status run_deletion(struct lq_session *session,
     if (status == LQ_REFUSED) {
         return LQ_OK;
     }
-    deletion->unverified = replicated && !deletion->depth->classic &&
+    deletion->unverified = deletion->replicated && !deletion->depth->classic &&
                            deletion->replacement &&
                            lq_queue_is_quorum(deletion->replacement);
     if (status != LQ_OK) {
@@ -162,27 +181,70 @@ static enum lq_status run_deletion(struct lq_session *session,
         status = lq_session_catch_up(session);
     }
     *deletion->depth = lq_depth_of(queue);
-    return status == LQ_OK && deletion->replacement ? replace(session, deletion)
-                                                    : status;
+    return status;
+}
+
+enum lq_status lq_deletions_prepare(struct lq_session *session,
+                                    struct lq_deletion *deletions, size_t count)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    const char **const queues =
+        (const char **)lq_alloc_array(arena, count, sizeof(*queues));
+    bool *const replicated = lq_alloc_array(arena, count, sizeof(bool));
+    enum lq_status status = lq_stages_reserve(&session->stages, count + 1);
+
+    if (!queues || !replicated) {
+        return LQ_NOMEM;
+    }
+    for (size_t i = 0; i < count; ++i) {
+        queues[i] = deletions[i].depth->queue;
+    }
+    if (status == LQ_OK && session->management) {
+        status = lq_members_require(
+            session,
+            &(struct lq_members_check){.need = LQ_NEED_WHOLE,
+                                       .queues = queues,
+                                       .count = count,
+                                       .wait_millis = LQ_MEMBERS_WAIT_MILLIS,
+                                       .replicated = replicated});
+    }
+    for (size_t i = 0; i < count; ++i) {
+        deletions[i].replicated = replicated[i];
+    }
+    return status == LQ_OK ? refresh(session, deletions, count) : status;
+}
+
+enum lq_status lq_deletions_take(struct lq_session *session,
+                                 struct lq_deletion *deletions, size_t count,
+                                 size_t together)
+{
+    enum lq_status status = LQ_OK;
+    bool kept = false;
+
+    for (size_t first = 0, i = 0; i < count && status == LQ_OK; ++i) {
+        status = lq_session_is_cancelled(session)
+                     ? LQ_REFUSED
+                     : run_deletion(session, &deletions[i]);
+        kept |= !deletions[i].deleted;
+        /* a refusal leaves no earlier queue missing */
+        if (status == LQ_REFUSED ||
+            (status == LQ_OK && (deletions[i].unverified || i + 1 == count ||
+                                 i + 1 - first == together))) {
+            status = lq_worse(
+                status, replace(session, &deletions[first], &deletions[i]));
+            first = i + 1;
+        }
+    }
+    return status == LQ_OK && kept ? LQ_REFUSED : status;
 }
 
 enum lq_status lq_delete_queues(struct lq_session *session,
                                 struct lq_deletion *deletions, size_t count)
 {
-    bool *replicated = NULL;
-    enum lq_status status =
-        await_members(session, deletions, count, &replicated);
-    bool kept = false;
+    const enum lq_status status =
+        lq_deletions_prepare(session, deletions, count);
 
-    if (status == LQ_OK) {
-        status = refresh(session, deletions, count);
-    }
-    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
-        if (lq_session_is_cancelled(session)) {
-            return LQ_REFUSED;
-        }
-        status = run_deletion(session, &deletions[i], replicated[i]);
-        kept |= !deletions[i].deleted;
-    }
-    return status == LQ_OK && kept ? LQ_REFUSED : status;
+    return status == LQ_OK
+               ? lq_deletions_take(session, deletions, count, TOGETHER)
+               : status;
 }

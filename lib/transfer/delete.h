@@ -11,6 +11,8 @@ struct lq_deletion {
     const struct lq_queue *replacement;
     /* No binding ever led to it: that replaces totals which it cannot give. */
     bool never_bound;
+    /* That is to lead a replacement which is a quorum queue; NULL: any. */
+    const char *node;
     bool deleted;  /* result; also true for a queue that was missing */
     bool replaced; /* result */
     /*
@@ -18,6 +20,9 @@ struct lq_deletion {
      * afterwards. The replacement must get no messages: see members.h.
      */
     bool unverified;
+    /* Private. */
+    bool replicated;
+    struct lq_answer answer; /* to the declaration of the replacement */
 };
 
 /*
@@ -34,5 +39,16 @@ struct lq_deletion {
 enum lq_status lq_delete_queues(struct lq_session *session,
                                 struct lq_deletion *deletions,
                                 size_t count) LQ_CHECK;
+
+/*
+ * The two halves of that, for a caller who acts in between. The second half
+ * declares the replacements of up to `together` queues at once.
+ */
+enum lq_status lq_deletions_prepare(struct lq_session *session,
+                                    struct lq_deletion *deletions,
+                                    size_t count) LQ_CHECK;
+enum lq_status lq_deletions_take(struct lq_session *session,
+                                 struct lq_deletion *deletions, size_t count,
+                                 size_t together) LQ_CHECK;
 
 #endif

@@ -48,7 +48,7 @@ struct lq_session {
     bool surveyed;                   /* `live` shows the virtual host */
     struct lq_live live;
     struct lq_broker *control; /* for declarations */
-    struct lq_stages stages;   /* on `control`, with room for one request */
+    struct lq_stages stages; /* on `control`, with room for a request or more */
     struct lq_consumer *consumer;
     struct lq_version version;
     /* Set on demand. */
