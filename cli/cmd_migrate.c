@@ -22,8 +22,20 @@ const struct option_row option_rename = {
     .sets = LILYQ_OPTION_RENAMES,
     .help = "move the bindings and messages of queue OLD to the file's queue "
             "NEW, and delete OLD; may be given several times"};
+const struct option_row option_live = {
+    .name = "live",
+    .sets = LILYQ_OPTION_LIVE,
+    .help = "replace queues while their consumers run; each of their "
+            "connections is closed once"};
+const struct option_row option_attach_timeout = {
+    .name = "attach-timeout",
+    .metavar = "DURATION",
+    .help = "with --live, put the former queue back unless a consumer attaches "
+            "to the new queue within this time (default 30s)"};
 
 static const struct option_row *const options[] = {&option_only,
+                                                   &option_live,
+                                                   &option_attach_timeout,
                                                    &option_rename,
                                                    &option_publishers_stopped,
                                                    &option_expect_dropped,
@@ -84,8 +96,15 @@ enum exit_code migrate_pass_options(struct invocation *invocation)
 {
     const struct lilyq_policy_options *policies = NULL;
     struct lilyq_policy_options given;
+    uint64_t millis = 0;
 
-    if (policy_options_read(invocation, &given) != EXIT_DONE ||
+    if (!option_duration(invocation, &option_attach_timeout, 1, &millis) ||
+        !(option_text(invocation, &option_live) ||
+          option_absent(invocation, &option_attach_timeout,
+                        "needs '--live'")) ||
+        option_set(invocation, LILYQ_OPTION_ATTACH_MILLIS, (int64_t)millis) !=
+            EXIT_DONE ||
+        policy_options_read(invocation, &given) != EXIT_DONE ||
         policy_options_settle(invocation, &given, &policies) != EXIT_DONE) {
         return EXIT_INVALID;
     }
@@ -121,7 +140,8 @@ const struct command cmd_migrate = {
         "Replaces the queues that differ from the entries or definitions file, "
         "where 'lilyq apply' ends with a conflict. Their messages move to "
         "temporary queues and back, and their bindings stay. Stop their "
-        "consumers, and publishers that use the default exchange; other "
+        "consumers, or use --live. Stop publishers that use the default "
+        "exchange; other "
         "publishers can continue. Buckets and delay queues empty themselves. "
         "A cluster needs all its nodes up. Messages that were published over "
         "AMQP 1.0 lose some fields. With --publishers-stopped it also replaces "

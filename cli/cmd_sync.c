@@ -24,6 +24,8 @@ static const struct option_row only_option = {
             "times"};
 
 static const struct option_row *const options[] = {&yes_option,
+                                                   &option_live,
+                                                   &option_attach_timeout,
                                                    &max_deletions_option,
                                                    &only_option,
                                                    &option_retire,
@@ -132,7 +134,8 @@ const struct command cmd_sync = {
         "Lists everything that it will create, change, replace and delete, and "
         "asks once. It then does what 'lilyq migrate', 'lilyq apply' and "
         "'lilyq prune' would do, and compares again: exit 0 means in sync. A "
-        "replaced queue keeps its messages; stop its consumers first. If any "
+        "replaced queue keeps its messages; stop its consumers first, or use "
+        "--live. If any "
         "part would be refused, nothing is written.\n"
         "\n"
         "It deletes only what 'lilyq prune' would with the same options: an "
@@ -149,7 +152,7 @@ const struct command cmd_sync = {
     .examples = "  lilyq sync definitions.json\n"
                 "  lilyq sync --dry-run -o json > steps.json\n"
                 "  lilyq sync --steps steps.json\n",
-    .common = {"dry-run", "yes", "against", "management-url"},
+    .common = {"dry-run", "yes", "live", "against", "management-url"},
     .operands = OPERAND_FILES,
     .options = {steps_options, options, from_vhost_options, policy_name_options,
                 policy_dlq_options, connection_options},

@@ -32,8 +32,9 @@ static const struct option_row steps_option = {
 static const struct option_row drain_option = {
     .name = "drain-timeout",
     .metavar = "DURATION",
-    .help = "how long to wait for buckets and held dead letters, such as 20m "
-            "(by default, the delay and seven minutes more)"};
+    .help = "how long to wait for buckets, held dead letters and the "
+            "consumers of --live, such as 20m (by default, the delay and "
+            "seven minutes more; for consumers, while the backlog shrinks)"};
 
 const struct option_row steps_no_lock_option = {
     .name = "no-lock",

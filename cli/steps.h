@@ -12,6 +12,8 @@ extern const struct option_row steps_no_lock_option;
 
 /* Options of migrate, prune and apply that sync has too. */
 extern const struct option_row option_rename;
+extern const struct option_row option_live;
+extern const struct option_row option_attach_timeout;
 extern const struct option_row option_publishers_stopped;
 extern const struct option_row option_against;
 extern const struct option_row option_retire;

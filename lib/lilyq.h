@@ -180,6 +180,11 @@ enum lilyq_option {
     /* text: lines with names of queues or entries that have left the files;
      * lilyq_prune() and lilyq_sync() unbind them, and delete the empty ones */
     LILYQ_OPTION_RETIRE,
+    /* 0 or 1: lilyq_migrate() and lilyq_sync() replace queues that have
+     * consumers, and close the connections of those consumers once */
+    LILYQ_OPTION_LIVE,
+    /* milliseconds for a consumer to attach to such a new queue; 0: 30 000 */
+    LILYQ_OPTION_ATTACH_MILLIS,
 };
 
 /*

@@ -7,6 +7,8 @@
 
 #include <string.h>
 
+#define ATTACH_MILLIS 30000
+
 enum lilyq_status
 lilyq_set_migrate_policies(struct lilyq *run,
                            const struct lilyq_policy_options *options)
@@ -73,6 +75,12 @@ static enum lq_status read_request(struct lilyq *run, struct lq_steps_run *job,
         status = lq_saved_steps_read(job->options->steps, job->plan.command,
                                      &run->diags, saved);
         job->saved = status == LQ_OK ? saved : NULL;
+    }
+    if (job->migrate && lq_option_number(run, LILYQ_OPTION_LIVE)) {
+        const int64_t millis =
+            lq_option_number(run, LILYQ_OPTION_ATTACH_MILLIS);
+
+        job->migrate->attach_millis = millis ? (uint64_t)millis : ATTACH_MILLIS;
     }
     if (job->migrate) {
         job->migrate->policies = run->migrate_policies;

@@ -147,7 +147,8 @@ static void add_replaced(struct lq_flows *flows, struct lq_replaced *item)
             lq_flows_backlog(flows, queue->name, true);
 
         if (backlog) {
-            backlog->is_deleted = i == LQ_TEMPORARY || item->why;
+            backlog->is_deleted =
+                i == LQ_TEMPORARY || (item->why && !item->handover);
             backlog->is_moved =
                 backlog->is_deleted && queue->role != LQ_ROLE_RETRY;
             backlog->to_quorum = lq_queue_is_quorum(queue);
@@ -335,7 +336,9 @@ static void check_by_name(const struct lq_flows *flows,
         (source->is_moved && source->expiring == 0 && is_one_batch(flows))) {
         return; /* they are held, or wait in a queue without a TTL */
     }
-    if (queue->consumers > 0) {
+    if (demand->target->item->handover) {
+        advice = "stop the consumers of both queues";
+    } else if (queue->consumers > 0) {
         advice = "stop the consumers of the first queue";
     } else if (expiring > 0 ||
                (node->purpose == LQ_PURPOSE_WAITING && queue->messages > 0)) {

@@ -10,7 +10,7 @@
 struct lq_backlog {
     struct lq_live_queue *queue;
     bool is_own;      /* of a migrated group, so that the user may read it */
-    bool is_deleted;  /* by the migration */
+    bool is_deleted;  /* by the migration, which has no handover for it */
     bool has_amqp10;  /* messages with a sign of AMQP 1.0 */
     bool is_moved;    /* lilyq publishes its messages again */
     bool to_quorum;   /* they move to a quorum queue */

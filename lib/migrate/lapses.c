@@ -158,28 +158,15 @@ static enum lq_status warn_of_prefetch(struct lq_session *session)
 enum lq_status lq_warn_of_quorum(const struct lq_migrate_job *job)
 {
     struct lq_replaced *const *const items = job->migration.replaced.items;
-    const char *first = NULL;
-    bool is_spread = false;
-    bool has_consumers = false;
 
     for (size_t i = 0; i < job->migration.replaced.count; ++i) {
         const struct lq_live_queue *const old = lq_old_queue(items[i]);
 
-        if (old && lq_queue_is_quorum(items[i]->planned[LQ_ORIGINAL])) {
-            const char *const node =
-                lq_cluster_members(&job->cluster, old->name).home;
-
-            first = first ? first : node;
-            is_spread |= node && !lq_str_equal(node, first);
-            has_consumers |= old->consumers > 0 &&
-                             !lq_str_equal_or_null(old->type, "quorum");
+        if (old && old->consumers > 0 &&
+            lq_queue_is_quorum(items[i]->planned[LQ_ORIGINAL]) &&
+            !lq_str_equal_or_null(old->type, "quorum")) {
+            return warn_of_prefetch(job->session);
         }
     }
-    if (is_spread) {
-        lq_warning(job->session->diags, NULL,
-                   "without a leader locator, the new quorum queues have their "
-                   "leaders on one node: spread them afterwards with "
-                   "'rabbitmq-queues rebalance quorum'");
-    }
-    return has_consumers ? warn_of_prefetch(job->session) : LQ_OK;
+    return LQ_OK;
 }

@@ -19,9 +19,8 @@ void lq_warn_of_lapses(const struct lq_queue_facts *before,
                        struct lq_diags *diags);
 
 /*
- * For new quorum queues, warns of consumers with a global
- * prefetch, or that the broker does not show it; and of leaders that were on
- * several nodes, since each new one starts on the node that declares it.
+ * For new quorum queues, warns of consumers with a global prefetch, or that the
+ * broker does not show it.
  */
 enum lq_status lq_warn_of_quorum(const struct lq_migrate_job *job) LQ_CHECK;
 

@@ -6,6 +6,7 @@
 #include "live/defaults.h"
 #include "live/status.h"
 #include "migrate/check.h"
+#include "migrate/handovers.h"
 #include "migrate/lapses.h"
 #include "migrate/preflight.h"
 #include "migrate/routes.h"
@@ -201,15 +202,17 @@ static enum lq_status check(struct lq_migrate_job *job)
     struct lq_diags *const diags = job->session->diags;
     const size_t errors = diags->error_count;
     struct lq_flows *const flows = &job->flows;
-    bool members_online = false;
-    enum lq_status status =
-        lq_flows_find(&job->input, &job->migration, diags->arena, flows);
-
     /* first, since a queue without a majority answers nothing else */
+    enum lq_status status =
+        lq_replicas_check(job->session, &job->migration.steps, &job->cluster);
+    const bool members_online = status == LQ_OK;
+
+    if (status == LQ_OK && job->request->attach_millis > 0) {
+        status = lq_handovers_find(job);
+    }
     if (status == LQ_OK) {
-        status = lq_replicas_check(job->session, &job->migration.steps,
-                                   &job->cluster);
-        members_online = status == LQ_OK;
+        status =
+            lq_flows_find(&job->input, &job->migration, diags->arena, flows);
     }
     if (status == LQ_OK) {
         status = lq_preflight_broker(job->session, &job->migration);
@@ -233,6 +236,25 @@ static enum lq_status check(struct lq_migrate_job *job)
         warn_if_unfinished(&job->migration, members_online, diags);
     }
     return status;
+}
+
+/* Whether the queues to replace have their leaders on several nodes. */
+static bool is_spread(const struct lq_migrate_job *job)
+{
+    const char *first = NULL;
+
+    for (size_t i = 0; i < job->migration.plan.queue_count; ++i) {
+        const char *const node =
+            lq_cluster_members(&job->cluster,
+                               job->migration.plan.queues[i].name)
+                .home;
+
+        if (first && node && !lq_str_equal(node, first)) {
+            return true;
+        }
+        first = first ? first : node;
+    }
+    return false;
 }
 
 /* Plans once to know which queues matter, and once more with their counts. */
@@ -268,6 +290,10 @@ static enum lq_status plan_queues(struct lq_migrate_job *job)
         if (status == LQ_OK) {
             step.fewer_replicas = lq_replicas_are_fewer(&step, &job->cluster,
                                                         &job->migration.future);
+        }
+        if (step.replacement && lq_queue_is_quorum(step.replacement) &&
+            is_spread(job)) {
+            step.node = lq_cluster_members(&job->cluster, step.name).home;
         }
         lq_steps_add(job->steps, &step, arena);
     }

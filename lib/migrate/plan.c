@@ -41,6 +41,9 @@ struct planner {
     struct lq_map needed_exchanges;  /* a set: temporary queues use them */
     struct lq_map routes; /* size_t in `routes`, by id as the queue's binding */
     struct lq_steps late; /* the late policies, and what waits for them */
+    /* The struct lq_replaced * without a handover, and those with one. */
+    struct lq_array moved;
+    struct lq_array consumed;
 };
 
 /*
@@ -309,6 +312,7 @@ static void find_replaced(struct planner *planner, struct queue_state *state)
         .planned = {queue, temporary},
         .live = {live, left},
         .why = why,
+        .handover = lq_map_get(&input->handovers, queue->name),
         .renames = old_name != NULL,
         .reverted = (state->why && !why) || (old_name && input->rollback),
         .former = lq_limits_of(&old),
@@ -329,6 +333,8 @@ static void find_replaced(struct planner *planner, struct queue_state *state)
     find_routes(planner, state->item, LQ_TEMPORARY);
     find_routes(planner, state->item, LQ_ORIGINAL);
     lq_array_add(&out->replaced, &state->item, arena);
+    lq_array_add(state->item->handover ? &planner->consumed : &planner->moved,
+                 &state->item, arena);
     need(planner,
          lq_argument_text(temporary->arguments, temporary->argument_count,
                           "x-dead-letter-exchange"));
@@ -542,15 +548,15 @@ static void replace_queues(const struct planner *planner)
 {
     const struct lq_migration_input *const input = planner->input;
     struct lq_migration *const out = planner->out;
-    struct lq_replaced *const *const items = out->replaced.items;
+    struct lq_replaced *const *const items = planner->moved.items;
     const size_t fixed = out->needed_queues;
     const size_t start = out->steps.items.count;
-    size_t spare = out->replaced.count;
+    size_t spare = planner->moved.count;
 
     if (input->limited) {
         spare = input->free_queues > fixed ? input->free_queues - fixed : 0;
     }
-    for (size_t first = 0, end = 0; first < out->replaced.count; first = end) {
+    for (size_t first = 0, end = 0; first < planner->moved.count; first = end) {
         size_t declared = 0;
         uint64_t messages = 0;
 
@@ -558,7 +564,7 @@ static void replace_queues(const struct planner *planner)
             ++out->needed_queues;
             spare = 1;
         }
-        while (end < out->replaced.count &&
+        while (end < planner->moved.count &&
                (is_resumed(items[end]) ||
                 (declared < spare &&
                  (end == first ||
@@ -569,9 +575,11 @@ static void replace_queues(const struct planner *planner)
         lq_replace(items + first, end - first, planner->arena, &out->steps);
         spare += end - first - declared; /* those of an earlier run are gone */
     }
+    out->needed_queues += planner->consumed.count;
+    lq_replace_live(&planner->consumed, planner->arena, &out->steps);
     /* a run may have failed because somebody still uses the old name */
     if (!input->rollback) {
-        lq_delete_renamed(items, out->replaced.count, planner->arena,
+        lq_delete_renamed(items, planner->moved.count, planner->arena,
                           &out->steps);
     }
     lq_insert_policy_deletions(out, start, planner->arena);
@@ -620,7 +628,9 @@ enum lq_status lq_migration_plan(const struct lq_migration_input *input,
         .queues.arena = arena,
         .missing_exchanges.arena = arena,
         .needed_exchanges.arena = arena,
-        .routes.arena = arena};
+        .routes.arena = arena,
+        .moved.item_size = sizeof(struct lq_replaced *),
+        .consumed.item_size = sizeof(struct lq_replaced *)};
 
     *out = (struct lq_migration){.lacks_tag = input->lacks_tag,
                                  .replaced_index.arena = arena,

@@ -201,8 +201,10 @@ void lq_insert_policy_deletions(struct lq_migration *migration, size_t first,
         struct lq_policy_use *const use =
             deletes ? lq_map_get(&migration->policy_of, step->name) : NULL;
 
-        /* deletions that follow each other share their waits */
-        for (size_t j = 0; (i == first || (deleted_queue && !deletes)) &&
+        /* deletions that follow each other share their waits; handovers overlap
+         */
+        for (size_t j = 0; (i == first || (deleted_queue && !deletes &&
+                                           !(step && step->handover))) &&
                            j < migration->policies.count;
              ++j) {
             if (uses[j]->count == 0 && !uses[j]->is_deleted &&

@@ -427,7 +427,16 @@ static enum lq_status count_others(struct lq_session *session,
     return status;
 }
 
-static void take_depth(struct lq_session *session, struct lq_backlog *backlog,
+/* What '--live' can do about the consumers of a queue; `item` may be NULL. */
+static const char *live_advice(const struct lq_replaced *item)
+{
+    if (item && item->renames) {
+        return "; not even '--live' can keep them, as they ask for the old name";
+    }
+    return item && lq_may_hand_over(item) ? ", or keep them with '--live'" : "";
+}
+
+static void take_depth(struct lq_session *session, const struct lq_flows *flows, struct lq_backlog *backlog,
                        const struct lq_depth *depth)
 {
     struct lq_arena *const arena = session->diags->arena;
@@ -439,8 +448,9 @@ static void take_depth(struct lq_session *session, struct lq_backlog *backlog,
     backlog->held = depth->held.value;
     if (backlog->is_deleted && depth->consumers > 0) {
         (void)lq_session_refuse(
-            session, "queue '%s' has %s: stop them until everything is done",
-            queue->name, lq_counted(arena, depth->consumers, "consumer"));
+            session, "queue '%s' has %s: stop them until everything is done%s",
+            queue->name, lq_counted(arena, depth->consumers, "consumer"),
+            live_advice(lq_map_get(&flows->migration->replaced_index, queue->name)));
     } else if (backlog->is_deleted && depth->fresh &&
                depth->unacked.value > 0) {
         (void)lq_session_refuse(
@@ -480,7 +490,7 @@ enum lq_status lq_preflight_count(struct lq_session *session,
         }
     }
     for (size_t i = 0; i < counts.count && status == LQ_OK; ++i) {
-        take_depth(session, counts.backlogs[i], &counts.depths[i]);
+        take_depth(session, flows, counts.backlogs[i], &counts.depths[i]);
     }
     if (status == LQ_OK && counts.count < flows->backlogs.count) {
         status = count_others(session, flows);

@@ -4,11 +4,16 @@
 #include "base/text.h"
 #include "policy/settings.h"
 
+#include <string.h>
+
 /* No move is faster, in messages a millisecond. */
 #define MAX_MOVE_RATE 20
 
 /* Buckets that are rebound at once; more would be bound twice for longer. */
 #define BUCKETS_PER_SWITCH 16
+
+/* Consumers take as many messages within moments. */
+#define SHORT_BACKLOG 100
 
 /* Queues whose messages go from one holder to the other. */
 struct group {
@@ -18,6 +23,7 @@ struct group {
     struct lq_arena *arena;
     struct lq_steps *steps;
     bool deletes_renamed; /* old queues of renames, and no others */
+    struct lq_handover *handover; /* that the steps are part of, or NULL */
 };
 
 static enum lq_holder other(enum lq_holder holder)
@@ -44,7 +50,7 @@ static void for_each(const struct group *group,
     }
 }
 
-static struct lq_step step_of(const struct lq_replaced *item,
+static struct lq_step step_of(const struct group *group, const struct lq_replaced *item,
                               enum lq_holder holder, enum lq_step_kind kind)
 {
     const struct lq_queue *const queue = item->planned[holder];
@@ -53,6 +59,7 @@ static struct lq_step step_of(const struct lq_replaced *item,
                             .name = queue->name,
                             .partner = item->planned[other(holder)]->name,
                             .replaced = item,
+ .handover = group->handover,
                             .logical = queue->logical,
                             .planned = item->planned[LQ_ORIGINAL],
                             .role = queue->role};
@@ -67,7 +74,7 @@ static bool is_declared(const struct lq_replaced *item, enum lq_holder holder)
 static void declare_target(const struct group *group, struct lq_replaced *item)
 {
     const enum lq_holder to = other(group->from);
-    struct lq_step step = step_of(item, to, LQ_STEP_DECLARE_QUEUE);
+    struct lq_step step = step_of(group, item, to, LQ_STEP_DECLARE_QUEUE);
 
     /* the new queue of a rename is declared with the missing queues */
     if (!is_declared(item, to) || (item->renames && !item->reverted)) {
@@ -87,7 +94,7 @@ static void set_bound(const struct group *group, struct lq_replaced *item,
 {
     struct lq_inbound *const routes = item->routes.items;
     struct lq_step step =
-        step_of(item, holder, bound ? LQ_STEP_BIND : LQ_STEP_UNBIND);
+        step_of(group, item, holder, bound ? LQ_STEP_BIND : LQ_STEP_UNBIND);
 
     for (size_t i = 0; i < item->routes.count; ++i) {
         struct lq_binding *const binding =
@@ -96,14 +103,7 @@ static void set_bound(const struct group *group, struct lq_replaced *item,
                 : NULL;
 
         if (binding) {
-            *binding =
-                (struct lq_binding){.source = routes[i].source,
-                                    .destination = step.name,
-                                    .routing_key = routes[i].routing_key,
-                                    .role = step.role,
-                                    .logical = step.logical,
-                                    .arguments = routes[i].arguments,
-                                    .argument_count = routes[i].argument_count};
+            *binding = lq_route_binding(&routes[i], &step);
             step.binding = binding;
             routes[i].bound[holder] = bound;
             lq_steps_add(group->steps, &step, group->arena);
@@ -133,7 +133,7 @@ static struct lq_queue_limits limits_of_source(const struct group *group,
 static struct lq_step move_of(const struct group *group,
                               const struct lq_replaced *item)
 {
-    struct lq_step step = step_of(item, group->from, LQ_STEP_MOVE);
+    struct lq_step step = step_of(group, item, group->from, LQ_STEP_MOVE);
 
     step.to = step.partner;
     step.type = limits_of_source(group, item).quorum ? LQ_QUORUM : LQ_CLASSIC;
@@ -177,10 +177,10 @@ static void drain_source(const struct group *group, struct lq_replaced *item)
     const uint64_t ttl = group->from == LQ_ORIGINAL || item->renames
                              ? item->former.ttl_millis
                              : item->limits[LQ_TEMPORARY].ttl_millis;
-    struct lq_step step = step_of(item, group->from, LQ_STEP_DRAIN);
+    struct lq_step step = step_of(group, item, group->from, LQ_STEP_DRAIN);
 
     step.messages = item->messages[group->from];
-    step.delay_millis = ttl == LQ_UNLIMITED ? 0 : ttl;
+    step.delay_millis = ttl == LQ_UNLIMITED || group->handover ? 0 : ttl;
     step.least_millis = step.messages > 0 ? step.delay_millis : 0;
     item->messages[group->from] = 0;
     lq_steps_add(group->steps, &step, group->arena);
@@ -188,7 +188,7 @@ static void drain_source(const struct group *group, struct lq_replaced *item)
 
 static void delete_source(const struct group *group, struct lq_replaced *item)
 {
-    struct lq_step step = step_of(item, group->from, LQ_STEP_DELETE_QUEUE);
+    struct lq_step step = step_of(group, item, group->from, LQ_STEP_DELETE_QUEUE);
 
     step.type = limits_of_source(group, item).quorum ? LQ_QUORUM : LQ_CLASSIC;
     if (group->from == LQ_ORIGINAL) {
@@ -203,13 +203,24 @@ static void delete_source(const struct group *group, struct lq_replaced *item)
     }
 }
 
+static void await_consumer(const struct group *group, struct lq_replaced *item)
+{
+    struct lq_step step = step_of(group, item, LQ_ORIGINAL, LQ_STEP_ATTACH);
+
+    step.type = lq_queue_is_quorum(step.planned) ? LQ_QUORUM : LQ_CLASSIC;
+    lq_steps_add(group->steps, &step, group->arena);
+}
+
 static void empty_by_moving(const struct group *group)
 {
     for_each(group, move_and_switch);
 }
 
-/* Moving a retry would restart its delay, so buckets empty themselves. */
-static void empty_by_expiry(const struct group *group)
+/*
+ * Moving a retry would restart its delay, so buckets empty themselves. The
+ * queues of a handover are left to their consumers.
+ */
+static void empty_by_waiting(const struct group *group)
 {
     for (size_t i = 0; i < group->count; i += BUCKETS_PER_SWITCH) {
         const struct group some = slice(*group, i, BUCKETS_PER_SWITCH);
@@ -236,7 +247,7 @@ static void replace_group(struct group group,
 void lq_replace(struct lq_replaced *const *items, size_t count,
                 struct lq_arena *arena, struct lq_steps *steps)
 {
-    const struct group all = {items, count, LQ_TEMPORARY, arena, steps, false};
+    const struct group all = {items, count, LQ_TEMPORARY, arena, steps, false, NULL};
     size_t moved = 0;
 
     while (moved < count &&
@@ -244,13 +255,69 @@ void lq_replace(struct lq_replaced *const *items, size_t count,
         ++moved;
     }
     replace_group(slice(all, 0, moved), empty_by_moving);
-    replace_group(slice(all, moved, count), empty_by_expiry);
+    replace_group(slice(all, moved, count), empty_by_waiting);
+    for_each(&all, delete_source);
+}
+
+/* A queue's consumers get nothing new until all queues of `group` are empty, so
+ * long backlogs are consumed before the other queues lose their bindings. */
+static void hand_over(struct group group)
+{
+    size_t first_short = 0;
+
+    while (first_short < group.count &&
+           group.items[first_short]->messages[LQ_ORIGINAL] > SHORT_BACKLOG) {
+        ++first_short;
+    }
+    group.handover = group.items[0]->handover;
+    empty_by_waiting((struct group[]){slice(group, 0, first_short)});
+    empty_by_waiting((struct group[]){slice(group, first_short, group.count)});
+    for_each(&group, delete_source);
+    group.from = LQ_TEMPORARY;
+    for_each(&group, declare_target);
+    for_each(&group, await_consumer);
+    empty_by_moving(&group);
+}
+
+/* Handovers by their backlogs, and the queues of each the other way round. */
+static int by_handover(const void *left, const void *right)
+{
+    const struct lq_replaced *const a = *(struct lq_replaced *const *)left;
+    const struct lq_replaced *const b = *(struct lq_replaced *const *)right;
+
+    if (a->handover->messages != b->handover->messages) {
+        return a->handover->messages < b->handover->messages ? -1 : 1;
+    }
+    if (a->handover != b->handover) {
+        return strcmp(a->handover->name, b->handover->name);
+    }
+    if (a->messages[LQ_ORIGINAL] != b->messages[LQ_ORIGINAL]) {
+        return a->messages[LQ_ORIGINAL] > b->messages[LQ_ORIGINAL] ? -1 : 1;
+    }
+    return strcmp(a->planned[LQ_ORIGINAL]->name, b->planned[LQ_ORIGINAL]->name);
+}
+
+void lq_replace_live(const struct lq_array *items, struct lq_arena *arena,
+                     struct lq_steps *steps)
+{
+    struct group all = {items->items, items->count, LQ_ORIGINAL, arena, steps, false, NULL};
+
+    lq_array_sort(items, by_handover);
+    for_each(&all, declare_target);
+    for (size_t first = 0, end = 1; end <= all.count; ++end) {
+        if (end == all.count ||
+            all.items[end]->handover != all.items[first]->handover) {
+            hand_over(slice(all, first, end - first));
+            first = end;
+        }
+    }
+    all.from = LQ_TEMPORARY;
     for_each(&all, delete_source);
 }
 
 void lq_delete_renamed(struct lq_replaced *const *items, size_t count,
                        struct lq_arena *arena, struct lq_steps *steps)
 {
-    for_each(&(struct group){items, count, LQ_TEMPORARY, arena, steps, true},
+    for_each(&(struct group){items, count, LQ_TEMPORARY, arena, steps, true, NULL},
              delete_source);
 }

@@ -16,6 +16,13 @@ void lq_replace(struct lq_replaced *const *items, size_t count,
                 struct lq_arena *arena, struct lq_steps *steps);
 
 /*
+ * The same for the struct lq_replaced * of `items` that have handovers, which
+ * it sorts. The steps of each handover follow each other, short backlogs first.
+ */
+void lq_replace_live(const struct lq_array *items, struct lq_arena *arena,
+                     struct lq_steps *steps);
+
+/*
  * Appends the deletions of the old queues of renames, which lq_replace() leaves
  * out: a queue may dead-letter to an old name until it is replaced itself.
  */

@@ -96,6 +96,7 @@ enum lq_status lq_migrate_prepare(struct lq_migrate_job *job,
     execution->policies = job->policies.policies ? &job->policies : NULL;
     execution->check_backlog = lq_capacity_measured;
     execution->flows = &job->flows;
+    execution->attach_millis = job->request->attach_millis;
     for (size_t i = 0; holder && i < migration->locks.count && status == LQ_OK;
          ++i) {
         status = lq_session_lock(session, locks[i], holder);
@@ -209,6 +210,7 @@ static void roll_back(struct lq_migrate_job *job,
                                    .migration = &job->migration,
                                    .exchanges = &job->exchanges,
                                    .unverified = execution->unverified,
+                                   .attach_millis = execution->attach_millis,
                                    .lock_holder = job->holder};
 
     /* a rename that has begun goes on, since its new queue may be in use */

@@ -44,6 +44,16 @@ static bool comes_back(const struct lq_step *step)
            lq_is_temporary(step->name);
 }
 
+static bool needs_no_consumers(const struct lq_step *step)
+{
+    return comes_back(step) && !step->handover;
+}
+
+static bool is_trial(const struct lq_step *step)
+{
+    return step->kind == LQ_STEP_ATTACH;
+}
+
 static bool replaces_exchange(const struct lq_step *step)
 {
     return step->change && step->exchange == step->change->planned;
@@ -145,8 +155,15 @@ static bool moves_backlog(const struct lq_step *step)
 }
 
 static const struct risk risks[] = {
-    {"consumers", comes_back,
+    {"consumers", needs_no_consumers,
      "there must be no consumers until everything is done", .announced = false},
+    {"connections-closed", is_trial,
+     "consumers pause for some seconds, and must reconnect, or the former "
+     "queue is put back; a closed connection's publishers must send "
+     "unconfirmed messages again, and its other queues deliver unacknowledged "
+     "messages again; the order is kept but for duplicates, which a client "
+     "that binds the queue itself also causes",
+     .announced = true},
     {"former-consumers", is_bucket_unbound,
      "consumers with the former configuration stop at their next retry, so "
      "restart them first",
@@ -344,6 +361,9 @@ static const char *messages_text(const struct lq_change *change,
 
     if (change->messages == 0) {
         return "no messages now";
+    }
+    if (change->last->replaced && change->last->replaced->handover) {
+        return lq_format(arena, "let its consumers take %s", messages);
     }
     if (change->last->role == LQ_ROLE_RETRY) {
         return lq_format(arena, "wait up to %s for the delay of %s",

@@ -1,6 +1,7 @@
 #include "steps/execute.h"
 
 #include "apply/policies.h"
+#include "base/clock.h"
 #include "base/hooks.h"
 #include "base/text.h"
 #include "broker/url.h"
@@ -11,17 +12,19 @@
 #include "steps/probe.h"
 #include "steps/stage.h"
 #include "steps/temporary.h"
-#include "transfer/delete.h"
 #include "transfer/members.h"
 #include "json/dump.h"
 
 /* For a quorum queue to count what it was sent. */
 #define COMMIT_MILLIS 50
 
-#define HTTP_NOT_FOUND 404
-
-/* Queues that are deleted on one reading of the bindings. */
-#define DELETIONS_PER_GUARD 64
+/*
+ * Handovers that overlap. With more, consumers would wait for the work on
+ * others. So they would for the move that ends a handover with a long backlog.
+ */
+#define MAX_HANDOVERS 4
+#define LONG_BACKLOG 5000
+#define HANDOVER_POLL_MILLIS 20
 
 static bool has_quorum_queue(const struct lq_stage *stage)
 {
@@ -112,12 +115,6 @@ static enum lq_status catch_up(struct lq_session *session)
                : status;
 }
 
-/* Whether a queue that only lilyq consumes has none but ready messages. */
-static bool holds_nothing(const struct lq_queue_limits *limits)
-{
-    return limits->known && !limits->at_least_once && !limits->delays_requeues;
-}
-
 /* Nothing leads to a new queue before it would survive a broker crash. */
 static enum lq_status declare_queues(const struct lq_stage *stage)
 {
@@ -127,7 +124,8 @@ static enum lq_status declare_queues(const struct lq_stage *stage)
     if (status == LQ_OK) {
         status = catch_up(session);
     }
-    if (status == LQ_OK && has_quorum_queue(stage)) {
+    /* the trial of a handover lasts as long */
+    if (status == LQ_OK && has_quorum_queue(stage) && !stage->steps->handover) {
         status = lq_leader_settle(session);
     }
     status = status == LQ_OK ? await_members(stage) : status;
@@ -136,7 +134,7 @@ static enum lq_status declare_queues(const struct lq_stage *stage)
 
         lq_queue_run_of(stage->execution, step->name)->only_ready =
             step->replaced && lq_is_temporary(step->name) &&
-            holds_nothing(&step->replaced->limits[LQ_TEMPORARY]);
+            lq_holds_nothing(&step->replaced->limits[LQ_TEMPORARY]);
         status = lq_probe_declared(session, step->queue);
     }
     for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
@@ -198,95 +196,6 @@ static enum lq_status unbind_queues(const struct lq_stage *stage)
                : status;
 }
 
-/* It goes before its queue, by which alone a later run would find it. */
-static enum lq_status delete_transfer_exchange(struct lq_session *session,
-                                               const struct lq_step *step,
-                                               const struct lq_queue_run *run)
-{
-    const bool exists =
-        run->has_exchange ||
-        lq_live_exchange(
-            &session->live,
-            lq_transfer_exchange_name(step->name, session->diags->arena));
-
-    return exists && !step->replacement
-               ? lq_transfer_exchange_delete(session, step->name)
-               : LQ_OK;
-}
-
-/* At most DELETIONS_PER_GUARD queues. */
-static enum lq_status delete_guarded(const struct lq_stage *stage)
-{
-    struct lq_session *const session = stage->execution->session;
-    struct lq_deletion deletions[DELETIONS_PER_GUARD];
-    enum lq_status status = lq_guard_bindings(stage);
-
-    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
-        const struct lq_step *const step = &stage->steps[i];
-        struct lq_queue_run *const run =
-            lq_queue_run_of(stage->execution, step->name);
-
-        deletions[i] = (struct lq_deletion){.depth = &run->depth,
-                                            .replacement = step->replacement};
-        status = delete_transfer_exchange(session, step, run);
-    }
-    if (status != LQ_OK) {
-        return status;
-    }
-    status = lq_delete_queues(session, deletions, stage->count);
-    for (size_t i = 0; i < stage->count; ++i) {
-        if (deletions[i].unverified) {
-            stage->execution->unverified = deletions[i].replacement;
-        }
-    }
-    return status;
-}
-
-/* A quorum queue without a leader may report that it is empty. */
-static enum lq_status check_leaders(const struct lq_stage *stage)
-{
-    struct lq_session *const session = stage->execution->session;
-    const char **const queues =
-        lq_alloc_array(session->diags->arena, stage->count, sizeof(*queues));
-    enum lq_status status = queues ? LQ_OK : LQ_NOMEM;
-    size_t count = 0;
-
-    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
-        struct lq_queue_stats stats;
-
-        if (stage->steps[i].type != LQ_QUORUM) {
-            continue;
-        }
-        /* the check consumes, which would cost a late message a delivery */
-        status = lq_queue_stats_read(session, stage->steps[i].name, &stats);
-        if (stats.exists && !lq_stats_are_proven(&stats)) {
-            queues[count++] = stage->steps[i].name;
-        }
-    }
-    return status == LQ_OK ? lq_leader_check(session, queues, count) : status;
-}
-
-static enum lq_status delete_queues(const struct lq_stage *stage)
-{
-    enum lq_status status = check_leaders(stage);
-
-    if (status == LQ_OK) {
-        status = lq_wait_until_empty(stage);
-    }
-    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
-        if (stage->steps[i].replaced && lq_is_temporary(stage->steps[i].name)) {
-            lq_count_returned(stage->execution, &stage->steps[i]);
-        }
-    }
-    for (size_t i = 0; i < stage->count && status == LQ_OK;
-         i += DELETIONS_PER_GUARD) {
-        status = delete_guarded(&(struct lq_stage){
-            stage->execution, stage->steps + i,
-            lq_min_size(stage->count - i, DELETIONS_PER_GUARD)});
-    }
-    return status;
-}
-
 static enum lq_status delete_exchanges(const struct lq_stage *stage)
 {
     const enum lq_status status =
@@ -312,13 +221,13 @@ static enum lq_status write_policies(const struct lq_stage *stage)
                       lq_url_encode(arena, stage->steps[i].name));
         struct lq_response response;
 
-        status =
-            policy ? lq_management_put(session->management, path,
-                                       lq_json_print(lq_policy_json(policy),
-                                                     JSON_COMPACT, arena),
-                                       &response)
-                   : lq_management_delete(session->management, path, &response);
-        if (status == LQ_OK && (policy || response.status != HTTP_NOT_FOUND)) {
+        status = policy
+                     ? lq_management_put(session->management, path,
+                                         lq_json_print(lq_policy_json(policy),
+                                                       JSON_COMPACT, arena),
+                                         &response)
+                     : lq_management_remove(session->management, path);
+        if (status == LQ_OK && policy) {
             status = lq_management_accept(session->management, &response);
         }
     }
@@ -364,9 +273,15 @@ static enum lq_status run_stage(const struct lq_stage *stage)
     case LQ_STEP_MOVE:
         return lq_move_step(stage->execution, stage->steps);
     case LQ_STEP_DRAIN:
+        if (stage->steps->handover) {
+            return lq_await_consumption(stage);
+        }
         return stage->execution->rollback ? LQ_OK : lq_wait_until_empty(stage);
+    case LQ_STEP_ATTACH:
+        return lq_await_consumers(stage);
     case LQ_STEP_DELETE_QUEUE:
-        return delete_queues(stage);
+        return stage->steps->handover ? lq_hand_over(stage)
+                                      : lq_delete_stage(stage);
     case LQ_STEP_SET_RECORD:
     case LQ_STEP_DELETE_RECORD:
         return LQ_INVALID;
@@ -382,7 +297,8 @@ static bool joins(const struct lq_execution *execution,
 {
     if (step->kind != first->kind || step->late != first->late ||
         is_for_migration(step) != is_for_migration(first) ||
-        step->change != first->change || step->kind == LQ_STEP_MOVE) {
+        step->change != first->change || step->handover != first->handover ||
+        step->kind == LQ_STEP_MOVE) {
         return false;
     }
     /* a dead-letter target is bound before its source */
@@ -442,24 +358,98 @@ static void report_progress(const struct lq_execution *execution)
 /* Names each queue that a stage has put back in service, unless it is the only
  * one of the run.
  */
-static void report_finished(const struct lq_stage *stage, size_t total,
-                            size_t *finished)
+static void report_finished(const struct lq_stage *stage)
 {
-    const struct lq_session *const session = stage->execution->session;
-    struct lq_arena *const arena = session->diags->arena;
+    struct lq_execution *const execution = stage->execution;
+    struct lq_arena *const arena = execution->session->diags->arena;
 
     for (const struct lq_step *step = stage->steps;
          step < stage->steps + stage->count; ++step) {
-        if (lq_step_finishes(step) && (total > 1 || step->vhost)) {
+        if (lq_step_finishes(step) &&
+            (execution->replaced > 1 || step->vhost)) {
             const char *const queue =
                 lq_format(arena, "queue '%s'", lq_shown(arena, step->partner));
 
             lq_hooks_notice(
-                session->hooks,
+                execution->session->hooks,
                 lq_format(arena, "%s is in service again (%zu of %zu)",
                           lq_text_in_vhost(queue, step->vhost, arena),
-                          ++*finished, total));
+                          ++execution->finished, execution->replaced));
         }
+    }
+}
+
+/* Runs a stage after stages that ended with `status`; returns the worse. */
+static enum lq_status take_stage(const struct lq_stage *stage,
+                                 enum lq_status status)
+{
+    const struct lq_handover *const handover = stage->steps->handover;
+
+    status = lq_worse(status, run_stage(stage));
+    if (status == LQ_OK && !(handover && handover->due > 0)) {
+        stage->execution->done += stage->count;
+        report_progress(stage->execution);
+        if (!stage->execution->rollback) {
+            report_finished(stage);
+        }
+    }
+    return status;
+}
+
+/*
+ * Runs a stage of a handover if its turn has come, and returns whether it has
+ * to wait. After a refusal only the trials go on, so that no consumer is left
+ * with a queue that it cannot use.
+ */
+static bool offer_stage(const struct lq_stage *stage, size_t index,
+                        enum lq_status *status)
+{
+    struct lq_handover *const handover = stage->steps->handover;
+
+    if (index != handover->next ||
+        (*status != LQ_OK &&
+         (*status != LQ_REFUSED || stage->steps->kind != LQ_STEP_ATTACH ||
+          lq_session_is_cancelled(stage->execution->session)))) {
+        return false;
+    }
+    if (lq_now_millis() >= handover->due) {
+        handover->due = 0;
+        *status = take_stage(stage, *status);
+    }
+    handover->next += handover->due > 0 ? 0 : stage->count;
+    return handover->due > 0;
+}
+
+/* Runs the handovers from `*next` on side by side, and moves behind them. */
+static enum lq_status run_handovers(struct lq_execution *execution,
+                                    size_t *next)
+{
+    const size_t first = *next;
+    enum lq_status status = LQ_OK;
+
+    for (;;) {
+        size_t waiting = 0;
+
+        for (*next = first; *next < execution->steps->items.count &&
+                            lq_step_at(execution->steps, *next)->handover;) {
+            const struct lq_stage stage = stage_at(execution, *next);
+            struct lq_handover *const handover = stage.steps->handover;
+
+            if (handover->next == 0) {
+                if (waiting >=
+                    (handover->messages > LONG_BACKLOG ? 1 : MAX_HANDOVERS)) {
+                    break;
+                }
+                handover->next = *next;
+            }
+            waiting += offer_stage(&stage, *next, &status);
+            *next += stage.count;
+        }
+        if (waiting == 0) {
+            return status;
+        }
+        status = lq_worse(
+            status, lq_session_sleep(execution->session, HANDOVER_POLL_MILLIS));
     }
 }
 
@@ -518,11 +508,10 @@ static void choose_barrier(const struct lq_execution *execution)
 enum lq_status lq_execute(struct lq_execution *execution)
 {
     enum lq_status status = LQ_OK;
-    size_t replaced = 0;
-    size_t finished = 0;
 
     for (size_t i = 0; i < execution->steps->items.count; ++i) {
-        replaced += lq_step_finishes(lq_step_at(execution->steps, i));
+        execution->replaced +=
+            lq_step_finishes(lq_step_at(execution->steps, i));
     }
     choose_barrier(execution);
     status = track_queues(execution);
@@ -533,12 +522,11 @@ enum lq_status lq_execute(struct lq_execution *execution)
         if (!may_run(&stage, status)) {
             break;
         }
-        status = lq_worse(status, run_stage(&stage));
-        next += stage.count;
-        execution->done = status == LQ_OK ? next : execution->done;
-        report_progress(execution);
-        if (status == LQ_OK && !execution->rollback) {
-            report_finished(&stage, replaced, &finished);
+        if (stage.steps->handover) {
+            status = run_handovers(execution, &next);
+        } else {
+            status = take_stage(&stage, status);
+            next += stage.count;
         }
     }
     for (size_t i = 0; i < execution->done && status == LQ_OK; ++i) {
@@ -546,6 +534,8 @@ enum lq_status lq_execute(struct lq_execution *execution)
 
         if (lq_step_finishes(step)) {
             status = lq_count_again(execution, step);
+        } else if (step->kind == LQ_STEP_ATTACH) {
+            status = lq_count_consumers(execution, step);
         }
     }
     execution->in_service = is_in_service(execution);

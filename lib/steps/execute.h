@@ -32,10 +32,12 @@ struct lq_execution {
                                     struct lq_session *session);
     struct lq_flows *flows;
     uint64_t wait_millis; /* for a queue to empty itself; 0: the default */
+    /* For a consumer to attach to a new queue; 0: the run is not live. */
+    uint64_t attach_millis;
     /* A refused step stops no other queue, and buckets are not waited for. */
     bool rollback;
     /* Results, valid whatever the status. */
-    size_t done;    /* steps, from the first on */
+    size_t done;    /* steps; from the first on, but for those of handovers */
     uint64_t moved; /* messages that reached a queue that is not temporary */
     uint64_t duplicates; /* upper bound */
     bool has_loss;       /* a count has found messages missing */
@@ -44,6 +46,8 @@ struct lq_execution {
     /* Private. */
     struct lq_map queues; /* struct lq_queue_run by name */
     struct lq_seen seen;
+    size_t replaced; /* queues that the steps put back in service */
+    size_t finished; /* and have, so far */
 };
 
 /* LQ_OK once all steps are done without a loss, or a status of

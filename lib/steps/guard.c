@@ -15,6 +15,7 @@ struct guard {
     struct lq_map exchanges; /* of the stage */
     struct lq_map known;     /* their bindings when the steps were derived */
     struct lq_map unbound;   /* by earlier steps */
+    bool is_live; /* clients may bind again what the temporary queue has too */
 };
 
 static const char *id_of(const struct guard *guard,
@@ -79,7 +80,7 @@ static void build_sets(struct guard *guard, const struct lq_stage *stage)
 static bool must_be_gone(const struct guard *guard,
                          const struct lq_live_binding *binding)
 {
-    return lq_map_get(&guard->unbound, id_of(guard, binding)) &&
+    return !guard->is_live && lq_map_get(&guard->unbound, id_of(guard, binding)) &&
            !(is_to_queue(guard, binding) && binding->keyless);
 }
 
@@ -175,7 +176,8 @@ enum lq_status lq_guard_bindings(const struct lq_stage *stage)
 {
     struct lq_arena scratch;
     struct guard guard = {.session = stage->execution->session,
-                          .arena = &scratch};
+                          .arena = &scratch,
+ .is_live = stage->steps->handover != NULL};
     struct lq_live live = {.arena = NULL};
     enum lq_status status = LQ_OK;
 

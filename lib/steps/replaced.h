@@ -20,6 +20,42 @@ struct lq_inbound {
     size_t argument_count;
 };
 
+/* The binding of a route to the queue of a step. */
+static inline struct lq_binding lq_route_binding(const struct lq_inbound *route,
+                                                 const struct lq_step *step)
+{
+    return (struct lq_binding){.source = route->source,
+                               .destination = step->name,
+                               .routing_key = route->routing_key,
+                               .role = step->role,
+                               .logical = step->logical,
+                               .arguments = route->arguments,
+                               .argument_count = route->argument_count};
+}
+
+struct lq_depth;
+
+/*
+ * The replacement of queues whose consumers run and share connections. The
+ * consumers empty the old queues, and attach to the new queues after their
+ * connections were closed. The steps of different handovers overlap.
+ */
+struct lq_handover {
+    const char *name;  /* of one of its queues */
+    uint64_t messages; /* ready in its queues when it was planned */
+    /* Private to the executor. Times are those of lq_now_millis(). */
+    size_t next;    /* the index of its next step; 0: it has not begun */
+    uint64_t due;   /* when that step is to run again; 0: it does not wait */
+    uint64_t began; /* the present wait for consumers */
+    uint64_t
+        progressed;     /* when the backlog last shrank; 0: it is not awaited */
+    uint64_t reviewed;  /* when the progress was last reported */
+    uint64_t highest;   /* the backlog when the wait began */
+    uint64_t lowest;    /* and since */
+    unsigned attempts;  /* to delete the old queues, which have failed */
+    const char *closed; /* the connections that were closed last, printable */
+};
+
 /* A queue that is replaced, or whose replacement an earlier run began. */
 struct lq_replaced {
     const struct lq_queue *planned[LQ_HOLDER_COUNT];
@@ -29,6 +65,7 @@ struct lq_replaced {
      * missing, and only its temporary queue is deleted.
      */
     const char *why;
+    struct lq_handover *handover; /* NULL: lilyq moves its backlog */
     bool renames;  /* LQ_TEMPORARY is the queue under its old name */
     bool reverted; /* differs, but stays: a rollback */
     bool grows;    /* its messages may, against a limit that drops the oldest */
@@ -49,6 +86,12 @@ lq_old_queue(const struct lq_replaced *item)
     return item->why || item->renames
                ? item->live[item->renames ? LQ_TEMPORARY : LQ_ORIGINAL]
                : NULL;
+}
+
+/* Whether consumers can empty the old queue, and find the new one. */
+static inline bool lq_may_hand_over(const struct lq_replaced *item)
+{
+    return item->why && item->planned[LQ_ORIGINAL]->role != LQ_ROLE_RETRY;
 }
 
 /* Whether a step is about either queue of a rename. */

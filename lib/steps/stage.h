@@ -5,7 +5,7 @@
 #include "base/quantity.h"
 #include "steps/execute.h"
 #include "steps/replaced.h"
-#include "transfer/depth.h"
+#include "transfer/delete.h"
 #include "transfer/inspect.h"
 
 /* Messages that were published one after another, and expire together. */
@@ -20,6 +20,8 @@ struct lq_queue_run {
     bool observed;         /* `depth` is set */
     bool only_ready;       /* as in struct lq_depth */
     bool bind_failed;
+    bool is_replaced;   /* deleted, and declared again */
+    uint64_t consumers; /* that it had when their connections were closed */
     struct lq_inspection backlog; /* that it had when its first move began */
     struct lq_inspection got;     /* all that was published to it */
     struct lq_array expiries;     /* struct lq_expiry: those with a TTL */
@@ -74,6 +76,48 @@ static inline uint64_t lq_explaining_ttl(const struct lq_replaced *item,
                ? limits->ttl_millis
                : LQ_UNLIMITED;
 }
+
+/* Whether a queue that only lilyq consumes has none but ready messages. */
+static inline bool lq_holds_nothing(const struct lq_queue_limits *limits)
+{
+    return limits->known && !limits->at_least_once && !limits->delays_requeues;
+}
+
+/* delete.c: deletes the queues of a stage once they are proven empty. */
+enum lq_status lq_delete_stage(const struct lq_stage *stage) LQ_CHECK;
+
+/* delete.c: refuses if a quorum queue of the stage has no leader. */
+enum lq_status lq_check_leaders(const struct lq_stage *stage) LQ_CHECK;
+
+/* delete.c: the deletion of a step's queue; a failed trial restores the old. */
+struct lq_deletion lq_queue_deletion(const struct lq_execution *execution,
+                                     const struct lq_step *step);
+
+/* delete.c: takes over the results of such deletions. */
+void lq_note_deletions(struct lq_execution *execution,
+                       const struct lq_deletion *deletions, size_t count);
+
+/*
+ * handover.c: the stages of a handover that wait for applications. Each sets
+ * the handover's `due` if it must be run again. The first ends once consumers
+ * have emptied the queues. The second then closes their connections, and
+ * replaces the queues. The third ends once each queue has a consumer again, or
+ * refuses after it has restored the old queues that have none.
+ */
+enum lq_status lq_await_consumption(const struct lq_stage *stage) LQ_CHECK;
+enum lq_status lq_hand_over(const struct lq_stage *stage) LQ_CHECK;
+enum lq_status lq_await_consumers(const struct lq_stage *stage) LQ_CHECK;
+
+/* handover.c: warns unless all consumers return to the queue of a trial. */
+enum lq_status lq_count_consumers(struct lq_execution *execution,
+                                  const struct lq_step *step) LQ_CHECK;
+
+/*
+ * handover.c: takes the routes from the queue of a step once more, since a
+ * client may bind them at each start. The temporary queue has them all.
+ */
+enum lq_status lq_unbind_again(struct lq_session *session,
+                               const struct lq_step *step) LQ_CHECK;
 
 /* move.c: runs a move, and counts its messages and duplicates. */
 enum lq_status lq_move_step(struct lq_execution *execution,

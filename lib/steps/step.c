@@ -27,6 +27,7 @@ const char *lq_step_precondition(const struct lq_step *step)
         [LQ_STEP_UNBIND] = "the other queue has the same binding",
         [LQ_STEP_MOVE] = "the source has no consumer",
         [LQ_STEP_DRAIN] = "the queue is not bound again",
+        [LQ_STEP_ATTACH] = "the new queue has not been bound",
         [LQ_STEP_DELETE_QUEUE] = ("the queue is empty, with no consumer, new "
                                   "binding or offline member"),
         [LQ_STEP_DELETE_EXCHANGE] = "the exchange has no new binding",
@@ -70,6 +71,7 @@ static const struct {
     [LQ_STEP_UNBIND] = {"unbind", "unbind", "binding"},
     [LQ_STEP_MOVE] = {"move", "move", "queue"},
     [LQ_STEP_DRAIN] = {"drain", "wait until", "queue"},
+    [LQ_STEP_ATTACH] = {"attach", "wait for a consumer of", "queue"},
     [LQ_STEP_DELETE_QUEUE] = {"delete-queue", "delete", "queue"},
     [LQ_STEP_DELETE_EXCHANGE] = {"delete-exchange", "delete", "exchange"},
     [LQ_STEP_SET_POLICY] = {"set-policy", "set", "policy"},
@@ -107,6 +109,9 @@ const char *lq_step_text(const struct lq_step *step, struct lq_arena *arena)
                          step->overlaps ? "what still reached"
                                         : "the messages of",
                          name, lq_shown(arena, step->to));
+    }
+    if (step->handover && step->replacement) {
+        return lq_format(arena, "close the connections that consume queue '%s', and delete the queue", name);
     }
     if (!binding) {
         return lq_format(arena, "%s %s '%s'%s", verb, kinds[step->kind].object,

@@ -19,7 +19,8 @@ enum lq_step_kind {
     LQ_STEP_BIND,
     LQ_STEP_UNBIND,
     LQ_STEP_MOVE,         /* its messages to another queue, until it is empty */
-    LQ_STEP_DRAIN,        /* waits until a bucket's own TTL has emptied it */
+    LQ_STEP_DRAIN,        /* waits until its TTL or consumers have emptied it */
+    LQ_STEP_ATTACH,       /* waits for a consumer, or restores the old queue */
     LQ_STEP_DELETE_QUEUE, /* only when it is empty and has no consumers */
     LQ_STEP_DELETE_EXCHANGE, /* only when no binding is lost with it */
     LQ_STEP_SET_POLICY,
@@ -31,6 +32,7 @@ enum lq_step_kind {
 #define LQ_STEP_KIND_COUNT (LQ_STEP_SET_RECORD + 1)
 
 struct lq_exchange_change;
+struct lq_handover;
 struct lq_policy;
 struct lq_record;
 struct lq_replaced;
@@ -76,6 +78,8 @@ struct lq_step {
     const struct lq_policy *policy;     /* to be set, else NULL */
     const struct lq_replaced *replaced; /* with a `partner`; else NULL */
     struct lq_exchange_change *change;  /* that it is part of, or NULL */
+    struct lq_handover *handover;       /* the same */
+    const char *node;      /* that is to lead the `replacement`; NULL: any */
     uint64_t delay_millis; /* of a bucket that drains */
 };
 

@@ -534,8 +534,8 @@ static void describe(struct lq_steps_run *run, size_t first_diag)
 }
 
 /*
- * A sync agrees to changes, whichever steps they take by now. The other
- * commands, and files that have no changes, agree to the very steps.
+ * A sync or a live run agrees to changes, whichever steps they take by now. The
+ * other commands, and files that have no changes, agree to the very steps.
  */
 static enum lq_status match_saved(const struct lq_steps_run *run)
 {
@@ -550,7 +550,9 @@ static enum lq_status match_saved(const struct lq_steps_run *run)
     enum lq_status status =
         lq_saved_changes_match(saved, &run->plan, chooses, run->diags);
 
-    if (status != LQ_OK || (run->apply && saved->has_changes)) {
+    if (status != LQ_OK ||
+        (saved->has_changes &&
+         (run->apply || (run->migrate && run->migrate->attach_millis > 0)))) {
         return status;
     }
     status =

@@ -1,0 +1,14 @@
+/* Finds the queues that are replaced while their consumers run. */
+#ifndef LQ_MIGRATE_HANDOVERS_H
+#define LQ_MIGRATE_HANDOVERS_H
+
+#include "migrate/migrate.h"
+
+/*
+ * Gives each replaced queue with consumers a handover, in the job's migration
+ * and in its input. Warns of each connection that will be closed, and adds an
+ * error for each reason why that cannot work. LQ_OK also with such errors.
+ */
+enum lq_status lq_handovers_find(struct lq_migrate_job *job) LQ_CHECK;
+
+#endif

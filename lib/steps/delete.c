@@ -1,0 +1,125 @@
+/* The stage that deletes queues. */
+#include "steps/stage.h"
+
+#include "live/planned.h"
+#include "steps/exchange.h"
+#include "steps/leader.h"
+#include "steps/temporary.h"
+
+/* Queues that are deleted on one reading of the bindings. */
+#define DELETIONS_PER_GUARD 64
+
+struct lq_deletion lq_queue_deletion(const struct lq_execution *execution,
+                                     const struct lq_step *step)
+{
+    struct lq_arena *const arena = execution->session->diags->arena;
+    struct lq_deletion deletion = {
+        .depth = &lq_queue_run_of(execution, step->name)->depth,
+        .replacement = step->replacement,
+        .node = step->node};
+
+    if (step->kind == LQ_STEP_ATTACH) {
+        const struct lq_live_queue *const old = lq_old_queue(step->replaced);
+        struct lq_queue former = lq_planned_queue_of(old, arena);
+
+        (void)lq_planned_set_type(&former, old->type ? old->type : "classic",
+                                  arena);
+        deletion.replacement = lq_clone(arena, &former, sizeof(former));
+    }
+    return deletion;
+}
+
+void lq_note_deletions(struct lq_execution *execution,
+                       const struct lq_deletion *deletions, size_t count)
+{
+    for (const struct lq_deletion *at = deletions; at < deletions + count;
+         ++at) {
+        lq_queue_run_of(execution, at->depth->queue)->is_replaced =
+            at->replaced;
+        if (at->unverified) {
+            execution->unverified = at->replacement;
+        }
+    }
+}
+
+/* It goes before its queue, by which alone a later run would find it. */
+static enum lq_status
+delete_transfer_exchange(const struct lq_execution *execution,
+                         const char *queue)
+{
+    struct lq_session *const session = execution->session;
+
+    return lq_queue_run_of(execution, queue)->has_exchange ||
+                   lq_live_exchange(
+                       &session->live,
+                       lq_transfer_exchange_name(queue, session->diags->arena))
+               ? lq_transfer_exchange_delete(session, queue)
+               : LQ_OK;
+}
+
+/* At most DELETIONS_PER_GUARD queues. */
+static enum lq_status delete_guarded(const struct lq_stage *stage)
+{
+    struct lq_session *const session = stage->execution->session;
+    struct lq_deletion deletions[DELETIONS_PER_GUARD];
+    enum lq_status status = lq_guard_bindings(stage);
+
+    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
+        deletions[i] = lq_queue_deletion(stage->execution, &stage->steps[i]);
+        if (!deletions[i].replacement) {
+            status = delete_transfer_exchange(stage->execution,
+                                              stage->steps[i].name);
+        }
+    }
+    if (status != LQ_OK) {
+        return status;
+    }
+    status = lq_delete_queues(session, deletions, stage->count);
+    lq_note_deletions(stage->execution, deletions, stage->count);
+    return status;
+}
+
+/* A quorum queue without a leader may report that it is empty. */
+enum lq_status lq_check_leaders(const struct lq_stage *stage)
+{
+    struct lq_session *const session = stage->execution->session;
+    const char **const queues =
+        lq_alloc_array(session->diags->arena, stage->count, sizeof(*queues));
+    enum lq_status status = queues ? LQ_OK : LQ_NOMEM;
+    size_t count = 0;
+
+    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
+        struct lq_queue_stats stats;
+
+        if (stage->steps[i].type != LQ_QUORUM) {
+            continue;
+        }
+        /* the check consumes, which would cost a late message a delivery */
+        status = lq_queue_stats_read(session, stage->steps[i].name, &stats);
+        if (stats.exists && !lq_stats_are_proven(&stats)) {
+            queues[count++] = stage->steps[i].name;
+        }
+    }
+    return status == LQ_OK ? lq_leader_check(session, queues, count) : status;
+}
+
+enum lq_status lq_delete_stage(const struct lq_stage *stage)
+{
+    enum lq_status status = lq_check_leaders(stage);
+
+    if (status == LQ_OK) {
+        status = lq_wait_until_empty(stage);
+    }
+    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
+        if (stage->steps[i].replaced && lq_is_temporary(stage->steps[i].name)) {
+            lq_count_returned(stage->execution, &stage->steps[i]);
+        }
+    }
+    for (size_t i = 0; i < stage->count && status == LQ_OK;
+         i += DELETIONS_PER_GUARD) {
+        status = delete_guarded(&(struct lq_stage){
+            stage->execution, stage->steps + i,
+            lq_min_size(stage->count - i, DELETIONS_PER_GUARD)});
+    }
+    return status;
+}
