@@ -174,20 +174,18 @@ static void print_overview(struct output *output, struct lq_arena *arena,
     output_text(output, "usage: lilyq COMMAND [OPTIONS] [FILE...]\n");
     if (is_short) {
         print_commands(output, NULL, "");
-        output_text(output, "Example: lilyq init > lilyq.ini && lilyq plan -o "
-                            "tree; help: lilyq COMMAND -h\n");
+        output_text(output, "The cycle is plan, diff, sync. For an example: "
+                            "lilyq COMMAND -h\n");
         return;
     }
     output_text(
         output,
         "\n"
-        "Keeps a RabbitMQ topology as a file describes it. There are two ways "
-        "in: queue\n"
-        "entries (lilyq.ini), which expand to retry and dead-letter queues, or "
-        "a RabbitMQ\n"
-        "definitions file (definitions.json). Both take one cycle: plan, "
-        "apply, diff,\n"
-        "sync.\n");
+        "Keeps a RabbitMQ topology as a file describes it: RabbitMQ's "
+        "definitions.json\n"
+        "(start with export), or queue entries in lilyq.ini (start with init)."
+        "\nThe cycle is plan, diff, sync. The parts of sync are migrate, apply "
+        "and prune.\n");
     print_commands(output, NULL, "\n");
     print_options(output, arena, NULL);
     output_text(output,

@@ -153,7 +153,7 @@ static enum exit_code run_command(struct invocation *invocation)
 const struct command cmd_plan = {
     .name = "plan",
     .synopsis = "[FILE...]",
-    .summary = "print the topology that queue entries expand to",
+    .summary = "check the files, and print their topology",
     .about =
         "Reads queue entries, expands each into its exchanges, retry buckets "
         "and dead-letter queue, and prints the result. It also checks and "
