@@ -22,11 +22,13 @@ from shop import run_cases
 COUNT = 12  # dead letters: more than the guide's canary
 SECTIONS = guide_text.sections()
 ENTRY = SECTIONS["Entries"].files[0]
-PROGRAMS = {"cat", "export", "git", "jq", "lilyq", "sed"}
+PROGRAMS = {"cat", "env", "export", "git", "jq", "lilyq", "sed"}
 # The commands that install or build, and what runs or checks each.
 ELSEWHERE = {
     ".mk/packages make && make demo": "tests/build/demo.t",
     ".mk/packages make && make check": ".ci/run",
+    "sha256sum -c": "tests/dist/archive.t",
+    "mkdir -p ~/.local && tar": "tests/dist/archive.t",
     "apt-get install": "tests/api/install.t",
     "docker build": "nothing: it needs Docker and a registry",
 }
@@ -180,6 +182,15 @@ def the_readme_for_definitions(shop):
                   part=slice(2, None))
 
 
+def the_cycle(shop):
+    reader = Reader(shop)
+    write_definitions(reader)
+    reader.prepare("lilyq apply && rm definitions.json")
+    reader.follow("THE CYCLE", DONE, part=slice(1))
+    reader.edit("definitions.json", "order.*", "order.#")
+    reader.follow("THE CYCLE", (0, "orders"), (3, "order.#"), IN_SYNC, part=slice(1, None))
+
+
 def the_readme_for_entries(shop):
     reader = Reader(shop)
     reader.follow("Entries", DONE, DONE, DONE, part=slice(3))
@@ -194,10 +205,11 @@ def the_readme_for_entries(shop):
 def deploy_by_pipeline(reader, change):
     """Deploy the file, then `change` it and deploy again; each must end in sync."""
     heading, merged = "CONTINUOUS INTEGRATION", slice(2, None)
-    reader.follow(heading, DONE, (0, "### lilyq diff: "), DONE, (0, "**Changes**"), IN_SYNC)
+    review = (0, "**Changes**")
+    reader.follow(heading, DONE, review, DONE, review, IN_SYNC)
     change()
     reader.follow("Check for drift each night", (3, "::error"))
-    reader.follow(heading, DONE, (0, "### lilyq diff: "), DONE, (0, "**Changes**"), IN_SYNC)
+    reader.follow(heading, DONE, review, DONE, review, IN_SYNC)
     reader.follow(heading, DONE, (0, "sync: nothing to do"), IN_SYNC, part=merged)
     reader.follow("A deployment that only adds", DONE, DONE)
     reader.follow("Check for drift each night", DONE)
@@ -221,6 +233,25 @@ def a_pipeline_for_definitions(shop):
     write_definitions(reader)
     deploy_by_pipeline(reader, change)
     assert reader.holds("orders") == list(range(5))
+
+
+def a_pull_request_that_loses_messages(shop):
+    """The broker is sound, so only a step that reads the file can fail."""
+    reader, heading = Reader(shop), "CONTINUOUS INTEGRATION"
+    write_definitions(reader)
+    reader.prepare("lilyq apply")
+    reader.edit("definitions.json", '"dlx"}}', '"nowhere"}}')
+    reader.follow(heading, (3, "::error file=definitions.json"), part=slice(1))
+
+
+def a_review_while_consumers_run(shop):
+    """The steps cannot be taken yet, and both summaries show them all the same."""
+    reader, review = Reader(shop), (0, "x-max-length")
+    write_definitions(reader)
+    reader.prepare("lilyq apply")
+    shop.channel.basic_consume("orders", print)
+    reader.edit("definitions.json", '"classic"', '"classic", "x-max-length": 100')
+    reader.follow("CONTINUOUS INTEGRATION", DONE, review, DONE, review, part=slice(4))
 
 
 def environments(shop):
@@ -357,7 +388,8 @@ def an_incident_with_a_quorum_entry(shop):
 CASES = [an_incident_with_a_quorum_entry, an_incident_with_a_classic_entry, the_first_screen,
          quorum_queues, a_pipeline_for_definitions, a_pipeline_for_entries, new_bounds,
          new_delays, a_new_name, environments, the_readme_for_definitions, the_readme_for_entries,
-         an_incident_with_classic_queues, an_incident_with_quorum_queues]
+         an_incident_with_classic_queues, an_incident_with_quorum_queues, the_cycle,
+         a_pull_request_that_loses_messages, a_review_while_consumers_run]
 
 
 def main(names):

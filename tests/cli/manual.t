@@ -50,6 +50,21 @@ for page in "${pages[@]##*/}"; do
         "$page is dated with a day that exists"
 done
 
+# The manual stays below 36000 words in man(1), which hyphenates, and so counts
+# about 400 more than mandoc.
+if command -v mandoc >/dev/null; then
+    length=$(for page in "${pages[@]}"; do
+        mandoc -Tascii -Owidth=78 "$page"
+    done | col -bx | wc -w)
+    ok "the manual has $length words, fewer than 35600" test "$length" -lt 35600
+fi
+
+# A newcomer meets one cycle, wherever they begin.
+"$lilyq" --help >help.txt
+for file in help.txt "$root/README.md" "$man"/lilyq{.1,-guide.7}; do
+    has "$(<"$file")" 'The cycle is plan, diff, sync' "${file##*/} gives the cycle"
+done
+
 # What lilyq.h exports is in liblilyq(3), and nothing else.
 is "$(sed -n 's/^\.F[no] \(lilyq_[a-z_]*\).*/\1/p' "$man/liblilyq.3" | sort -u)" \
     "$(tr '\n' ' ' <"$header" | grep -oE 'LILYQ_API [^;]*;' |
