@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "live/status.h"
 #include "steps/consumers.h"
+#include "steps/temporary.h"
 #include "transfer/depth.h"
 
 #define LISTING_MILLIS 15000 /* for the API to show a new consumer */
@@ -16,44 +17,69 @@ struct closing {
     const char *queues;       /* all that it consumes, as text */
 };
 
-/* Counts the consumers, and lists them once the API shows them all. */
+/*
+ * Whether a killed run may have closed the connections of a queue, and has not
+ * ended its trial: the temporary queue then still has all bindings.
+ */
+static bool is_on_trial(const struct lq_replaced *item, struct lq_arena *arena)
+{
+    const struct lq_inbound *const routes = item->routes.items;
+    bool is = lq_former_queue(NULL, item->live[LQ_TEMPORARY], arena);
+
+    for (size_t i = 0; i < item->routes.count; ++i) {
+        is &= routes[i].bound[LQ_TEMPORARY];
+    }
+    return is;
+}
+
+/*
+ * Gives each queue with consumers a handover, and lists the consumers once the
+ * API shows them all. The queues that are on trial share one.
+ */
 static enum lq_status list_all(const struct lq_migrate_job *job,
                                struct lq_array *listed)
 {
     struct lq_session *const session = job->session;
+    struct lq_arena *const arena = session->diags->arena;
     const uint64_t until = lq_now_millis() + LISTING_MILLIS;
+    struct lq_handover *const resumed = lq_clone(
+        arena,
+        &(struct lq_handover){
+            .name = "", .resumes = true, .closed = "its connections before"},
+        sizeof(*resumed));
     enum lq_status status = lq_consumers_list(session, listed);
 
     for (size_t i = 0; i < job->migration.replaced.count && status == LQ_OK;) {
         struct lq_replaced *const item =
             lq_array_pointer(&job->migration.replaced, i);
         const char *const queue = item->planned[LQ_ORIGINAL]->name;
-        struct lq_queue_stats stats = {.consumers = 0};
+        struct lq_queue_stats stats;
 
-        if (lq_may_hand_over(item)) {
-            status = lq_queue_stats_read(session, queue, &stats);
-        }
-        if (lq_consumers_of(listed, queue) < stats.consumers) {
-            status = lq_now_millis() > until
-                         ? lq_session_refuse(session, LQ_UNLISTED_TEXT, queue)
-                         : lq_session_sleep(session, POLL_MILLIS);
-            status =
-                status == LQ_OK ? lq_consumers_list(session, listed) : status;
-            continue;
-        }
-        /* a killed run may have closed connections that are not back yet */
-        if (stats.consumers > 0 ||
-            (stats.exists && stats.ready == 0 && item->live[LQ_TEMPORARY])) {
+        status = lq_queue_stats_read(session, queue, &stats);
+        if (stats.consumers == 0) {
             item->handover =
-                lq_clone(session->diags->arena,
+                is_on_trial(item, arena) && !(item->why && stats.ready > 0)
+                    ? resumed
+                    : NULL;
+        } else if (lq_may_hand_over(item)) {
+            item->handover =
+                lq_clone(arena,
                          &(struct lq_handover){.name = queue,
                                                .messages = stats.ready,
                                                .closed = "no connection"},
-                         sizeof(struct lq_handover));
+                         sizeof(*resumed));
         }
-        ++i;
+        if (!item->handover ||
+            lq_consumers_of(listed, queue) >= stats.consumers) {
+            ++i;
+            continue;
+        }
+        status = lq_now_millis() > until
+                     ? lq_session_refuse(session, LQ_UNLISTED_TEXT, queue)
+                     : lq_session_sleep(session, POLL_MILLIS);
+        status = status == LQ_OK ? lq_consumers_list(session, listed) : status;
     }
-    return lq_arena_status(session->diags->arena, status);
+    return lq_arena_status(arena, status);
 }
 
 /* Gives the queues of the handover `from` that of `item`. */
@@ -128,7 +154,7 @@ static enum lq_status find_closings(const struct lq_migrate_job *job,
             lq_map_get(&job->migration.replaced_index, all[i].queue);
         struct closing *closing = lq_map_get(closings, all[i].connection);
 
-        if (!item || !item->handover) {
+        if (!item || !item->handover || item->handover->resumes) {
             continue;
         }
         if (!closing) {

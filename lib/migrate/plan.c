@@ -293,6 +293,10 @@ static void find_replaced(struct planner *planner, struct queue_state *state)
     const char *const why = input->rollback || old_name ? NULL : state->why;
     struct lq_migration *const out = planner->out;
     struct lq_arena *const arena = planner->arena;
+    struct lq_handover *const handover =
+        lq_map_get(&input->handovers, queue->name);
+    const struct lq_queue *const restored =
+        handover ? lq_former_queue(why ? live : NULL, left, arena) : NULL;
     const struct lq_queue *temporary = NULL;
     struct lq_queue_facts new;
     struct lq_queue_facts old;
@@ -303,7 +307,8 @@ static void find_replaced(struct planner *planner, struct queue_state *state)
     new = lq_facts_of_planned(queue, &out->future);
     old = former ? lq_facts_of_live(former, &out->present) : new;
     temporary = old_name ? under_name(queue, old_name, arena)
-                         : lq_temporary_queue(queue, &old, &out->future, arena);
+                         : lq_temporary_queue(queue, &old, restored,
+                                              &out->future, arena);
     state->item = temporary ? lq_alloc(arena, sizeof(*state->item)) : NULL;
     if (!state->item) {
         return;
@@ -312,7 +317,8 @@ static void find_replaced(struct planner *planner, struct queue_state *state)
         .planned = {queue, temporary},
         .live = {live, left},
         .why = why,
-        .handover = lq_map_get(&input->handovers, queue->name),
+        .handover = handover,
+        .restored = restored,
         .renames = old_name != NULL,
         .reverted = (state->why && !why) || (old_name && input->rollback),
         .former = lq_limits_of(&old),

@@ -131,6 +131,14 @@ json_t *lq_arguments_json(const struct lq_argument *arguments, size_t count)
     return object;
 }
 
+json_t *lq_queue_json(const struct lq_queue *queue)
+{
+    return json_pack(
+        "{sosbsbso}", "name", lq_json_string(queue->name), "durable",
+        queue->durable, "auto_delete", queue->auto_delete, "arguments",
+        lq_arguments_json(queue->arguments, queue->argument_count));
+}
+
 void lq_json_argument(struct lq_json *json, const struct lq_argument *argument)
 {
     lq_json_value(json, argument->key, pack_value(argument));

@@ -272,6 +272,9 @@ struct lq_json;
 struct json_t *lq_arguments_json(const struct lq_argument *arguments,
                                  size_t count);
 
+/* The same for the name, flags and arguments of a queue, as the API has them. */
+struct json_t *lq_queue_json(const struct lq_queue *queue);
+
 /* An x-argument, or a key of a policy, as a member. */
 void lq_json_argument(struct lq_json *json, const struct lq_argument *argument);
 

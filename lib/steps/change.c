@@ -44,10 +44,7 @@ static json_t *state_of(const struct lq_step *step, struct lq_arena *arena)
                                       ? step->default_type
                                       : "classic",
                                   arena);
-        state = json_pack(
-            "{sosbsbso}", "name", lq_json_string(queue.name), "durable",
-            queue.durable, "auto_delete", queue.auto_delete, "arguments",
-            lq_arguments_json(queue.arguments, queue.argument_count));
+        state = lq_queue_json(&queue);
     } else if (binding) {
         state = json_pack(
             "{sososssoso}", "source", lq_json_string(binding->source),

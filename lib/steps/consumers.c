@@ -54,8 +54,10 @@ const char *lq_connection_text(const json_t *connection, const char *name,
 {
     return lq_shown(
         arena,
-        lq_format(arena, "connection '%s' of user '%s' from %s",
-                  lq_json_get_text(connection, "user_provided_name", name),
-                  lq_json_get_text(connection, "user", "?"),
-                  lq_json_get_text(connection, "peer_host", "?")));
+        lq_format(
+            arena, "connection '%s' of user '%s' from %s:%lld",
+            lq_json_get_text(connection, "user_provided_name", name),
+            lq_json_get_text(connection, "user", "?"),
+            lq_json_get_text(connection, "peer_host", "?"),
+            json_integer_value(json_object_get(connection, "peer_port"))));
 }

@@ -34,7 +34,7 @@ uint64_t lq_consumers_of(const struct lq_array *listed, const char *queue);
 enum lq_status lq_consumers_ask(struct lq_session *session, const char *list,
                                 const char *name, json_t **out) LQ_CHECK;
 
-/* "connection 'shop' of user 'app' from 10.0.0.7" for such an object. */
+/* "connection 'shop' of user 'app' from 10.0.0.7:5100" for such an object. */
 const char *lq_connection_text(const json_t *connection, const char *name,
                                struct lq_arena *arena);
 

@@ -1,7 +1,6 @@
 /* The stage that deletes queues. */
 #include "steps/stage.h"
 
-#include "live/planned.h"
 #include "steps/exchange.h"
 #include "steps/leader.h"
 #include "steps/temporary.h"
@@ -12,21 +11,11 @@
 struct lq_deletion lq_queue_deletion(const struct lq_execution *execution,
                                      const struct lq_step *step)
 {
-    struct lq_arena *const arena = execution->session->diags->arena;
-    struct lq_deletion deletion = {
+    return (struct lq_deletion){
         .depth = &lq_queue_run_of(execution, step->name)->depth,
-        .replacement = step->replacement,
+        .replacement = step->kind == LQ_STEP_ATTACH ? step->replaced->restored
+                                                    : step->replacement,
         .node = step->node};
-
-    if (step->kind == LQ_STEP_ATTACH) {
-        const struct lq_live_queue *const old = lq_old_queue(step->replaced);
-        struct lq_queue former = lq_planned_queue_of(old, arena);
-
-        (void)lq_planned_set_type(&former, old->type ? old->type : "classic",
-                                  arena);
-        deletion.replacement = lq_clone(arena, &former, sizeof(former));
-    }
-    return deletion;
 }
 
 void lq_note_deletions(struct lq_execution *execution,

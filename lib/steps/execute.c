@@ -398,59 +398,85 @@ static enum lq_status take_stage(const struct lq_stage *stage,
 
 /*
  * Runs a stage of a handover if its turn has come, and returns whether it has
- * to wait. After a refusal only the trials go on, so that no consumer is left
- * with a queue that it cannot use.
+ * to wait. After a refusal or a stop only the trials go on, so that no consumer
+ * is left with a queue that it cannot use.
  */
 static bool offer_stage(const struct lq_stage *stage, size_t index,
                         enum lq_status *status)
 {
     struct lq_handover *const handover = stage->steps->handover;
 
-    if (index != handover->next ||
-        (*status != LQ_OK &&
-         (*status != LQ_REFUSED || stage->steps->kind != LQ_STEP_ATTACH ||
-          lq_session_is_cancelled(stage->execution->session)))) {
+    if (*status == LQ_OK ? index != handover->next
+                         : *status != LQ_REFUSED || index < handover->next ||
+                               stage->steps->kind != LQ_STEP_ATTACH) {
         return false;
     }
     if (lq_now_millis() >= handover->due) {
         handover->due = 0;
         *status = take_stage(stage, *status);
     }
-    handover->next += handover->due > 0 ? 0 : stage->count;
+    handover->next = index + (handover->due > 0 ? 0 : stage->count);
     return handover->due > 0;
+}
+
+/*
+ * Offers each stage of the handovers from `*next` on, and moves behind them.
+ * Returns how many handovers wait.
+ */
+static size_t offer_stages(struct lq_execution *execution, size_t *next,
+                           enum lq_status *status)
+{
+    size_t waiting = 0;
+
+    while (*next < execution->steps->items.count &&
+           lq_step_at(execution->steps, *next)->handover) {
+        const struct lq_stage stage = stage_at(execution, *next);
+        struct lq_handover *const handover = stage.steps->handover;
+
+        if (handover->next == 0) {
+            if (*status != LQ_OK ||
+                waiting >=
+                    (handover->messages > LONG_BACKLOG ? 1 : MAX_HANDOVERS)) {
+                break;
+            }
+            handover->next = *next;
+            handover->began = lq_now_millis();
+        }
+        waiting += offer_stage(&stage, *next, status);
+        *next += stage.count;
+    }
+    return waiting;
 }
 
 /* Runs the handovers from `*next` on side by side, and moves behind them. */
 static enum lq_status run_handovers(struct lq_execution *execution,
                                     size_t *next)
 {
+    struct lq_session *const session = execution->session;
+    const struct lilyq_hooks *const hooks = session->hooks;
+    struct lilyq_hooks unstoppable = *hooks;
     const size_t first = *next;
     enum lq_status status = LQ_OK;
+    size_t waiting = 0;
 
-    for (;;) {
-        size_t waiting = 0;
+    unstoppable.stop = NULL;
+    do {
+        const bool has_failed = status != LQ_OK;
 
-        for (*next = first; *next < execution->steps->items.count &&
-                            lq_step_at(execution->steps, *next)->handover;) {
-            const struct lq_stage stage = stage_at(execution, *next);
-            struct lq_handover *const handover = stage.steps->handover;
-
-            if (handover->next == 0) {
-                if (waiting >=
-                    (handover->messages > LONG_BACKLOG ? 1 : MAX_HANDOVERS)) {
-                    break;
-                }
-                handover->next = *next;
-            }
-            waiting += offer_stage(&stage, *next, &status);
-            *next += stage.count;
+        *next = first;
+        waiting = offer_stages(execution, next, &status);
+        if (waiting > 0) {
+            status = lq_worse(status,
+                              lq_session_sleep(session, HANDOVER_POLL_MILLIS));
         }
-        if (waiting == 0) {
-            return status;
+        /* one more round finds the trials that the failure has left */
+        if (status != LQ_OK && !has_failed) {
+            session->hooks = &unstoppable;
+            ++waiting;
         }
-        status = lq_worse(
-            status, lq_session_sleep(execution->session, HANDOVER_POLL_MILLIS));
-    }
+    } while (waiting > 0);
+    session->hooks = hooks;
+    return status;
 }
 
 /* After a refusal, a rollback still restores other queues, but deletes none. */

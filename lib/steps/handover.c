@@ -331,7 +331,10 @@ enum lq_status lq_await_consumers(const struct lq_stage *stage)
         const enum lq_status read =
             lq_queue_stats_read(execution->session, step->name, &stats);
         const bool is_deserted =
-            stats.consumers == 0 && run_at(stage, i)->consumers > 0;
+            stats.consumers == 0 &&
+            (run_at(stage, i)->consumers > 0 || handover->resumes) &&
+            (run_at(stage, i)->is_replaced || !step->replaced->why ||
+             !stats.exists);
 
         if (read != LQ_OK) {
             return read;

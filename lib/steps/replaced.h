@@ -43,6 +43,7 @@ struct lq_depth;
 struct lq_handover {
     const char *name;  /* of one of its queues */
     uint64_t messages; /* ready in its queues when it was planned */
+    bool resumes;      /* an earlier run has closed the connections */
     /* Private to the executor. Times are those of lq_now_millis(). */
     size_t next;    /* the index of its next step; 0: it has not begun */
     uint64_t due;   /* when that step is to run again; 0: it does not wait */
@@ -65,7 +66,8 @@ struct lq_replaced {
      * missing, and only its temporary queue is deleted.
      */
     const char *why;
-    struct lq_handover *handover; /* NULL: lilyq moves its backlog */
+    struct lq_handover *handover;    /* NULL: lilyq moves its backlog */
+    const struct lq_queue *restored; /* the old queue, for a trial that fails */
     bool renames;  /* LQ_TEMPORARY is the queue under its old name */
     bool reverted; /* differs, but stays: a rollback */
     bool grows;    /* its messages may, against a limit that drops the oldest */

@@ -1,8 +1,14 @@
 #include "steps/temporary.h"
 
 #include "base/text.h"
+#include "live/object.h"
+#include "live/planned.h"
 #include "model/names.h"
 #include "policy/settings.h"
+#include "json/dump.h"
+#include "json/parse.h"
+
+#include <string.h>
 
 /* In effect no limit. RabbitMQ 3.10 takes -1 for 0. */
 #define DELIVERY_LIMIT 1000000
@@ -12,7 +18,7 @@
 #define GROUP_SIZE "x-quorum-initial-group-size"
 
 /* The most that a temporary queue has. */
-#define MAX_ARGUMENTS 10
+#define MAX_ARGUMENTS 11
 
 bool lq_is_temporary(const char *queue)
 {
@@ -96,6 +102,7 @@ static size_t defined_arguments(const struct lq_queue_facts *facts,
 
 const struct lq_queue *lq_temporary_queue(const struct lq_queue *planned,
                                           const struct lq_queue_facts *old,
+                                          const struct lq_queue *former,
                                           const struct lq_policies *policies,
                                           struct lq_arena *arena)
 {
@@ -125,6 +132,11 @@ const struct lq_queue *lq_temporary_queue(const struct lq_queue *planned,
          lq_limits_of(&before).at_least_once)) {
         arguments[count++] = text("x-dead-letter-strategy", "at-least-once");
     }
+    if (former) {
+        arguments[count++] =
+            text(LQ_FORMER_ARGUMENT,
+                 lq_json_print(lq_queue_json(former), JSON_COMPACT, arena));
+    }
     *queue = *planned;
     queue->name = lq_name_join(arena, planned->name, LQ_TEMPORARY_SUFFIX);
     queue->durable = true;
@@ -132,4 +144,34 @@ const struct lq_queue *lq_temporary_queue(const struct lq_queue *planned,
     queue->arguments = arguments;
     queue->argument_count = count;
     return queue;
+}
+
+const struct lq_queue *lq_former_queue(const struct lq_live_queue *old,
+                                       const struct lq_live_queue *temporary,
+                                       struct lq_arena *arena)
+{
+    const struct lq_live_argument *const record =
+        temporary ? lq_live_argument(&temporary->arguments, LQ_FORMER_ARGUMENT)
+                  : NULL;
+    struct lq_diags unheard;
+    struct lq_intake intake = {.live = &(struct lq_live){.arena = arena},
+                               .check.diags = &unheard};
+    struct lq_live_queue recorded = {.name = NULL};
+    struct lq_queue former;
+
+    lq_diags_init(&unheard, arena);
+    if (!old && record) {
+        lq_read_queue(&intake,
+                      lq_json_try(record->text, strlen(record->text),
+                                  LQ_JSON_EXACT, arena),
+                      &recorded);
+        old = lq_check_ok(&intake.check) ? &recorded : NULL;
+    }
+    if (!old) {
+        return NULL;
+    }
+    former = lq_planned_queue_of(old, arena);
+    (void)lq_planned_set_type(&former, old->type ? old->type : "classic",
+                              arena);
+    return lq_clone(arena, &former, sizeof(former));
 }

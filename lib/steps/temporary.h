@@ -4,6 +4,12 @@
 
 #include "policy/settings.h"
 
+/*
+ * The argument in which the temporary queue of a handover records the old queue
+ * as JSON, so that a later run can still put the old queue back.
+ */
+#define LQ_FORMER_ARGUMENT "lilyq-former-queue"
+
 bool lq_is_temporary(const char *queue);
 
 /*
@@ -11,11 +17,20 @@ bool lq_is_temporary(const char *queue);
  * has the planned type and dead-letter route, and never drops a message to make
  * room. Only that of a delay queue has a TTL. Policies match by name, so what
  * they give to the planned queue, or to the `old` queue (may be NULL), becomes
- * its arguments.
+ * its arguments. It records `former`, unless that is NULL.
  */
 const struct lq_queue *lq_temporary_queue(const struct lq_queue *planned,
                                           const struct lq_queue_facts *old,
+                                          const struct lq_queue *former,
                                           const struct lq_policies *policies,
                                           struct lq_arena *arena);
+
+/*
+ * Returns the `old` queue, with its type among its arguments; or without one,
+ * the queue that `temporary` has recorded. NULL if there is none, or no memory.
+ */
+const struct lq_queue *lq_former_queue(const struct lq_live_queue *old,
+                                       const struct lq_live_queue *temporary,
+                                       struct lq_arena *arena);
 
 #endif

@@ -109,10 +109,8 @@ static enum lq_status declare_on_node(struct lq_session *session,
         lq_format(arena, "queues/%s/%s",
                   lq_url_encode(arena, session->connection.vhost),
                   lq_url_encode(arena, queue->name)),
-        lq_json_print(json_pack("{sbssso}", "durable", true, "node",
-                                deletion->node, "arguments",
-                                lq_arguments_json(queue->arguments,
-                                                  queue->argument_count)),
+        lq_json_print(lq_json_with(lq_queue_json(queue), "node",
+                                   lq_json_string(deletion->node)),
                       JSON_COMPACT, arena),
         &response);
 }
