@@ -10,32 +10,52 @@ static const struct option_row whole_option = {
     .name = "whole-file",
     .help = "every vhost, with users, permissions and parameters"};
 
-static const struct option_row *const options[] = {&whole_option, &option_env,
-                                                   NULL};
+static const struct option_row quorum_option = {
+    .name = "to-quorum",
+    .sets = LILYQ_OPTION_TO_QUORUM,
+    .help = "with quorum queues in place of classic ones, and policies that "
+            "suit them; "
+            "from FILE, if one is named"};
+
+static const struct option_row *const options[] = {
+    &quorum_option, &whole_option, &option_env, NULL};
 
 static enum exit_code run_command(struct invocation *invocation)
 {
     struct target target;
     enum lilyq_status status = LILYQ_OK;
     const bool whole = option_text(invocation, &whole_option) != NULL;
-    /* lilyq.ini, if there is one, may name the broker */
-    enum exit_code code =
-        options_agree(invocation, &whole_option, &option_vhost)
-            ? input_optional(invocation)
-            : EXIT_INVALID;
+    const bool from_file = invocation->options.operand_count > 0;
+    enum exit_code code = EXIT_DONE;
 
+    if (from_file && !option_text(invocation, &quorum_option)) {
+        return command_refuse(invocation,
+                              "'export' reads a file only with '--to-quorum'");
+    }
+    /* without a file, lilyq.ini may name the broker */
+    code = options_agree(invocation, &whole_option, &option_vhost)
+               ? option_set(invocation, LILYQ_OPTION_WHOLE_FILE,
+                            whole && from_file)
+               : EXIT_INVALID;
+    if (code == EXIT_DONE) {
+        code = input_optional(invocation);
+    }
     if (code == EXIT_DONE) {
         code = option_set(invocation, LILYQ_OPTION_WHOLE_FILE, whole);
     }
     if (code == EXIT_DONE) {
+        code = options_pass(invocation);
+    }
+    if (code == EXIT_DONE && !from_file) {
         code = connection_find_view(invocation, &target);
     }
     if (code != EXIT_DONE) {
         return code;
     }
     interrupt_catch(invocation);
-    status = lilyq_export(invocation->run, &target.connection,
-                          watch_begin(invocation), &invocation->sink);
+    status =
+        lilyq_export(invocation->run, from_file ? NULL : &target.connection,
+                     watch_begin(invocation), &invocation->sink);
     /* output_rendered() says why the output failed */
     code = watch_outcome(
         invocation, invocation->output.error ? LILYQ_OK : status, "exported");
@@ -54,7 +74,7 @@ static enum exit_code run_command(struct invocation *invocation)
 
 const struct command cmd_export = {
     .name = "export",
-    .synopsis = "",
+    .synopsis = "[FILE...]",
     .summary = "print what a broker holds as a definitions file",
     .about =
         "Prints the exchanges, queues, bindings and policies of a virtual "
@@ -65,9 +85,10 @@ const struct command cmd_export = {
         "its plugins or a run of lilyq. It needs the management API "
         "(--management-url), and changes nothing.",
     .examples = "  lilyq export --management-url http://localhost:15672 > "
-                "definitions.json\n",
-    .common = {"management-url", "vhost", "whole-file"},
-    .operands = OPERAND_NONE,
+                "definitions.json\n"
+                "  lilyq export --to-quorum before.json > definitions.json\n",
+    .common = {"management-url", "vhost", "whole-file", "to-quorum"},
+    .operands = OPERAND_FILES,
     .options = {options, connection_options},
     .run = run_command,
 };

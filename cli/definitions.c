@@ -85,7 +85,8 @@ enum exit_code definitions_prepare(struct invocation *invocation)
     }
     /* '--dlq' needs no entry */
     if (!option_applies(invocation->command, &from_vhost_option) &&
-        !option_text(invocation, &option_dlq)) {
+        !option_text(invocation, &option_dlq) &&
+        !option_named(invocation, "to-quorum")) {
         return command_refuse(
             invocation,
             "%s is a definitions file, but '%s' needs queue entries; "

@@ -185,6 +185,9 @@ enum lilyq_option {
     LILYQ_OPTION_LIVE,
     /* milliseconds for a consumer to attach to such a new queue; 0: 30 000 */
     LILYQ_OPTION_ATTACH_MILLIS,
+    /* 0 or 1: lilyq_export() converts classic queues and their policies for
+     * quorum queues; without a connection, those of the planned definitions */
+    LILYQ_OPTION_TO_QUORUM,
 };
 
 /*

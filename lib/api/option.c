@@ -66,6 +66,7 @@ static const struct option_spec options[] = {
     TEXT(LILYQ_OPTION_RETIRE, NULL),
     NUMBER(LILYQ_OPTION_LIVE, 1),
     NUMBER(LILYQ_OPTION_ATTACH_MILLIS, 86400000),
+    NUMBER(LILYQ_OPTION_TO_QUORUM, 1),
 };
 
 #define OPTION_COUNT LQ_COUNT_OF(options)

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "compare/compare.h"
 #include "compare/worker.h"
+#include "export/quorum.h"
 #include "live/cluster.h"
 #include "live/defaults.h"
 #include "live/object.h"
@@ -17,17 +18,15 @@
 #include "steps/temporary.h"
 #include "json/value.h"
 
-#include <string.h>
-
 /* A broker while it is read. */
 struct export_job {
     struct lq_diags *diags;
     struct lq_arena *arena;
     struct lq_client *client;
-    bool whole;                   /* every virtual host, and the records */
-    struct lq_records records;    /* if `whole` */
-    struct lq_topology *topology; /* the first of those that were read */
-    json_t *parameters; /* else {"parameters": [...]}, or NULL for none */
+    bool whole; /* every virtual host, and the records */
+    bool to_quorum;
+    struct lq_records records;   /* if `whole` */
+    struct lq_topology topology; /* the first of those that were read */
 };
 
 /* A live object, and the text that it is sorted by. */
@@ -35,12 +34,6 @@ struct sorted_object {
     const char *key;
     const void *object;
 };
-
-/* Orders structs by their first member, which is a text. */
-static int compare_keys(const void *left, const void *right)
-{
-    return strcmp(*(const char *const *)left, *(const char *const *)right);
-}
 
 #define LEFT_TO_WORKER                                                         \
     "'%s' of vhost '%s' is left out: it deletes itself, and seems to be one "  \
@@ -66,7 +59,7 @@ static void take_exchanges(const struct lq_live *live, struct lq_diags *diags,
             lq_array_add(&list, &item, live->arena);
         }
     }
-    lq_array_sort(&list, compare_keys);
+    lq_array_sort(&list, lq_compare_names);
     out->exchanges = list.items;
     out->exchange_count = list.count;
 }
@@ -117,7 +110,7 @@ static void take_queues(const struct lq_live *live, struct lq_diags *diags,
                        live->vhost);
         }
     }
-    lq_array_sort(&list, compare_keys);
+    lq_array_sort(&list, lq_compare_names);
     out->queues = list.items;
     out->queue_count = list.count;
 }
@@ -139,7 +132,7 @@ static void take_bindings(const struct lq_live *live, struct lq_topology *out)
                          live->arena);
         }
     }
-    lq_array_sort(&list, compare_keys);
+    lq_array_sort(&list, lq_compare_names);
     out->bindings = items =
         lq_alloc_array(live->arena, list.count, sizeof(*items));
     for (size_t i = 0; items && i < list.count; ++i) {
@@ -152,25 +145,26 @@ static void take_bindings(const struct lq_live *live, struct lq_topology *out)
     }
 }
 
-static void take_policies(const struct lq_live *live, struct lq_topology *out)
+static void take_policies(const struct lq_array *policies,
+                          struct lq_arena *arena, const struct lq_policy **out,
+                          size_t *count)
 {
     struct lq_array list = {.item_size = sizeof(struct lq_policy)};
 
-    for (size_t i = 0; i < live->policies.count; ++i) {
+    for (size_t i = 0; i < policies->count; ++i) {
         const struct lq_live_policy *const policy =
-            lq_live_policy_at(&live->policies, i);
+            lq_live_policy_at(policies, i);
 
         if (!lq_has_prefix(policy->name, LQ_FORMER_POLICY_PREFIX) &&
             !lq_name_is_migration_policy(policy->name)) {
-            const struct lq_policy item =
-                lq_planned_policy_of(policy, live->arena);
+            const struct lq_policy item = lq_planned_policy_of(policy, arena);
 
-            lq_array_add(&list, &item, live->arena);
+            lq_array_add(&list, &item, arena);
         }
     }
-    lq_array_sort(&list, compare_keys);
-    out->policies = list.items;
-    out->policy_count = list.count;
+    lq_array_sort(&list, lq_compare_names);
+    *out = list.items;
+    *count = list.count;
 }
 
 /* Whether diff would call it drift that an operator policy is in force. */
@@ -190,29 +184,28 @@ static bool is_overridden(struct lq_topology plan, const struct lq_live *live)
     return found;
 }
 
-/* Returns the operator policies, sorted, as the broker's export lists them. */
-static json_t *list_operator_policies(const struct lq_live *live)
+/* Returns {"parameters": [...]} as in the broker's export; NULL for none. */
+static json_t *list_operator_policies(const struct lq_topology *plan,
+                                      struct lq_arena *arena)
 {
-    struct lq_arena *const arena = live->arena;
-    struct lq_live only = *live;
-    struct lq_topology sorted = {.policies = NULL};
     json_t *const list = lq_json_keep(json_array(), arena);
 
-    only.policies = live->operator_policies;
-    take_policies(&only, &sorted);
-    for (size_t i = 0; list && i < sorted.policy_count; ++i) {
-        json_t *const value = lq_policy_json(&sorted.policies[i]);
+    for (size_t i = 0; list && i < plan->operator_policy_count; ++i) {
+        const struct lq_policy *const policy = &plan->operator_policies[i];
+        json_t *const value = lq_policy_json(policy);
 
         (void)json_object_del(value, "name");
-        if (json_array_append_new(
-                list, json_pack("{ss so so so}", "component", "operator_policy",
-                                "name", lq_json_string(sorted.policies[i].name),
-                                "value", value, "vhost",
-                                lq_json_string(live->vhost)))) {
+        if (json_array_append_new(list, json_pack("{ss so so ss*}", "component",
+                                                  "operator_policy", "name",
+                                                  lq_json_string(policy->name),
+                                                  "value", value, "vhost",
+                                                  plan->vhost))) {
             lq_arena_note(arena, LQ_NOMEM);
         }
     }
-    return lq_json_keep(json_pack("{sO}", "parameters", list), arena);
+    return plan->operator_policy_count
+               ? lq_json_keep(json_pack("{sO}", "parameters", list), arena)
+               : NULL;
 }
 
 /*
@@ -243,6 +236,10 @@ static enum lq_status read_vhost(struct export_job *job,
     if (status != LQ_OK) {
         return status;
     }
+    if (job->to_quorum &&
+        !lq_str_equal_or_null(live.default_queue_type, "classic")) {
+        live.default_queue_type = NULL; /* so that each queue names its type */
+    }
     if (!lq_live_has(&live, LQ_LIVE_HAS_POLICIES)) {
         lq_warning(job->diags, NULL,
                    "policies are left out: this user may not see them");
@@ -251,10 +248,12 @@ static enum lq_status read_vhost(struct export_job *job,
     take_exchanges(&live, job->diags, out);
     take_queues(&live, job->diags, out);
     take_bindings(&live, out);
-    take_policies(&live, out);
+    take_policies(&live.policies, job->arena, &out->policies,
+                  &out->policy_count);
     if (!record && live.operator_policies.count > 0 &&
-        is_overridden(*out, &live)) {
-        job->parameters = list_operator_policies(&live);
+        (job->to_quorum || is_overridden(*out, &live))) {
+        take_policies(&live.operator_policies, job->arena,
+                      &out->operator_policies, &out->operator_policy_count);
     }
     return lq_arena_status(job->arena, LQ_OK);
 }
@@ -303,7 +302,7 @@ static enum lq_status read_whole(struct export_job *job)
                        lq_record_at(&job->records, i)->kind == LQ_RECORD_VHOST;
          ++i) {
         struct lq_topology *const next =
-            last ? lq_alloc(job->arena, sizeof(*next)) : job->topology;
+            last ? lq_alloc(job->arena, sizeof(*next)) : &job->topology;
 
         status = next ? read_vhost(job, lq_record_at(&job->records, i), next)
                       : LQ_NOMEM;
@@ -320,29 +319,39 @@ static enum lq_status read_broker(void *data)
 {
     struct export_job *const job = data;
 
-    return job->whole ? read_whole(job) : read_vhost(job, NULL, job->topology);
+    return job->whole ? read_whole(job) : read_vhost(job, NULL, &job->topology);
 }
 
-enum lq_status lq_export(struct lq_client *client, bool whole,
+enum lq_status lq_export_plan(const struct lq_topology *plan,
+                              const struct lq_records *records, bool to_quorum,
+                              struct lq_diags *diags,
+                              const struct lilyq_sink *sink)
+{
+    json_t *const lists = records ? lq_records_document(records, diags->arena)
+                                  : list_operator_policies(plan, diags->arena);
+
+    return lq_whole_definitions_render(
+        to_quorum ? lq_convert_to_quorum(plan, lists, diags) : plan, lists,
+        NULL, sink);
+}
+
+enum lq_status lq_export(struct lq_client *client, bool whole, bool to_quorum,
                          const struct lilyq_sink *sink)
 {
     static const struct lq_topology nothing;
-    struct lq_topology topology = {.listed = true};
     struct export_job job = {.diags = client->diags,
                              .arena = client->diags->arena,
                              .client = client,
                              .whole = whole,
-                             .topology = &topology};
+                             .to_quorum = to_quorum,
+                             .topology.listed = true};
     enum lq_status status = lq_live_persist(client, read_broker, &job);
 
     if (status == LQ_OK) {
-        status = lq_cluster_check(client, &nothing, topology.vhost);
+        status = lq_cluster_check(client, &nothing, job.topology.vhost);
     }
     return status == LQ_OK
-               ? lq_whole_definitions_render(
-                     &topology,
-                     whole ? lq_records_document(&job.records, job.arena)
-                           : job.parameters,
-                     NULL, sink)
+               ? lq_export_plan(&job.topology, whole ? &job.records : NULL,
+                                to_quorum, job.diags, sink)
                : status;
 }

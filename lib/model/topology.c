@@ -60,6 +60,11 @@ const char *lq_exchange_type(const struct lq_exchange *exchange)
     return exchange->type ? exchange->type : "direct";
 }
 
+int lq_compare_names(const void *left, const void *right)
+{
+    return strcmp(*(const char *const *)left, *(const char *const *)right);
+}
+
 const struct lq_argument *lq_argument_find(const struct lq_argument *arguments,
                                            size_t count, const char *key)
 {

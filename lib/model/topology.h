@@ -190,6 +190,7 @@ struct lq_topology {
     bool allows_operator_policies;
     bool skips_policies; /* the files' policies were left out */
     bool has_parameters; /* the files have some, for whichever vhost */
+    bool converted; /* it replaces a file, so keeps lilyq's members of queues */
     /* The plan of the entries in a file that gave only its [broker] sections.
        Its objects are not deployed, but nor are they left over. Or NULL. */
     const struct lq_topology *spared;
@@ -256,6 +257,12 @@ const char *lq_queue_type_name(const struct lq_queue *queue);
 
 /* Whether its x-queue-type says so. */
 bool lq_queue_is_quorum(const struct lq_queue *queue);
+
+/*
+ * For lq_array_sort(): orders structs by their first member, a text, such as
+ * queues by name and arguments by key.
+ */
+int lq_compare_names(const void *left, const void *right);
 
 /* Returns the argument with that key, or NULL. */
 const struct lq_argument *lq_argument_find(const struct lq_argument *arguments,

@@ -160,8 +160,11 @@ static void write_queues(struct lq_json *json,
         lq_json_bool(json, "auto_delete", queue->auto_delete);
         lq_json_arguments(json, "arguments", queue->arguments,
                           queue->argument_count);
-        if (queue->renamed_from && !listing.declares) {
+        if (queue->renamed_from && (!listing.declares || topology->converted)) {
             lq_json_text(json, "renamed_from", queue->renamed_from);
+        }
+        if (queue->foreign_bindings && topology->converted) {
+            lq_json_bool(json, "foreign_bindings", true);
         }
         end_resource(json, listing.declares, queue->ownership,
                      lq_queue_role_word(queue->role), queue->logical);

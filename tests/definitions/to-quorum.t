@@ -1,0 +1,123 @@
+#!/bin/bash
+#
+# lilyq export --to-quorum, from a broker and from a file.
+
+# shellcheck source=tests/definitions/lib.sh
+. "${BASH_SOURCE[0]%/*}/lib.sh"
+
+# convert [ARGUMENT...]: from files
+convert() {
+    run "$lilyq" export --to-quorum "$@"
+}
+
+# shows FILTER EXPECTED NAME: about the last output
+shows() {
+    is "$(jq -cS "$1" <<<"$out")" "$2" "$3"
+}
+
+by_name='def by_name(f): map({(.name): f}) | add;'
+types="$by_name .queues | by_name(.arguments[\"x-queue-type\"])"
+
+jq -n 'def queue(name; arguments): {name: name, durable: true, auto_delete: false, arguments: arguments};
+    def policy(name; priority; to; keys):
+        {name: name, pattern: "^\(name)", priority: priority, "apply-to": to, definition: keys};
+    {queues: [
+        queue("jobs"; {"x-queue-mode": "lazy", "x-queue-version": 2, "x-ha-policy": "all",
+            "x-queue-master-locator": "random", "x-overflow": "reject-publish-dlx", "x-zone": 1})
+            + {renamed_from: "tasks", foreign_bindings: true},
+        queue("jobs.old"; {"x-queue-type": "quorum"}), queue("log"; {"x-queue-type": "stream"}),
+        queue("ranked"; {"x-max-priority": 3, "x-queue-mode": "lazy"}),
+        queue("brief"; {}) + {durable: false}, queue("replies"; {}) + {auto_delete: true},
+        queue("mqtt-subscription-a"; {}), queue("mail"; {}), queue("mail.dlq.v2"; {}),
+        queue("mail.retry.v2.10ms"; {}), queue("typed"; {"x-queue-type": "classic"}),
+        queue("awaited"; {}), queue("hidden"; {})],
+     bindings: [{source: "amq.topic", destination: "theirs", destination_type: "queue", routing_key: ""}],
+     policies: [
+        policy("jobs"; 0; "queues"; {"ha-mode": "all", "ha-sync-batch-size": 9, "queue-mode": "lazy",
+            overflow: "reject-publish-dlx"}),
+        policy("log"; 0; "streams"; {"max-age": "1D"}),
+        policy("typed"; 0; "classic_queues"; {"max-length": 1}),
+        policy("ranked"; 0; "classic_queues"; {"max-length": 2}),
+        policy("awaited"; 0; "classic_queues"; {"max-length": 3}),
+        policy("await"; 0; "quorum_queues"; {"max-length": 4}),
+        policy("hidden"; 1; "all"; {"ha-mode": "all"}), policy("hid"; 0; "all"; {"message-ttl": 5})],
+     parameters: [{component: "operator_policy", name: "cap",
+        value: {pattern: "", "apply-to": "queues", priority: 0, definition: {"ha-mode": "all", "max-length": 99}}}]}
+' >classic.json
+
+convert classic.json
+exits 0 'a file is converted without a broker'
+echo "$out" >quorum.json
+shows "$types | with_entries(select(.value))" \
+    '{"awaited":"quorum","hidden":"quorum","jobs":"quorum","jobs.old":"quorum","log":"stream","typed":"quorum"}' \
+    'durable classic queues become quorum queues'
+shows '.queues[0] | [.arguments, .renamed_from, .foreign_bindings, .vhost]' \
+    '[{"x-overflow":"reject-publish","x-queue-type":"quorum","x-zone":1},"tasks",true,null]' \
+    'a queue loses only what is for classic queues'
+shows "$by_name .queues | by_name(.arguments) | [.ranked, has(\"theirs\")]" \
+    '[{"x-max-priority":3,"x-queue-mode":"lazy"},false]' 'other queues are left alone'
+for reason in ranked:x-max-priority brief:durable replies:auto_delete mqtt-subscription-a:plugin \
+    mail:entry mail.dlq.v2:entry mail.retry.v2.10ms:entry; do
+    like "$(grep -F "queue '${reason%:*}' stays" <<<"$err")" "without mirrors: .*${reason#*:}" \
+        "a warning says why ${reason%:*} stays classic"
+done
+shows "$by_name .policies | by_name(.definition) | [.jobs, .log, .hidden]" \
+    '[{"overflow":"reject-publish"},{"max-age":"1D"},null]' 'policies lose the same, and an empty one goes'
+shows "$by_name .policies | by_name(.[\"apply-to\"]) | [.typed, .ranked, .awaited]" \
+    '["queues","classic_queues","classic_queues"]' 'a policy for classic queues follows a queue that needs it'
+shows '[.parameters[].value.definition]' '[{"max-length":99}]' 'operator policies are converted'
+is "$(grep -o "'[a-z.]*' comes under policy '[a-z]*'" <<<"$err")" "'jobs.old' comes under policy 'jobs'
+'awaited' comes under policy 'await'
+'hidden' comes under policy 'hid'" 'policies that come into force are named'
+has "$err" 'the dead-lettering of rejected publishes' 'so is the change of overflow'
+like "$err" '4 queues changed to quorum.* 20 redeliveries' 'and the delivery limit'
+convert - <quorum.json
+is "$out" "$(<quorum.json)" 'a second conversion changes nothing'
+
+jq -n '{vhosts: [{name: "a"}, {name: "b", metadata: {default_queue_type: "stream"}}, {name: "c"}],
+    users: [{name: "app", password: "s3cret-word", tags: []}],
+    queues: [{vhost: ("a", "b"), name: "q", durable: true}],
+    parameters: [{vhost: "c", component: "operator_policy", name: "mirror",
+        value: {pattern: "", definition: {"ha-mode": "all"}}}]}' >whole.json
+convert --whole-file whole.json
+shows '[[.queues[].arguments[]], [.vhosts[].name], [.users[].name], .parameters]' \
+    '[["quorum","stream"],["a","b","c"],["app"],[]]' 'a whole file keeps its records and default types'
+hasnt "$out$err" s3cret-word 'but no password'
+convert --vhost a whole.json
+shows '[.queues[].vhost, .users]' '["a",null]' 'one vhost can be chosen'
+
+queue orders >entries.ini
+convert entries.ini
+like "$status $out$err" "^2 .*set 'queue_type = quorum'" 'entries are refused'
+run "$lilyq" export classic.json
+like "$status $out$err" "^2 .*only with '--to-quorum'" 'and so is a file without the option'
+
+new_vhost
+mirrors='"ha-mode": "all", "ha-sync-mode": "automatic"'
+at_least 4.0 && mirrors='"queue-mode": "lazy"'
+declare_queue jobs '{"durable": true, "arguments": {"x-queue-mode": "lazy"}}'
+declare_queue dead '{"durable": true}'
+declare_queue ranked '{"durable": true, "arguments": {"x-max-priority": 3}}'
+api PUT "policies/$vhost/rest" "{\"pattern\": \"\", \"definition\": {$mirrors}}"
+api PUT "policies/$vhost/jobs" "{\"pattern\": \"^jobs\", \"priority\": 1, \"definition\":
+    {$mirrors, \"dead-letter-exchange\": \"\", \"dead-letter-routing-key\": \"dead\"}}"
+pika "channel.basic_publish('', 'jobs', 'waiting')"
+on_broker export
+echo "$out" >before.json
+on_broker export --to-quorum
+echo "$out" >after.json
+shows "$types | [.dead, .jobs, .ranked != \"quorum\"]" '["quorum","quorum",true]' 'a broker is converted'
+convert before.json
+is "$(jq -S . <<<"$out")" "$(jq -S . after.json)" 'as its export is'
+run "$lilyq" lint --broker-version 4.2 after.json
+like "$out$err" '0 errors' 'RabbitMQ 4 takes the result'
+on_broker sync --against before.json --publishers-stopped --yes after.json
+exits 0 'sync deploys it'
+is "$(pika "
+channel.basic_reject(channel.basic_get('jobs')[0].delivery_tag, requeue=False)
+print(next(channel.consume('dead', inactivity_timeout=$patience))[2])")" "b'waiting'" \
+    'the policy is in force on the quorum queue'
+on_broker export --to-quorum
+is "$(jq -S . <<<"$out")" "$(jq -S . after.json)" 'and nothing is left to convert'
+
+done_testing
