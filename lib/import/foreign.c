@@ -1,7 +1,5 @@
 #include "import/foreign.h"
 
-#include "base/buffer.h"
-#include "base/quantity.h"
 #include "base/text.h"
 #include "config/value.h"
 #include "import/entry.h"
@@ -20,30 +18,27 @@
 static const char *name_queues(struct lq_import *import,
                                const struct lq_array *stations, bool delays)
 {
-    const size_t named = lq_min_size(stations->count, NAMED_MOST);
-    struct lq_buffer buffer;
+    const char *text = "";
 
     for (size_t i = 0; i < stations->count; ++i) {
-        lq_station_at(stations, i)->told = true;
-    }
-    lq_buffer_init(&buffer, import->arena);
-    for (size_t i = 0; i < named; ++i) {
-        const struct lq_station *const station = lq_station_at(stations, i);
-        const bool last = i + 1 == stations->count;
+        struct lq_station *const station = lq_station_at(stations, i);
+        const char *const joint = i + 1 == stations->count ? " and " : ", ";
 
-        lq_buffer_add(&buffer, i == 0 ? "'" : last ? " and '" : ", '");
-        lq_buffer_add(&buffer, station->name);
-        lq_buffer_add(&buffer, "'");
+        station->told = true;
+        if (i >= NAMED_MOST) {
+            continue;
+        }
+        text = lq_format(import->arena, "%s%s'%s'", text, i > 0 ? joint : "",
+                         station->name);
         if (delays && station->delay > 0) {
-            lq_buffer_add(&buffer, lq_format(import->arena, " (%" PRIu64 " ms)",
-                                             station->delay));
+            text = lq_format(import->arena, "%s (%" PRIu64 " ms)", text,
+                             station->delay);
         }
     }
-    if (named < stations->count) {
-        lq_buffer_add(&buffer, lq_format(import->arena, " and %zu more",
-                                         stations->count - named));
-    }
-    return lq_buffer_text(&buffer);
+    return stations->count > NAMED_MOST
+               ? lq_format(import->arena, "%s and %zu more", text,
+                           stations->count - NAMED_MOST)
+               : text;
 }
 
 /* By delay, then by name. */

@@ -56,29 +56,9 @@ static const char *fault_of(const struct lq_diags *diags)
     return end ? end + 2 : text;
 }
 
-/* Notes the queues and buckets of an entry; returns what is in its way. */
-static const char *settle(struct lq_import_entry *entry,
-                          const struct lq_topology *topology,
-                          struct lq_map *planned, struct lq_arena *arena)
-{
-    for (size_t i = 0; i < topology->queue_count; ++i) {
-        if (lq_map_get(planned, topology->queues[i].name)) {
-            return lq_format(arena, "another entry has a queue '%s' as well",
-                             lq_shown(arena, topology->queues[i].name));
-        }
-    }
-    entry->buckets = topology->bucket_count;
-    for (size_t i = 0; i < topology->queue_count; ++i) {
-        (void)lq_map_keep(planned,
-                          lq_strdup(planned->arena, topology->queues[i].name),
-                          entry);
-    }
-    return NULL;
-}
-
 /*
  * Why an entry cannot be read as written, or not be planned beside the earlier
- * ones; NULL: it can.
+ * ones; NULL: it can, and its queues and buckets are noted.
  */
 static const char *find_obstacle(struct lq_import_entry *entry,
                                  struct lq_map *planned, struct lq_arena *arena)
@@ -101,20 +81,34 @@ static const char *find_obstacle(struct lq_import_entry *entry,
     if (status != LQ_NOMEM && diags.error_count > 0) {
         return fault_of(&diags);
     }
-    return status == LQ_OK ? settle(entry, topology, planned, arena) : NULL;
+    if (status != LQ_OK) {
+        return NULL;
+    }
+    for (size_t i = 0; i < topology->queue_count; ++i) {
+        if (lq_map_get(planned, topology->queues[i].name)) {
+            return lq_format(arena, "another entry has a queue '%s' as well",
+                             lq_shown(arena, topology->queues[i].name));
+        }
+    }
+    entry->buckets = topology->bucket_count;
+    for (size_t i = 0; i < topology->queue_count; ++i) {
+        (void)lq_map_keep(planned,
+                          lq_strdup(planned->arena, topology->queues[i].name),
+                          entry);
+    }
+    return NULL;
 }
 
 enum lq_status lq_import_find(const struct lq_live *live,
                               struct lq_arena *arena, struct lq_import *out)
 {
     enum lq_status status = LQ_OK;
-    struct lq_map taken;
-    struct lq_map planned;
+    struct lq_map taken = {.arena = arena};
+    struct lq_map planned = {.arena = arena};
 
     *out = (struct lq_import){.live = live, .arena = arena};
     lq_array_init(&out->entries, sizeof(struct lq_import_entry *));
     lq_array_init(&out->remarks, sizeof(const char *));
-    lq_map_init(&taken, arena);
     status = lq_import_v2(out, &taken);
     if (status == LQ_OK) {
         status = lq_import_foreign(out, &taken);
@@ -123,7 +117,6 @@ enum lq_status lq_import_find(const struct lq_live *live,
         return status;
     }
     lq_array_sort(&out->entries, compare_entries);
-    lq_map_init(&planned, arena);
     for (size_t i = 0; i < out->entries.count; ++i) {
         struct lq_import_entry *const entry =
             lq_array_pointer(&out->entries, i);

@@ -53,16 +53,12 @@ static void add_value(struct file *file, const char *mark,
     const char *const text =
         *mark ? lq_shown(buffer->arena, value->text) : value->text;
 
-    lq_buffer_add(buffer, mark);
-    lq_buffer_add(buffer, lq_field_name(field));
     /* after a blank, a semicolon would begin a comment */
-    lq_buffer_add(buffer, *text == ';' ? " =" : " = ");
-    lq_buffer_add(buffer, text);
-    if (value->note) {
-        lq_buffer_add(buffer, " ; ");
-        lq_buffer_add(buffer, value->note);
-    }
-    lq_buffer_add(buffer, "\n");
+    lq_buffer_add(buffer,
+                  lq_format(buffer->arena, "%s%s =%s%s%s%s\n", mark,
+                            lq_field_name(field), *text == ';' ? "" : " ", text,
+                            value->note ? " ; " : "",
+                            value->note ? value->note : ""));
 }
 
 static void add_entry(struct file *file, const struct lq_import_entry *entry)
@@ -71,10 +67,9 @@ static void add_entry(struct file *file, const struct lq_import_entry *entry)
     const char *const name = entry->values[LQ_NAME].text;
     struct lq_buffer *const buffer = &file->buffer;
 
-    lq_buffer_add(buffer, mark);
-    lq_buffer_add(buffer, "[queue:");
-    lq_buffer_add(buffer, *mark ? lq_shown(buffer->arena, name) : name);
-    lq_buffer_add(buffer, "]\n");
+    lq_buffer_add(buffer,
+                  lq_format(buffer->arena, "%s[queue:%s]\n", mark,
+                            *mark ? lq_shown(buffer->arena, name) : name));
     for (unsigned i = LQ_NAME + 1; i < LQ_FIELD_COUNT; ++i) {
         if (entry->values[i].text && !file->common[i]) {
             add_value(file, mark, (enum lq_entry_field)i, &entry->values[i]);

@@ -45,20 +45,11 @@ static struct declared *take(struct finder *finder, const char *name)
     return lq_map_keep(&finder->declared, name, item);
 }
 
-static void add_bucket(struct finder *finder, struct declared *item,
-                       const struct lq_live_queue *queue)
-{
-    uint64_t *const delay = lq_array_push(&item->delays, finder->import->arena);
-    size_t length = 0;
-
-    if (delay && lq_name_is_bucket(queue->name, &length, delay)) {
-        item->bucket = item->bucket ? item->bucket : queue;
-    }
-}
-
 static void sort_in(struct finder *finder, const struct lq_live_queue *queue)
 {
     enum lq_role role = LQ_ROLE_MAIN;
+    size_t length = 0;
+    uint64_t delay = 0;
     const struct lq_former *const former =
         lq_formers_queue(&finder->formers, queue->name, &role);
     struct declared *const item = former ? take(finder, former->name) : NULL;
@@ -72,7 +63,10 @@ static void sort_in(struct finder *finder, const struct lq_live_queue *queue)
         item->queue = queue;
         break;
     case LQ_ROLE_RETRY:
-        add_bucket(finder, item, queue);
+        if (lq_name_is_bucket(queue->name, &length, &delay) && !item->bucket) {
+            item->bucket = queue;
+        }
+        lq_array_add(&item->delays, &delay, finder->import->arena);
         break;
     case LQ_ROLE_DEAD_LETTER:
         item->dlq = queue;

@@ -154,18 +154,27 @@ static bool can_be_found(const struct lq_lint_run *run, enum lq_lint_code code)
            (rule->needs & ~has) == 0 && !(settings->live && rule->policy_mends);
 }
 
-/* Applies them to the first `count` findings; the rest are about comments. */
-static void apply_all(struct lq_ignores *ignores, struct lq_lint_run *run,
-                      size_t count)
+void lq_lint_ignores(struct lq_lint_run *run)
 {
-    struct lq_lint_finding *const findings = run->findings.items;
+    static const struct lq_topology no_entries;
+    const struct lq_lint_settings *const settings = run->settings;
+    const size_t count = run->findings.count;
+    struct lq_diags unseen;
+    struct lq_ignores ignores = {.arena = run->arena};
+    struct lq_lint_finding *findings = NULL;
 
+    if (settings->remark_count == 0 || run->arena->failed) {
+        return;
+    }
+    read_remarks(&ignores, run, settings->remarks, settings->remark_count);
+    /* Those after the first `count` are about comments. */
+    findings = run->findings.items;
     for (size_t i = 0; i < count; ++i) {
         struct lq_lint_finding *const finding = &findings[i];
 
         if (finding->logical) {
             finding->reason =
-                lq_ignores_reason(ignores, finding->logical->entry,
+                lq_ignores_reason(&ignores, finding->logical->entry,
                                   finding->field, finding->code);
         }
     }
@@ -174,28 +183,15 @@ static void apply_all(struct lq_ignores *ignores, struct lq_lint_run *run,
         const struct lq_logical *const logical = &run->topology->logicals[i];
 
         if (lq_lint_is_quorum(logical)) {
-            (void)lq_ignores_reason(ignores, logical->entry, LQ_QUEUE_TYPE,
+            (void)lq_ignores_reason(&ignores, logical->entry, LQ_QUEUE_TYPE,
                                     LQ_LINT_LOSS_FULL_MAIN);
         }
     }
-}
-
-void lq_lint_ignores(struct lq_lint_run *run)
-{
-    const struct lq_lint_settings *const settings = run->settings;
-    const size_t count = run->findings.count;
-    struct lq_ignores ignores = {.arena = run->arena};
-    struct ignore *const *list = NULL;
-
-    if (settings->remark_count == 0 || run->arena->failed) {
-        return;
-    }
-    read_remarks(&ignores, run, settings->remarks, settings->remark_count);
-    apply_all(&ignores, run, count);
-    lq_use_broker_ignores(settings->broker, &ignores, run->arena);
-    list = ignores.list.items;
+    /* a comment is used too if it keeps a warning about [broker] away */
+    lq_diags_init(&unseen, run->arena);
+    lq_warn_literals(&no_entries, settings->broker, &ignores, &unseen);
     for (size_t i = 0; i < ignores.list.count; ++i) {
-        const struct ignore *const ignore = list[i];
+        const struct ignore *const ignore = lq_array_pointer(&ignores.list, i);
         const char *const code = lq_lint_rule(ignore->code)->code;
 
         if (ignore->first->used) {

@@ -8,6 +8,7 @@
 #include "live/source.h"
 #include "model/names.h"
 #include "policy/conflict.h"
+#include "policy/meeting.h"
 #include "policy/options.h"
 
 /* What the lints of all vhosts of a run share. */
@@ -203,19 +204,10 @@ static enum lq_status read_input(const struct lint_input *input,
 
         out->parts &= input->exported.parts | (has_none ? routes : 0);
     }
-    if (!wanted->first.name) {
-        out->operator_policies = input->exported.operator_policies;
-        return status;
-    }
-    for (size_t i = 0; i < plan->operator_policy_count; ++i) {
-        struct lq_live_policy *const policy =
-            lq_live_policy_of(&plan->operator_policies[i], input->arena);
-
-        lq_arena_note(
-            input->arena,
-            policy ? lq_live_add_policy(out, &out->operator_policies, policy)
-                   : LQ_NOMEM);
-    }
+    out->operator_policies =
+        wanted->first.name
+            ? lq_live_as_defined(out, plan, input->arena).operator_policies
+            : input->exported.operator_policies;
     return lq_arena_status(input->arena, status);
 }
 

@@ -174,43 +174,19 @@ static void warn_entry(struct literal_warnings *warnings,
     }
 }
 
-/* The finding about a [broker] key; NULL if none, or a comment accepts it. */
-static const char *check_setting(const struct lq_broker_settings *broker,
-                                 enum lq_broker_key key,
-                                 struct lq_ignores *ignores,
-                                 struct lq_arena *arena)
-{
-    const char *const text = describe(&lq_keys[key], broker, arena);
-    /* comments are looked up by the place of an entry */
-    const struct lq_entry line = {
-        .place = {.file = broker->place.file, .line = broker->lines[key]}};
-
-    return text && !lq_ignores_reason(ignores, &line, LQ_FIELD_COUNT,
-                                      LQ_LINT_NAME_AS_WRITTEN)
-               ? text
-               : NULL;
-}
-
-void lq_use_broker_ignores(const struct lq_broker_settings *broker,
-                           struct lq_ignores *ignores, struct lq_arena *arena)
-{
-    for (; broker; broker = broker->next) {
-        (void)check_setting(broker, LQ_BROKER_KEY_vhost, ignores, arena);
-        (void)check_setting(broker, LQ_BROKER_KEY_username, ignores, arena);
-    }
-}
-
 static void warn_setting(struct literal_warnings *warnings,
                          const struct lq_broker_settings *broker,
                          enum lq_broker_key key)
 {
     const char *const text =
-        check_setting(broker, key, warnings->ignores, warnings->diags->arena);
-    const struct lq_place place = {.file = broker->place.file,
-                                   .line = broker->lines[key]};
+        describe(&lq_keys[key], broker, warnings->diags->arena);
+    /* comments are looked up by the place of an entry */
+    const struct lq_entry line = {
+        .place = {.file = broker->place.file, .line = broker->lines[key]}};
 
-    if (text) {
-        warn_once(warnings, &place,
+    if (text && !lq_ignores_reason(warnings->ignores, &line, LQ_FIELD_COUNT,
+                                   LQ_LINT_NAME_AS_WRITTEN)) {
+        warn_once(warnings, &line.place,
                   broker->environment ? "the environment's" : "[broker]", text);
     }
 }

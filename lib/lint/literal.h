@@ -17,8 +17,4 @@ void lq_warn_literals(const struct lq_topology *topology,
                       const struct lq_broker_settings *broker,
                       struct lq_ignores *ignores, struct lq_diags *diags);
 
-/* Marks the comments that accept a name in those sections as used. */
-void lq_use_broker_ignores(const struct lq_broker_settings *broker,
-                           struct lq_ignores *ignores, struct lq_arena *arena);
-
 #endif

@@ -97,20 +97,14 @@ const char *lq_lint_unsupported(const struct lq_live *live,
                                 const struct lq_live_policy *policy,
                                 enum lq_target target)
 {
-    struct lq_live_policy part = *policy;
+    struct lq_live_policy scope = *policy;
+    const char *keys = lq_unsupported_keys(
+        policy, target, lq_version_of(live->version), live->arena);
 
-    part.definition.count = 0;
-    if (lq_policy_applies(live, &part, target) != LQ_MATCH_YES) {
-        return NULL; /* it is for something else */
-    }
-    part.definition.count = 1;
-    for (size_t i = 0; i < policy->definition.count; ++i) {
-        part.definition.items = &policy->definition.items[i];
-        if (lq_policy_applies(live, &part, target) == LQ_MATCH_NO) {
-            return part.definition.items->key;
-        }
-    }
-    return NULL;
+    scope.definition.count = 0;
+    return *keys && lq_policy_applies(live, &scope, target) == LQ_MATCH_YES
+               ? lq_next_part(&keys, ",", live->arena)
+               : NULL;
 }
 
 /* Reports the first queue of each entry that a policy matches in vain. */
@@ -145,24 +139,20 @@ static void check_policy(struct lq_lint_run *run,
     }
 }
 
-static void check_policies(struct lq_lint_run *run,
-                           const struct lq_array *policies, bool by_operator)
-{
-    for (size_t i = 0; i < policies->count; ++i) {
-        check_policy(run, lq_live_policy_at(policies, i), by_operator,
-                     LQ_CLASSIC);
-        check_policy(run, lq_live_policy_at(policies, i), by_operator,
-                     LQ_QUORUM);
-    }
-}
-
 void lq_lint_unapplied(struct lq_lint_run *run)
 {
     const struct lq_live *const live = run->settings->live;
 
-    if (live) {
-        check_policies(run, &live->policies, false);
-        check_policies(run, &live->operator_policies, true);
+    for (int by_operator = 0; live && by_operator < 2; ++by_operator) {
+        const struct lq_array *const policies =
+            by_operator ? &live->operator_policies : &live->policies;
+
+        for (size_t i = 0; i < policies->count; ++i) {
+            check_policy(run, lq_live_policy_at(policies, i), by_operator,
+                         LQ_CLASSIC);
+            check_policy(run, lq_live_policy_at(policies, i), by_operator,
+                         LQ_QUORUM);
+        }
     }
 }
 

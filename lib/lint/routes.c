@@ -195,12 +195,10 @@ static void check_reserved(struct lq_lint_run *run,
     if (!is_built_in(entry->exchange_name)) {
         check_name(run, logical, LQ_EXCHANGE_NAME, "exchange",
                    entry->exchange_name);
-    } else if (logical->retry_exchange) {
+    } else if (logical->retry_exchange || !entry->dead_letter_exchange) {
         check_name(run, logical, LQ_EXCHANGE_NAME, "exchange",
-                   logical->retry_exchange);
-    } else if (!entry->dead_letter_exchange) {
-        check_name(run, logical, LQ_EXCHANGE_NAME, "exchange",
-                   logical->dead_letter_exchange);
+                   logical->retry_exchange ? logical->retry_exchange
+                                           : logical->dead_letter_exchange);
     }
     if (entry->dead_letter_exchange &&
         !is_built_in(entry->dead_letter_exchange)) {

@@ -176,12 +176,12 @@ enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
     lq_vhost_check_policies(lint);
     lq_vhost_check_intent(lint);
     lq_vhost_check_objects(lint);
-    if (unverified && !lint->is_part) {
-        add_finding(lint, NULL, LQ_LINT_VERSION_NOT_SHOWN, unverified);
-    }
     if (!lint->is_part) {
         const struct lq_accepted *const rules = lint->accepted.items;
 
+        if (unverified) {
+            add_finding(lint, NULL, LQ_LINT_VERSION_NOT_SHOWN, unverified);
+        }
         /* A code that is accepted for all queues need not occur. */
         for (size_t i = 0; i < lint->accepted.count; ++i) {
             if (!rules[i].used && !lq_str_equal(rules[i].queues, "*")) {

@@ -222,19 +222,12 @@ static void check_durable(struct lq_vhost_lint *lint,
     }
 }
 
-static void note_used(struct lq_map *used, const char *exchange)
-{
-    if (exchange) {
-        (void)lq_map_keep(used, exchange, used);
-    }
-}
-
 static void note_values(struct lq_map *used,
                         const struct lq_live_arguments *values)
 {
     for (size_t i = 0; i < values->count; ++i) {
         if (strstr(values->items[i].key, "exchange")) {
-            note_used(used, values->items[i].text);
+            (void)lq_map_keep(used, values->items[i].text, used);
         }
     }
 }
@@ -255,7 +248,9 @@ static void find_used(const struct lq_live *live, struct lq_map *used)
         const struct lq_live_binding *const binding =
             lq_live_binding_at(live, i);
 
-        note_used(used, binding->to_exchange ? binding->destination : NULL);
+        if (binding->to_exchange) {
+            (void)lq_map_keep(used, binding->destination, used);
+        }
     }
 }
 

@@ -363,32 +363,12 @@ static void check_policy(struct lq_vhost_lint *lint,
     }
 }
 
-/* Fills `items`, which has room for all policies, in the order of the index. */
-static void index_policies(const struct lq_vhost_lint *lint,
-                           struct lq_pattern_index *index,
-                           struct dead_letter_policy *items)
-{
-    const struct lq_array *const policies = &lint->graph->live->policies;
-
-    for (size_t i = 0; i < policies->count; ++i) {
-        const struct lq_live_policy *const policy =
-            lq_live_policy_at(policies, i);
-        struct lq_regex *pattern = NULL;
-
-        if (lq_live_argument(&policy->definition, "dead-letter-exchange")) {
-            pattern = lq_regex_compile(policy->pattern, lint->graph->arena);
-        }
-        if (pattern) {
-            *items++ = (struct dead_letter_policy){policy, pattern};
-            lq_pattern_index_add(index, policy->pattern);
-        }
-    }
-}
-
 void lq_vhost_check_policies(struct lq_vhost_lint *lint)
 {
     const struct lq_queue_graph *const graph = lint->graph;
-    const size_t most = graph->live->policies.count;
+    const struct lq_array *const policies = &graph->live->policies;
+    const size_t most = policies->count;
+    size_t indexed = 0;
     struct dead_letter_policy *const items =
         lq_alloc_array(graph->arena, most, sizeof(*items));
     struct lq_pattern_index *const index =
@@ -397,7 +377,19 @@ void lq_vhost_check_policies(struct lq_vhost_lint *lint)
     if (!items || !index) {
         return;
     }
-    index_policies(lint, index, items);
+    for (size_t i = 0; i < most; ++i) {
+        const struct lq_live_policy *const policy =
+            lq_live_policy_at(policies, i);
+        struct lq_regex *const pattern =
+            lq_live_argument(&policy->definition, "dead-letter-exchange")
+                ? lq_regex_compile(policy->pattern, graph->arena)
+                : NULL;
+
+        if (pattern) {
+            items[indexed++] = (struct dead_letter_policy){policy, pattern};
+            lq_pattern_index_add(index, policy->pattern);
+        }
+    }
     for (size_t i = 0; i < graph->count; ++i) {
         const struct lq_queue_node *const node = &graph->nodes[i];
         const size_t *found = NULL;

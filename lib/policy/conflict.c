@@ -5,6 +5,7 @@
 #include "model/names.h"
 #include "policy/difference.h"
 #include "policy/during.h"
+#include "policy/settings.h"
 
 #include <inttypes.h>
 
@@ -232,12 +233,7 @@ policy_of_stranger(const struct lq_judge *judge,
         lq_map_get(&judge->listed, queue->name)) {
         return NULL;
     }
-    return lq_policies_find(&judge->now,
-                            lq_str_equal_or_null(queue->type, "quorum")
-                                ? LQ_TARGET_QUORUM
-                                : LQ_TARGET_CLASSIC,
-                            queue->name)
-        .policy.policy;
+    return lq_facts_of_live(queue, &judge->now).in_force.policy.policy;
 }
 
 /*

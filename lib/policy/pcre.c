@@ -1,6 +1,7 @@
 #include "policy/pcre.h"
 
 #include "base/pcre1.h"
+#include "base/text.h"
 
 #include <stdbool.h>
 #include <string.h>
@@ -232,16 +233,6 @@ static enum lq_match match_with(const struct lq_pcre *pcre,
     return found == PCRE2_ERROR_NOMATCH ? LQ_MATCH_NO : LQ_MATCH_UNKNOWN;
 }
 
-static bool is_ascii(const char *name)
-{
-    for (; *name; ++name) {
-        if ((unsigned char)*name >= 0x80) {
-            return false;
-        }
-    }
-    return true;
-}
-
 enum lq_match lq_regex_match(struct lq_regex *regex, const char *name)
 {
     enum lq_match found = LQ_MATCH_UNKNOWN;
@@ -256,7 +247,7 @@ enum lq_match lq_regex_match(struct lq_regex *regex, const char *name)
     pcre = regex->pcre;
     found = match_with(pcre, regex->code, name);
     regex->spent = found == LQ_MATCH_UNKNOWN;
-    if (regex->spent || is_ascii(name)) {
+    if (regex->spent || !name[lq_ascii_length(name, strlen(name))]) {
         return found;
     }
     /* brokers that take bytes for Latin-1 must agree */

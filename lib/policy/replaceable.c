@@ -61,8 +61,7 @@ static void refuse(struct replacement *it, enum lq_obstacle_kind kind,
 
 static bool is_movable_type(const char *type)
 {
-    return !type || lq_str_equal(type, "classic") ||
-           lq_str_equal(type, "quorum");
+    return !type || lq_is_listed("classic, quorum", type);
 }
 
 /* Whether the queue can be emptied, and its replacement filled and checked. */
@@ -203,20 +202,6 @@ static const char *deleting_setting(const struct replacement *it)
     return temporary_drops_head(it) ? lowest_length(it) : NULL;
 }
 
-/* The setting that federates a queue; it has no `policy` if none does. */
-static struct lq_setting federation_of(const struct lq_queue_facts *facts)
-{
-    static const char *const keys[] = {"federation-upstream",
-                                       "federation-upstream-set",
-                                       "federation-upstream-pattern"};
-    struct lq_setting setting = {.policy = NULL};
-
-    for (size_t i = 0; i < LQ_COUNT_OF(keys) && !setting.policy; ++i) {
-        setting = lq_setting_of(facts, keys[i]);
-    }
-    return setting;
-}
-
 /* An operator policy cannot be outranked, nor any policy without the tag. */
 static void check_temporary(struct replacement *it, bool expires_anyway)
 {
@@ -321,20 +306,23 @@ static void check_federation(struct replacement *it)
         return;
     }
     for (size_t i = 0; i < LQ_COUNT_OF(all); ++i) {
-        const struct lq_setting setting = federation_of(all[i]);
+        const struct lq_live_policy *const policy =
+            all[i]->in_force.policy.policy;
 
-        if (setting.policy) {
-            refuse(it, LQ_OBSTACLE_FEDERATION,
-                   lq_format(it->arena,
-                             "%s federated by %s, so reading it would take the "
-                             "upstream's messages; a change of that policy "
-                             "restarts its links, which can delete the "
-                             "messages that wait upstream",
-                             all[i] == &it->temporary
-                                 ? "needs a temporary queue that would be"
-                                 : "is",
-                             policy_text(it, &setting)),
-                   NULL);
+        if (lq_policy_federates(policy)) {
+            refuse(
+                it, LQ_OBSTACLE_FEDERATION,
+                lq_format(
+                    it->arena,
+                    "%s federated by policy '%s', so reading it would take the "
+                    "upstream's messages; a change of that policy "
+                    "restarts its links, which can delete the "
+                    "messages that wait upstream",
+                    all[i] == &it->temporary
+                        ? "needs a temporary queue that would be"
+                        : "is",
+                    policy->name),
+                NULL);
             return;
         }
     }
@@ -537,7 +525,8 @@ bool lq_temporary_needs_policy(struct lq_replace_query *query,
     it.temporary.in_force.operator_policy = (struct lq_winner){.policy = NULL};
     it.before = it.after; /* what arrives may need the room of the new queue */
     return deleting_setting(&it) || lowest_length(&it) ||
-           temporary_drops_head(&it) || federation_of(&it.temporary).policy;
+           temporary_drops_head(&it) ||
+           lq_policy_federates(it.temporary.in_force.policy.policy);
 }
 
 /*

@@ -5,9 +5,6 @@
 #include "model/own.h"
 #include "policy/in_force.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 /*
  * Finds the entry and the role of a queue from its name. Returns false if the
  * plan does not manage that entry, or lists the queue in a quorum policy
@@ -51,14 +48,6 @@ static bool has_own_policy(const struct lq_policies *policies,
            winner.doubtful;
 }
 
-static int compare_names(const void *left, const void *right)
-{
-    const struct lq_queue *const a = left;
-    const struct lq_queue *const b = right;
-
-    return strcmp(a->name, b->name);
-}
-
 enum lq_status lq_own_policies_for(const struct lq_topology *plan,
                                    const struct lq_policy_wants *wants,
                                    const struct lq_live *live,
@@ -86,7 +75,7 @@ enum lq_status lq_own_policies_for(const struct lq_topology *plan,
         }
     }
     /* a broker lists in any order */
-    lq_array_sort(&found, compare_names);
+    lq_array_sort(&found, lq_compare_names);
     all.retained = found.items;
     all.retained_count = found.count;
     return lq_own_policies_build(plan, &all, diags, out);
