@@ -104,7 +104,7 @@ VERSION_SCRIPTS := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/disc
 # 3.13 lies between versions that CI tests. It gets the table of behaviours, the reads
 # and moves of messages, and a cluster with Mnesia and with mirrored queues.
 VERSION_SCRIPTS_3_13 := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/discard \
-	migrate/migrate definitions/migrate cluster/members cluster/mirrored)
+	migrate/migrate definitions/migrate definitions/to-quorum cluster/members cluster/mirrored)
 
 # The newest version changes what an import takes, what restarts a link, and what counts
 # towards a byte limit.
