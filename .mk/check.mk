@@ -44,7 +44,9 @@ CONSERVATION_SCRIPT := tests/conservation/conservation.t
 READS_SCRIPT := tests/conservation/reads.t
 ADVICE_SCRIPT := tests/conservation/definitions.t
 RECORDS_SCRIPT := tests/conservation/records.t
-BROKER_SCRIPTS += $(CONSERVATION_SCRIPT) $(READS_SCRIPT) $(ADVICE_SCRIPT) $(RECORDS_SCRIPT)
+LIVE_SCRIPT := tests/conservation/live.t
+BROKER_SCRIPTS += $(CONSERVATION_SCRIPT) $(READS_SCRIPT) $(ADVICE_SCRIPT) $(RECORDS_SCRIPT) \
+	$(LIVE_SCRIPT)
 CLUSTER_SCRIPTS := $(wildcard tests/cluster/*.t)
 BROKERS ?= 3.10 3.12 3.13 4.0 4.1 4.2 newest
 # The one that takes minutes starts first.
@@ -201,10 +203,10 @@ check-brokers: plain-build ## run the broker tests on BROKERS="3.10 3.12 3.13 4.
 	JOBS=$(JOBS) tests/broker/versions $(BUILD) $(BROKERS) -- \
 		$(BROKER_SCRIPTS) $(CLUSTER_SCRIPTS)
 
-check-frameworks: ## test with real Celery, rascal and Symfony workers, and MCP clients
+check-frameworks: ## test with real AMQP clients, frameworks and MCP clients
 	.mk/packages $(FRAMEWORK_PACKAGES)
 	npm install --prefix $(BUILD)/frameworks --ignore-scripts --no-audit --no-fund \
-		rascal@21.0.1 amqplib@0.10.9 \
+		rascal@21.0.1 amqplib@0.10.9 amqp-connection-manager@4.1.14 \
 		@modelcontextprotocol/sdk@1.32.3 @modelcontextprotocol/client@2.6.0
 	$(MAKE) -j$(JOBS) $(BUILD)/lilyq
 	tests/broker/versions $(BUILD) 3.10 newest -- $(wildcard tests/frameworks/*.t)
@@ -219,10 +221,10 @@ check-conservation: ## count messages in SCENARIOS=100 random states on BROKERS=
 	SEEDS=$(FIRST_SEED)-$$(($(FIRST_SEED) + $(SCENARIOS) - 1)) \
 		tests/broker/versions $(BUILD) $(BROKERS) -- \
 		-c -t $$((900 + 10 * $(SCENARIOS))) $(CONSERVATION_SCRIPT) $(READS_SCRIPT) \
-		$(ADVICE_SCRIPT) $(RECORDS_SCRIPT) tests/sync/review.t
+		$(ADVICE_SCRIPT) $(RECORDS_SCRIPT) $(LIVE_SCRIPT) tests/sync/review.t
 	tests/broker/versions $(BUILD) $(CLUSTER_BROKERS) -- -c -t 3600 tests/conservation/cluster.t
 	NODES=3 SEEDS=1-20 tests/broker/versions $(BUILD) $(CLUSTER_BROKERS) -- -c -t 3600 \
-		$(ADVICE_SCRIPT)
+		$(ADVICE_SCRIPT) $(LIVE_SCRIPT)
 
 # They mostly wait, so several run on one broker. Each version takes four minutes,
 # because the broker itself takes three.

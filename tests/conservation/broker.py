@@ -115,12 +115,13 @@ class Vhost:
             self.channel = self.connect()
         return self.channel is not None
 
-    def connect(self, node=1):
+    def connect(self, node=1, name=None):
         """Return a channel in confirm mode, on a connection of its own."""
         parameters = pika.ConnectionParameters(
             HOST, int(setting("PORT", node)), self.name,
             pika.PlainCredentials(setting("USER"), setting("PASSWORD")),
-            heartbeat=0, socket_timeout=PATIENCE, stack_timeout=PATIENCE, connection_attempts=3)
+            heartbeat=0, socket_timeout=PATIENCE, stack_timeout=PATIENCE, connection_attempts=3,
+            client_properties={"connection_name": name} if name else None)
         channel = pika.BlockingConnection(parameters).channel()
         channel.confirm_delivery()
         return channel
