@@ -4,7 +4,7 @@
 TOML_PACKAGES := $(if $(filter no,$(TOML)),,g++ libtomlplusplus-dev)
 BUILD_PACKAGES := $(TOML_PACKAGES) gcc libc6-dev make pkgconf libinih-dev librabbitmq-dev \
 	libjansson-dev libssl-dev libcurl4-openssl-dev libpcre2-dev zlib1g-dev
-DEMO_PACKAGES := $(BUILD_PACKAGES) rabbitmq-server curl openssl
+DEMO_PACKAGES := $(BUILD_PACKAGES) rabbitmq-server curl openssl python3-pika
 TEST_PACKAGES := $(BUILD_PACKAGES) libcmocka-dev rabbitmq-server amqp-tools \
 	ca-certificates clang curl openssl graphviz jq libclang-rt-dev lld locales-all mandoc \
 	librsvg2-bin prometheus python3-jsonschema python3-pika shellcheck zsh fish
@@ -26,7 +26,8 @@ BENCH_PACKAGES := $(BUILD_PACKAGES) git jq python3 valgrind
 BENCH_BROKER_PACKAGES := $(BENCH_PACKAGES) rabbitmq-server curl openssl \
 	python3-jsonschema python3-pika time
 # Node.js from other sources includes npm, and conflicts with Debian's.
-FRAMEWORK_PACKAGES = $(DEMO_PACKAGES) jq python3-celery \
+FRAMEWORK_PACKAGES = $(DEMO_PACKAGES) jq python3-celery python3-aio-pika \
+	default-jdk-headless librabbitmq-client-java libslf4j-java ruby-bunny \
 	php-cli php-amqp php-symfony-amqp-messenger php-symfony-event-dispatcher \
 	$(if $(shell command -v npm),,npm)
 COVERAGE_PACKAGES := $(TEST_PACKAGES) gcovr

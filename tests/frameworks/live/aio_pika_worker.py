@@ -1,0 +1,25 @@
+"""A consumer with aio-pika's robust connection; see clients.py."""
+
+import asyncio
+import os
+
+import aio_pika
+
+
+async def handle(message):
+    print(message.message_id, flush=True)
+    await message.ack()
+
+
+async def main():
+    connection = await aio_pika.connect_robust(os.environ["WORKER_URL"])
+    channel = await connection.channel()
+    await channel.set_qos(prefetch_count=5)
+    queue = await channel.declare_queue("orders", passive="WORKER_DECLARES" not in os.environ,
+                                        durable=True, arguments={"x-queue-type": "classic"})
+    await queue.consume(handle)
+    await asyncio.Future()
+
+
+if __name__ == "__main__":
+    asyncio.run(main())
