@@ -1,9 +1,11 @@
 """Times migrations, each beside its baseline. The limits are those for RabbitMQ 4.2.
 
 A goal is what lilyq should reach. A limit guards against a slowdown. Exits with 1 if a
-figure is over its limit. Arguments choose among the parts: backlog, sync, empty and many.
+figure is over its limit. Arguments choose among the parts: backlog, sync, empty, many,
+small and live.
 """
 
+import contextlib
 import json
 import os
 import statistics
@@ -15,12 +17,15 @@ from collections.abc import Iterator
 import pika
 
 import broker
+import live_apps
 from fixture import Fixture, entry, fixture
+from messages import Ledger
 
 BACKLOG = 50_000  # messages
 BODY_BYTES = 1024
 FEW = 100  # messages in each of several queues
 KEYS = 1000
+RECONNECT_DELAY = 1  # seconds
 
 
 def definitions(names: list[str], queue_type: str, **arguments: int) -> str:
@@ -74,25 +79,57 @@ def migrate(queues: int, messages: int, keys: int = 1, old: str = "classic",
     return figures
 
 
-def shovel_twice(messages: int, queue_type: str) -> float:
-    """Return the seconds of the two moves by which RabbitMQ's guide replaces a queue."""
+def shovel_twice(messages: int, queue_type: str, queues: int = 1) -> float:
+    """Return the seconds of the two moves by which RabbitMQ's guide replaces each queue.
+
+    The shovels of different queues run side by side.
+    """
+    names = [f"jobs{number}" for number in range(queues)]
     with fixture() as test:
-        fill(test, ["jobs"], messages, 1, "classic")
+        fill(test, names, messages, 1, "classic")
         uri, path = f"amqp:///{test.vhost.name}", f"parameters/shovel/{test.vhost.name}"
-        for name in "temporary", "new":
-            test.vhost.channel.queue_declare(name, durable=True,
-                                             arguments={"x-queue-type": queue_type})
+        for name in names:
+            for suffix in ".temporary", ".new":
+                test.vhost.channel.queue_declare(name + suffix, durable=True,
+                                                 arguments={"x-queue-type": queue_type})
         start = time.monotonic()
-        for source, target in ("jobs", "temporary"), ("temporary", "new"):
-            broker.api("PUT", f"{path}/{source}", {"value": {
-                "src-uri": uri, "src-queue": source, "dest-uri": uri, "dest-queue": target,
-                "ack-mode": "on-confirm", "src-prefetch-count": 1000,
-                "src-delete-after": messages}})
-            while broker.api("GET", path):  # it deletes itself
+        for source, target in ("", ".temporary"), (".temporary", ".new"):
+            for name in names:
+                broker.api("PUT", f"{path}/{name}{source}", {"value": {
+                    "src-uri": uri, "src-queue": name + source,
+                    "dest-uri": uri, "dest-queue": name + target, "ack-mode": "on-confirm",
+                    "src-prefetch-count": 1000, "src-delete-after": messages}})
+            while broker.api("GET", path):  # they delete themselves
                 time.sleep(0.1)
         seconds = time.monotonic() - start
-        assert test.vhost.ready("new") == messages
+        assert all(test.vhost.ready(f"{name}.new") == messages for name in names)
     return seconds
+
+
+def longest_pause(queues: int, messages: int) -> float:
+    """Return the longest pause of a consumer under --live, less its own delay in reconnecting.
+
+    Each queue has a backlog of `messages`, steady traffic, and a consumer with a connection.
+    """
+    names = [f"jobs{number}" for number in range(queues)]
+    ledger = Ledger()
+    with fixture() as test, contextlib.ExitStack() as running:
+        fill(test, names, messages, 1, "classic")
+        consumers = [live_apps.Consumer(test.vhost, name, [name], RECONNECT_DELAY, prefetch=100)
+                     for name in names]
+        for consumer in consumers:
+            consumer.work = 0.01  # keeps the backlog until the run begins
+            running.enter_context(consumer)
+        routes = {name: (name, "key") for name in names}
+        with live_apps.Publisher(test.vhost, ledger, routes, max(0.002, 0.02 / queues)):
+            live_apps.await_consumers(test.vhost, queues)
+            for consumer in consumers:
+                consumer.work = consumer.longest_pause = 0
+            run(test, "sync --live --yes", definitions(names, "quorum"))
+        broker.wait_until(lambda: all(ledger.ids(each.name) <= each.handled.keys()
+                                      for each in consumers), "every message is handled")
+        assert all(each.handled[None] >= messages for each in consumers)  # the backlog has no ids
+    return max(each.longest_pause for each in consumers) - RECONNECT_DELAY
 
 
 def migrate_entries(entries: int) -> float:
@@ -158,9 +195,23 @@ def many() -> Iterator[bool]:
         yield compare(f"{entries} entries to one", migrate_entries(entries), one, goal, limit)
 
 
+def small() -> Iterator[bool]:
+    """Compare many short queues with two shovel moves each, from classic to quorum."""
+    yield compare("40 queues of 250 messages, shovels", migrate(40, 250)[0],
+                  shovel_twice(250, "quorum", 40), 1.5, 1.5)
+
+
+def live() -> Iterator[bool]:
+    """Time the longest pause of a consumer while --live goes from classic to quorum."""
+    for messages in 0, BACKLOG:
+        yield report(f"--live, pause with a backlog of {messages}, s", longest_pause(1, messages),
+                     3, 3)
+    yield report("--live, pause with 60 queues, s", longest_pause(60, 0), 5, 5)
+
+
 def main() -> bool:
     """Measure the chosen parts, or all; return whether a figure is over its limit."""
-    parts = {part.__name__: part for part in (backlog, sync, empty, many)}
+    parts = {part.__name__: part for part in (backlog, sync, empty, many, small, live)}
     chosen = [parts[name] for name in sys.argv[1:] or parts]
     print(f"{'':60} {'figure':>7} {'goal':>5} {'limit':>5}")
     return any([over for part in chosen for over in part()])
