@@ -333,7 +333,8 @@ static void check_by_name(const struct lq_flows *flows,
         return;
     }
     if (lq_limits_of(&node->facts).at_least_once ||
-        (source->is_moved && source->expiring == 0 && is_one_batch(flows))) {
+        (source->is_moved && source->expiring == 0 && is_one_batch(flows) &&
+         !demand->target->item->handover)) {
         return; /* they are held, or wait in a queue without a TTL */
     }
     if (demand->target->item->handover) {
@@ -725,8 +726,9 @@ static struct demand check_room(const struct lq_flows *flows,
     demand.before =
         own ? lq_limits_of_live(own->queue, &flows->migration->present)
             : lq_limits_of_planned(target->planned, NULL);
-    add_backlog(&demand, own);
-    if (item) {
+    /* in a handover, consumers take the backlog, and make room for the rest */
+    add_backlog(&demand, item && item->handover ? NULL : own);
+    if (item && !item->is_live) {
         add_backlog(
             &demand,
             lq_map_get(

@@ -1,21 +1,14 @@
 #include "migrate/handovers.h"
 
 #include "base/clock.h"
-#include "base/text.h"
-#include "live/status.h"
+#include "broker/url.h"
+#include "migrate/preflight.h"
 #include "steps/consumers.h"
 #include "steps/temporary.h"
 #include "transfer/depth.h"
 
 #define LISTING_MILLIS 15000 /* for the API to show a new consumer */
 #define POLL_MILLIS 500
-
-/* A connection that will be closed. */
-struct closing {
-    const char *text;         /* of lq_connection_text() */
-    struct lq_replaced *item; /* one of the queues that it is closed for */
-    const char *queues;       /* all that it consumes, as text */
-};
 
 /*
  * Whether a killed run may have closed the connections of a queue, and has not
@@ -37,7 +30,7 @@ static bool is_on_trial(const struct lq_replaced *item, struct lq_arena *arena)
  * API shows them all. The queues that are on trial share one.
  */
 static enum lq_status list_all(const struct lq_migrate_job *job,
-                               struct lq_array *listed)
+                               struct lq_consumers *listed)
 {
     struct lq_session *const session = job->session;
     struct lq_arena *const arena = session->diags->arena;
@@ -99,184 +92,98 @@ static void join(const struct lq_migration *migration,
     }
 }
 
-/* Describes a connection, and refuses if the user may not close it. */
-static enum lq_status check_connection(struct lq_session *session,
-                                       const char *name, struct closing *out)
-{
-    const char *lack = NULL;
-    json_t *connection = NULL;
-    enum lq_status status =
-        lq_consumers_ask(session, "connections", name, &connection);
-
-    out->text = lq_connection_text(connection, name, session->diags->arena);
-    if (status == LQ_OK &&
-        !lq_str_equal_or_null(lq_json_get_text(connection, "user", NULL),
-                              lq_management_user(session->management))) {
-        status =
-            lq_management_find_tag(session->management, "administrator", &lack);
-    }
-    if (lack && *lack) {
-        (void)lq_session_refuse(
-            session, "only an administrator may close %s: %s", out->text, lack);
-    }
-    return status;
-}
-
-static enum lq_status check_prefetch(struct lq_session *session,
-                                     const struct lq_listed_consumer *consumer,
-                                     const struct closing *closing)
-{
-    json_t *channel = NULL;
-    const enum lq_status status =
-        lq_consumers_ask(session, "channels", consumer->channel, &channel);
-
-    if (lq_count_in(channel, "global_prefetch_count").value > 0) {
-        (void)lq_session_refuse(
-            session,
-            "%s consumes queue '%s' with a global prefetch, which a quorum "
-            "queue refuses: let it set the prefetch per consumer first",
-            closing->text, consumer->queue);
-    }
-    return status;
-}
-
-/* Fills `closings`, by name, and joins the handovers that share a connection.
+/*
+ * The policy that keeps an old queue's settings lasts until all handovers have
+ * ended, so it must not be in force for the new queue.
  */
-static enum lq_status find_closings(const struct lq_migrate_job *job,
-                                    const struct lq_array *listed,
-                                    struct lq_map *closings)
+static void check_policy(const struct lq_migrate_job *job,
+                         const struct lq_replaced *item)
 {
-    const struct lq_listed_consumer *const all = listed->items;
+    const struct lq_queue *const queue = item->planned[LQ_ORIGINAL];
+
+    if (lq_map_get(&job->migration.policy_of, queue->name) &&
+        (item->former.quorum == lq_queue_is_quorum(queue) ||
+         !lq_broker_does(job->session->version,
+                         LQ_DOES_POLICIES_BY_QUEUE_TYPE))) {
+        (void)lq_session_refuse(
+            job->session,
+            "queue '%s' needs its former policy until it is replaced, and the "
+            "new queue would get it too: change the arguments first and the "
+            "policy in a second run, or stop the consumers",
+            queue->name);
+    }
+}
+
+/* No move shows whether the messages that consumers take came by name. */
+static enum lq_status warn_of_default_exchange(struct lq_session *session)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    json_t *found = NULL;
+    const enum lq_status status =
+        lq_management_json(session->management,
+                           lq_format(arena, "exchanges/%s/amq.default",
+                                     lq_url_encode(arena, session->live.vhost)),
+                           LQ_JSON_IF_ANY, &found);
+    double rate = 0;
+
+    (void)json_unpack(found, "{s{s{sF}}}", "message_stats",
+                      "publish_in_details", "rate", &rate);
+    if (rate > 0) {
+        lq_warning(session->diags, NULL,
+                   "somebody publishes through the default exchange: what goes "
+                   "to a replaced queue by name during its switch is lost");
+    }
+    return status;
+}
+
+/* Joins the handovers that share a connection, and names the connections. */
+static enum lq_status find_closings(const struct lq_migrate_job *job,
+                                    struct lq_consumers *consumers)
+{
+    const struct lq_listed_consumer *const all = consumers->listed.items;
+    struct lq_map queues = {.arena = job->session->diags->arena};
     enum lq_status status = LQ_OK;
 
-    for (size_t i = 0; i < listed->count && status == LQ_OK; ++i) {
-        struct lq_replaced *const item =
-            lq_map_get(&job->migration.replaced_index, all[i].queue);
-        struct closing *closing = lq_map_get(closings, all[i].connection);
+    for (size_t i = 0; i < job->migration.replaced.count; ++i) {
+        const struct lq_replaced *const item =
+            lq_array_pointer(&job->migration.replaced, i);
 
-        if (!item || !item->handover || item->handover->resumes) {
-            continue;
-        }
-        if (!closing) {
-            closing = lq_map_keep(closings, all[i].connection,
-                                  lq_clone(closings->arena,
-                                           &(struct closing){.item = item},
-                                           sizeof(*closing)));
-            if (!closing) {
-                return LQ_NOMEM;
-            }
-            status = check_connection(job->session, all[i].connection, closing);
-        }
-        join(&job->migration, item->handover, closing->item);
-        if (status == LQ_OK && lq_queue_is_quorum(item->planned[LQ_ORIGINAL])) {
-            status = check_prefetch(job->session, &all[i], closing);
+        if (item->handover && !item->handover->resumes) {
+            (void)lq_map_keep(&queues, item->planned[LQ_ORIGINAL]->name, item);
+            check_policy(job, item);
         }
     }
-    return status;
-}
+    status = lq_closings_find(job->session, &queues, consumers);
+    for (size_t i = 0; i < consumers->listed.count; ++i) {
+        const struct lq_replaced *const item =
+            lq_map_get(&queues, all[i].queue);
+        const struct lq_closing *const closing =
+            lq_map_get(&consumers->by_name, all[i].connection);
 
-/* Refuses if a queue that goes with a closed connection holds messages. */
-static enum lq_status check_dependent(struct lq_session *session,
-                                      const struct lq_live_queue *queue,
-                                      const struct lq_array *listed,
-                                      const struct lq_map *closings)
-{
-    const struct lq_listed_consumer *const all = listed->items;
-    const json_t *report = NULL;
-    const enum lq_status status =
-        queue->exclusive == LQ_LIVE_YES
-            ? lq_live_ask_report(session->management, &session->live,
-                                 queue->name, &report)
-            : LQ_OK;
-    const struct closing *closing = lq_map_get(
-        closings, lq_json_get_text(json_object_get(report, "owner_pid_details"),
-                                   "name", ""));
-
-    for (size_t i = 0; i < listed->count && !closing; ++i) {
-        if (lq_str_equal(all[i].queue, queue->name)) {
-            closing = lq_map_get(closings, all[i].connection);
+        if (item && closing) {
+            join(&job->migration, item->handover, closing->item);
         }
     }
-    if (closing) {
-        (void)lq_session_refuse(
-            session,
-            "closing %s would delete queue '%s', which is exclusive or "
-            "auto-delete and has messages: wait until it is empty",
-            closing->text, queue->name);
+    for (size_t i = 0; i < consumers->closings.count; ++i) {
+        const struct lq_closing *const closing =
+            lq_array_pointer(&consumers->closings, i);
+
+        lq_warning(job->session->diags, NULL,
+                   "the run closes %s, which consumes %s", closing->text,
+                   closing->queues);
     }
-    return status;
-}
-
-static enum lq_status check_dependents(struct lq_session *session,
-                                       const struct lq_array *listed,
-                                       const struct lq_map *closings)
-{
-    struct lq_map totals;
-    enum lq_status status =
-        lq_totals_read(session->management, session->connection.vhost,
-                       session->diags, &totals);
-
-    for (size_t i = 0; i < session->live.queues.count && status == LQ_OK; ++i) {
-        const struct lq_live_queue *const queue =
-            lq_live_queue_at(&session->live, i);
-
-        if ((queue->exclusive == LQ_LIVE_YES ||
-             queue->auto_delete == LQ_LIVE_YES) &&
-            lq_totals_of(&totals, queue->name).messages.value > 0) {
-            status = check_dependent(session, queue, listed, closings);
-        }
-    }
-    return status;
-}
-
-/* Names each connection that will be closed, with all queues that it consumes.
- */
-static void warn_of_closings(const struct lq_array *listed,
-                             const struct lq_map *closings,
-                             struct lq_diags *diags)
-{
-    const struct lq_listed_consumer *const all = listed->items;
-    struct lq_map said = {.arena = diags->arena};
-    struct lq_array order = {.item_size = sizeof(struct closing *)};
-
-    for (size_t i = 0; i < listed->count; ++i) {
-        struct closing *const closing = lq_map_get(closings, all[i].connection);
-
-        if (!closing ||
-            lq_map_keep(
-                &said,
-                lq_name_join(diags->arena, all[i].connection, all[i].queue),
-                &all[i]) != &all[i]) {
-            continue;
-        }
-        if (!closing->queues) {
-            lq_array_add(&order, &closing, diags->arena);
-        }
-        closing->queues = lq_format(diags->arena, "%s%s'%s'",
-                                    closing->queues ? closing->queues : "",
-                                    closing->queues ? ", " : "", all[i].queue);
-    }
-    for (size_t i = 0; i < order.count; ++i) {
-        const struct closing *const closing = lq_array_pointer(&order, i);
-
-        lq_warning(diags, NULL, "the run closes %s, which consumes %s",
-                   closing->text, closing->queues);
-    }
+    return status == LQ_OK && queues.count > 0 && !job->input.publishers_stopped
+               ? warn_of_default_exchange(job->session)
+               : status;
 }
 
 enum lq_status lq_handovers_find(struct lq_migrate_job *job)
 {
-    struct lq_session *const session = job->session;
-    struct lq_map closings = {.arena = session->diags->arena};
-    struct lq_array listed;
-    enum lq_status status = list_all(job, &listed);
+    struct lq_consumers consumers;
+    enum lq_status status = list_all(job, &consumers);
 
-    status = status == LQ_OK ? find_closings(job, &listed, &closings) : status;
-    if (status == LQ_OK && closings.count > 0) {
-        status = check_dependents(session, &listed, &closings);
-        warn_of_closings(&listed, &closings, session->diags);
-    }
-    lq_map_init(&job->input.handovers, closings.arena);
+    status = status == LQ_OK ? find_closings(job, &consumers) : status;
+    lq_map_init(&job->input.handovers, job->session->diags->arena);
     for (size_t i = 0; i < job->migration.replaced.count; ++i) {
         const struct lq_replaced *const item =
             lq_array_pointer(&job->migration.replaced, i);
@@ -286,5 +193,5 @@ enum lq_status lq_handovers_find(struct lq_migrate_job *job)
                               item->planned[LQ_ORIGINAL]->name, item->handover);
         }
     }
-    return status;
+    return lq_unless_refused(job->session, status);
 }

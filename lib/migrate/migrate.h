@@ -13,7 +13,7 @@ struct lq_migrate_request {
     const char *expect_dropped;             /* see lq_drop_consent_read() */
     uint64_t *dropped; /* `counted` of struct lq_drop_consent */
     bool publishers_stopped;
-    uint64_t attach_millis; /* as in struct lq_execution; 0: consumers refuse */
+    uint64_t attach_millis; /* as in struct lq_execution; 0: not live */
     /*
      * As part of a sync, it changes the policies of definitions. With
      * `publishers_stopped` it also replaces an exchange for a further argument

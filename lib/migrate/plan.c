@@ -319,6 +319,7 @@ static void find_replaced(struct planner *planner, struct queue_state *state)
         .why = why,
         .handover = handover,
         .restored = restored,
+        .is_live = handover || lq_former_queue(NULL, left, arena),
         .renames = old_name != NULL,
         .reverted = (state->why && !why) || (old_name && input->rollback),
         .former = lq_limits_of(&old),
@@ -557,8 +558,16 @@ static void replace_queues(const struct planner *planner)
     struct lq_replaced *const *const items = planner->moved.items;
     const size_t fixed = out->needed_queues;
     const size_t start = out->steps.items.count;
+    const bool has_entries = lq_has_v2_part(planner->plan);
     size_t spare = planner->moved.count;
 
+    /*
+     * A trial that fails should have changed no other queue that the consumer
+     * declares. But a worker of Lily attaches only once all its queues are new.
+     */
+    if (!has_entries) {
+        lq_replace_live(&planner->consumed, planner->arena, &out->steps);
+    }
     if (input->limited) {
         spare = input->free_queues > fixed ? input->free_queues - fixed : 0;
     }
@@ -581,8 +590,10 @@ static void replace_queues(const struct planner *planner)
         lq_replace(items + first, end - first, planner->arena, &out->steps);
         spare += end - first - declared; /* those of an earlier run are gone */
     }
+    if (has_entries) {
+        lq_replace_live(&planner->consumed, planner->arena, &out->steps);
+    }
     out->needed_queues += planner->consumed.count;
-    lq_replace_live(&planner->consumed, planner->arena, &out->steps);
     /* a run may have failed because somebody still uses the old name */
     if (!input->rollback) {
         lq_delete_renamed(items, planner->moved.count, planner->arena,

@@ -30,13 +30,6 @@
 /* No binding has this key, so unbinding it only checks permissions. */
 #define UNUSED_KEY "lilyq.permission-check"
 
-static enum lq_status unless_refused(const struct lq_session *session,
-                                     enum lq_status status)
-{
-    return status == LQ_REFUSED && !lq_session_is_cancelled(session) ? LQ_OK
-                                                                     : status;
-}
-
 /* Its error may also quote an argument of the queue as it is now. */
 static bool can_compare(const struct lq_session *session,
                         const struct lq_queue *queue)
@@ -228,7 +221,7 @@ static enum lq_status check_writable(struct lq_session *session,
 
         if (queue->role != LQ_ROLE_RETRY && lq_can_probe(session, exchange) &&
             !lq_live_exchange(&session->live, exchange)) {
-            return unless_refused(session, lq_probe_write(session, exchange));
+            return lq_unless_refused(session, lq_probe_write(session, exchange));
         }
     }
     return LQ_OK;
@@ -495,7 +488,7 @@ enum lq_status lq_preflight_count(struct lq_session *session,
     if (status == LQ_OK && counts.count < flows->backlogs.count) {
         status = count_others(session, flows);
     }
-    return unless_refused(session, status);
+    return lq_unless_refused(session, status);
 }
 
 /* A kill during a read counts as a delivery, which may be a message's last. */
@@ -552,7 +545,7 @@ enum lq_status lq_preflight_messages(struct lq_session *session,
         backlogs[i]->is_measured =
             reads || !should_inspect(flows, backlogs[i], false);
         if (reads) {
-            status = unless_refused(session, inspect(session, backlogs[i]));
+            status = lq_unless_refused(session, inspect(session, backlogs[i]));
         }
     }
     return status;

@@ -41,4 +41,13 @@ enum lq_status
 lq_preflight_successors(struct lq_session *session,
                         const struct lq_migration *migration) LQ_CHECK;
 
+
+/* A refusal has added its error, and the other checks go on; not so a stop. */
+static inline enum lq_status lq_unless_refused(const struct lq_session *session,
+                                     enum lq_status status)
+{
+    return status == LQ_REFUSED && !lq_session_is_cancelled(session) ? LQ_OK
+                                                                     : status;
+}
+
 #endif

@@ -13,7 +13,6 @@ struct lq_rollback {
     const struct lq_exchange_changes *exchanges;
     const char *lock_holder;           /* NULL: take no locks */
     const struct lq_queue *unverified; /* of the failed lq_execution */
-    uint64_t attach_millis;            /* the same */
     struct lq_map renames; /* those that have begun, as in lq_migration_input */
     /* Results. */
     bool in_service; /* all is bound, and each queue has its messages */

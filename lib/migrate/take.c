@@ -210,7 +210,6 @@ static void roll_back(struct lq_migrate_job *job,
                                    .migration = &job->migration,
                                    .exchanges = &job->exchanges,
                                    .unverified = execution->unverified,
-                                   .attach_millis = execution->attach_millis,
                                    .lock_holder = job->holder};
 
     /* a rename that has begun goes on, since its new queue may be in use */

@@ -158,11 +158,12 @@ static const struct risk risks[] = {
     {"consumers", needs_no_consumers,
      "there must be no consumers until everything is done", .announced = false},
     {"connections-closed", is_trial,
-     "consumers pause for some seconds, and must reconnect, or the former "
-     "queue is put back; a closed connection's publishers must send "
-     "unconfirmed messages again, and its other queues deliver unacknowledged "
-     "messages again; the order is kept but for duplicates, which a client "
-     "that binds the queue itself also causes",
+     "consumers pause for some seconds and must reconnect, or the former "
+     "queue is put back; a closed connection must publish unconfirmed messages "
+     "again, gets unacknowledged messages again, and loses its exclusive "
+     "queues; messages keep their order, but for the moments in which the "
+     "bindings are switched; a client that binds the queue itself causes "
+     "duplicates",
      .announced = true},
     {"former-consumers", is_bucket_unbound,
      "consumers with the former configuration stop at their next retry, so "

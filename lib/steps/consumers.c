@@ -2,9 +2,14 @@
 
 #include "base/text.h"
 #include "broker/url.h"
+#include "live/status.h"
+#include "transfer/depth.h"
 
-enum lq_status lq_consumers_ask(struct lq_session *session, const char *list,
-                                const char *name, json_t **out)
+#include <string.h>
+
+/* Reads "/api/LIST/NAME"; `*out` is NULL if the API does not show it. */
+static enum lq_status ask(struct lq_session *session, const char *list,
+                          const char *name, json_t **out)
 {
     struct lq_arena *const arena = session->diags->arena;
 
@@ -15,49 +20,206 @@ enum lq_status lq_consumers_ask(struct lq_session *session, const char *list,
 }
 
 enum lq_status lq_consumers_list(struct lq_session *session,
-                                 struct lq_array *out)
+                                 struct lq_consumers *out)
 {
     json_t *list = NULL;
-    const enum lq_status status = lq_consumers_ask(
-        session, "consumers", session->connection.vhost, &list);
+    const enum lq_status status =
+        ask(session, "consumers", session->connection.vhost, &list);
 
-    lq_array_init(out, sizeof(struct lq_listed_consumer));
+    *out = (struct lq_consumers){
+        .listed.item_size = sizeof(struct lq_listed_consumer),
+        .closings.item_size = sizeof(struct lq_closing *),
+        .by_name.arena = session->diags->arena};
     for (size_t i = 0; i < json_array_size(list); ++i) {
         const json_t *const item = json_array_get(list, i);
         const json_t *const channel = json_object_get(item, "channel_details");
         const struct lq_listed_consumer consumer = {
             lq_json_get_text(json_object_get(item, "queue"), "name", ""),
             lq_json_get_text(channel, "connection_name", NULL),
-            lq_json_get_text(channel, "name", "")};
+            lq_json_get_text(channel, "name", ""),
+            json_is_true(json_object_get(item, "ack_required"))};
 
         /* a new channel has no details yet */
         if (consumer.connection) {
-            lq_array_add(out, &consumer, session->diags->arena);
+            lq_array_add(&out->listed, &consumer, session->diags->arena);
         }
     }
     return status;
 }
 
-uint64_t lq_consumers_of(const struct lq_array *listed, const char *queue)
+uint64_t lq_consumers_of(const struct lq_consumers *consumers,
+                         const char *queue)
 {
-    const struct lq_listed_consumer *const all = listed->items;
+    const struct lq_listed_consumer *const all = consumers->listed.items;
     uint64_t count = 0;
 
-    for (size_t i = 0; i < listed->count; ++i) {
+    for (size_t i = 0; i < consumers->listed.count; ++i) {
         count += lq_str_equal(all[i].queue, queue);
     }
     return count;
 }
 
-const char *lq_connection_text(const json_t *connection, const char *name,
-                               struct lq_arena *arena)
+/* Adds a connection, and refuses if the user may not close it. */
+static enum lq_status add_closing(struct lq_session *session, const char *name,
+                                  struct lq_replaced *item,
+                                  struct lq_consumers *consumers)
 {
-    return lq_shown(
-        arena,
-        lq_format(
-            arena, "connection '%s' of user '%s' from %s:%lld",
-            lq_json_get_text(connection, "user_provided_name", name),
-            lq_json_get_text(connection, "user", "?"),
-            lq_json_get_text(connection, "peer_host", "?"),
-            json_integer_value(json_object_get(connection, "peer_port"))));
+    struct lq_arena *const arena = session->diags->arena;
+    struct lq_closing *const closing = lq_alloc(arena, sizeof(*closing));
+    const char *lack = NULL;
+    json_t *found = NULL;
+    enum lq_status status = ask(session, "connections", name, &found);
+    const char *const user = lq_json_get_text(found, "user", "?");
+
+    if (!closing) {
+        return LQ_NOMEM;
+    }
+    *closing = (struct lq_closing){
+        name,
+        lq_format(arena, "connection '%s' of user '%s' from %s:%lld",
+                  lq_json_get_text(found, "user_provided_name", name), user,
+                  lq_json_get_text(found, "peer_host", "?"),
+                  json_integer_value(json_object_get(found, "peer_port"))),
+        "", item};
+    (void)lq_map_keep(&consumers->by_name, name, closing);
+    lq_array_add(&consumers->closings, &closing, arena);
+    if (status == LQ_OK &&
+        !lq_str_equal_or_null(user, lq_management_user(session->management))) {
+        status =
+            lq_management_find_tag(session->management, "administrator", &lack);
+    }
+    if (lack && *lack) {
+        (void)lq_session_refuse(session,
+                                "only an administrator may close %s: %s",
+                                closing->text, lack);
+    }
+    return status;
+}
+
+/*
+ * Notes the queue of a consumer whose connection is closed, and checks the
+ * consumer. `item` is NULL for a queue that stays.
+ */
+static enum lq_status check_consumer(struct lq_session *session,
+                                     const struct lq_listed_consumer *consumer,
+                                     const struct lq_replaced *item,
+                                     struct lq_closing *closing)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    const struct lq_live_queue *const queue =
+        lq_live_queue(&session->live, consumer->queue);
+    const char *const quoted = lq_format(arena, "'%s'", consumer->queue);
+    json_t *channel = NULL;
+    const enum lq_status status =
+        item && lq_queue_is_quorum(item->planned[LQ_ORIGINAL])
+            ? ask(session, "channels", consumer->channel, &channel)
+            : LQ_OK;
+
+    if (!strstr(closing->queues, quoted)) {
+        closing->queues = lq_format(arena, "%s%s%s", closing->queues,
+                                    *closing->queues ? ", " : "", quoted);
+    }
+    if (lq_count_in(channel, "global_prefetch_count").value > 0) {
+        (void)lq_session_refuse(
+            session,
+            "%s consumes queue %s with a global prefetch, which a quorum "
+            "queue refuses: let it set the prefetch per consumer first",
+            closing->text, quoted);
+    }
+    /* a queue for replies or events goes with its connection in any case */
+    if (!consumer->acknowledges && queue && queue->exclusive != LQ_LIVE_YES &&
+        queue->auto_delete != LQ_LIVE_YES) {
+        (void)lq_session_refuse(
+            session,
+            "%s consumes queue %s without acknowledgements, and would lose "
+            "what it has not handled yet: let it acknowledge, or stop it",
+            closing->text, quoted);
+    }
+    return status;
+}
+
+/* Refuses if the queue, which has messages, goes with a closed connection. */
+static enum lq_status check_dependent(struct lq_session *session,
+                                      const char *queue,
+                                      const struct lq_consumers *consumers)
+{
+    const struct lq_listed_consumer *const all = consumers->listed.items;
+    const json_t *report = NULL;
+    const enum lq_status status =
+        lq_live_ask_report(session->management, &session->live, queue, &report);
+    const struct lq_closing *closing = lq_map_get(
+        &consumers->by_name,
+        lq_json_get_text(json_object_get(report, "owner_pid_details"), "name",
+                         ""));
+
+    for (size_t i = 0; i < consumers->listed.count && !closing; ++i) {
+        if (lq_str_equal(all[i].queue, queue)) {
+            closing = lq_map_get(&consumers->by_name, all[i].connection);
+        }
+    }
+    if (closing) {
+        (void)lq_session_refuse(
+            session,
+            "closing %s would delete queue '%s', which is exclusive or "
+            "auto-delete and has messages: wait until it is empty",
+            closing->text, queue);
+    }
+    return status;
+}
+
+static enum lq_status check_dependents(struct lq_session *session,
+                                       const struct lq_consumers *consumers)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    json_t *list = NULL;
+    enum lq_status status = lq_management_json(
+        session->management,
+        lq_format(arena,
+                  "queues/%s?disable_stats=true&enable_queue_totals=true&"
+                  "columns=name,exclusive,auto_delete,messages",
+                  lq_url_encode(arena, session->connection.vhost)),
+        LQ_JSON_REQUIRED, &list);
+
+    for (size_t i = 0; i < json_array_size(list) && status == LQ_OK; ++i) {
+        const json_t *const queue = json_array_get(list, i);
+
+        if ((json_is_true(json_object_get(queue, "exclusive")) ||
+             json_is_true(json_object_get(queue, "auto_delete"))) &&
+            lq_count_in(queue, "messages").value > 0) {
+            status = check_dependent(
+                session, lq_json_get_text(queue, "name", ""), consumers);
+        }
+    }
+    return status;
+}
+
+enum lq_status lq_closings_find(struct lq_session *session,
+                                const struct lq_map *queues,
+                                struct lq_consumers *consumers)
+{
+    const struct lq_listed_consumer *const all = consumers->listed.items;
+    const size_t count = consumers->listed.count;
+    const size_t refused = session->refused;
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
+        struct lq_replaced *const item = lq_map_get(queues, all[i].queue);
+
+        if (item && !lq_map_get(&consumers->by_name, all[i].connection)) {
+            status = add_closing(session, all[i].connection, item, consumers);
+        }
+    }
+    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
+        struct lq_closing *const closing =
+            lq_map_get(&consumers->by_name, all[i].connection);
+
+        if (closing) {
+            status = check_consumer(session, &all[i],
+                                    lq_map_get(queues, all[i].queue), closing);
+        }
+    }
+    if (status == LQ_OK && consumers->closings.count > 0) {
+        status = check_dependents(session, consumers);
+    }
+    return status == LQ_OK && session->refused > refused ? LQ_REFUSED : status;
 }

@@ -2,6 +2,7 @@
 #ifndef LQ_STEPS_CONSUMERS_H
 #define LQ_STEPS_CONSUMERS_H
 
+#include "steps/replaced.h"
 #include "transfer/session.h"
 
 /* The refusal if the API lists too few consumers of a queue. */
@@ -15,27 +16,44 @@ struct lq_listed_consumer {
     const char *queue;
     const char *connection;
     const char *channel;
+    bool acknowledges;
+};
+
+/* A connection that is to be closed. */
+struct lq_closing {
+    const char *name;         /* in the API */
+    const char *text;         /* "connection 'shop' of user 'app' from ..." */
+    const char *queues;       /* all that it consumes, as text */
+    struct lq_replaced *item; /* the first queue that it is closed for */
+};
+
+/* The consumers of a vhost, and the connections to close among theirs. */
+struct lq_consumers {
+    struct lq_array listed;   /* struct lq_listed_consumer */
+    struct lq_array closings; /* struct lq_closing * */
+    struct lq_map by_name;    /* the same */
 };
 
 /*
- * Lists the struct lq_listed_consumer of the session's vhost. The API shows a
- * consumer some seconds after it has attached. Returns as lq_management_get().
+ * Lists the consumers of the session's vhost, without `closings`. The API shows
+ * a consumer some seconds after it has attached. Returns as
+ * lq_management_get().
  */
 enum lq_status lq_consumers_list(struct lq_session *session,
-                                 struct lq_array *out) LQ_CHECK;
+                                 struct lq_consumers *out) LQ_CHECK;
 
 /* How many of the listed consumers are those of a queue. */
-uint64_t lq_consumers_of(const struct lq_array *listed, const char *queue);
+uint64_t lq_consumers_of(const struct lq_consumers *consumers,
+                         const char *queue);
 
 /*
- * Reads the API's object `name` of a `list` such as "channels". `*out` is NULL
- * if the API does not show it. Returns as lq_management_get().
+ * Finds the connections that consume `queues`, which has a struct lq_replaced
+ * for each name. LQ_REFUSED, with all reasons, if the user may not close one,
+ * if that would lose messages, or if a consumer is known to be unable to
+ * return.
  */
-enum lq_status lq_consumers_ask(struct lq_session *session, const char *list,
-                                const char *name, json_t **out) LQ_CHECK;
-
-/* "connection 'shop' of user 'app' from 10.0.0.7:5100" for such an object. */
-const char *lq_connection_text(const json_t *connection, const char *name,
-                               struct lq_arena *arena);
+enum lq_status lq_closings_find(struct lq_session *session,
+                                const struct lq_map *queues,
+                                struct lq_consumers *consumers) LQ_CHECK;
 
 #endif

@@ -32,7 +32,7 @@ struct lq_execution {
                                     struct lq_session *session);
     struct lq_flows *flows;
     uint64_t wait_millis; /* for a queue to empty itself; 0: the default */
-    /* For a consumer to attach to a new queue; 0: the run is not live. */
+    /* For a consumer to attach to the new queue of a handover. */
     uint64_t attach_millis;
     /* A refused step stops no other queue, and buckets are not waited for. */
     bool rollback;

@@ -23,6 +23,8 @@
 #define CLOSING_MILLIS 3000 /* for the broker to drop closed consumers */
 #define CLOSING_POLL_MILLIS 10
 #define RETRY_MILLIS 500
+#define RESTORE_ATTEMPTS 10
+#define MAX_CLOSINGS 8
 #define MAX_ATTEMPTS 60 /* to delete the old queues */
 
 static struct lq_queue_run *run_at(const struct lq_stage *stage, size_t index)
@@ -30,19 +32,27 @@ static struct lq_queue_run *run_at(const struct lq_stage *stage, size_t index)
     return lq_queue_run_of(stage->execution, stage->steps[index].name);
 }
 
-enum lq_status lq_unbind_again(struct lq_session *session,
-                               const struct lq_step *step)
+/*
+ * Takes the routes from the queues of a stage once more, since a client may
+ * bind them at each start. The temporary queues have them all.
+ */
+static enum lq_status unbind_again(const struct lq_stage *stage)
 {
-    const struct lq_inbound *const routes = step->replaced->routes.items;
     enum lq_status status = LQ_OK;
 
-    for (size_t i = 0; i < step->replaced->routes.count && status == LQ_OK;
-         ++i) {
-        const struct lq_binding binding = lq_route_binding(&routes[i], step);
+    for (const struct lq_step *step = stage->steps;
+         step < stage->steps + stage->count; ++step) {
+        const struct lq_inbound *const routes = step->replaced->routes.items;
 
-        status =
-            lq_demand_one(session, (struct lq_request){LQ_UNBIND_QUEUE,
-                                                       {.binding = &binding}});
+        for (size_t i = 0; i < step->replaced->routes.count && status == LQ_OK;
+             ++i) {
+            const struct lq_binding binding =
+                lq_route_binding(&routes[i], step);
+
+            status = lq_demand_one(
+                stage->execution->session,
+                (struct lq_request){LQ_UNBIND_QUEUE, {.binding = &binding}});
+        }
     }
     return status;
 }
@@ -77,33 +87,23 @@ static enum lq_status read_backlog(const struct lq_stage *stage, uint64_t *left,
     return status;
 }
 
-/* Reports the progress, and undoes what a client has bound at its start. */
-static enum lq_status review(const struct lq_stage *stage, uint64_t left,
-                             const char *queue)
+/* Says what is left, and how long that takes at the rate so far. */
+static void report_backlog(const struct lq_stage *stage, uint64_t left,
+                           const char *queue)
 {
     struct lq_session *const session = stage->execution->session;
     struct lq_arena *const arena = session->diags->arena;
     const struct lq_handover *const handover = stage->steps->handover;
+    const uint64_t taken = handover->highest - lq_min(handover->highest, left);
     const uint64_t elapsed = lq_now_millis() - handover->began;
-    enum lq_status status = LQ_OK;
 
-    if (left > 0) {
-        lq_hooks_notice(
-            session->hooks,
-            lq_format(
-                arena, "waiting for the consumers of queue '%s': %s left%s",
-                lq_shown(arena, queue), lq_counted(arena, left, "message"),
-                left < handover->highest
-                    ? lq_format(arena, ", about %" PRIu64 " s",
-                                left * elapsed / (handover->highest - left) /
-                                        1000 +
-                                    1)
-                    : ""));
-    }
-    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
-        status = lq_unbind_again(session, &stage->steps[i]);
-    }
-    return status;
+    lq_hooks_notice(
+        session->hooks,
+        lq_format(arena, "waiting for the consumers of queue '%s': %s left%s",
+                  lq_shown(arena, queue), lq_counted(arena, left, "message"),
+                  taken > 0 ? lq_format(arena, ", about %" PRIu64 " s",
+                                        left * elapsed / taken / 1000 + 1)
+                            : ""));
 }
 
 enum lq_status lq_await_consumption(const struct lq_stage *stage)
@@ -134,33 +134,28 @@ enum lq_status lq_await_consumption(const struct lq_stage *stage)
          (timeout == 0 || left == 0 || busy->consumers == 0))) {
         return lq_session_refuse(
             session,
-            "queue '%s' still has %s and %s: check its consumers, or give "
-            "them more time with '--drain-timeout'",
+            "queue '%s' still has %s and %s: check its consumers, stop what is "
+            "published to it by name, or give it more time with "
+            "'--drain-timeout'",
             busy->queue, lq_depth_text(busy, session->diags->arena),
             lq_counted(session->diags->arena, busy->consumers, "consumer"));
     }
     handover->due = now + lq_min(POLL_MILLIS + left, LONGEST_POLL_MILLIS);
-    if (now < handover->reviewed + REVIEW_MILLIS) {
-        return LQ_OK;
+    if (left > 0 && now >= handover->reviewed + REVIEW_MILLIS) {
+        handover->reviewed = now;
+        report_backlog(stage, left, busy->queue);
+        return unbind_again(stage);
     }
-    handover->reviewed = now;
-    return review(stage, left, busy->queue);
+    return left > handover->lowest ? unbind_again(stage) : LQ_OK;
 }
 
-/*
- * Lists the names of the connections that consume the old queues, and adds
- * them to `closed`. Refuses unless the API shows every consumer.
- */
+/* Finds the connections that consume the old queues, if the API shows all. */
 static enum lq_status find_connections(const struct lq_stage *stage,
-                                       struct lq_array *names)
+                                       struct lq_consumers *out)
 {
     struct lq_session *const session = stage->execution->session;
-    struct lq_arena *const arena = session->diags->arena;
-    struct lq_handover *const handover = stage->steps->handover;
-    struct lq_map queues = {.arena = arena};
-    struct lq_map known = {.arena = arena};
-    struct lq_array listed;
-    enum lq_status status = lq_consumers_list(session, &listed);
+    struct lq_map queues = {.arena = session->diags->arena};
+    enum lq_status status = lq_consumers_list(session, out);
 
     for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
         struct lq_queue_run *const run = run_at(stage, i);
@@ -169,50 +164,37 @@ static enum lq_status find_connections(const struct lq_stage *stage,
         if (run->is_replaced || run->depth.consumers == 0) {
             continue;
         }
-        (void)lq_map_keep(&queues, queue, run);
+        (void)lq_map_keep(&queues, queue, stage->steps[i].replaced);
         run->consumers = lq_max(run->consumers, run->depth.consumers);
-        if (lq_consumers_of(&listed, queue) < run->depth.consumers) {
+        if (lq_consumers_of(out, queue) < run->depth.consumers) {
             status = lq_session_refuse(session, LQ_UNLISTED_TEXT, queue);
         }
     }
-    for (size_t i = 0; i < listed.count && status == LQ_OK; ++i) {
-        const struct lq_listed_consumer *const at =
-            (const struct lq_listed_consumer *)listed.items + i;
-        json_t *connection = NULL;
-
-        if (lq_map_get(&queues, at->queue) &&
-            lq_map_keep(&known, at->connection, at) == at) {
-            status = lq_consumers_ask(session, "connections", at->connection,
-                                      &connection);
-            lq_array_add(names, &at->connection, arena);
-            handover->closed = lq_format(
-                arena, "%s%s%s", names->count > 1 ? handover->closed : "",
-                names->count > 1 ? ", " : "",
-                lq_connection_text(connection, at->connection, arena));
-        }
-    }
-    return status;
+    return status == LQ_OK ? lq_closings_find(session, &queues, out) : status;
 }
 
 /* Closes them, and waits for the broker to count their consumers no longer. */
 static enum lq_status close_connections(const struct lq_stage *stage,
-                                        const struct lq_array *names)
+                                        const struct lq_array *closings)
 {
     struct lq_session *const session = stage->execution->session;
     struct lq_arena *const arena = session->diags->arena;
     uint64_t until = 0;
     enum lq_status status = LQ_OK;
 
-    if (names->count > 0) {
+    for (size_t i = 0; i < closings->count && status == LQ_OK; ++i) {
+        const struct lq_closing *const closing = lq_array_pointer(closings, i);
+        const char **const closed = &stage->steps->handover->closed;
+
         lq_hooks_notice(
             session->hooks,
-            lq_format(arena, "closing %s", stage->steps->handover->closed));
-    }
-    for (size_t i = 0; i < names->count && status == LQ_OK; ++i) {
+            lq_format(arena, "closing %s", lq_shown(arena, closing->text)));
+        *closed = i > 0 ? lq_format(arena, "%s, %s", *closed, closing->text)
+                        : closing->text;
         status = lq_management_remove(
             session->management,
             lq_format(arena, "connections/%s",
-                      lq_url_encode(arena, lq_array_pointer(names, i))));
+                      lq_url_encode(arena, closing->name)));
     }
     until = lq_now_millis() + CLOSING_MILLIS;
     for (size_t i = 0;
@@ -237,9 +219,9 @@ static enum lq_status attempt(const struct lq_stage *stage, bool *may_retry)
 {
     struct lq_session *const session = stage->execution->session;
     struct lq_arena *const arena = session->diags->arena;
-    struct lq_array names = {.item_size = sizeof(const char *)};
+    struct lq_consumers consumers;
     struct lq_array deletions = {.item_size = sizeof(struct lq_deletion)};
-    enum lq_status status = find_connections(stage, &names);
+    enum lq_status status = find_connections(stage, &consumers);
 
     for (size_t i = 0; i < stage->count; ++i) {
         struct lq_deletion deletion =
@@ -250,18 +232,24 @@ static enum lq_status attempt(const struct lq_stage *stage, bool *may_retry)
         }
     }
     *may_retry = status != LQ_OK;
+    /* a client that was back too early has bound the old queue again */
+    if (status == LQ_OK && stage->steps->handover->closings > 0) {
+        status = unbind_again(stage);
+    }
     status = status == LQ_OK ? lq_check_leaders(stage) : status;
     status = status == LQ_OK ? lq_guard_bindings(stage) : status;
     if (status == LQ_OK) {
         status =
             lq_deletions_prepare(session, deletions.items, deletions.count);
     }
-    status = status == LQ_OK ? close_connections(stage, &names) : status;
+    status = status == LQ_OK ? close_connections(stage, &consumers.closings)
+                             : status;
     if (status == LQ_OK) {
         status = lq_deletions_take(session, deletions.items, deletions.count,
                                    deletions.count);
         lq_note_deletions(stage->execution, deletions.items, deletions.count);
-        *may_retry = !stage->execution->unverified;
+        *may_retry = ++stage->steps->handover->closings < MAX_CLOSINGS &&
+                     !stage->execution->unverified;
     }
     return status;
 }
@@ -288,19 +276,48 @@ enum lq_status lq_hand_over(const struct lq_stage *stage)
     return LQ_OK;
 }
 
+/*
+ * One attempt to put the old queue in the place of a new queue without
+ * consumers. A client that binds at each connect may never leave it empty for
+ * as long as a proof takes. But the temporary queue gets the same messages, so
+ * after the first attempt a count of the ready messages is enough.
+ */
+static enum lq_status put_back(const struct lq_stage *stage, bool is_first)
+{
+    struct lq_session *const session = stage->execution->session;
+    struct lq_step move = *stage->steps;
+    struct lq_deletion deletion = lq_queue_deletion(stage->execution, &move);
+    enum lq_status status = lq_guard_bindings(stage);
+
+    move.to = move.partner;
+    move.overlaps = true;
+    run_at(stage, 0)->only_ready =
+        lq_holds_nothing(&move.replaced->limits[LQ_ORIGINAL]);
+    deletion.never_bound = run_at(stage, 0)->only_ready && !is_first;
+    status = status == LQ_OK ? unbind_again(stage) : status;
+    status = status == LQ_OK ? lq_move_step(stage->execution, &move) : status;
+    if (status == LQ_OK) {
+        status = deletion.never_bound
+                     ? lq_deletions_take(session, &deletion, 1, 1)
+                     : lq_delete_queues(session, &deletion, 1);
+        lq_note_deletions(stage->execution, &deletion, 1);
+    }
+    return status;
+}
+
 /* Ends a trial that has failed. The rollback then brings the messages back. */
 static enum lq_status restore(struct lq_execution *execution,
                               const struct lq_step *step)
 {
     struct lq_session *const session = execution->session;
-    enum lq_status status = lq_unbind_again(session, step);
+    const struct lq_diags before = *session->diags;
+    enum lq_status status = LQ_REFUSED;
 
-    /* no consumer has taken a message */
-    lq_queue_run_of(execution, step->name)->only_ready =
-        lq_holds_nothing(&step->replaced->limits[LQ_ORIGINAL]);
-    lq_observe_again(execution, step->name);
-    if (status == LQ_OK) {
-        status = lq_delete_stage(&(struct lq_stage){execution, step, 1});
+    for (unsigned i = 0;
+         i < RESTORE_ATTEMPTS && status == LQ_REFUSED && !execution->unverified;
+         ++i) {
+        lq_diags_rewind(session->diags, &before);
+        status = put_back(&(struct lq_stage){execution, step, 1}, i == 0);
     }
     status = status == LQ_OK ? lq_leader_settle(session) : status;
     return lq_worse(
@@ -310,7 +327,8 @@ static enum lq_status restore(struct lq_execution *execution,
             "no consumer has attached to the new queue '%s'%s; lilyq has "
             "closed %s: most likely the application declares the former "
             "arguments (406), has a global prefetch (540) or does not "
-            "reconnect, so read its log and restart it if it is idle",
+            "reconnect, so read its log, restart it if it is idle, and sync "
+            "the former file if it declares other replaced queues",
             step->name, status == LQ_OK ? ", so the former queue is back" : "",
             step->handover->closed));
 }
@@ -331,10 +349,8 @@ enum lq_status lq_await_consumers(const struct lq_stage *stage)
         const enum lq_status read =
             lq_queue_stats_read(execution->session, step->name, &stats);
         const bool is_deserted =
-            stats.consumers == 0 &&
-            (run_at(stage, i)->consumers > 0 || handover->resumes) &&
-            (run_at(stage, i)->is_replaced || !step->replaced->why ||
-             !stats.exists);
+            stats.consumers == 0 && (run_at(stage, i)->is_replaced ||
+                                     !step->replaced->why || !stats.exists);
 
         if (read != LQ_OK) {
             return read;
@@ -359,7 +375,9 @@ enum lq_status lq_count_consumers(struct lq_execution *execution,
     struct lq_queue_stats stats;
     enum lq_status status = lq_queue_stats_read(session, step->name, &stats);
 
-    while (status == LQ_OK && stats.consumers < before) {
+    /* a quorum queue counts only the active one */
+    while (status == LQ_OK && stats.consumers < before &&
+           !lq_argument_of_key(step->planned, "single-active-consumer")) {
         if (lq_now_millis() >
             step->handover->began + execution->attach_millis) {
             lq_warning(session->diags, NULL,

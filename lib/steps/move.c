@@ -15,12 +15,19 @@
 #include "transfer/inspect.h"
 #include "transfer/republish.h"
 
+#include <poll.h>
+
 /* Attempts in a row that move nothing, each with more headroom. */
 #define MAX_STALLS 4
 #define GROWTH_BITS 4
 
 /* With more in flight, the consumers that make room would fall behind. */
 #define OVERFILL_WINDOW 32
+
+/* For consumers to make room; the broker soon misses heartbeats after that. */
+#define ROOM_MILLIS 10000
+#define ROOM_POLL_MILLIS 20
+#define PACED_BYTES 262144 /* the size of a message, until one was seen */
 
 /* Messages that expire within this time are noted together. */
 #define EXPIRY_MILLIS 100
@@ -40,6 +47,10 @@ struct move {
     const char *moved_through;
     struct lq_inspection backlog; /* the first messages: `source_before` */
     bool resumes;                 /* an earlier run left the temporary queue */
+    /* If its consumers must keep the target from dropping: the window. Else 0.
+     */
+    size_t paced;
+    uint64_t room; /* messages that may then follow before the next count */
     bool deduplicates;
     bool reordered;
     uint64_t moved;
@@ -132,6 +143,60 @@ static void measure(struct move *move, const struct lq_message *message,
     }
 }
 
+/*
+ * What has waited during a handover arrives at once, and a queue with drop-head
+ * would drop it. So the next message waits until consumers have made room for
+ * it, and for the messages in flight.
+ */
+static enum lq_status await_room(struct move *move)
+{
+    struct lq_session *const session = move->execution->session;
+    const uint64_t until = lq_now_millis() + ROOM_MILLIS;
+    const uint64_t most =
+        lq_min(move->limits->messages,
+               move->limits->bytes / (move->target->got.largest_message + 1));
+
+    while (move->room == 0) {
+        struct lq_queue_stats stats;
+        const enum lq_status status =
+            lq_queue_stats_read(session, move->step->to, &stats);
+
+        if (status != LQ_OK) {
+            return status;
+        }
+        if (stats.ready == 0 || stats.ready + 2 * move->paced <= most) {
+            move->room = move->paced;
+        } else if (lq_now_millis() > until) {
+            return lq_session_refuse(
+                session,
+                "queue '%s' is full, and would drop messages: start its "
+                "consumers, or raise its limit",
+                move->step->to);
+        } else {
+            (void)poll(NULL, 0, ROOM_POLL_MILLIS);
+        }
+    }
+    --move->room;
+    return LQ_OK;
+}
+
+/* The window of a move that await_room() paces, or 0. */
+static size_t paced_window(const struct lq_step *step)
+{
+    const struct lq_queue_limits *const limits =
+        step->replaced && step->replaced->is_live && !lq_is_temporary(step->to)
+            ? &step->replaced->limits[LQ_ORIGINAL]
+            : NULL;
+
+    if (!limits || !limits->drops_head ||
+        lq_min(limits->messages, limits->bytes) == LQ_UNLIMITED) {
+        return 0;
+    }
+    return (size_t)lq_min(
+        lq_min(limits->messages, limits->bytes / PACED_BYTES) / 4 + 1,
+        LQ_DRAIN_WINDOW);
+}
+
 static enum lq_status prepare(void *data, struct lq_message *message,
                               struct lq_arena *scratch, bool *drop)
 {
@@ -159,6 +224,9 @@ static enum lq_status prepare(void *data, struct lq_message *message,
             is_duplicate(&move->execution->seen, message, scratch);
     if (!*drop) {
         measure(move, message, returns);
+    }
+    if (status == LQ_OK && move->paced > 0) {
+        status = await_room(move);
     }
     return status == LQ_OK ? lq_transfer_exchange_bind(&move->exchange,
                                                        message->routing_key)
@@ -195,7 +263,7 @@ static enum lq_status attempt(struct move *move, struct lq_drain *drain)
         .data = move,
         .may_fill = true,
         .doubts_zero = doubts_zero(move),
-        .window = move->headroom.count > 0 ? OVERFILL_WINDOW : 0,
+        .window = move->headroom.count > 0 ? OVERFILL_WINDOW : move->paced,
         .is_fed = move->step->is_fed};
     /* a message that was nacked comes again, and is no duplicate of itself */
     if (move->deduplicates) {
@@ -524,6 +592,7 @@ enum lq_status lq_move_step(struct lq_execution *execution,
                              ->limits[lq_is_temporary(step->to) ? LQ_TEMPORARY
                                                                 : LQ_ORIGINAL]
                       : NULL,
+        .paced = paced_window(step),
         .headroom = {.session = session, .queue = step->to},
         .resumes =
             step->partner &&

@@ -54,7 +54,8 @@ struct lq_handover {
     uint64_t highest;   /* the backlog when the wait began */
     uint64_t lowest;    /* and since */
     unsigned attempts;  /* to delete the old queues, which have failed */
-    const char *closed; /* the connections that were closed last, printable */
+    unsigned closings;  /* those of them that have closed connections */
+    const char *closed; /* the connections that were closed last */
 };
 
 /* A queue that is replaced, or whose replacement an earlier run began. */
@@ -68,6 +69,7 @@ struct lq_replaced {
     const char *why;
     struct lq_handover *handover;    /* NULL: lilyq moves its backlog */
     const struct lq_queue *restored; /* the old queue, for a trial that fails */
+    bool is_live;  /* this run or an earlier one has given it a handover */
     bool renames;  /* LQ_TEMPORARY is the queue under its old name */
     bool reverted; /* differs, but stays: a rollback */
     bool grows;    /* its messages may, against a limit that drops the oldest */

@@ -112,13 +112,6 @@ enum lq_status lq_await_consumers(const struct lq_stage *stage) LQ_CHECK;
 enum lq_status lq_count_consumers(struct lq_execution *execution,
                                   const struct lq_step *step) LQ_CHECK;
 
-/*
- * handover.c: takes the routes from the queue of a step once more, since a
- * client may bind them at each start. The temporary queue has them all.
- */
-enum lq_status lq_unbind_again(struct lq_session *session,
-                               const struct lq_step *step) LQ_CHECK;
-
 /* move.c: runs a move, and counts its messages and duplicates. */
 enum lq_status lq_move_step(struct lq_execution *execution,
                             const struct lq_step *step) LQ_CHECK;

@@ -184,12 +184,8 @@ static enum lq_status count(const struct tally *tally)
     if (status != LQ_OK || (run->excess > 0 && limits->delays_requeues)) {
         return status;
     }
-    /* a live run expects consumers, and the broker has confirmed each message
-     */
-    if (tally->execution->attach_millis > 0 &&
-        (stats.consumers > 0 || tally->had_consumers) &&
-        !(limits->drops_head &&
-          lq_min(limits->messages, limits->bytes) != LQ_UNLIMITED)) {
+    /* consumers are expected, and the move has left room for each message */
+    if (tally->item->is_live && tally->holder == LQ_ORIGINAL) {
         return LQ_OK;
     }
     /* newer messages may have taken the place of expired ones */

@@ -75,9 +75,6 @@ static enum lq_status move_late(const struct drain_wait *wait, size_t index)
 
     step.to = step.partner;
     step.overlaps = true;
-    if (status == LQ_OK && step.handover) {
-        status = lq_unbind_again(wait->session, &step);
-    }
     if (status == LQ_OK) {
         status = lq_move_step(execution, &step);
         wait->depths[index] = run->depth;

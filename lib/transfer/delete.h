@@ -9,7 +9,10 @@ struct lq_deletion {
     struct lq_depth *depth; /* starts anew once the queue is deleted */
     /* Declared right after the deletion, to keep the gap short; or NULL. */
     const struct lq_queue *replacement;
-    /* No binding ever led to it: that replaces totals which it cannot give. */
+    /*
+     * No binding ever led to it, or none to it alone: that replaces totals
+     * which it cannot give.
+     */
     bool never_bound;
     /* That is to lead a replacement which is a quorum queue; NULL: any. */
     const char *node;
