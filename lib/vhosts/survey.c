@@ -35,13 +35,13 @@ enum lq_status lq_survey_open(struct lq_survey *survey,
         return status;
     }
     survey->home = survey->client->vhost;
+    survey->records.diags = diags;
     lq_map_init(&survey->readings, diags->arena);
     if (!wanted->records) {
         return lq_wanted_check_vhost(wanted, survey->home, diags);
     }
     survey->records.wanted = wanted->records;
     survey->records.live = &survey->live;
-    survey->records.diags = diags;
     survey->records.variables = wanted->config->variables;
     survey->records.client = survey->client;
     survey->client->route.check_writes =

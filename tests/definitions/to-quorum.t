@@ -120,4 +120,11 @@ print(next(channel.consume('dead', inactivity_timeout=$patience))[2])")" "b'wait
 on_broker export --to-quorum
 is "$(jq -S . <<<"$out")" "$(jq -S . after.json)" 'and nothing is left to convert'
 
+api PUT "operator-policies/$vhost/cap" '{"pattern": "", "apply-to": "queues", "definition": {"max-length": 99}}'
+on_broker export --to-quorum
+echo "$out" >capped.json
+shows '[.parameters[].name]' '["cap"]' 'operator policies are listed'
+on_broker sync --yes capped.json
+exits 0 "and sync takes such a file without '--whole-file'"
+
 done_testing
