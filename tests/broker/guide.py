@@ -22,7 +22,7 @@ from shop import run_cases
 COUNT = 12  # dead letters: more than the guide's canary
 SECTIONS = guide_text.sections()
 ENTRY = SECTIONS["Entries"].files[0]
-PROGRAMS = {"cat", "env", "export", "git", "jq", "lilyq", "sed"}
+PROGRAMS = {"cat", "env", "export", "git", "lilyq", "sed"}
 # The commands that install or build, and what runs or checks each.
 ELSEWHERE = {
     ".mk/packages make && make demo": "tests/build/demo.t",
@@ -318,8 +318,7 @@ def quorum_queues(shop):
         "definition": keys | ({"ha-mode": "all"} if has_mirrors else {})})
     reader.publish(5, "", "lazy")
     before = reader.queues()
-    reader.follow("FROM MIRRORED TO QUORUM QUEUES", DONE, FOUND if has_mirrors else DONE,
-                  DONE, DONE, FOUND, IN_SYNC)
+    reader.follow("FROM MIRRORED TO QUORUM QUEUES", DONE, DONE, DONE, FOUND, IN_SYNC)
     after = shop.vhost.topology()
     assert after.queues == before | {
         "orders": {"x-queue-type": "quorum"}, "dead": {"x-queue-type": "quorum"},

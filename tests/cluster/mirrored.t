@@ -59,9 +59,9 @@ while IFS= read -r -d '' command; do
     PATH=$PWD/bin:$PATH run bash -c "$command" </dev/null
     statuses+=("$status")
     diag "\$ $command"$'\n'"$err"
-    [[ $command != *lint*before.json ]] || has "$out" ha-mode 'lint names the mirroring'
+    [[ $command != *--to-quorum* ]] || has "$err" ha-mode 'export names the mirroring'
 done < <(commands)
-is "${statuses[*]}" '0 3 0 0 3 0' 'only the first lint and the dry run find something'
+is "${statuses[*]}" '0 0 0 3 0' 'only the dry run finds something'
 ok 'the publisher is still connected' kill -0 "$publisher"
 cp arrived confirmed && touch stop
 
