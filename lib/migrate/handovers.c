@@ -4,26 +4,10 @@
 #include "broker/url.h"
 #include "migrate/preflight.h"
 #include "steps/consumers.h"
-#include "steps/temporary.h"
 #include "transfer/depth.h"
 
 #define LISTING_MILLIS 15000 /* for the API to show a new consumer */
 #define POLL_MILLIS 500
-
-/*
- * Whether a killed run may have closed the connections of a queue, and has not
- * ended its trial: the temporary queue then still has all bindings.
- */
-static bool is_on_trial(const struct lq_replaced *item, struct lq_arena *arena)
-{
-    const struct lq_inbound *const routes = item->routes.items;
-    bool is = lq_former_queue(NULL, item->live[LQ_TEMPORARY], arena);
-
-    for (size_t i = 0; i < item->routes.count; ++i) {
-        is &= routes[i].bound[LQ_TEMPORARY];
-    }
-    return is;
-}
 
 /*
  * Gives each queue with consumers a handover, and lists the consumers once the
@@ -51,9 +35,8 @@ static enum lq_status list_all(const struct lq_migrate_job *job,
         status = lq_queue_stats_read(session, queue, &stats);
         if (stats.consumers == 0) {
             item->handover =
-                is_on_trial(item, arena) && !(item->why && stats.ready > 0)
-                    ? resumed
-                    : NULL;
+                item->is_on_trial && !(item->why && stats.ready > 0) ? resumed
+                                                                     : NULL;
         } else if (lq_may_hand_over(item)) {
             item->handover =
                 lq_clone(arena,

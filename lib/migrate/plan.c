@@ -277,6 +277,17 @@ static const struct lq_queue *under_name(const struct lq_queue *queue,
     return copy;
 }
 
+static bool temporary_has_routes(const struct lq_replaced *item)
+{
+    const struct lq_inbound *const routes = item->routes.items;
+    bool has = true;
+
+    for (size_t i = 0; i < item->routes.count; ++i) {
+        has &= routes[i].bound[LQ_TEMPORARY];
+    }
+    return has;
+}
+
 /* Lists a queue that differs, is renamed or has a temporary queue. */
 static void find_replaced(struct planner *planner, struct queue_state *state)
 {
@@ -339,6 +350,8 @@ static void find_replaced(struct planner *planner, struct queue_state *state)
     }
     find_routes(planner, state->item, LQ_TEMPORARY);
     find_routes(planner, state->item, LQ_ORIGINAL);
+    state->item->is_on_trial =
+        state->item->is_live && temporary_has_routes(state->item);
     lq_array_add(&out->replaced, &state->item, arena);
     lq_array_add(state->item->handover ? &planner->consumed : &planner->moved,
                  &state->item, arena);

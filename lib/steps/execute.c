@@ -433,7 +433,7 @@ static size_t offer_stages(struct lq_execution *execution, size_t *next,
         const struct lq_stage stage = stage_at(execution, *next);
         struct lq_handover *const handover = stage.steps->handover;
 
-        if (handover->next == 0) {
+        if (handover->began == 0) {
             if (*status != LQ_OK ||
                 waiting >=
                     (handover->messages > LONG_BACKLOG ? 1 : MAX_HANDOVERS)) {

@@ -78,7 +78,10 @@ static enum lq_status read_backlog(const struct lq_stage *stage, uint64_t *left,
         struct lq_queue_run *const run = run_at(stage, i);
 
         run->depth = depths[i];
-        if (!run->depth.empty && !run->is_replaced) {
+        /* lilyq moves what a queue gets once its consumers were closed */
+        if (!run->depth.empty && !run->is_replaced &&
+            (run->depth.consumers > 0 ||
+             stage->steps->handover->closings == 0)) {
             *busy = run->depth.total.value >= *left ? &run->depth : *busy;
             *left += run->depth.total.value;
         }
@@ -173,18 +176,17 @@ static enum lq_status find_connections(const struct lq_stage *stage,
     return status == LQ_OK ? lq_closings_find(session, &queues, out) : status;
 }
 
-/* Closes them, and waits for the broker to count their consumers no longer. */
+/* Closes the connections, and notes them in the handover. */
 static enum lq_status close_connections(const struct lq_stage *stage,
                                         const struct lq_array *closings)
 {
     struct lq_session *const session = stage->execution->session;
     struct lq_arena *const arena = session->diags->arena;
-    uint64_t until = 0;
+    const char **const closed = &stage->steps->handover->closed;
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < closings->count && status == LQ_OK; ++i) {
         const struct lq_closing *const closing = lq_array_pointer(closings, i);
-        const char **const closed = &stage->steps->handover->closed;
 
         lq_hooks_notice(
             session->hooks,
@@ -196,17 +198,35 @@ static enum lq_status close_connections(const struct lq_stage *stage,
             lq_format(arena, "connections/%s",
                       lq_url_encode(arena, closing->name)));
     }
-    until = lq_now_millis() + CLOSING_MILLIS;
-    for (size_t i = 0;
-         i < stage->count && status == LQ_OK && lq_now_millis() < until;) {
-        struct lq_queue_stats stats;
+    return status;
+}
 
-        status = lq_queue_stats_read(session, stage->steps[i].name, &stats);
-        if (stats.consumers == 0 || run_at(stage, i)->is_replaced) {
-            ++i;
-        } else if (status == LQ_OK) {
-            status = lq_session_sleep(session, CLOSING_POLL_MILLIS);
-        }
+/*
+ * Waits until the broker counts the closed consumers of a queue no longer, and
+ * moves what the queue has got since it was proven empty. That came through a
+ * binding that the temporary queue has too, or the move refuses. So the
+ * deletion needs no further proof, which a client that keeps binding would
+ * never allow.
+ */
+static enum lq_status vacate(const struct lq_stage *stage,
+                             const struct lq_step *step, uint64_t until)
+{
+    struct lq_session *const session = stage->execution->session;
+    struct lq_depth *const depth =
+        &lq_queue_run_of(stage->execution, step->name)->depth;
+    const bool classic = depth->classic;
+    struct lq_queue_stats stats;
+    enum lq_status status = lq_queue_stats_read(session, step->name, &stats);
+
+    while (status == LQ_OK && stats.consumers > 0 && lq_now_millis() < until) {
+        status = lq_session_sleep(session, CLOSING_POLL_MILLIS);
+        status = status == LQ_OK
+                     ? lq_queue_stats_read(session, step->name, &stats)
+                     : status;
+    }
+    if (status == LQ_OK && stats.ready > 0 && stats.consumers == 0) {
+        status = lq_move_late(stage->execution, step);
+        depth->classic = classic; /* so the broker still guards the deletion */
     }
     return status;
 }
@@ -222,11 +242,14 @@ static enum lq_status attempt(const struct lq_stage *stage, bool *may_retry)
     struct lq_consumers consumers;
     struct lq_array deletions = {.item_size = sizeof(struct lq_deletion)};
     enum lq_status status = find_connections(stage, &consumers);
+    uint64_t until = 0;
+    uint64_t by_name = 0;
 
     for (size_t i = 0; i < stage->count; ++i) {
         struct lq_deletion deletion =
             lq_queue_deletion(stage->execution, &stage->steps[i]);
 
+        deletion.never_bound = true; /* see vacate() */
         if (!run_at(stage, i)->is_replaced) {
             lq_array_add(&deletions, &deletion, arena);
         }
@@ -242,15 +265,24 @@ static enum lq_status attempt(const struct lq_stage *stage, bool *may_retry)
         status =
             lq_deletions_prepare(session, deletions.items, deletions.count);
     }
-    status = status == LQ_OK ? close_connections(stage, &consumers.closings)
-                             : status;
+    if (status != LQ_OK) {
+        return status;
+    }
+    status = close_connections(stage, &consumers.closings);
+    until = lq_now_millis() + CLOSING_MILLIS;
+    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
+        if (!run_at(stage, i)->is_replaced) {
+            status = vacate(stage, &stage->steps[i], until);
+            by_name += run_at(stage, i)->by_name;
+        }
+    }
     if (status == LQ_OK) {
         status = lq_deletions_take(session, deletions.items, deletions.count,
                                    deletions.count);
         lq_note_deletions(stage->execution, deletions.items, deletions.count);
-        *may_retry = ++stage->steps->handover->closings < MAX_CLOSINGS &&
-                     !stage->execution->unverified;
     }
+    *may_retry = ++stage->steps->handover->closings < MAX_CLOSINGS &&
+                 by_name == 0 && !stage->execution->unverified;
     return status;
 }
 
@@ -285,17 +317,16 @@ enum lq_status lq_hand_over(const struct lq_stage *stage)
 static enum lq_status put_back(const struct lq_stage *stage, bool is_first)
 {
     struct lq_session *const session = stage->execution->session;
-    struct lq_step move = *stage->steps;
-    struct lq_deletion deletion = lq_queue_deletion(stage->execution, &move);
+    struct lq_deletion deletion =
+        lq_queue_deletion(stage->execution, stage->steps);
     enum lq_status status = lq_guard_bindings(stage);
 
-    move.to = move.partner;
-    move.overlaps = true;
     run_at(stage, 0)->only_ready =
-        lq_holds_nothing(&move.replaced->limits[LQ_ORIGINAL]);
+        lq_holds_nothing(&stage->steps->replaced->limits[LQ_ORIGINAL]);
     deletion.never_bound = run_at(stage, 0)->only_ready && !is_first;
     status = status == LQ_OK ? unbind_again(stage) : status;
-    status = status == LQ_OK ? lq_move_step(stage->execution, &move) : status;
+    status =
+        status == LQ_OK ? lq_move_late(stage->execution, stage->steps) : status;
     if (status == LQ_OK) {
         status = deletion.never_bound
                      ? lq_deletions_take(session, &deletion, 1, 1)

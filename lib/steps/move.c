@@ -631,3 +631,25 @@ enum lq_status lq_move_step(struct lq_execution *execution,
                ? check_result(&move)
                : status;
 }
+
+enum lq_status lq_move_late(struct lq_execution *execution,
+                            const struct lq_step *step)
+{
+    const struct lq_queue_run *const run =
+        lq_queue_run_of(execution, step->name);
+    const uint64_t by_name = run->by_name;
+    struct lq_step move = *step;
+    enum lq_status status = LQ_OK;
+
+    move.to = move.partner;
+    move.overlaps = true;
+    status = lq_move_step(execution, &move);
+    return status == LQ_OK && run->by_name > by_name
+               ? lq_session_refuse(
+                     execution->session,
+                     "somebody publishes to queue '%s' by name, through the "
+                     "default exchange, which cannot be redirected: stop that "
+                     "publisher first",
+                     step->name)
+               : status;
+}

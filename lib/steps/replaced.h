@@ -45,9 +45,9 @@ struct lq_handover {
     uint64_t messages; /* ready in its queues when it was planned */
     bool resumes;      /* an earlier run has closed the connections */
     /* Private to the executor. Times are those of lq_now_millis(). */
-    size_t next;    /* the index of its next step; 0: it has not begun */
+    size_t next;    /* the index of its next step */
     uint64_t due;   /* when that step is to run again; 0: it does not wait */
-    uint64_t began; /* the present wait for consumers */
+    uint64_t began; /* its present wait; 0: it has not begun */
     uint64_t
         progressed;     /* when the backlog last shrank; 0: it is not awaited */
     uint64_t reviewed;  /* when the progress was last reported */
@@ -69,7 +69,9 @@ struct lq_replaced {
     const char *why;
     struct lq_handover *handover;    /* NULL: lilyq moves its backlog */
     const struct lq_queue *restored; /* the old queue, for a trial that fails */
-    bool is_live;  /* this run or an earlier one has given it a handover */
+    bool is_live; /* this run or an earlier one has given it a handover */
+    /* So has an earlier one, and the temporary queue still has all routes. */
+    bool is_on_trial;
     bool renames;  /* LQ_TEMPORARY is the queue under its old name */
     bool reverted; /* differs, but stays: a rollback */
     bool grows;    /* its messages may, against a limit that drops the oldest */

@@ -117,6 +117,13 @@ enum lq_status lq_move_step(struct lq_execution *execution,
                             const struct lq_step *step) LQ_CHECK;
 
 /*
+ * move.c: moves what has reached the unbound queue of a step to its partner,
+ * and refuses if some of it was published by name.
+ */
+enum lq_status lq_move_late(struct lq_execution *execution,
+                            const struct lq_step *step) LQ_CHECK;
+
+/*
  * tally.c: counts the target of a move, which had `before` and got `moved`
  * messages. A loss is an error and sets `has_loss`,
  * but is LQ_OK: the queue must be in service.

@@ -66,32 +66,22 @@ static void begin(struct drain_wait *wait)
 static enum lq_status move_late(const struct drain_wait *wait, size_t index)
 {
     struct lq_execution *const execution = wait->stage->execution;
-    struct lq_step step = wait->stage->steps[index];
-    struct lq_queue_run *const run = lq_queue_run_of(execution, step.name);
-    const uint64_t by_name = run->by_name;
+    const struct lq_step *const step = &wait->stage->steps[index];
+    struct lq_queue_run *const run = lq_queue_run_of(execution, step->name);
     /* delayed retries become ready one by one */
     const bool expected = wait->depths[index].held.value > 0;
     enum lq_status status = lq_guard_bindings(wait->stage);
 
-    step.to = step.partner;
-    step.overlaps = true;
     if (status == LQ_OK) {
-        status = lq_move_step(execution, &step);
+        status = lq_move_late(execution, step);
         wait->depths[index] = run->depth;
-    }
-    if (status == LQ_OK && run->by_name > by_name) {
-        return lq_session_refuse(
-            wait->session,
-            "somebody publishes to queue '%s' by name, through the default "
-            "exchange, which cannot be redirected: stop that publisher first",
-            step.name);
     }
     if (status == LQ_OK && !expected && ++run->late_moves > MAX_LATE_MOVES) {
         return lq_session_refuse(
             wait->session,
             "queue '%s' keeps getting messages although it is unbound: stop "
             "the clients that requeue or publish them",
-            step.name);
+            step->name);
     }
     return status;
 }
