@@ -11,6 +11,7 @@ import re
 import shlex
 import subprocess
 import sys
+import threading
 import uuid
 
 import pika
@@ -40,7 +41,7 @@ followed = set()  # the commands that have run
 def comparable(text):
     """Return output without what differs between brokers, terminals and runs."""
     text = re.sub(r"\S+:\d+ vhost '[^']*'( as \S+)?", "BROKER", " ".join(text.split()))
-    return re.sub(r"vhost '[^']*'|\b\d+ s\b", "", text)
+    return re.sub(r"vhost '[^']*'|user '[^']*' from [\d.:]+|\b\d+ s\b", "", text)
 
 
 class Reader:
@@ -162,14 +163,43 @@ def write_definitions(reader, **members):
                           "definition": {"dead-letter-exchange": "dlx"}}]}.items()}))
 
 
+def consume_orders(shop, handled, done):
+    """Be an application that reconnects, and does not declare its queue."""
+    def handle(channel, method, _properties, body):
+        handled.append(int(body))
+        channel.basic_ack(method.delivery_tag)
+
+    while not done.wait(0.2):
+        try:
+            channel = shop.vhost.connect(name="billing")
+            channel.basic_consume("orders", handle)
+            while not done.is_set():
+                channel.connection.sleep(0.1)
+            channel.connection.close()
+        except pika.exceptions.AMQPError:
+            pass
+
+
 def the_first_screen(shop):
-    reader = Reader(shop)
+    reader, handled, done = Reader(shop), [], threading.Event()
+    broker.api("PUT", f"users/{shop.user}",
+               {"password": broker.setting("PASSWORD"), "tags": "administrator"})
     write_definitions(reader)
     reader.prepare("lilyq apply")
-    reader.publish(840, "shop", "order.new")
-    reader.follow("lilyq", DONE, IN_SYNC)
+    reader.publish(5, "shop", "order.new")
+    consumer = threading.Thread(target=consume_orders, args=(shop, handled, done))
+    consumer.start()
+    try:
+        broker.wait_until(lambda: broker.api("GET", f"consumers/{shop.vhost.name}"),
+                          "the API shows the consumer")
+        reader.follow("lilyq", DONE, IN_SYNC)
+        reader.publish(1, "shop", "order.new")
+        broker.wait_until(lambda: len(handled) == 6, "the consumer is back")
+    finally:
+        done.set()
+        consumer.join()
     assert reader.queues()["orders"]["x-queue-type"] == "quorum"
-    assert reader.holds("orders") == list(range(840))
+    assert handled == [*range(5), 0], handled
 
 
 def the_readme_for_definitions(shop):
