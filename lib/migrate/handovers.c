@@ -75,15 +75,22 @@ static void join(const struct lq_migration *migration,
     }
 }
 
-/*
- * The policy that keeps an old queue's settings lasts until all handovers have
- * ended, so it must not be in force for the new queue.
- */
-static void check_policy(const struct lq_migrate_job *job,
-                         const struct lq_replaced *item)
+/* Checks a queue whose handover has joined no other yet. */
+static void check_queue(const struct lq_migrate_job *job,
+                        const struct lq_replaced *item)
 {
     const struct lq_queue *const queue = item->planned[LQ_ORIGINAL];
 
+    /* consumers that fall behind would never make room for what has waited */
+    if (item->former.drops_head &&
+        item->handover->messages > item->former.messages / 2) {
+        (void)lq_session_refuse(
+            job->session,
+            "queue '%s' is more than half full, and drops messages at its "
+            "limit: wait until its consumers have caught up, or stop them",
+            queue->name);
+    }
+    /* that policy lasts until all handovers have ended */
     if (lq_map_get(&job->migration.policy_of, queue->name) &&
         (item->former.quorum == lq_queue_is_quorum(queue) ||
          !lq_broker_does(job->session->version,
@@ -133,7 +140,7 @@ static enum lq_status find_closings(const struct lq_migrate_job *job,
 
         if (item->handover && !item->handover->resumes) {
             (void)lq_map_keep(&queues, item->planned[LQ_ORIGINAL]->name, item);
-            check_policy(job, item);
+            check_queue(job, item);
         }
     }
     status = lq_closings_find(job->session, &queues, consumers);

@@ -358,10 +358,13 @@ static enum lq_status restore(struct lq_execution *execution,
             "no consumer has attached to the new queue '%s'%s; lilyq has "
             "closed %s: most likely the application declares the former "
             "arguments (406), has a global prefetch (540) or does not "
-            "reconnect, so read its log, restart it if it is idle, and sync "
-            "the former file if it declares other replaced queues",
+            "reconnect, so read its log, and restart it if it is idle; %s",
             step->name, status == LQ_OK ? ", so the former queue is back" : "",
-            step->handover->closed));
+            step->handover->closed,
+            step->logical
+                ? "a worker of the former entry needs a sync of the former file"
+                : "if it declares new arguments for other queues too, replace "
+                  "those first with '--only'"));
 }
 
 enum lq_status lq_await_consumers(const struct lq_stage *stage)

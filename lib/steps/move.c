@@ -170,7 +170,7 @@ static enum lq_status await_room(struct move *move)
             return lq_session_refuse(
                 session,
                 "queue '%s' is full, and would drop messages: start its "
-                "consumers, or raise its limit",
+                "consumers, stop its publishers, or raise its limit",
                 move->step->to);
         } else {
             (void)poll(NULL, 0, ROOM_POLL_MILLIS);

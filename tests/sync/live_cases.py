@@ -1,0 +1,311 @@
+"""Queues that are replaced while their consumers run. Prints TAP."""
+
+import contextlib
+import json
+import signal
+import threading
+
+from migrate import TEMPORARY, definitions, policy, queue, run, type_of
+from plan_cases import writes_nothing
+from sync_cases import deploy, review
+
+import broker
+import live_apps
+import states
+from fixture import entry
+from messages import Ledger
+
+LIVE = ("sync", "--live", "--yes")
+PATIENT = ("--attach-timeout", f"{broker.PATIENCE}s")  # for a consumer that will return
+HASTY = ("--attach-timeout", "3s")  # for a consumer that cannot
+
+
+def typed(kind, *names, **arguments):
+    return definitions(*(queue(name, queue_type=kind, **arguments) for name in names or ["jobs"]))
+
+
+class Worker(live_apps.Consumer):
+    """Calls `prepare` with its channel whenever it has connected."""
+
+    def __init__(self, test, prepare=None, queues=("jobs",), name="shop-7", delay=1):
+        super().__init__(test.vhost, name, queues, delay)
+        self.prepare = prepare
+
+    def serve(self, channel):
+        if self.prepare:
+            self.prepare(channel)
+        super().serve(channel)
+
+
+def declaring(*names):
+    """Return what a client does that declares classic queues."""
+    def prepare(channel):
+        for name in names:
+            channel.queue_declare(name, durable=True, arguments={"x-queue-type": "classic"})
+
+    return prepare
+
+
+@contextlib.contextmanager
+def listed(test, *workers):
+    """Run workers, whose consumers the API shows."""
+    with contextlib.ExitStack() as running:
+        for worker in workers:
+            running.enter_context(worker)
+        live_apps.await_consumers(test.vhost, sum(len(worker.queues) for worker in workers))
+        yield
+
+
+@contextlib.contextmanager
+def traffic(test, *workers, route=("shop", "jobs")):
+    """The same beside a publisher. In the end, the workers must handle all that it has sent."""
+    ledger = Ledger()
+    with listed(test, *workers):
+        with live_apps.Publisher(test.vhost, ledger, {"jobs": route}, 0.05):
+            yield
+        broker.wait_until(lambda: ledger.ids() <= {id_ for each in workers for id_ in each.handled},
+                          "every confirmed message is handled")
+    assert ledger.ids()
+    test.assert_in_service()
+
+
+def in_background(condition, action):
+    def watch():
+        broker.wait_until(condition, "the run has come that far")
+        action()
+
+    threading.Thread(target=watch, daemon=True).start()
+
+
+def is_quorum(test):
+    return test.vhost.topology().queues.get("jobs", {}).get("x-queue-type") == "quorum"
+
+
+def closes_a_shared_connection_once_and_no_other(test):
+    def document(kind):
+        return definitions(queue("jobs", queue_type=kind), queue("mail", queue_type=kind),
+                           queue("audit"), queue("other"))
+
+    deploy(test, document("classic"))
+    test.fill(range(150), key="mail")
+    worker = Worker(test, queues=["jobs", "mail", "audit"], delay=3)
+    other = Worker(test, queues=["other"], name="mailer-3")
+    with traffic(test, worker, other):
+        assert "keep them with '--live'" in writes_nothing(test, document("quorum"), "sync", "-y")
+        review(test, document("quorum"), "--live", *PATIENT)
+        saved = json.loads(test.file.with_name("steps.json").read_text())
+        [line] = (text for text in saved["warnings"] if "closes" in text)
+        assert all(f"'{word}'" in line for word in ("shop-7", "jobs", "mail", "audit")), line
+        assert "mailer-3" not in json.dumps(saved)
+        risks = {risk["code"] for risk in saved["risks"]}
+        assert "connections-closed" in risks and "consumers" not in risks, risks
+        run(test, document("quorum"), "sync", "--steps", "steps.json")
+    assert (type_of(test), type_of(test, "mail")) == ("quorum", "quorum")
+    assert (worker.times_closed, other.times_closed) == (1, 0)
+    assert not list(test.file.parent.glob("lilyq-rescue*"))
+
+
+def takes_saved_steps_after_the_consumer_has_gone(test):
+    deploy(test, typed("classic"))
+    with listed(test, Worker(test)):
+        saved = run(test, typed("quorum"), "migrate", "--live", "-n", "-o", "json", status=3)
+    test.file.with_name("steps.json").write_text(saved.stdout)
+    test.fill(range(3))
+    run(test, typed("quorum"), "migrate", "--steps", "steps.json")
+    assert (type_of(test), test.take()) == ("quorum", [0, 1, 2])
+
+
+def replaces_the_main_queue_of_an_entry(test):
+    test.run(entry(limit=5000), "apply")
+    with traffic(test, Worker(test)):
+        test.run(entry(limit=6000), *LIVE, *PATIENT)
+    assert test.vhost.topology().queues["jobs"]["x-max-length"] == 6000
+
+
+def does_not_flood_a_queue_that_drops_its_head(test):
+    deploy(test, typed("classic", max_length=40))
+    worker = Worker(test, delay=5)
+    worker.work = 0.005
+    with traffic(test, worker):
+        run(test, typed("classic", max_length=41), *LIVE, *PATIENT)
+
+
+def leaves_the_backlog_to_the_consumers(test):
+    deploy(test, typed("classic"))
+    test.fill(range(200))
+    worker = Worker(test)
+    worker.work = 1
+    with listed(test, worker):
+        smaller = typed("classic", max_length=20, overflow="reject-publish", message_ttl=5000)
+        assert "let its consumers take" in run(test, smaller, *LIVE, "-n", status=3).stdout
+        result = run(test, smaller, *LIVE, "--drain-timeout", "7s", status=5)
+        assert "messages left" in result.stderr and "'--drain-timeout'" in result.stderr, result
+        assert "x-max-length" not in test.vhost.topology().queues["jobs"]
+    test.assert_in_service()
+    assert worker.times_closed == 0
+
+
+def changes_no_other_queue_if_the_trial_fails(test):
+    deploy(test, typed("classic", "jobs", "dead"))
+    with traffic(test, Worker(test, declaring("jobs", "dead"))):
+        result = run(test, typed("quorum", "jobs", "dead"), *LIVE, *HASTY, status=5)
+    assert "the former queue is back" in result.stderr and "shop-7" in result.stderr, result
+    assert (type_of(test), type_of(test, "dead")) == ("classic", "classic")
+
+
+def restores_the_queue_of_a_client_that_keeps_binding(test):
+    def prepare(channel):
+        channel.queue_bind("jobs", "shop", "jobs")
+        declaring("jobs")(channel)
+
+    deploy(test, typed("classic"))
+    with traffic(test, Worker(test, prepare, delay=0.7)):
+        run(test, typed("quorum"), *LIVE, *HASTY, status=5)
+    assert type_of(test) == "classic"
+
+
+def holds_the_trial_after_a_signal(test, name):
+    deploy(test, typed("classic", max_length=9999, overflow="reject-publish"))
+    former = test.vhost.topology().queues
+
+    def prepare(channel):
+        channel.queue_declare("jobs", durable=True, arguments=former["jobs"])
+
+    with traffic(test, Worker(test, prepare)):
+        number = getattr(signal, name)
+        in_background(lambda: is_quorum(test), lambda: test.lilyq.process.send_signal(number))
+        run(test, typed("quorum"), *LIVE, "--attach-timeout", "20s",
+            status=-number if name == "SIGKILL" else 5)
+        if name == "SIGKILL":
+            run(test, typed("quorum"), *LIVE, *HASTY, status=5)
+    assert test.vhost.topology().queues == former
+
+
+def holds_the_trial_for_a_consumer_that_is_away(test):
+    deploy(test, typed("classic"))
+    worker = Worker(test)
+    with listed(test, worker):
+        in_background(lambda: TEMPORARY in test.vhost.topology().queues, worker.stopping.set)
+        run(test, typed("quorum"), *LIVE, *HASTY, status=5)
+    assert type_of(test) == "classic"
+
+
+def warns_if_fewer_consumers_return(test):
+    deploy(test, typed("classic"))
+    with traffic(test, Worker(test), Worker(test, declaring("jobs"), name="old")):
+        result = run(test, typed("quorum"), *LIVE, "--attach-timeout", "20s")
+    assert "has 1 of the 2 consumers" in result.stderr, result
+
+
+def stops_for_an_exclusive_queue_that_fills(test):
+    def prepare(channel):
+        channel.queue_declare("replies", exclusive=True)
+
+    deploy(test, typed("classic"))
+    test.fill(range(400))
+    worker = Worker(test, prepare)
+    worker.work = 0.5
+
+    def fill():
+        test.fill([0], exchange="", key="replies")
+        worker.work = 0
+
+    with listed(test, worker):
+        in_background(lambda: TEMPORARY in test.vhost.topology().queues, fill)
+        assert "'replies'" in run(test, typed("quorum"), *LIVE, status=5).stderr
+        assert "'replies'" in writes_nothing(test, typed("quorum"), *LIVE)
+    assert worker.times_closed == 0
+
+
+def refuses_a_consumer_without_acknowledgements(test):
+    def prepare(channel):
+        channel.basic_consume("mail", lambda *_: None, auto_ack=True)
+
+    deploy(test, typed("classic", "jobs", "mail"))
+    with listed(test, Worker(test, prepare)):
+        live_apps.await_consumers(test.vhost, 2)
+        after = definitions(queue("jobs", queue_type="quorum"), queue("mail"))
+        assert "'mail' without acknowledgements" in writes_nothing(test, after, *LIVE)
+
+
+def refuses_a_global_prefetch(test):
+    deploy(test, typed("classic"))
+    test.vhost.channel.basic_qos(prefetch_count=3, global_qos=True)
+    test.vhost.channel.basic_consume("jobs", lambda *_: None)
+    broker.wait_until(lambda: any(
+        each.get("global_prefetch_count")
+        for each in broker.api("GET", f"vhosts/{test.vhost.name}/channels")), "it is shown")
+    assert "set the prefetch per consumer first" in writes_nothing(test, typed("quorum"), *LIVE)
+
+
+def refuses_a_queue_that_its_consumers_leave_full(test):
+    deploy(test, typed("classic", max_length=30))
+    test.fill(range(30))
+    test.vhost.channel.basic_qos(prefetch_count=1)
+    test.vhost.channel.basic_consume("jobs", lambda *_: None)
+    assert "more than half full" in writes_nothing(test, typed("quorum", max_length=30), *LIVE)
+
+
+def refuses_a_former_policy_for_the_new_queue(test):
+    deploy(test, definitions(queue("jobs"), policies=[
+        policy("size", "^jobs$", max_length=20, dead_letter_exchange="amq.fanout")]))
+    after = definitions(queue("jobs", dead_letter_exchange="amq.fanout"),
+                        policies=[policy("size", "^jobs$", max_length=100000)])
+    with listed(test, Worker(test)):
+        assert "needs its former policy" in writes_nothing(test, after, *LIVE)
+
+
+def refuses_a_rename(test):
+    deploy(test, typed("classic"))
+    with listed(test, Worker(test)):
+        said = writes_nothing(test, typed("classic", "tasks"), *LIVE, "--rename", "jobs=tasks")
+    assert "ask for the old name" in said, said
+
+
+def refuses_a_user_who_may_not_close(test):
+    user = test.vhost.name
+    deploy(test, typed("classic"))
+    broker.api("PUT", f"users/{user}",
+               {"password": broker.setting("PASSWORD"), "tags": "monitoring"})
+    try:
+        broker.api("PUT", f"permissions/{user}/{user}",
+                   dict.fromkeys(("configure", "write", "read"), ".*"))
+        with listed(test, Worker(test)):
+            said = run(test, typed("quorum"), *LIVE, "--user", user, status=4).stderr
+    finally:
+        broker.api("DELETE", f"users/{user}")
+    assert "only an administrator may close connection 'shop-7'" in said, said
+
+
+def names_a_publisher_that_sends_by_name(test):
+    deploy(test, typed("classic"))
+    with traffic(test, Worker(test), route=("", "jobs")):
+        broker.wait_until(lambda: "through the default exchange: what goes" in run(
+            test, typed("quorum"), *LIVE, "-n", status=3).stdout.replace("\n    ", " "), "it warns")
+
+
+CASES = [
+    (closes_a_shared_connection_once_and_no_other,),
+    (takes_saved_steps_after_the_consumer_has_gone,),
+    (replaces_the_main_queue_of_an_entry,),
+    (does_not_flood_a_queue_that_drops_its_head,),
+    (leaves_the_backlog_to_the_consumers,),
+    (changes_no_other_queue_if_the_trial_fails,),
+    (restores_the_queue_of_a_client_that_keeps_binding,),
+    (holds_the_trial_after_a_signal, "SIGTERM"),
+    (holds_the_trial_after_a_signal, "SIGKILL"),
+    (holds_the_trial_for_a_consumer_that_is_away,),
+    (warns_if_fewer_consumers_return,),
+    (stops_for_an_exclusive_queue_that_fills,),
+    (refuses_a_consumer_without_acknowledgements,),
+    (refuses_a_former_policy_for_the_new_queue,),
+    (refuses_a_queue_that_its_consumers_leave_full,),
+    (refuses_a_rename,),
+    (refuses_a_user_who_may_not_close,),
+    (names_a_publisher_that_sends_by_name,),
+]
+if broker.version() < (4, 0):  # later brokers do not show it
+    CASES.append((refuses_a_global_prefetch,))
+
+if __name__ == "__main__":
+    raise SystemExit(states.main(CASES))
