@@ -205,9 +205,8 @@ static void delete_source(const struct group *group, struct lq_replaced *item)
 
 static void await_consumer(const struct group *group, struct lq_replaced *item)
 {
-    struct lq_step step = step_of(group, item, LQ_ORIGINAL, LQ_STEP_ATTACH);
+    const struct lq_step step = step_of(group, item, LQ_ORIGINAL, LQ_STEP_ATTACH);
 
-    step.type = lq_queue_is_quorum(step.planned) ? LQ_QUORUM : LQ_CLASSIC;
     lq_steps_add(group->steps, &step, group->arena);
 }
 

@@ -1,12 +1,15 @@
 /* The stage that deletes queues. */
 #include "steps/stage.h"
 
+#include "live/cluster.h"
 #include "steps/exchange.h"
 #include "steps/leader.h"
 #include "steps/temporary.h"
 
 /* Queues that are deleted on one reading of the bindings. */
 #define DELETIONS_PER_GUARD 64
+/* The work on half as many queues lasts as long as the proof for the last. */
+#define MANY_QUEUES 16
 
 struct lq_deletion lq_queue_deletion(const struct lq_execution *execution,
                                      const struct lq_step *step)
@@ -23,8 +26,13 @@ void lq_note_deletions(struct lq_execution *execution,
 {
     for (const struct lq_deletion *at = deletions; at < deletions + count;
          ++at) {
-        lq_queue_run_of(execution, at->depth->queue)->is_replaced =
-            at->replaced;
+        struct lq_queue_run *const run =
+            lq_queue_run_of(execution, at->depth->queue);
+
+        run->is_replaced = at->replaced_at > 0;
+        if (run->is_replaced && lq_queue_is_quorum(at->replacement)) {
+            run->saved_at = at->replaced_at + LQ_QUORUM_SAVE_MILLIS;
+        }
         if (at->unverified) {
             execution->unverified = at->replacement;
         }
@@ -92,7 +100,7 @@ enum lq_status lq_check_leaders(const struct lq_stage *stage)
     return status == LQ_OK ? lq_leader_check(session, queues, count) : status;
 }
 
-enum lq_status lq_delete_stage(const struct lq_stage *stage)
+static enum lq_status delete_when_empty(const struct lq_stage *stage)
 {
     enum lq_status status = lq_check_leaders(stage);
 
@@ -111,4 +119,22 @@ enum lq_status lq_delete_stage(const struct lq_stage *stage)
             lq_min_size(stage->count - i, DELETIONS_PER_GUARD)});
     }
     return status;
+}
+
+enum lq_status lq_delete_stage(const struct lq_stage *stage)
+{
+    struct lq_execution *const execution = stage->execution;
+    /* the first queues are proven empty while the last have yet to be */
+    const size_t early = stage->count >= MANY_QUEUES && !execution->rollback
+                             ? stage->count / 2
+                             : 0;
+    const enum lq_status status =
+        early > 0 ? delete_when_empty(
+                        &(struct lq_stage){execution, stage->steps, early})
+                  : LQ_OK;
+
+    return status == LQ_OK
+               ? delete_when_empty(&(struct lq_stage){
+                     execution, stage->steps + early, stage->count - early})
+               : status;
 }

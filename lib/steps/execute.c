@@ -5,6 +5,7 @@
 #include "base/hooks.h"
 #include "base/text.h"
 #include "broker/url.h"
+#include "live/cluster.h"
 #include "steps/backup.h"
 #include "steps/demand.h"
 #include "steps/exchange.h"
@@ -17,6 +18,9 @@
 
 /* For a quorum queue to count what it was sent. */
 #define COMMIT_MILLIS 50
+
+/* Declared at once; the first are then saved while others are declared. */
+#define TEMPORARIES_TOGETHER 16
 
 /*
  * Handovers that overlap. With more, consumers would wait for the work on
@@ -120,12 +124,23 @@ static enum lq_status declare_queues(const struct lq_stage *stage)
 {
     struct lq_session *const session = stage->execution->session;
     enum lq_status status = send_requests(stage);
+    bool may_be_reached = false;
 
     if (status == LQ_OK) {
         status = catch_up(session);
     }
-    /* the trial of a handover lasts as long */
-    if (status == LQ_OK && has_quorum_queue(stage) && !stage->steps->handover) {
+    for (const struct lq_step *step = stage->steps;
+         step < stage->steps + stage->count; ++step) {
+        struct lq_queue_run *const run =
+            lq_queue_run_of(stage->execution, step->name);
+
+        if (!run->is_replaced && lq_queue_is_quorum(step->planned)) {
+            run->saved_at = lq_now_millis() + LQ_QUORUM_SAVE_MILLIS;
+            /* only steps lead to a queue of a replacement, and they wait */
+            may_be_reached |= !step->replaced || step->replaced->renames;
+        }
+    }
+    if (status == LQ_OK && may_be_reached) {
         status = lq_leader_settle(session);
     }
     status = status == LQ_OK ? await_members(stage) : status;
@@ -311,7 +326,9 @@ static struct lq_stage stage_at(struct lq_execution *execution, size_t first)
     struct lq_stage stage = {execution, lq_step_at(execution->steps, first), 1};
 
     while (first + stage.count < execution->steps->items.count &&
-           joins(execution, stage.steps, &stage.steps[stage.count])) {
+           joins(execution, stage.steps, &stage.steps[stage.count]) &&
+           !(stage.count == TEMPORARIES_TOGETHER && stage.steps->queue &&
+             lq_is_temporary(stage.steps->name))) {
         ++stage.count;
     }
     return stage;
@@ -379,13 +396,32 @@ static void report_finished(const struct lq_stage *stage)
     }
 }
 
+/* When all queues that a stage binds or moves messages to may get them. */
+static uint64_t ready_at(const struct lq_stage *stage)
+{
+    uint64_t at = 0;
+
+    for (const struct lq_step *step = stage->steps;
+         step < stage->steps + stage->count; ++step) {
+        if (step->to || step->kind == LQ_STEP_BIND) {
+            at = lq_max(at, lq_queue_run_of(stage->execution,
+                                            step->to ? step->to : step->name)
+                                ->saved_at);
+        }
+    }
+    return at;
+}
+
 /* Runs a stage after stages that ended with `status`; returns the worse. */
 static enum lq_status take_stage(const struct lq_stage *stage,
                                  enum lq_status status)
 {
     const struct lq_handover *const handover = stage->steps->handover;
+    const uint64_t now = lq_now_millis();
+    const enum lq_status waited = lq_session_sleep(
+        stage->execution->session, lq_max(ready_at(stage), now) - now);
 
-    status = lq_worse(status, run_stage(stage));
+    status = lq_worse(status, waited == LQ_OK ? run_stage(stage) : waited);
     if (status == LQ_OK && !(handover && handover->due > 0)) {
         stage->execution->done += stage->count;
         report_progress(stage->execution);
@@ -411,6 +447,7 @@ static bool offer_stage(const struct lq_stage *stage, size_t index,
                                stage->steps->kind != LQ_STEP_ATTACH) {
         return false;
     }
+    handover->due = lq_max(handover->due, ready_at(stage));
     if (lq_now_millis() >= handover->due) {
         handover->due = 0;
         *status = take_stage(stage, *status);
@@ -455,6 +492,7 @@ static enum lq_status run_handovers(struct lq_execution *execution,
     struct lq_session *const session = execution->session;
     const struct lilyq_hooks *const hooks = session->hooks;
     struct lilyq_hooks unstoppable = *hooks;
+    bool (*const stop)(void *data) = session->client->api.stop;
     const size_t first = *next;
     enum lq_status status = LQ_OK;
     size_t waiting = 0;
@@ -472,10 +510,12 @@ static enum lq_status run_handovers(struct lq_execution *execution,
         /* one more round finds the trials that the failure has left */
         if (status != LQ_OK && !has_failed) {
             session->hooks = &unstoppable;
+            session->client->api.stop = NULL;
             ++waiting;
         }
     } while (waiting > 0);
     session->hooks = hooks;
+    session->client->api.stop = stop;
     return status;
 }
 

@@ -8,7 +8,6 @@
 #include "base/hooks.h"
 #include "base/text.h"
 #include "broker/url.h"
-#include "live/cluster.h"
 #include "steps/consumers.h"
 #include "steps/demand.h"
 #include "steps/leader.h"
@@ -308,30 +307,20 @@ enum lq_status lq_hand_over(const struct lq_stage *stage)
     return LQ_OK;
 }
 
-/*
- * One attempt to put the old queue in the place of a new queue without
- * consumers. A client that binds at each connect may never leave it empty for
- * as long as a proof takes. But the temporary queue gets the same messages, so
- * after the first attempt a count of the ready messages is enough.
- */
-static enum lq_status put_back(const struct lq_stage *stage, bool is_first)
+/* One attempt to put the old queue in the place of the new queue of a stage. */
+static enum lq_status put_back(const struct lq_stage *stage,
+                               struct lq_deletion *deletion)
 {
     struct lq_session *const session = stage->execution->session;
-    struct lq_deletion deletion =
-        lq_queue_deletion(stage->execution, stage->steps);
-    enum lq_status status = lq_guard_bindings(stage);
+    enum lq_status status = unbind_again(stage);
 
-    run_at(stage, 0)->only_ready =
-        lq_holds_nothing(&stage->steps->replaced->limits[LQ_ORIGINAL]);
-    deletion.never_bound = run_at(stage, 0)->only_ready && !is_first;
-    status = status == LQ_OK ? unbind_again(stage) : status;
     status =
         status == LQ_OK ? lq_move_late(stage->execution, stage->steps) : status;
     if (status == LQ_OK) {
-        status = deletion.never_bound
-                     ? lq_deletions_take(session, &deletion, 1, 1)
-                     : lq_delete_queues(session, &deletion, 1);
-        lq_note_deletions(stage->execution, &deletion, 1);
+        status = deletion->never_bound
+                     ? lq_deletions_take(session, deletion, 1, 1)
+                     : lq_delete_queues(session, deletion, 1);
+        lq_note_deletions(stage->execution, deletion, 1);
     }
     return status;
 }
@@ -342,13 +331,23 @@ static enum lq_status restore(struct lq_execution *execution,
 {
     struct lq_session *const session = execution->session;
     const struct lq_diags before = *session->diags;
-    enum lq_status status = LQ_REFUSED;
+    const struct lq_stage stage = {execution, step, 1};
+    struct lq_deletion deletion = lq_queue_deletion(execution, step);
+    enum lq_status status = lq_guard_bindings(&stage);
+    unsigned attempts = 0;
 
-    for (unsigned i = 0;
-         i < RESTORE_ATTEMPTS && status == LQ_REFUSED && !execution->unverified;
-         ++i) {
-        lq_diags_rewind(session->diags, &before);
-        status = put_back(&(struct lq_stage){execution, step, 1}, i == 0);
+    /* as in vacate(), if the queue can have only ready messages */
+    deletion.never_bound = run_at(&stage, 0)->only_ready =
+        lq_holds_nothing(&step->replaced->limits[LQ_ORIGINAL]);
+    lq_observe_again(execution, step->name);
+    status =
+        status == LQ_OK ? lq_deletions_prepare(session, &deletion, 1) : status;
+    if (status == LQ_OK) {
+        do {
+            lq_diags_rewind(session->diags, &before);
+            status = put_back(&stage, &deletion);
+        } while (status == LQ_REFUSED && ++attempts < RESTORE_ATTEMPTS &&
+                 !execution->unverified);
     }
     status = status == LQ_OK ? lq_leader_settle(session) : status;
     return lq_worse(
@@ -391,10 +390,7 @@ enum lq_status lq_await_consumers(const struct lq_stage *stage)
         }
         if (is_deserted && is_over) {
             status = lq_worse(status, restore(execution, step));
-        } else if (status == LQ_OK &&
-                   (is_deserted || /* as in lq_leader_settle() */
-                    (step->type == LQ_QUORUM &&
-                     now < handover->began + LQ_QUORUM_SAVE_MILLIS))) {
+        } else if (is_deserted) {
             handover->due = now + POLL_MILLIS;
         }
     }

@@ -19,6 +19,8 @@ struct lq_queue_run {
     struct lq_depth depth; /* since it last lost a route or messages */
     bool observed;         /* `depth` is set */
     bool only_ready;       /* as in struct lq_depth */
+    /* lq_now_millis() from which it may get messages: see lq_leader_settle() */
+    uint64_t saved_at;
     bool bind_failed;
     bool is_replaced;   /* deleted, and declared again */
     uint64_t consumers; /* that it had when their connections were closed */

@@ -1,5 +1,6 @@
 #include "transfer/delete.h"
 
+#include "base/clock.h"
 #include "base/text.h"
 #include "broker/url.h"
 #include "compare/answer.h"
@@ -143,7 +144,7 @@ static enum lq_status replace(struct lq_session *session,
     }
     status = lq_worse(status, lq_stages_run(&session->stages, true));
     for (struct lq_deletion *at = first; at <= last; ++at) {
-        at->replaced = at->answer.kind == LQ_DONE;
+        at->replaced_at = at->answer.kind == LQ_DONE ? lq_now_millis() : 0;
         status = judge(session, declaration_of(at), &at->answer, status);
     }
     if (status == LQ_OK && last->unverified) {

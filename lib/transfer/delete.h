@@ -16,8 +16,8 @@ struct lq_deletion {
     bool never_bound;
     /* That is to lead a replacement which is a quorum queue; NULL: any. */
     const char *node;
-    bool deleted;  /* result; also true for a queue that was missing */
-    bool replaced; /* result */
+    bool deleted;         /* result; also true for a queue that was missing */
+    uint64_t replaced_at; /* result: lq_now_millis(); 0: it was not replaced */
     /*
      * Result: a member may have missed the deletion, as not all were seen
      * afterwards. The replacement must get no messages: see members.h.
