@@ -24,7 +24,7 @@ struct undefined_search {
     /* What needs no finding here: objects that the plan spares, and those that
        the checks of v2 found. Only the keys count. */
     struct lq_plan_index settled;
-    struct lq_map ends;    /* set of the ends_id() of the planned bindings */
+    struct lq_map ends;    /* set of the planned lq_binding_ends_id() */
     struct lq_array found; /* struct keyed_finding */
 };
 
@@ -130,13 +130,6 @@ static bool is_stand_in(const struct undefined_search *search,
     return original && managed(search, LQ_QUEUE, original);
 }
 
-/* Identifies the bindings from one exchange to one destination. */
-static const char *ends_id(const struct lq_binding *binding,
-                           struct lq_arena *arena)
-{
-    return lq_format(arena, "%s\n%s", binding->source, binding->destination);
-}
-
 /*
  * Makes an extra binding of one that contradicts a file: it leads to a managed
  * queue, or from what is planned or predeclared to a managed exchange.
@@ -161,8 +154,9 @@ static void mark_extra(const struct undefined_search *search,
         finding->source_unplanned =
             finding->to_exchange
                 ? !source
-                : !lq_map_get(&search->ends,
-                              ends_id(finding->binding, search->arena));
+                : !lq_map_get(
+                      &search->ends,
+                      lq_binding_ends_id(finding->binding, search->arena));
     }
 }
 
@@ -222,9 +216,10 @@ static void check_objects(struct undefined_search *search)
         live->exchanges.items;
 
     for (size_t i = 0; i < search->plan->binding_count; ++i) {
-        (void)lq_map_keep(&search->ends,
-                          ends_id(&search->plan->bindings[i], search->arena),
-                          search);
+        (void)lq_map_keep(
+            &search->ends,
+            lq_binding_ends_id(&search->plan->bindings[i], search->arena),
+            search);
     }
     for (size_t i = 0; i < live->exchanges.count; ++i) {
         if (!lq_is_system_exchange(live, exchanges[i]->name) &&

@@ -48,6 +48,7 @@ struct pruning {
     const char *broker; /* what it holds */
     const char *file;
     const char *before; /* NULL: the file owns the vhost */
+    bool is_shared;     /* it does not, though there is no `before` */
     uint64_t messages;  /* in the queue 'work' */
     const char *shovel; /* members of one within the vhost, or NULL */
     struct lq_live live;
@@ -63,7 +64,7 @@ static const char *prune(void **state, struct pruning *it)
         .plan = plan_of(fixture, it->file),
         .live = &it->live,
         .before = it->before ? plan_of(fixture, it->before) : NULL,
-        .owns_vhost = !it->before};
+        .owns_vhost = !it->before && !it->is_shared};
     struct lq_diff files;
     struct lq_diff entries;
     struct lq_live after;
@@ -246,6 +247,20 @@ static void deletes_nothing_of_others_with_its_own(void **state)
     assert_string_equal(prune(state, &it), "unbind old>>work; ");
 }
 
+static void tells_a_queue_from_an_exchange_of_its_name(void **state)
+{
+#define NAMESAKES EXCHANGE("in", "fanout") "," EXCHANGE("work", "fanout")
+    struct pruning it = {
+        .broker = FILE_OF(NAMESAKES, QUEUE("work", ""),
+                          CHAIN("in", "work") "," BIND("in", "k", "work"), ""),
+        .file = FILE_OF(NAMESAKES, QUEUE("work", ""), CHAIN("in", "work"), ""),
+        .is_shared = true};
+
+    assert_string_equal(prune(state, &it), "");
+    it.is_shared = false;
+    assert_string_equal(prune(state, &it), "unbind in>k>work; ");
+}
+
 static void deletes_the_least_policy_first(void **state)
 {
     struct pruning it = {
@@ -319,6 +334,7 @@ int main(void)
         TEST(keeps_a_former_key_of_retries_until_none_can_have_it),
         TEST(deletes_the_route_of_an_empty_queue_beside_a_full_one),
         TEST(deletes_nothing_of_others_with_its_own),
+        TEST(tells_a_queue_from_an_exchange_of_its_name),
         TEST(deletes_the_least_policy_first),
         TEST(keeps_the_route_behind_an_alternate_exchange),
         TEST(keeps_what_a_shovel_needs),
