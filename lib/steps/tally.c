@@ -4,6 +4,8 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "live/source.h"
+#include "policy/risk.h"
 #include "steps/leader.h"
 #include "steps/private_copy.h"
 #include "steps/temporary.h"
@@ -23,6 +25,7 @@ struct tally {
     const struct lq_inspection *got; /* what is known of the messages */
     uint64_t expected;
     bool had_consumers; /* before the move */
+    bool is_last;       /* the queue has been in service since its count */
     /* Those that its TTL has deleted while the run kept consumers away. */
     uint64_t overdue;
 };
@@ -121,6 +124,29 @@ static const char *save_copy(const struct tally *tally)
                                       tally->run->earlier, "message"));
 }
 
+/*
+ * Whether the queue may be gone, or have got a limit that drops messages. No
+ * count shows a client that has come, taken messages and left.
+ */
+static bool may_have_dropped(const struct tally *tally)
+{
+    const struct lq_client *const client = tally->execution->session->client;
+    struct lq_live live;
+    struct lq_policies policies;
+    struct lq_queue_limits now;
+
+    if (lq_live_ask(client->management, client->vhost,
+                    &(struct lq_live_wants){.policies = true}, client->diags,
+                    &live) != LQ_OK ||
+        !lq_live_queue(&live, tally->queue) ||
+        lq_policies_init(&policies, &live, live.arena) != LQ_OK) {
+        return true;
+    }
+    now = lq_limits_of_live(lq_live_queue(&live, tally->queue), &policies);
+    return lq_risks_between(&tally->item->limits[LQ_ORIGINAL], &now) &
+           (LQ_RISK_DROPS_OVER_LENGTH | LQ_RISK_DROPS_OVER_BYTES);
+}
+
 /* Reports the `missing` messages. Unless expiry excuses them, they stay in a
  * file. */
 static void judge(const struct tally *tally, uint64_t missing)
@@ -142,6 +168,11 @@ static void judge(const struct tally *tally, uint64_t missing)
                    "queue '%s' is full with what arrived during the migration, "
                    "and has dropped the oldest %s%s",
                    tally->queue, share, save_copy(tally));
+    } else if (tally->is_last && !tally->overdue && !may_have_dropped(tally)) {
+        lq_warning(session->diags, NULL,
+                   "%s have left queue '%s' since they were moved and counted: "
+                   "restore their copy only if no consumer has taken them%s",
+                   share, tally->queue, save_copy(tally));
     } else {
         tally->execution->has_loss = true;
         (void)lq_session_refuse(
@@ -225,6 +256,7 @@ enum lq_status lq_count_again(struct lq_execution *execution,
     struct tally tally = tally_of(execution, step, step->partner);
 
     tally.expected = tally.run->counted;
+    tally.is_last = true;
     /* no run could avoid what expires sooner, and the review warns of it */
     if (tally.item->drops_expired &&
         lq_now_millis() - tally.run->counted_at > LQ_RUN_MILLIS) {

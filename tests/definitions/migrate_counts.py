@@ -478,11 +478,29 @@ def counts_again_at_the_end(test):
         test.vhost.channel.basic_publish("shop", "jobs", "0",
                                          pika.BasicProperties(expiration="600000"))
     test.fill([1])
+
+    def cap():
+        test.set_policy("^jobs$", {"max-length": 1})
+        broker.wait_until(lambda: test.vhost.ready("jobs") == 1, "the policy has dropped some")
+
     result = migrate_with(test, definitions(queue("jobs", max_length=99)), (DELETE, TEMPORARY),
-                          lambda: test.vhost.channel.queue_purge("jobs"), status=5)
-    assert "queue 'jobs' lacks 10 of 10 messages" in result.stderr, result
+                          cap, status=5)
+    assert "queue 'jobs' lacks 9 of 10 messages" in result.stderr, result
+    assert "dlq restore" in result.stderr, result
+
+
+def takes_a_client_that_has_left_for_no_loss(test):
+    def drain():
+        taken.extend(int(test.vhost.channel.basic_get("jobs", True)[2]) for _ in range(10))
+
+    taken = []
+    run(test, definitions(queue("jobs")), "apply")
+    test.fill(range(10))
+    result = migrate_with(test, definitions(queue("jobs", max_length=99)), (DELETE, TEMPORARY),
+                          drain, status=0)
+    assert "10 of 10 messages have left queue 'jobs'" in result.stderr, result
     restore(test, result)
-    assert test.take() == [0] * 9 + [1]
+    assert test.take() == taken == list(range(10))
 
 
 def keeps_its_copy_beside_a_consumer_that_binds(test):
@@ -553,6 +571,7 @@ CASES = [
     (fails_if_a_backlog_expires_behind_a_late_retry,),
     (refuses_to_let_a_backlog_expire_behind_a_delay,),
     (counts_again_at_the_end,),
+    (takes_a_client_that_has_left_for_no_loss,),
     (keeps_its_copy_beside_a_consumer_that_binds,),
     (finds_what_a_byte_limit_drops,),
     (finds_what_a_policy_takes_from_the_temporary_queue,),
