@@ -2,6 +2,8 @@
 
 #include "base/quantity.h"
 #include "base/text.h"
+#include "compare/worker.h"
+#include "live/system.h"
 
 /* Delay queues in a row that are followed. */
 #define MOST_DELAYS 8
@@ -20,33 +22,59 @@ enum lq_status lq_graph_change_build(const struct lq_live *before,
 }
 
 /*
- * The certainty that a dead letter of a queue arrives, past any delay queue. A
- * queue that goes with its client, such as a tap, keeps no message.
+ * Whether a queue keeps what it gets. A tap goes with its client, and a queue
+ * that deletes itself may be one whose client is not seen.
+ */
+static enum lq_match keeps_messages(const struct lq_live *live,
+                                    const struct lq_queue_node *node)
+{
+    const struct lq_live_queue *const queue = node->queue;
+    const bool auto_delete = queue->auto_delete == LQ_LIVE_YES;
+
+    if (lq_is_connection_queue(live, queue->name) ||
+        (auto_delete && (queue->consumed || queue->consumers > 0))) {
+        return LQ_MATCH_NO;
+    }
+    return (auto_delete && !node->exchange) ||
+                   lq_is_worker_queue(live, queue->name)
+               ? LQ_MATCH_UNKNOWN
+               : LQ_MATCH_YES;
+}
+
+/*
+ * The certainty that a dead letter of a queue arrives in a queue that keeps it,
+ * past so many delay queues.
  */
 static uint64_t way_out(const struct lq_queue_graph *graph,
                         const struct lq_queue_node *node,
-                        struct lq_routing_key key)
+                        struct lq_routing_key key, int delays)
 {
     uint64_t least = certainty[LQ_MATCH_YES];
 
-    for (int hop = 0; node && node->exchange; ++hop) {
+    for (; node && node->exchange; --delays) {
         struct lq_routing routing;
-        bool arrives = hop == MOST_DELAYS;
+        bool arrives = false;
+        bool is_sure = false;
+        bool has_tap = false;
 
         key = node->key ? LQ_EXACT_KEY(node->key) : key;
         routing = lq_router_route(graph->router, node->exchange, key);
-        least = lq_min(least, certainty[routing.routed]);
         node = NULL;
         for (size_t i = 0; i < routing.count; ++i) {
-            const struct lq_live_queue *const queue = routing.items[i].queue;
+            const struct lq_queue_node *const next =
+                lq_graph_node(graph, routing.items[i].queue->name);
+            const enum lq_match keeps = keeps_messages(graph->live, next);
 
-            if (queue->exclusive != LQ_LIVE_YES &&
-                (queue->auto_delete != LQ_LIVE_YES ||
-                 !(queue->consumed || queue->consumers > 0))) {
-                node = lq_graph_node(graph, queue->name);
-                arrives |= node->purpose != LQ_PURPOSE_WAITING;
+            has_tap |= keeps != LQ_MATCH_YES;
+            is_sure |= keeps == LQ_MATCH_YES && routing.items[i].certain;
+            if (keeps != LQ_MATCH_NO) {
+                node = next;
+                arrives |= next->purpose != LQ_PURPOSE_WAITING || delays == 0;
             }
         }
+        least = lq_min(
+            least,
+            certainty[has_tap && !is_sure ? LQ_MATCH_UNKNOWN : routing.routed]);
         if (arrives || routing.partial) {
             return least;
         }
@@ -54,13 +82,22 @@ static uint64_t way_out(const struct lq_queue_graph *graph,
     return certainty[LQ_MATCH_NO];
 }
 
+bool lq_is_routed(const struct lq_queue_graph *graph, const char *exchange,
+                  struct lq_routing_key key)
+{
+    const struct lq_queue_node source = {.exchange = exchange};
+
+    return way_out(graph, &source, key, 0) == certainty[LQ_MATCH_YES] &&
+           way_out(graph, &source, key, MOST_DELAYS) != certainty[LQ_MATCH_NO];
+}
+
 static bool is_stranded(const struct lq_graph_change *change,
                         const struct lq_queue_node *old,
                         const struct lq_queue_node *new,
                         struct lq_routing_key key)
 {
-    return way_out(&change->after, new, key) <
-           way_out(&change->before, old, key);
+    return way_out(&change->after, new, key, MOST_DELAYS) <
+           way_out(&change->before, old, key, MOST_DELAYS);
 }
 
 /* Whether an exchange has a binding with these arguments. */
@@ -117,7 +154,7 @@ const char *lq_stranded_key(const struct lq_graph_change *change,
     for (size_t i = 0; i < keys->count && old->exchange && !key; ++i) {
         if (is_stranded(change, old, new, items[i])) {
             key = new->key ? new->key : items[i].text;
-        } else if (way_out(&change->after, new, items[i]) ==
+        } else if (way_out(&change->after, new, items[i], MOST_DELAYS) ==
                        certainty[LQ_MATCH_UNKNOWN] &&
                    !lq_str_equal(old->exchange, new->exchange)) {
             key = lost_binding(change, old, new, items[i]);

@@ -17,6 +17,13 @@ enum lq_status lq_graph_change_build(const struct lq_live *before,
                                      struct lq_graph_change *out) LQ_CHECK;
 
 /*
+ * Whether all messages with such keys get from an exchange to a queue that
+ * keeps them: no tap, and no delay queue that leads nowhere.
+ */
+bool lq_is_routed(const struct lq_queue_graph *graph, const char *exchange,
+                  struct lq_routing_key key);
+
+/*
  * Where does a waiting message go? It keeps its routing key when it moves from
  * queue `old`, of the graph before, to queue `new`, of the graph after. Returns
  * the first of `keys` (struct lq_routing_key) with which a rejected or expired

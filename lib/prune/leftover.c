@@ -86,47 +86,6 @@ static bool has_text(const struct lq_live_arguments *arguments, const char *key,
            lq_str_equal(found->text, text);
 }
 
-/* Whether dead letters reach their target without a further exchange. */
-static bool is_one_hop(const struct lq_live *live,
-                       const struct lq_queue_edge *edge)
-{
-    const struct lq_live_binding *at =
-        lq_live_bindings_to(live, edge->to->queue->name);
-
-    while (at && !(lq_str_equal(at->source, edge->from->exchange) &&
-                   lq_key_may_be(edge->key, at->routing_key))) {
-        at = at->next;
-    }
-    return at || !*edge->from->exchange;
-}
-
-static bool may_pass(const struct lq_live *live,
-                     const struct lq_queue_edge *edge,
-                     const struct lq_binding *binding)
-{
-    return lq_key_may_be(edge->key, binding->routing_key) &&
-           (lq_str_equal(edge->from->exchange, binding->source) ||
-            (*binding->source && !is_one_hop(live, edge)));
-}
-
-const char *lq_left_dead_letter_source(const struct lq_leftovers *left,
-                                       const struct lq_binding *binding)
-{
-    const struct lq_queue_node *const target =
-        lq_graph_node(&left->graph, binding->destination);
-    const struct lq_queue_edge *edge = target ? target->in : NULL;
-
-    for (; edge; edge = edge->next_in) {
-        const char *const source = edge->from->queue->name;
-
-        if (edge->from != target && !lq_map_get(&left->queues, source) &&
-            may_pass(left->live, edge, binding)) {
-            return source;
-        }
-    }
-    return NULL;
-}
-
 static bool binding_stays(const struct lq_leftovers *left,
                           const struct lq_live_binding *binding)
 {
@@ -153,21 +112,43 @@ static bool has_other_destination(const struct lq_leftovers *left,
     return false;
 }
 
-/* The `why` of a feed whose messages take a binding of an entry, or NULL. */
-static const char *find_feed(const struct lq_leftovers *left,
-                             const struct lq_binding *binding)
+/* Adds the dead letters of the queues that stay to the feeds. */
+static void add_dead_letter_feeds(struct lq_leftovers *left)
 {
+    for (size_t i = 0; i < left->graph.count; ++i) {
+        const struct lq_queue_node *const node = &left->graph.nodes[i];
+        const char *const name = node->queue->name;
+
+        for (const struct lq_queue_edge *at = node->out;
+             at && !lq_map_get(&left->queues, name); at = at->next_out) {
+            if (at->to != node) {
+                lq_array_add(
+                    &left->feeds,
+                    &(struct lq_feed){node->exchange, at->key,
+                                      lq_format(left->arena,
+                                                "queue '%s' dead-letters to it",
+                                                name)},
+                    left->arena);
+            }
+        }
+    }
+}
+
+const char *lq_left_needs(const struct lq_leftovers *left, const char *exchange,
+                          const char *key)
+{
+    struct lq_router *const router = left->graph.router;
     const struct lq_feed *const feeds = left->feeds.items;
 
     for (size_t i = 0; i < left->feeds.count; ++i) {
-        const char *passed = NULL;
+        const char *passed = feeds[i].exchange;
 
-        (void)lq_router_route(left->graph.router, feeds[i].exchange,
-                              LQ_EXACT_KEY(binding->routing_key));
-        for (size_t at = 0; (passed = lq_router_passed(left->graph.router, at));
-             ++at) {
-            if (lq_str_equal(passed, binding->source) &&
-                lq_key_may_be(feeds[i].key, binding->routing_key)) {
+        if (!lq_key_may_be(feeds[i].key, key)) {
+            continue;
+        }
+        (void)lq_router_route(router, passed, LQ_EXACT_KEY(key));
+        for (size_t at = 0; passed; passed = lq_router_passed(router, at++)) {
+            if (lq_str_equal(passed, exchange)) {
                 return feeds[i].why;
             }
         }
@@ -178,12 +159,11 @@ static const char *find_feed(const struct lq_leftovers *left,
 static void add_unless_needed(struct lq_leftovers *left,
                               const struct lq_binding *binding, const char *why)
 {
-    const char *const source = lq_left_dead_letter_source(left, binding);
-    const char *const feed = find_feed(left, binding);
+    const char *const need =
+        lq_left_needs(left, binding->source, binding->routing_key);
 
-    if ((source || feed) && !has_other_destination(left, binding)) {
-        lq_array_add(&left->kept,
-                     &(struct lq_kept_binding){binding, source, feed},
+    if (need && !has_other_destination(left, binding)) {
+        lq_array_add(&left->kept, &(struct lq_kept_binding){binding, need},
                      left->arena);
     } else {
         add_leftover(left, &left->bindings,
@@ -206,8 +186,7 @@ static void take_binding(struct lq_leftovers *left,
     }
     /* Anybody may bind a main queue, so its keys say nothing of their owner. */
     if (!left->about->before && binding->role == LQ_ROLE_MAIN) {
-        lq_array_add(&left->kept,
-                     &(struct lq_kept_binding){binding, NULL, NULL},
+        lq_array_add(&left->kept, &(struct lq_kept_binding){binding, NULL},
                      left->arena);
         return;
     }
@@ -234,11 +213,11 @@ static bool is_referenced(const struct lq_leftovers *left, const char *exchange)
             return true;
         }
     }
-    for (size_t i = 0; i < live->queues.count; ++i) {
-        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
+    for (size_t i = 0; i < left->graph.count; ++i) {
+        const struct lq_queue_node *const node = &left->graph.nodes[i];
 
-        if (has_text(&queue->arguments, "x-dead-letter-exchange", exchange) &&
-            !lq_map_get(&left->queues, queue->name)) {
+        if (lq_str_equal_or_null(node->exchange, exchange) &&
+            !lq_map_get(&left->queues, node->queue->name)) {
             return true;
         }
     }
@@ -270,11 +249,11 @@ static void take_v1_bindings(struct lq_leftovers *left, const char *exchange)
             lq_live_binding_at(left->live, i);
         const struct lq_leftover *const queue =
             lq_map_get(&left->queues, at->destination);
-        struct lq_binding *binding = NULL;
+        struct lq_binding *const binding =
+            queue && !at->to_exchange && lq_str_equal(at->source, exchange)
+                ? lq_alloc(left->arena, sizeof(*binding))
+                : NULL;
 
-        if (queue && !at->to_exchange && lq_str_equal(at->source, exchange)) {
-            binding = lq_alloc(left->arena, sizeof(*binding));
-        }
         if (binding) {
             *binding = (struct lq_binding){.source = at->source,
                                            .destination = at->destination,
@@ -343,26 +322,19 @@ static bool may_go(const struct lq_leftovers *left,
             has_binding(left, finding->name, false));
 }
 
-/* Takes the resources of one kind that a former plan had. */
+/* Takes the resources that a former plan had, by two codes of findings. */
 static void take(struct lq_leftovers *left, const struct lq_own *earlier,
-                 const struct lq_diff *diff, enum lq_resource resource)
+                 const struct lq_diff *diff, enum lq_finding_code code,
+                 enum lq_finding_code other,
+                 void (*taker)(struct lq_leftovers *left,
+                               const struct lq_finding *finding))
 {
-    static void (*const takers[LQ_FINDING_CODE_COUNT])(
-        struct lq_leftovers * left, const struct lq_finding *finding) = {
-        [LQ_QUEUE_ORPHANED] = take_queue,
-        [LQ_QUEUE_OF_V1] = take_queue,
-        [LQ_EXCHANGE_ORPHANED] = take_exchange,
-        [LQ_EXCHANGE_OF_V1] = take_exchange,
-        [LQ_BINDING_ORPHANED] = take_binding,
-        [LQ_BINDING_LEFT] = take_binding,
-    };
-
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const finding = lq_diff_at(diff, i);
 
-        if (finding->resource == resource && takers[finding->code] &&
+        if ((finding->code == code || finding->code == other) &&
             may_go(left, earlier, finding)) {
-            takers[finding->code](left, finding);
+            taker(left, finding);
         }
     }
 }
@@ -441,9 +413,13 @@ enum lq_status lq_leftovers_find(struct lq_leftovers *left)
     if (status == LQ_OK) {
         left->feeds = lq_feeds_list(&left->graph, &left->about->live->shovels);
         /* What may go of each kind depends on the kinds before it. */
-        take(left, &earlier, &diff, LQ_QUEUE);
-        take(left, &earlier, &diff, LQ_BINDING);
-        take(left, &earlier, &diff, LQ_EXCHANGE);
+        take(left, &earlier, &diff, LQ_QUEUE_ORPHANED, LQ_QUEUE_OF_V1,
+             take_queue);
+        add_dead_letter_feeds(left);
+        take(left, &earlier, &diff, LQ_BINDING_ORPHANED, LQ_BINDING_LEFT,
+             take_binding);
+        take(left, &earlier, &diff, LQ_EXCHANGE_ORPHANED, LQ_EXCHANGE_OF_V1,
+             take_exchange);
     }
     for (size_t i = 0; i < left->all.count; ++i) {
         struct lq_leftover *const item =

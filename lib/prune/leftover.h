@@ -25,10 +25,8 @@ struct lq_leftover {
 /* A binding that the plan does not have, but that may still be in use. */
 struct lq_kept_binding {
     const struct lq_binding *binding;
-    const char *needed_by; /* a queue that dead-letters through the binding;
-                              or NULL */
-    /* Else the `why` of a struct lq_feed that needs it; NULL too: no former
-       plan is known to have had it. */
+    /* That of a struct lq_feed which needs it; NULL: no former plan is known to
+       have had it. */
     const char *why;
 };
 
@@ -56,11 +54,11 @@ bool lq_left_is_chosen(const struct lq_leftovers *left,
                        const struct lq_logical *logical);
 
 /*
- * Returns the name of a queue that stays and whose dead letters may pass this
- * binding of a direct exchange, or NULL.
+ * The `why` of a feed whose messages may come to an exchange with a key, or
+ * NULL. The dead letters of the queues that stay are among the feeds.
  */
-const char *lq_left_dead_letter_source(const struct lq_leftovers *left,
-                                       const struct lq_binding *binding);
+const char *lq_left_needs(const struct lq_leftovers *left, const char *exchange,
+                          const char *key);
 
 /* Appends the steps that delete what was found. */
 void lq_leftovers_steps(const struct lq_leftovers *left, struct lq_steps *out);

@@ -26,14 +26,6 @@ static bool is_chosen(const struct pruner *pruner,
            lq_left_is_chosen(&pruner->left, logical);
 }
 
-static void refuse_dead_letter_target(const struct pruner *pruner,
-                                      const char *target, const char *source)
-{
-    (void)lq_error(pruner->diags, NULL,
-                   "cannot delete queue '%s': queue '%s' dead-letters to it",
-                   target, source);
-}
-
 /* Reports the bindings that stay; an error if their queue would not. */
 static void check_kept(const struct pruner *pruner)
 {
@@ -41,17 +33,9 @@ static void check_kept(const struct pruner *pruner)
 
     for (size_t i = 0; i < pruner->left.kept.count; ++i) {
         const char *const queue = kept[i].binding->destination;
-        const bool goes = lq_map_get(&pruner->left.queues, queue);
-        const char *why = kept[i].why;
+        const char *const why = kept[i].why;
 
-        if (kept[i].needed_by) {
-            why = lq_format(pruner->arena,
-                            "queue '%s' dead-letters with that key",
-                            kept[i].needed_by);
-        }
-        if (goes && kept[i].needed_by) {
-            refuse_dead_letter_target(pruner, queue, kept[i].needed_by);
-        } else if (goes && why) {
+        if (why && lq_map_get(&pruner->left.queues, queue)) {
             (void)lq_error(pruner->diags, NULL, "cannot delete queue '%s': %s",
                            queue, why);
         } else if (!pruner->about->quiet) {
@@ -72,7 +56,7 @@ static bool is_kept(const struct pruner *pruner,
     const struct lq_kept_binding *const kept = pruner->left.kept.items;
 
     for (size_t i = 0; i < pruner->left.kept.count; ++i) {
-        if ((kept[i].needed_by || kept[i].why) &&
+        if (kept[i].why &&
             lq_str_equal(kept[i].binding->source, binding->source) &&
             lq_str_equal(kept[i].binding->destination, binding->destination) &&
             lq_str_equal(kept[i].binding->routing_key, binding->routing_key)) {
@@ -128,37 +112,15 @@ static void check_bindings(const struct pruner *pruner)
     }
 }
 
-/* Whether some queue gets what a bucket returns. */
-static bool has_way_back(const struct pruner *pruner,
-                         const struct lq_live_queue *bucket)
-{
-    const struct lq_live *const live = pruner->about->live;
-    const char *const source = lq_live_text(bucket, "x-dead-letter-exchange");
-    const char *const key = lq_live_text(bucket, "x-dead-letter-routing-key");
-
-    if (!source || !key) {
-        return source != NULL;
-    }
-    if (*source == '\0') {
-        return lq_live_queue(live, key) != NULL;
-    }
-    for (size_t i = 0; i < live->bindings.count; ++i) {
-        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
-
-        if (lq_str_equal(at->source, source) &&
-            lq_str_equal(at->routing_key, key)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* What to do about messages that keep a queue from going; NULL: they do not. */
 static const char *advise(const struct pruner *pruner,
                           const struct lq_leftover *leaver)
 {
     if (leaver->phase == LQ_LEFT_BUCKETS) {
-        return has_way_back(pruner, leaver->queue)
+        const struct lq_queue_node *const bucket =
+            lq_graph_node(&pruner->left.graph, leaver->queue->name);
+
+        return bucket->out || (bucket->exchange && !bucket->key)
                    ? NULL
                    : "they would expire into no queue; bind the main queue to "
                      "the bucket's dead-letter exchange";
@@ -190,13 +152,11 @@ static void check_queue(const struct pruner *pruner,
     const char *const name = live->name;
     const char *const advice =
         live->messages > 0 ? advise(pruner, leaver) : NULL;
-    const struct lq_binding by_name = {
-        .source = "", .destination = name, .routing_key = name};
-    const char *const source =
-        lq_left_dead_letter_source(&pruner->left, &by_name);
+    const char *const need = lq_left_needs(&pruner->left, "", name);
 
-    if (source) {
-        refuse_dead_letter_target(pruner, name, source);
+    if (need) {
+        (void)lq_error(pruner->diags, NULL, "cannot delete queue '%s': %s",
+                       name, need);
     }
     if (!live->counted && !pruner->about->predicts) {
         (void)lq_error(pruner->diags, NULL,

@@ -9,8 +9,7 @@
 #include "compare/chosen.h"
 #include "compare/compare.h"
 #include "compare/defined.h"
-#include "compare/worker.h"
-#include "graph/graph.h"
+#include "graph/change.h"
 #include "live/planned.h"
 #include "live/system.h"
 #include "policy/pcre.h"
@@ -18,6 +17,7 @@
 #include "prune/renamed.h"
 #include "prune/retire.h"
 #include "records/records.h"
+#include "steps/deployed.h"
 
 #include <string.h>
 
@@ -122,26 +122,6 @@ static void index_objects(struct unwanted_search *search)
     }
 }
 
-/* Keeps the queues that cannot be proven empty and unused. */
-static void keep_unprovable(struct unwanted_search *search)
-{
-    const struct lq_live *const live = search->live;
-
-    for (size_t i = 0; i < live->queues.count; ++i) {
-        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
-        struct unwanted_object *const object =
-            find(search, LQ_QUEUE, queue->name);
-
-        if (queue->exclusive == LQ_LIVE_YES) {
-            keep(search, object, "it is exclusive, and goes with its owner",
-                 NULL);
-        } else if (lq_target_of_type(queue->type) == LQ_TARGET_STREAM) {
-            keep(search, object,
-                 "a stream cannot be proven empty; delete it by hand", NULL);
-        }
-    }
-}
-
 /* Keeps the bindings to a queue; the reason is as for keep(). */
 static void keep_bindings_to(struct unwanted_search *search, const char *queue,
                              const char *text, const char *name)
@@ -209,8 +189,8 @@ static void keep_busy_retired(struct unwanted_search *search)
 }
 
 /*
- * Keeps what may not be the files' to delete. An earlier file that was an
- * export may have system objects.
+ * Keeps what may not be the files' to delete, and the queues that cannot be
+ * proven empty. An earlier file that was an export may have system objects.
  */
 static void keep_foreign_objects(struct unwanted_search *search)
 {
@@ -219,66 +199,58 @@ static void keep_foreign_objects(struct unwanted_search *search)
     for (size_t i = 0; i < search->count; ++i) {
         struct unwanted_object *const at = &search->objects[i];
         const struct lq_finding *const found = at->finding;
+        const struct lq_live_queue *const queue =
+            found && found->resource == LQ_QUEUE
+                ? lq_live_queue(live, found->name)
+                : NULL;
 
-        if (found && (at->binding ? lq_is_system_binding(live, at->binding)
-                      : found->resource == LQ_QUEUE
-                          ? lq_is_system_queue(live, found->name)
-                          : found->resource == LQ_EXCHANGE &&
-                                lq_is_system_exchange(live, found->name))) {
-            keep(search, at, system_object, NULL);
-        }
-        if (found && found->source_unplanned && !search->about->owns_vhost) {
-            keep(search, at,
-                 "the files have no such binding from that exchange, so an "
-                 "application or another team may need it; '--owns-vhost' "
-                 "deletes the binding",
-                 NULL);
+        if (queue && queue->exclusive == LQ_LIVE_YES) {
+            at->stays = "it is exclusive, and goes with its owner";
+        } else if (queue &&
+                   lq_target_of_type(queue->type) == LQ_TARGET_STREAM) {
+            at->stays = "a stream cannot be proven empty; delete it by hand";
+        } else if (at->binding ? lq_is_system_binding(live, at->binding)
+                   : queue     ? lq_is_system_queue(live, queue->name)
+                               : found && found->resource == LQ_EXCHANGE &&
+                                 lq_is_system_exchange(live, found->name)) {
+            at->stays = system_object;
+        } else if (found && found->source_unplanned &&
+                   !search->about->owns_vhost) {
+            at->stays = "the files have no such binding from that exchange, so "
+                        "an application or another team may need it; "
+                        "'--owns-vhost' deletes the binding";
         }
     }
 }
 
-/* The broker without all that goes so far. */
-static void build_after(const struct unwanted_search *search,
-                        struct lq_live *out)
+/* The broker without all that goes so far. LQ_OK or LQ_NOMEM. */
+static enum lq_status build_after(const struct unwanted_search *search,
+                                  struct lq_live *out)
 {
-    const struct lq_live *const live = search->before.live;
-    struct lq_live_exchange *const *const exchanges = live->exchanges.items;
-    struct lq_live_queue *const *const queues = live->queues.items;
-    struct lq_arena *const arena = search->arena;
+    struct lq_steps steps = {.items.item_size = sizeof(struct lq_step)};
 
-    lq_live_init_like(out, live, arena);
-    for (size_t i = 0; i < live->exchanges.count; ++i) {
-        if (!goes(search, LQ_EXCHANGE, exchanges[i]->name)) {
-            lq_arena_note(arena, lq_live_add_exchange(out, exchanges[i]));
-        }
-    }
-    for (size_t i = 0; i < live->queues.count; ++i) {
-        if (!goes(search, LQ_QUEUE, queues[i]->name)) {
-            lq_arena_note(arena, lq_live_add_queue(out, queues[i]));
-        }
-    }
-    for (size_t i = 0; i < live->bindings.count; ++i) {
-        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
-        struct lq_live_binding *const copy =
-            binding_goes(search, at) ? NULL
-                                     : lq_clone(arena, at, sizeof(*copy));
+    for (size_t i = 0; i < search->count; ++i) {
+        const struct unwanted_object *const at = &search->objects[i];
 
-        if (copy) {
-            copy->next = NULL;
-            lq_arena_note(arena, lq_live_add_binding(out, copy));
+        if (at->finding && !at->stays) {
+            const struct lq_step step = lq_deletion_of(at->finding, NULL);
+
+            lq_steps_add(&steps, &step, search->arena);
         }
     }
+    *out = *search->before.live;
+    return lq_live_take_steps(out, &steps);
 }
 
 /* Deleting an end of a binding would delete the binding. */
 static void keep_ends(struct unwanted_search *search)
 {
-    const struct lq_live *const after = search->after.live;
+    for (size_t i = 0; i < search->live->bindings.count; ++i) {
+        const struct lq_live_binding *const at =
+            lq_live_binding_at(search->live, i);
 
-    for (size_t i = 0; i < after->bindings.count; ++i) {
-        const struct lq_live_binding *const at = lq_live_binding_at(after, i);
-
-        if (*at->source && !lq_name_is_road(at->source)) {
+        if (*at->source && !lq_name_is_road(at->source) &&
+            !binding_goes(search, at)) {
             keep(search, find(search, LQ_EXCHANGE, at->source),
                  at->to_exchange ? "that would delete its binding to exchange"
                                  : "that would delete its binding to queue",
@@ -336,65 +308,6 @@ static void find_occupied(struct unwanted_search *search)
     } while (count != set->count);
 }
 
-/* Whether dead letters with such a key may arrive at a queue. */
-static bool gets_key(const struct lq_queue_node *node,
-                     struct lq_routing_key key)
-{
-    const struct lq_queue_edge *at = node->in;
-
-    while (at && !at->key.is_pattern && !key.is_pattern &&
-           !is_same_key(at->key, key)) {
-        at = at->next_in;
-    }
-    return at != NULL;
-}
-
-/* Whether an empty queue loses all that brings it such keys. */
-static bool is_former_key(const struct unwanted_search *search,
-                          const struct lq_queue_node *node,
-                          struct lq_routing_key key)
-{
-    const char *const name = node->queue->name;
-    bool former = gets_key(node, key);
-
-    if (node->key || lq_map_get(&search->occupied, name) ||
-        gets_key(lq_graph_node(&search->after, name), key)) {
-        return false;
-    }
-    for (const struct lq_live_binding *at =
-             lq_live_bindings_to(search->live, name);
-         at; at = at->next) {
-        if (is_same_key(lq_binding_keys(search->before.router, at), key)) {
-            if (!binding_goes(search, at)) {
-                return false;
-            }
-            former = true;
-        }
-    }
-    return former;
-}
-
-/* A queue that goes with its client, such as a tap, is no end of a route. */
-static bool stays_routed(const struct unwanted_search *search,
-                         const char *exchange, struct lq_routing_key key)
-{
-    const struct lq_routing routing =
-        lq_router_route(search->after.router, exchange, key);
-    bool routed = routing.routed == LQ_MATCH_YES;
-
-    for (size_t i = 0; i < routing.count; ++i) {
-        const struct lq_live_queue *const queue = routing.items[i].queue;
-
-        if (lq_is_worker_queue(search->live, queue->name) ||
-            queue->auto_delete == LQ_LIVE_YES) {
-            routed = false;
-        } else if (routing.items[i].certain) {
-            return true;
-        }
-    }
-    return routed;
-}
-
 /* Whether a binding may take messages of a feed that nothing else will. */
 static bool is_needed(const struct unwanted_search *search,
                       const struct lq_feed *feed,
@@ -409,7 +322,7 @@ static bool is_needed(const struct unwanted_search *search,
                    : is_same_key(keys, feed->key);
     }
     return lq_topic_match(keys.text, feed->key) != LQ_MATCH_NO &&
-           !stays_routed(search, feed->exchange, keys);
+           !lq_is_routed(&search->after, feed->exchange, keys);
 }
 
 /* The bindings that are left over at the exchanges of the last route. */
@@ -434,7 +347,7 @@ static void keep_route(struct unwanted_search *search,
     struct unwanted_object *at = NULL;
     struct lq_routing routing;
 
-    if (stays_routed(search, feed->exchange, feed->key)) {
+    if (lq_is_routed(&search->after, feed->exchange, feed->key)) {
         return;
     }
     routing = lq_router_route(search->before.router, feed->exchange, feed->key);
@@ -482,8 +395,8 @@ static void keep_unknown_keys(struct unwanted_search *search,
     (void)lq_router_route(search->before.router, node->exchange, LQ_ANY_KEY);
     for (size_t i = 0; (at = next_passed(search, at, &i));) {
         if (!at->stays &&
-            !stays_routed(
-                search, node->exchange,
+            !lq_is_routed(
+                &search->after, node->exchange,
                 lq_binding_keys(search->before.router, at->binding)) &&
             !serves_another(search, node, at->binding)) {
             keep(search, at,
@@ -494,26 +407,64 @@ static void keep_unknown_keys(struct unwanted_search *search,
     }
 }
 
-/* Keeps what a queue that stays needs. */
-static void check_queue(struct unwanted_search *search,
-                        const struct lq_queue_node *node)
+/*
+ * Adds the keys that a migration has read in a queue, and its name for what is
+ * sent by name since. False if it may have, or get, messages with other keys.
+ */
+static bool add_read_keys(const struct unwanted_search *search,
+                          const struct lq_queue_node *node,
+                          struct lq_array *keys)
 {
-    keep(search, find(search, LQ_EXCHANGE, node->exchange),
-         "it is the dead-letter exchange of queue", node->queue->name);
-    for (const struct lq_queue_edge *at = node->out; at; at = at->next_out) {
-        if ((!at->next_out || !is_same_key(at->key, at->next_out->key)) &&
-            !is_former_key(search, node, at->key)) {
-            keep_route(
-                search,
-                &(struct lq_feed){
-                    node->exchange, at->key,
-                    lq_format(search->arena,
-                              "it is on the dead-letter route of queue '%s'",
-                              node->queue->name)});
+    const char *const name = node->queue->name;
+    const char *const old_name = lq_map_get(&search->about->renames, name);
+    const struct lq_array *const read =
+        lq_map_get(&search->about->read_keys, old_name ? old_name : name);
+
+    for (const struct lq_queue_edge *at = node->in; at; at = at->next_in) {
+        if (!at->from->key &&
+            lq_map_get(&search->occupied, at->from->queue->name)) {
+            return false;
         }
     }
-    if (node->exchange && !node->key && search->by_source.count > 0 &&
-        lq_map_get(&search->occupied, node->queue->name)) {
+    for (size_t i = 0; read && i <= read->count; ++i) {
+        lq_array_add(
+            keys,
+            &LQ_EXACT_KEY(i < read->count ? lq_array_pointer(read, i) : name),
+            search->arena);
+    }
+    return read != NULL;
+}
+
+/*
+ * Keeps what a queue of `after` needs. An empty one needs no route for a key
+ * that nothing brings it any more.
+ */
+static void check_queue(struct unwanted_search *search,
+                        const struct lq_queue_node *after)
+{
+    const char *const name = after->queue->name;
+    const struct lq_queue_node *const node =
+        lq_graph_node(&search->before, name);
+    const bool is_occupied = lq_map_get(&search->occupied, name);
+    struct lq_array keys = is_occupied ? lq_queue_keys(&search->before, node)
+                                       : lq_queue_keys(&search->after, after);
+    struct lq_feed feed = {
+        node->exchange, LQ_EXACT_KEY(node->key),
+        lq_format(search->arena, "it is on the dead-letter route of queue '%s'",
+                  name)};
+    const bool has_unknown_keys =
+        !node->key && is_occupied && !add_read_keys(search, node, &keys);
+
+    keep(search, find(search, LQ_EXCHANGE, node->exchange),
+         "it is the dead-letter exchange of queue", name);
+    if (node->key) {
+        keep_route(search, &feed);
+    }
+    for (size_t i = 0; !node->key && i < keys.count; ++i) {
+        feed.key = ((struct lq_routing_key *)keys.items)[i];
+        keep_route(search, &feed);
+    }
+    if (has_unknown_keys && search->by_source.count > 0) {
         keep_unknown_keys(search, node);
     }
 }
@@ -543,25 +494,24 @@ static void mark_late(const struct unwanted_search *search,
 static enum lq_status run_round(struct unwanted_search *search,
                                 struct lq_live *after)
 {
-    const struct lq_live_exchange *const *exchanges = NULL;
     struct lq_array feeds;
 
+    keep_ends(search);
     search->changed = false;
-    build_after(search, after);
-    if (lq_queue_graph_build(after, search->arena, &search->after) != LQ_OK) {
+    if (build_after(search, after) != LQ_OK ||
+        lq_queue_graph_build(after, search->arena, &search->after) != LQ_OK) {
         return LQ_NOMEM;
     }
-    keep_ends(search);
-    exchanges = after->exchanges.items;
     for (size_t i = 0; i < after->exchanges.count; ++i) {
-        check_exchange(search, exchanges[i]);
+        check_exchange(search, lq_live_exchange_at(after, i));
     }
     if (search->changed) {
         return LQ_OK;
     }
     for (size_t i = 0; i < search->after.count; ++i) {
-        check_queue(search, lq_graph_node(&search->before,
-                                          search->after.nodes[i].queue->name));
+        if (search->after.nodes[i].exchange) {
+            check_queue(search, &search->after.nodes[i]);
+        }
     }
     feeds = lq_feeds_list(&search->after, &search->live->shovels);
     for (size_t i = 0; i < feeds.count; ++i) {
@@ -701,9 +651,8 @@ enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
     index_objects(&search);
     before =
         lq_live_without_policies(about->live, &search.index[LQ_POLICY], arena);
-    keep_unprovable(&search);
-    keep_shovel_ends(&search);
     keep_foreign_objects(&search);
+    keep_shovel_ends(&search);
     if (lq_queue_graph_build(&before, arena, &search.before) != LQ_OK) {
         return LQ_NOMEM;
     }

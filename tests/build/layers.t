@@ -13,7 +13,7 @@ rooms=(
     'live: broker model json base'
     'policy: live broker model json base'
     'definitions: policy live broker config model json base'
-    'graph: policy live broker model json base'
+    'graph: compare policy live broker model json base'
     'letter: graph plan model json base'
     'transfer: letter compare policy live broker model json base'
     'dlq: transfer letter compare graph policy live broker model json base'

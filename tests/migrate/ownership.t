@@ -47,7 +47,7 @@ keeps_keys_of_a_main_queue() {
     dead_letter_to orders orders
     prune --expect 0 --against before.ini
     is "$(keys orders)" 'mail orders orders.new team-b' 'a former key stays for dead letters'
-    has "$err" "queue 'theirs' dead-letters with that key" 'a warning names their queue'
+    has "$err" "queue 'theirs' dead-letters to it" 'a warning names their queue'
     dead_letter_to orders mail
     prune --expect 0 --against before.ini
     is "$(keys orders)" 'mail orders.new team-b' 'otherwise the former key goes, and no other'

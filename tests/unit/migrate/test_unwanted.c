@@ -172,6 +172,26 @@ static void deletes_a_route_that_has_a_successor(void **state)
                         "unbind dead>#>dlq; delete-queue dlq; ");
 }
 
+static void takes_no_delay_that_leads_nowhere_for_a_successor(void **state)
+{
+#define DELAY(exchange)                                                        \
+    QUEUE("delay", "'x-message-ttl':9,'x-dead-letter-exchange':'" exchange "'")
+#define DELAYED BIND("dead", "", "delay") "," BIND("amq.fanout", "", "work")
+    struct pruning it = {
+        .broker = FILE_OF(EXCHANGE("dead", "fanout"),
+                          WORK "," DLQ "," DELAY("amq.direct"),
+                          DELAYED "," BIND("dead", "", "dlq"), ""),
+        .file = FILE_OF(EXCHANGE("dead", "fanout"),
+                        WORK "," DELAY("amq.direct"), DELAYED, "")};
+
+    assert_string_equal(prune(state, &it), "");
+    it.broker = FILE_OF(EXCHANGE("dead", "fanout"),
+                        WORK "," DLQ "," DELAY("amq.fanout"),
+                        DELAYED "," BIND("dead", "", "dlq"), "");
+    assert_string_equal(prune(state, &it),
+                        "unbind dead>>dlq; delete-queue dlq; ");
+}
+
 static void keeps_each_key_that_a_fanout_may_bring(void **state)
 {
 #define FANNED BIND("amq.fanout", "", "work") "," BIND("dead", "a", "dlq")
@@ -329,6 +349,7 @@ int main(void)
         TEST(keeps_a_route_that_a_remaining_policy_sets),
         TEST(keeps_the_targets_of_a_target_by_name),
         TEST(deletes_a_route_that_has_a_successor),
+        TEST(takes_no_delay_that_leads_nowhere_for_a_successor),
         TEST(keeps_each_key_that_a_fanout_may_bring),
         TEST(keeps_a_former_key_while_messages_may_have_it),
         TEST(keeps_a_former_key_of_retries_until_none_can_have_it),
