@@ -88,6 +88,7 @@ static enum lq_status read_request(struct lilyq *run, struct lq_steps_run *job,
             lq_option_text(run, LILYQ_OPTION_EXPECT_DROPPED);
         job->migrate->publishers_stopped =
             lq_option_number(run, LILYQ_OPTION_PUBLISHERS_STOPPED);
+        job->migrate->dropped = &job->dropped;
         job->migrate->dry_run = job->options->dry_run;
         status = lq_worse(
             status, lq_renames_read(lq_option_text(run, LILYQ_OPTION_RENAMES),
@@ -255,8 +256,7 @@ enum lilyq_status lilyq_sync(struct lilyq *run,
     const struct lq_prune_case prune = prune_case(run, options, true);
     struct lq_apply_request apply =
         lq_session_apply_request(run, connection, &applied, hooks);
-    struct lq_migrate_request migrate = {.syncs = true,
-                                         .dropped = &apply.dropped};
+    struct lq_migrate_request migrate = {.syncs = true};
     struct lq_steps_run job = {.wanted = run->wanted,
                          .connection = connection,
                          .options = options,
@@ -277,6 +277,7 @@ enum lilyq_status lilyq_sync(struct lilyq *run,
     job.survey.records.update = true;
     apply.wanted = &job.early;
     apply.survey = &job.survey;
+    apply.dropped = &job.dropped;
     apply.migrated = &job.migrated;
     status = run_steps(run, "sync", &job, out);
     run->compared = job.plan.compared;

@@ -315,6 +315,8 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
         job->options.durable_at = &run->durable_at;
         run->backlogs.client = client;
         job->policies.consent.backlogs = &run->backlogs;
+    }
+    if (records && !run->consent.counted) {
         job->policies.consent.counted = &run->dropped;
     }
     if (status == LQ_OK && records &&
@@ -584,7 +586,7 @@ enum lq_status lq_apply_check(const struct lq_apply_request *request,
                                  .diags = diags,
                                  .report = report,
                                  .survey = survey,
-                                 .dropped = request->dropped};
+                                 .consent.counted = request->dropped};
     *out = run;
     if (begin(run) != LQ_OK) {
         return LQ_NOMEM;

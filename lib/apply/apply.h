@@ -23,7 +23,7 @@ struct lq_apply_request {
      * migration lacks, and no write.
      */
     const struct lq_map *migrated;
-    uint64_t dropped; /* messages that the policies of those vhosts drop */
+    uint64_t *dropped; /* `counted` of the consent; sync judges the sum */
 };
 
 /* What `migrated` of a request has for a vhost, or NULL. */

@@ -176,15 +176,29 @@ static struct lq_policy_risk cause_of(const struct queue_change *change,
         .policy = change->policy, .key = key, .tie = change->tie};
 }
 
+static const char *exchange_of(const struct lq_queue_facts *facts)
+{
+    return lq_setting_of(facts, "x-dead-letter-exchange").text;
+}
+
+static const char *key_of(const struct lq_queue_facts *facts)
+{
+    return lq_setting_of(facts, "x-dead-letter-routing-key").text;
+}
+
 /* Adds a risk of every message that a queue has, or with `arrivals` gets. */
 static void add_whole(struct risk_search *search,
                       const struct queue_change *change, const char *key,
                       bool arrivals)
 {
+    struct lq_policy_risk risk = cause_of(change, key);
+
+    risk.by_key = lq_has_prefix(key, "dead-letter-") && !change->tie &&
+                  exchange_of(&change->facts[1]) && !key_of(&change->facts[1]);
     if (arrivals) {
         list_sources(search, change->node, NULL);
     }
-    add_risk(search, cause_of(change, key),
+    add_risk(search, risk,
              (struct lq_risk_part){change->node->queue, false, true}, arrivals);
 }
 
@@ -200,16 +214,6 @@ static void add_limit(struct risk_search *search,
     list_sources(search, change->node, &change->after);
     add_risk(search, risk,
              (struct lq_risk_part){change->node->queue, false, drops}, true);
-}
-
-static const char *exchange_of(const struct lq_queue_facts *facts)
-{
-    return lq_setting_of(facts, "x-dead-letter-exchange").text;
-}
-
-static const char *key_of(const struct lq_queue_facts *facts)
-{
-    return lq_setting_of(facts, "x-dead-letter-routing-key").text;
 }
 
 /* Without a dead-letter routing key, a waiting message may have any. */
@@ -298,12 +302,7 @@ static void check_settings(struct risk_search *search,
                   false);
     }
     if (rerouted && loses_route(search, change)) {
-        struct lq_policy_risk risk = cause_of(change, rerouted);
-
-        risk.by_key = !change->tie && !key_of(&change->facts[1]);
-        list_sources(search, change->node, NULL);
-        add_risk(search, risk,
-                 (struct lq_risk_part){change->node->queue, false, true}, true);
+        add_whole(search, change, rerouted, true);
     }
     if ((risks & LQ_RISK_DELIVERIES) && !is_read_limit(change) &&
         follow(&search->after, &change->facts[1]).routed == LQ_MATCH_NO) {

@@ -787,7 +787,6 @@ void lq_capacity_check(const struct lq_flows *flows, struct lq_diags *diags)
     for (size_t i = 0; i < flows->targets.count; ++i) {
         check_target(flows, &targets[i], diags);
     }
-    lq_routes_check(flows, NULL, diags);
 }
 
 /* Notes whether the old queue could take a backlog back, and what expiry does.
@@ -822,7 +821,7 @@ enum lq_status lq_capacity_measured(struct lq_flows *flows, const char *queue,
     lq_backlog_update(own, moved);
     mark_growth(flows, queue);
     (void)check_room(flows, target, session->diags);
-    lq_routes_check(flows, own, session->diags);
+    (void)lq_routes_check(flows, own, session->diags);
     return session->diags->error_count > errors ? LQ_REFUSED : LQ_OK;
 }
 

@@ -63,8 +63,7 @@ struct lq_backlog *lq_flows_backlog(struct lq_flows *flows, const char *name,
                                     bool is_own);
 
 /*
- * Adds an error for each queue that would lack room, expire its backlog, or
- * leave it without a dead-letter route.
+ * Adds an error for each queue that would lack room, or expire its backlog.
  */
 void lq_capacity_check(const struct lq_flows *flows, struct lq_diags *diags);
 

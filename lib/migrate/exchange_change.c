@@ -7,6 +7,7 @@
 #include "migrate/preflight.h"
 #include "policy/exchange.h"
 #include "steps/demand.h"
+#include "steps/deployed.h"
 #include "steps/exchange.h"
 
 /* Adds the bindings of exchange `from` to exchange `to`; returns how many. */
@@ -147,8 +148,9 @@ static enum lq_status plan_exchange(struct lq_exchange_changes *changes,
     if (!change->why && !change->lacks_bindings) {
         return LQ_OK;
     }
-    if (!changes->former.live &&
-        lq_queue_graph_build(live, arena, &changes->former) != LQ_OK) {
+    /* no steps yet, so this makes a copy that outlasts the changes to `live` */
+    if (changes->items.count == 0 &&
+        lq_live_take_steps(&changes->before, out) != LQ_OK) {
         return LQ_NOMEM;
     }
     lq_array_add(&changes->items, &change, arena);
@@ -173,6 +175,7 @@ enum lq_status lq_exchanges_plan(struct lq_exchange_changes *changes,
     struct lq_policies policies;
     enum lq_status status = lq_policies_init(&policies, live, live->arena);
 
+    changes->before = *live;
     lq_array_init(&changes->items, sizeof(struct lq_exchange_change *));
     for (size_t i = 0; i < plan->exchange_count && status == LQ_OK; ++i) {
         if (plan->exchanges[i].ownership != LQ_EXTERNAL) {

@@ -9,7 +9,6 @@
 #ifndef LQ_MIGRATE_EXCHANGE_CHANGE_H
 #define LQ_MIGRATE_EXCHANGE_CHANGE_H
 
-#include "graph/graph.h"
 #include "migrate/plan.h"
 #include "steps/backup.h"
 
@@ -19,7 +18,7 @@ struct lq_exchange_changes {
     const struct lq_migration_input *input;
     bool removes_extras;   /* a further argument is a reason to replace */
     struct lq_array items; /* struct lq_exchange_change * */
-    struct lq_queue_graph former; /* before the first change; or zeroed */
+    struct lq_live before; /* the session's `live` without the changes */
 };
 
 /*

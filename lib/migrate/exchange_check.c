@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "broker/url.h"
+#include "compare/index.h"
 #include "graph/graph.h"
 #include "live/planned.h"
 #include "live/status.h"
@@ -10,7 +11,6 @@
 #include "model/violations.h"
 #include "policy/exchange.h"
 #include "policy/replaceable.h"
-#include "policy/transition.h"
 
 #include <string.h>
 
@@ -88,12 +88,8 @@ static void check_bindings(const struct exchange_checker *checker,
 {
     const struct lq_live *const live = &checker->session->live;
     struct lq_arena *const arena = checker->arena;
-    struct lq_map planned = {.arena = arena};
+    const struct lq_plan_index planned = lq_plan_index_of(plan, arena);
 
-    for (size_t i = 0; i < plan->binding_count; ++i) {
-        (void)lq_map_keep(
-            &planned, lq_planned_binding_id(&plan->bindings[i], arena), plan);
-    }
     for (size_t i = 0; i < live->bindings.count; ++i) {
         const struct lq_live_binding *const at = lq_live_binding_at(live, i);
         const char *obstacle = NULL;
@@ -110,7 +106,8 @@ static void check_bindings(const struct exchange_checker *checker,
             refuse(checker,
                    lq_format(arena, "%s would be lost: %s", binding, obstacle));
         } else if (matches_differently(checker, at) &&
-                   !lq_map_get(&planned, lq_live_binding_id(at, arena))) {
+                   !lq_map_get(&planned.maps[LQ_BINDING],
+                               lq_live_binding_id(at, arena))) {
             lq_warning(checker->session->diags, NULL,
                        "%s is not in the file, and will match other messages "
                        "under the type '%s'",
@@ -175,39 +172,6 @@ static void find_sources(struct exchange_checker *checker)
             add_source(checker, edge->from->queue->name);
         }
     }
-}
-
-/* Refuses if the plan leaves the dead letters of a source without a route. */
-static enum lq_status
-check_dead_letter_routes(const struct exchange_checker *checker,
-                         const struct lq_exchange_changes *changes)
-{
-    const struct lq_array *const sources = &checker->change->sources;
-    const struct lq_depth *const depths = sources->items;
-    struct lq_arena *const arena = checker->arena;
-    struct lq_live future;
-    struct lq_queue_graph graph;
-    enum lq_status status = lq_live_as_planned(
-        changes->input->plan, &checker->session->live, arena, &future);
-
-    if (status == LQ_OK) {
-        status = lq_queue_graph_build(&future, arena, &graph);
-    }
-    for (size_t i = 0; i < sources->count && status == LQ_OK; ++i) {
-        const char *const queue = depths[i].queue;
-        const struct lq_queue_node *const node = lq_graph_node(&graph, queue);
-
-        if (node->exchange && node->routed == LQ_MATCH_NO &&
-            lq_graph_node(&changes->former, queue)->routed != LQ_MATCH_NO) {
-            refuse(checker,
-                   lq_format(arena,
-                             "the dead letters of queue '%s' with key '%s' "
-                             "would then reach no queue: add a binding for "
-                             "them to the file",
-                             queue, node->worst_key.text));
-        }
-    }
-    return status;
 }
 
 static void check_shovels(const struct exchange_checker *checker)
@@ -351,10 +315,7 @@ enum lq_status lq_exchange_check(const struct lq_exchange_changes *changes,
     check_publishers(&checker, changes->input->publishers_stopped, policies);
     check_shovels(&checker);
     check_bindings(&checker, lq_whole(changes->input->plan));
-    status = check_dead_letter_routes(&checker, changes);
-    if (status == LQ_OK) {
-        status = check_topic_permissions(&checker);
-    }
+    status = check_topic_permissions(&checker);
     if (status == LQ_OK) {
         status =
             lq_depth_wait(session, change->sources.items, change->sources.count,

@@ -105,8 +105,8 @@ static enum lq_status plan_policies(struct lq_migrate_job *job)
 
 /*
  * Whether a risk is only that of an old queue, which keeps its former policy:
- * the new queue gets another value for that key. Nor is a route a risk if the
- * check of routes has judged each routing key.
+ * the new queue gets another value for that key, or another dead-letter route.
+ * Nor is a route a risk if the key of each message was read, and keeps a route.
  */
 static bool is_averted(const struct lq_migrate_job *job,
                        const struct lq_policy_risk *risk)
@@ -117,10 +117,13 @@ static bool is_averted(const struct lq_migrate_job *job,
     const struct lq_replaced *const item =
         lq_map_get(&migration->replaced_index, old->name);
     const char *const argument = lq_format(arena, "x-%s", risk->key);
+    const struct lq_backlog *const backlog =
+        lq_map_get(&job->flows.backlog_index, old->name);
     struct lq_queue_facts facts[2];
     struct lq_setting values[2];
 
-    if (risk->by_key && lq_routes_are_read(&job->flows, old->name)) {
+    if (risk->by_key && lq_has_all_keys(backlog) &&
+        lq_routes_check(&job->flows, backlog, NULL) == 0) {
         return true;
     }
     if (!lq_map_get(&migration->policy_of, old->name)) {
@@ -135,6 +138,8 @@ static bool is_averted(const struct lq_migrate_job *job,
     values[0] = lq_setting_of(&facts[0], argument);
     values[1] = lq_setting_of(&facts[1], argument);
     return values[0].number != values[1].number ||
+           (lq_str_equal(risk->key, "dead-letter-routing-key") &&
+            lq_rerouted_by(&facts[0], &facts[1])) ||
            !lq_str_equal_or_null(values[0].text, values[1].text);
 }
 

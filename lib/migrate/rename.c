@@ -147,33 +147,12 @@ void lq_renames_find(const struct lq_array *pairs,
     }
 }
 
-/* A queue that dead-letters to `queue` by name after the run, or NULL. */
-static const char *dead_letter_source(const struct lq_migration *migration,
-                                      const char *queue)
-{
-    for (const struct lq_queue_edge *at =
-             lq_graph_node(&migration->routes.after, queue)->in;
-         at; at = at->next_in) {
-        const char *const source = at->from->queue->name;
-        const struct lq_replaced *const item =
-            lq_map_get(&migration->replaced_index, source);
-
-        /* the old queue of a rename is gone by then */
-        if (!*at->from->exchange &&
-            (!item || lq_str_equal(source, item->planned[LQ_ORIGINAL]->name))) {
-            return source;
-        }
-    }
-    return NULL;
-}
-
 void lq_rename_check(const struct lq_migration_input *input,
                      const struct lq_migration *migration,
                      const struct lq_replaced *item, struct lq_diags *diags)
 {
     const struct lq_queue *const queue = item->planned[LQ_ORIGINAL];
     const char *const old_name = lq_old_queue(item)->name;
-    const char *const source = dead_letter_source(migration, old_name);
     const struct lq_queue_facts old =
         lq_facts_of_live(lq_old_queue(item), &migration->future);
     const struct lq_queue_facts new =
@@ -188,12 +167,6 @@ void lq_rename_check(const struct lq_migration_input *input,
             "in force for '%s': "
             "make its pattern match the new name, or delete it first",
             route->name, old_name, queue->name);
-    }
-    if (source) {
-        (void)lq_error(diags, queue->place,
-                       "queue '%s' would still dead-letter to queue '%s' by "
-                       "name: make '%s' its dead-letter routing key",
-                       source, old_name, queue->name);
     }
     if (item->reverted ||
         lq_live_queue(input->live, lq_name_join(diags->arena, queue->name,

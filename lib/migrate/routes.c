@@ -1,24 +1,18 @@
 #include "migrate/routes.h"
 
-#include "apply/policy_guard.h"
 #include "apply/policy_risk.h"
 #include "base/text.h"
 #include "compare/unfinished.h"
 
-/*
- * The queue that will dead-letter the messages of a queue. NULL if a policy of
- * the migration keeps the present route.
- */
+/* The queue that will dead-letter the messages of a queue. */
 static const struct lq_queue_node *
 successor_of(const struct lq_migration *migration, const char *queue)
 {
     const struct lq_replaced *const item =
         lq_map_get(&migration->replaced_index, queue);
 
-    return item || !lq_map_get(&migration->policy_of, queue)
-               ? lq_graph_node(&migration->routes.after,
-                               item ? item->planned[LQ_ORIGINAL]->name : queue)
-               : NULL;
+    return lq_graph_node(&migration->routes.after,
+                         item ? item->planned[LQ_ORIGINAL]->name : queue);
 }
 
 /* Whether the messages that a queue has now leave before its route changes. */
@@ -54,111 +48,79 @@ void lq_routes_add_backlogs(struct lq_flows *flows)
     }
 }
 
-/*
- * Lists the keys of the messages that a queue keeps, or that a delay queue
- * holds for it, and returns the number of those messages. Where not all keys
- * were read, the bindings stand for them.
- */
-static uint64_t find_keys(const struct lq_flows *flows,
-                          const struct lq_queue_graph *graph,
-                          const struct lq_backlog *backlog,
-                          struct lq_array *out)
+bool lq_has_all_keys(const struct lq_backlog *backlog)
 {
+    return backlog && backlog->keys.count > 0 &&
+           backlog->keys.count < LQ_MOST_KEYS &&
+           backlog->held + backlog->queue->consumers == 0;
+}
+
+struct lq_waiting lq_waiting_in(const struct lq_flows *flows,
+                                const struct lq_backlog *backlog)
+{
+    const struct lq_queue_graph *const graph = &flows->migration->routes.before;
     const struct lq_queue_node *const node =
         lq_graph_node(graph, backlog->queue->name);
-    const char *const *const read = backlog->keys.items;
-    uint64_t messages =
-        drains(flows, node->queue->name) ? 0 : backlog->queue->messages;
     const struct lq_queue_node *last = NULL;
+    struct lq_waiting out = {
+        drains(flows, node->queue->name) ? 0 : node->queue->messages,
+        {.item_size = sizeof(struct lq_routing_key)}};
 
-    lq_array_init(out, sizeof(struct lq_routing_key));
-    if (messages > 0 && (!read || backlog->keys.count == LQ_MOST_KEYS)) {
-        *out = lq_queue_keys(graph, node);
+    if (out.messages > 0 && !lq_has_all_keys(backlog)) {
+        out.keys = lq_queue_keys(graph, node);
     }
-    for (size_t i = 0; read && messages > 0 && i < backlog->keys.count; ++i) {
-        lq_array_add(out, &LQ_EXACT_KEY(read[i]), graph->arena);
+    for (size_t i = 0; out.messages > 0 && i < backlog->keys.count; ++i) {
+        lq_array_add(&out.keys,
+                     &LQ_EXACT_KEY(lq_array_pointer(&backlog->keys, i)),
+                     graph->arena);
     }
     for (const struct lq_queue_edge *at = node->in; at; at = at->next_in) {
         if (at->from->purpose == LQ_PURPOSE_WAITING &&
             at->from->queue->messages > 0) {
-            lq_array_add(out, &at->key, graph->arena);
-            messages += at->from == last ? 0 : at->from->queue->messages;
+            lq_array_add(&out.keys, &at->key, graph->arena);
+            out.messages += at->from == last ? 0 : at->from->queue->messages;
             last = at->from;
         }
+    }
+    return out;
+}
+
+uint64_t lq_waiting_check(const struct lq_graph_change *routes,
+                          const struct lq_queue_node *old,
+                          const struct lq_queue_node *new,
+                          const struct lq_waiting *waiting, uint64_t agreed,
+                          struct lq_diags *diags)
+{
+    const uint64_t messages = waiting->messages;
+    const char *const key = lq_stranded_key(routes, old, new, &waiting->keys);
+    const char *text = NULL;
+
+    if (!key || messages == 0 || !diags) {
+        return key ? messages : 0;
+    }
+    text = lq_format(diags->arena, "%s wait%s, and %s",
+                     lq_counted(diags->arena, messages, "message"),
+                     messages == 1 ? "s" : "",
+                     lq_stranded_text(old, new, key, diags->arena));
+    if (messages <= agreed) {
+        lq_warning(diags, NULL, "%s; '--expect' agrees to that", text);
+    } else {
+        (void)lq_error(
+            diags, NULL,
+            "%s: keep that route in the file until no message needs it", text);
     }
     return messages;
 }
 
-bool lq_routes_are_read(const struct lq_flows *flows, const char *queue)
-{
-    const struct lq_backlog *const backlog =
-        lq_map_get(&flows->backlog_index, queue);
-
-    return backlog && backlog->keys.count > 0 &&
-           backlog->keys.count < LQ_MOST_KEYS && backlog->held == 0 &&
-           successor_of(flows->migration, queue);
-}
-
-bool lq_routes_are_kept(const struct lq_flows *flows,
-                        const struct lq_graph_change *routes,
-                        const struct lq_queue_node *old,
-                        const struct lq_queue_node *new)
-{
-    const char *const name = old->queue->name;
-    struct lq_array keys;
-
-    if (!lq_routes_are_read(flows, name)) {
-        return drains(flows, name) || !successor_of(flows->migration, name);
-    }
-    (void)find_keys(flows, &routes->before,
-                    lq_map_get(&flows->backlog_index, name), &keys);
-    return !lq_stranded_key(routes, old, new, &keys);
-}
-
-void lq_routes_check(const struct lq_flows *flows,
-                     const struct lq_backlog *only, struct lq_diags *diags)
+uint64_t lq_routes_check(const struct lq_flows *flows,
+                         const struct lq_backlog *backlog,
+                         struct lq_diags *diags)
 {
     const struct lq_graph_change *const routes = &flows->migration->routes;
-    const struct lq_backlog *const *const all =
-        only ? &only : flows->backlogs.items;
-    const struct lq_drop_consent *const consent = &flows->input->consent;
-    uint64_t total = 0;
-    const char *advice = NULL;
+    const char *const name = backlog->queue->name;
+    const struct lq_waiting waiting = lq_waiting_in(flows, backlog);
 
-    for (size_t i = 0; i < (only ? 1 : flows->backlogs.count); ++i) {
-        const char *const name = all[i]->queue->name;
-        const struct lq_queue_node *const old =
-            lq_graph_node(&routes->before, name);
-        const struct lq_queue_node *const new =
-            successor_of(flows->migration, name);
-        struct lq_array keys;
-        const uint64_t messages =
-            find_keys(flows, &routes->before, all[i], &keys);
-        const char *const key =
-            new ? lq_stranded_key(routes, old, new, &keys) : NULL;
-
-        if (key) {
-            const char *const text =
-                lq_format(flows->arena, "%s wait%s, and %s",
-                          lq_counted(flows->arena, messages, "message"),
-                          messages == 1 ? "s" : "",
-                          lq_stranded_text(old, new, key, flows->arena));
-
-            total += messages;
-            if (consent->given) {
-                lq_warning(diags, NULL, "%s; '--expect' agrees to that", text);
-            } else {
-                (void)lq_error(
-                    diags, NULL,
-                    "%s: keep that route in the file until no message needs it",
-                    text);
-            }
-        }
-    }
-    advice = total > (only ? consent->most : 0)
-                 ? lq_drop_advice(consent, total, flows->arena)
-                 : NULL;
-    if (advice) {
-        (void)lq_error(diags, NULL, "%s", advice);
-    }
+    return lq_waiting_check(routes, lq_graph_node(&routes->before, name),
+                            successor_of(flows->migration, name), &waiting,
+                            flows->input->consent.most, diags);
 }

@@ -312,7 +312,7 @@ static enum lq_status add_migration(struct lq_steps_run *run,
     status = add_steps(run, part);
     run->plan.disk = job->disk.count > 0 ? job->disk : run->plan.disk;
     if (run->apply) {
-        part->dropped = run->apply->dropped;
+        part->dropped = run->dropped;
         (void)lq_map_keep(&run->migrated, vhost->name ? vhost->name : "",
                           &part->after);
     } else {
@@ -364,7 +364,7 @@ static enum lq_status plan_migrations(struct lq_steps_run *run)
     for (const struct lq_vhost *at = &run->early.first; at && status == LQ_OK;
          at = at->next) {
         if (lq_map_get(&in_conflict, at->name ? at->name : "") ||
-            has_rename(run, at)) {
+            has_rename(run, at) || lq_run_needs_keys(run, at)) {
             status = add_migration(run, at);
         }
     }
@@ -408,6 +408,7 @@ static enum lq_status add_deletions(struct lq_steps_run *run,
     part->about.vhost = vhost->name;
     part->about.reviewed = run->saved ? &run->saved->changes : NULL;
     part->about.kept = &part->kept;
+    part->about.read_keys = lq_run_read_keys(run, vhost->name);
     lq_map_init(&part->about.renames, run->diags->arena);
     for (size_t i = 0;
          run->migrate && vhost->all && i < run->migrate->renames.count; ++i) {
@@ -476,27 +477,6 @@ static bool may_prune(const struct lq_steps_run *run)
                lq_step_renames(lq_step_at(steps, i));
     }
     return may;
-}
-
-/* Checks the routes of each vhost. Only a sync has read the vhosts without a
- * part. */
-static enum lq_status check_routes(struct lq_steps_run *run)
-{
-    enum lq_status status = LQ_OK;
-
-    lq_array_init(&run->plan.risks, sizeof(struct lq_risk));
-    for (const struct lq_vhost *at = &run->wanted.first;
-         run->apply && at && status == LQ_OK; at = at->next) {
-        status = lq_run_check_routes(run, at->name, lq_run_reading(run, at));
-    }
-    for (size_t i = 0; !run->apply && i < run->parts.count && status == LQ_OK;
-         ++i) {
-        const struct lq_run_part *const part = lq_part_at(run, i);
-
-        status =
-            lq_run_check_routes(run, part->vhost.name, &part->session.live);
-    }
-    return status;
 }
 
 /* Completes a plan that has its steps: its changes, warnings and figures. */
@@ -611,12 +591,12 @@ enum lq_status lq_run_plan(struct lq_steps_run *run)
         lq_run_hold_moved_keys(run)) {
         lq_diags_rewind(run->diags, &before);
         run->plan.steps.items.count = run->parts.count = 0;
-        run->apply->dropped = 0;
+        run->dropped = 0;
         lq_map_init(&run->migrated, run->diags->arena);
         status = lq_survey_again(&run->survey);
         status = status == LQ_OK ? plan_sync(run) : status;
     }
-    status = status == LQ_OK ? check_routes(run) : status;
+    status = status == LQ_OK ? lq_run_check_routes(run) : status;
     if (status != LQ_OK) {
         return status;
     }

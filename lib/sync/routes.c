@@ -2,8 +2,8 @@
 #include "sync/run.h"
 
 #include "apply/policy_guard.h"
+#include "apply/policy_risk.h"
 #include "base/text.h"
-#include "graph/change.h"
 #include "live/planned.h"
 #include "migrate/routes.h"
 #include "prune/retire.h"
@@ -78,144 +78,255 @@ bool lq_run_hold_moved_keys(struct lq_steps_run *run)
     return run->held.items.count > 0 && !arena->failed;
 }
 
-static void add_risk(struct lq_change_plan *plan, const char *code,
-                     const char *vhost, const char *text,
-                     struct lq_arena *arena)
+bool lq_run_needs_keys(const struct lq_steps_run *run,
+                       const struct lq_vhost *vhost)
 {
-    text = lq_text_in_vhost(lq_shown(arena, text), vhost, arena);
-    lq_array_add(&plan->risks, &(struct lq_risk){code, text, text, true},
-                 arena);
+    const struct lq_topology *const plan = vhost->plan;
+    const struct lq_own_policies policies = {NULL, plan->policies,
+                                             plan->policy_count};
+    struct lq_array risks = {.count = 0};
+    bool needs = false;
+
+    if (policies.count > 0 && lq_diff_drift(&run->drift->diff) > 0 &&
+        lq_policy_list_risks(&policies, false, plan, lq_run_reading(run, vhost),
+                             run->diags->arena, &risks) == LQ_OK) {
+        for (size_t i = 0; i < risks.count; ++i) {
+            needs |= ((struct lq_policy_risk *)risks.items)[i].by_key;
+        }
+    }
+    return needs;
 }
 
-/*
- * Whether the backlog of a queue is no obstacle: the queue is exclusive or
- * retired, or its migration knows better than its bindings.
- */
-static bool is_settled(const struct lq_steps_run *run, const char *vhost,
-                       const struct lq_graph_change *routes,
-                       const struct lq_queue_node *old,
-                       const struct lq_queue_node *new)
+/* The migration of a vhost, or else its deletions; NULL if the run has none. */
+static const struct lq_run_part *part_in(const struct lq_steps_run *run,
+                                         const char *vhost, bool migration)
 {
-    const char *const name = old->queue->name;
-    bool settled = old->queue->exclusive == LQ_LIVE_YES;
-
     for (size_t i = 0; i < run->parts.count; ++i) {
         const struct lq_run_part *const part = lq_part_at(run, i);
 
-        if (part->vhost.all && lq_str_equal_or_null(part->vhost.name, vhost)) {
-            settled |= part->migration
-                           ? lq_routes_are_kept(&part->migration->flows, routes,
-                                                old, new)
-                           : lq_is_retired(&part->about, name);
+        if (part->vhost.all && lq_str_equal_or_null(part->vhost.name, vhost) &&
+            (part->migration != NULL) == migration) {
+            return part;
         }
     }
-    return settled;
+    return NULL;
+}
+
+struct lq_map lq_run_read_keys(const struct lq_steps_run *run,
+                               const char *vhost)
+{
+    const struct lq_run_part *const part = part_in(run, vhost, true);
+    struct lq_map keys = {.arena = run->diags->arena};
+
+    for (size_t i = 0; part && i < part->migration->flows.backlogs.count; ++i) {
+        const struct lq_backlog *const backlog =
+            lq_array_pointer(&part->migration->flows.backlogs, i);
+
+        if (lq_has_all_keys(backlog)) {
+            (void)lq_map_keep(&keys, backlog->queue->name, &backlog->keys);
+        }
+    }
+    return keys;
+}
+
+struct route_check {
+    struct lq_steps_run *run;
+    struct lq_drop_consent consent;
+    /* Messages that lose their way out by a queue's new arguments; and the
+       others, which the guard of the policies may have counted too. */
+    uint64_t by_arguments;
+    uint64_t others;
+    /* The vhost at hand. */
+    const char *vhost;
+    const struct lq_run_part *migration; /* or NULL */
+    const struct lq_run_part *deletions; /* or NULL */
+    struct lq_graph_change routes;
+};
+
+static void add_risk(const struct route_check *check, const char *code,
+                     const char *text)
+{
+    struct lq_arena *const arena = check->run->diags->arena;
+
+    text = lq_text_in_vhost(lq_shown(arena, text), check->vhost, arena);
+    lq_array_add(&check->run->plan.risks,
+                 &(struct lq_risk){code, text, text, true}, arena);
 }
 
 /*
- * Refuses if a queue has messages, which `text` says to lose their way out. No
- * planner sees that if it takes the steps of several, or a second queue.
+ * Judges the messages that a queue gets later. If the file leaves its
+ * dead-letter settings alone, and a migration takes away what they lead to, the
+ * loss is not meant.
  */
-static enum lq_status refuse_backlog(struct lq_steps_run *run,
-                                     const char *vhost, const char *queue,
-                                     const char *text)
+static void check_later_messages(const struct route_check *check,
+                                 const struct lq_queue_node *old,
+                                 const struct lq_queue_node *new)
+{
+    struct lq_diags *const diags = check->run->diags;
+    const struct lq_array keys = lq_queue_keys(&check->routes.after, new);
+    const char *const key = lq_stranded_key(&check->routes, old, new, &keys);
+    const bool is_cut =
+        old->routed != LQ_MATCH_NO && new->routed == LQ_MATCH_NO;
+    const char *text = NULL;
+
+    /* no message had a new key, so none had a route with that key */
+    if (!key && !(is_cut && old->out)) {
+        return;
+    }
+    text = lq_stranded_text(old, new, key ? key : new->worst_key.text,
+                            diags->arena);
+    if (key && is_cut && check->migration &&
+        !lq_rerouted_by(&old->facts, &new->facts)) {
+        (void)lq_error(diags, NULL,
+                       "%s: add a binding for it to the file, or change the "
+                       "queue's dead-letter settings",
+                       text);
+    }
+    add_risk(
+        check, "dead-letters-dropped",
+        lq_format(diags->arena,
+                  "from now on, a rejected or expired message is dropped: %s",
+                  text));
+}
+
+static enum lq_status count_queue(const struct lq_steps_run *run,
+                                  const char *queue, uint64_t *out)
 {
     struct lq_session session = {.client = NULL};
     struct lq_depth depth = lq_depth_of(queue);
-    struct lq_drop_consent consent = {.given = false};
-    enum lq_status status = lq_drop_consent_read(run->migrate->expect_dropped,
-                                                 run->diags, &consent);
+    enum lq_status status = LQ_OK;
 
-    lq_survey_enter(&run->survey, vhost);
     lq_session_use(&session, run->survey.client);
-    status = status == LQ_OK ? lq_session_connect(&session) : status;
+    status = lq_session_connect(&session);
     status = status == LQ_OK ? lq_depth_read(&session, &depth, 1) : status;
-    if (status == LQ_OK && depth.total.value > consent.most) {
-        run->refused = true;
-        (void)lq_error(
-            run->diags, NULL, "%s: keep that route in the file, %s", text,
-            lq_drop_advice(&consent, depth.total.value, run->diags->arena));
-    }
     lq_session_close(&session);
-    lq_survey_enter(&run->survey, NULL);
+    *out = depth.total.value;
     return status;
 }
 
-/* Judges the messages that a queue has now, and those that it gets later. */
-static enum lq_status check_queue(struct lq_steps_run *run, const char *vhost,
-                                  const struct lq_graph_change *routes,
-                                  const struct lq_queue_node *old,
-                                  const struct lq_queue_node *new)
+/*
+ * Judges the messages that a queue has now. Unless a migration has counted or
+ * drains them, the queue's bindings stand for their keys.
+ */
+static enum lq_status check_backlog(struct route_check *check,
+                                    const struct lq_queue_node *old,
+                                    const struct lq_queue_node *new)
 {
-    struct lq_arena *const arena = run->diags->arena;
-    struct lq_array keys = lq_queue_keys(&routes->after, new);
-    const char *key = lq_stranded_key(routes, old, new, &keys);
-
-    /* no message had a new key, so none had a route with that key */
-    if (!key && old->out && old->routed != LQ_MATCH_NO &&
-        new->routed == LQ_MATCH_NO) {
-        key = new->worst_key.text;
-    }
-    if (key) {
-        add_risk(
-            &run->plan, "dead-letters-dropped", vhost,
-            lq_format(
-                arena,
-                "from now on, a rejected or expired message is dropped: %s",
-                lq_stranded_text(old, new, key, arena)),
-            arena);
-    }
-    keys = lq_queue_keys(&routes->before, old);
-    key = lq_stranded_key(routes, old, new, &keys);
-    return key && run->migrate && !run->refused &&
-                   !is_settled(run, vhost, routes, old, new)
-               ? refuse_backlog(run, vhost, old->queue->name,
-                                lq_stranded_text(old, new, key, arena))
-               : LQ_OK;
-}
-
-enum lq_status lq_run_check_routes(struct lq_steps_run *run, const char *vhost,
-                                   const struct lq_live *before)
-{
-    struct lq_arena *const arena = run->diags->arena;
-    struct lq_change_plan *const plan = &run->plan;
-    struct lq_steps steps = {.items.item_size = sizeof(struct lq_step)};
-    struct lq_live after = *before;
-    struct lq_graph_change routes;
+    const char *const name = old->queue->name;
+    const struct lq_flows *const flows =
+        check->migration ? &check->migration->migration->flows : NULL;
+    const struct lq_backlog *const backlog =
+        flows ? lq_map_get(&flows->backlog_index, name) : NULL;
+    const char *const setting = lq_rerouted_by(&old->facts, &new->facts);
+    uint64_t *const sum = setting &&
+                                  !lq_setting_of(&old->facts, setting).policy &&
+                                  !lq_setting_of(&new->facts, setting).policy
+                              ? &check->by_arguments
+                              : &check->others;
+    struct lq_waiting waiting = {.messages = 0};
     enum lq_status status = LQ_OK;
 
-    for (size_t i = 0; i < plan->steps.items.count; ++i) {
-        if (lq_str_equal_or_null(lq_step_at(&plan->steps, i)->vhost, vhost)) {
-            lq_steps_add(&steps, lq_step_at(&plan->steps, i), arena);
+    if (old->queue->exclusive == LQ_LIVE_YES ||
+        (check->deletions && lq_is_retired(&check->deletions->about, name))) {
+        return LQ_OK;
+    }
+    if (backlog) {
+        waiting = lq_waiting_in(flows, backlog);
+    }
+    if (waiting.messages == 0 && !(backlog && backlog->is_own)) {
+        waiting.keys = lq_queue_keys(&check->routes.before, old);
+        if (lq_stranded_key(&check->routes, old, new, &waiting.keys)) {
+            status = count_queue(check->run, name, &waiting.messages);
         }
     }
-    if (steps.items.count == 0 || before->queues.count == 0 ||
-        lq_live_take_steps(&after, &steps) != LQ_OK ||
-        lq_graph_change_build(before, &after, arena, &routes) != LQ_OK) {
+    *sum += lq_waiting_check(&check->routes, old, new, &waiting,
+                             check->consent.most, check->run->diags);
+    return status;
+}
+
+static enum lq_status check_vhost(struct route_check *check, const char *vhost,
+                                  const struct lq_live *before)
+{
+    struct lq_steps_run *const run = check->run;
+    struct lq_arena *const arena = run->diags->arena;
+    const struct lq_steps *const steps = &run->plan.steps;
+    struct lq_graph_change *const routes = &check->routes;
+    struct lq_live after = *before;
+    enum lq_status status = LQ_OK;
+
+    if (steps->items.count == 0 || before->queues.count == 0 ||
+        lq_live_take_steps(&after, steps) != LQ_OK ||
+        lq_graph_change_build(before, &after, arena, routes) != LQ_OK) {
         return lq_arena_status(arena, LQ_OK);
     }
-    for (size_t i = 0; i < routes.after.count && status == LQ_OK; ++i) {
-        const struct lq_queue_node *const new = &routes.after.nodes[i];
+    check->vhost = vhost;
+    check->migration = part_in(run, vhost, true);
+    check->deletions = part_in(run, vhost, false);
+    lq_survey_enter(&run->survey, vhost);
+    for (size_t i = 0; i < routes->after.count && status == LQ_OK; ++i) {
+        const struct lq_queue_node *const new = &routes->after.nodes[i];
         const struct lq_queue_node *const old =
-            lq_graph_node(&routes.before, lq_present_name(new->queue));
+            lq_graph_node(&routes->before, lq_present_name(new->queue));
 
-        status = old ? check_queue(run, vhost, &routes, old, new) : LQ_OK;
+        if (old) {
+            check_later_messages(check, old, new);
+            /* prune alone keeps the routes that messages need */
+            status = run->migrate ? check_backlog(check, old, new) : LQ_OK;
+        }
     }
-    for (size_t i = 0; i < steps.items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(&steps, i);
+    lq_survey_enter(&run->survey, NULL);
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(steps, i);
 
         /* the deletion of an exchange, or of a bucket, has a risk of its own */
         if (step->kind == LQ_STEP_UNBIND && step->role != LQ_ROLE_RETRY &&
+            lq_str_equal_or_null(step->vhost, vhost) &&
             lq_live_exchange(&after, step->binding->source) &&
-            lq_loses_publishers(&routes, step->binding)) {
+            lq_loses_publishers(routes, step->binding)) {
             add_risk(
-                plan, "unbound", vhost,
+                check, "unbound",
                 lq_format(arena,
                           "what is still published with key '%s' is dropped, "
                           "since no queue gets it from exchange '%s'",
-                          step->binding->routing_key, step->binding->source),
-                arena);
+                          step->binding->routing_key, step->binding->source));
         }
     }
+    return status;
+}
+
+enum lq_status lq_run_check_routes(struct lq_steps_run *run)
+{
+    struct lq_diags *const diags = run->diags;
+    const size_t errors = diags->error_count;
+    struct route_check check = {.run = run};
+    uint64_t total = 0;
+    const char *advice = NULL;
+    enum lq_status status =
+        lq_drop_consent_read(run->migrate ? run->migrate->expect_dropped : NULL,
+                             diags, &check.consent);
+
+    lq_array_init(&run->plan.risks, sizeof(struct lq_risk));
+    /* only a sync has read the vhosts without a part */
+    for (const struct lq_vhost *at = &run->wanted.first;
+         run->apply && at && status == LQ_OK; at = at->next) {
+        status = check_vhost(&check, at->name, lq_run_reading(run, at));
+    }
+    for (size_t i = 0; !run->apply && i < run->parts.count && status == LQ_OK;
+         ++i) {
+        const struct lq_run_part *const part = lq_part_at(run, i);
+
+        status =
+            check_vhost(&check, part->vhost.name,
+                        part->migration ? &part->migration->exchanges.before
+                                        : &part->session.live);
+    }
+    total = check.by_arguments +
+            (run->dropped > check.others ? run->dropped : check.others);
+    advice =
+        total > 0 ? lq_drop_advice(&check.consent, total, diags->arena) : NULL;
+    if (advice) {
+        (void)lq_error(diags, NULL, "%s", advice);
+    }
+    run->refused |= diags->error_count > errors;
     return status;
 }

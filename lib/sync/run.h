@@ -51,6 +51,7 @@ struct lq_steps_run {
     struct lq_diff_document *drift;
     /* The caller sets its `command`, `options` and `against`. */
     struct lq_change_plan plan;
+    uint64_t dropped; /* what `dropped` of `migrate` and `apply` points to */
     /* Private to this folder. */
     struct lq_survey survey;  /* its client serves the whole run */
     struct lq_changes *found; /* gets the objects that are read */
@@ -128,12 +129,23 @@ enum lq_status lq_run_compare(const struct lq_steps_run *run) LQ_CHECK;
 bool lq_run_hold_moved_keys(struct lq_steps_run *run);
 
 /*
- * routes.c: adds a risk for each queue of a vhost whose later messages lose
- * their way out, and for each key of a publisher that loses its route. Sets
- * `refused` if waiting messages lose their way out. Returns as a session does.
+ * routes.c: whether the policies of a vhost change a dead-letter route so that
+ * it depends on the keys of the waiting messages. A migration reads those.
  */
-enum lq_status lq_run_check_routes(struct lq_steps_run *run, const char *vhost,
-                                   const struct lq_live *before) LQ_CHECK;
+bool lq_run_needs_keys(const struct lq_steps_run *run,
+                       const struct lq_vhost *vhost);
+
+/* routes.c: the `read_keys` of struct lq_prune_case, for a vhost. */
+struct lq_map lq_run_read_keys(const struct lq_steps_run *run,
+                               const char *vhost);
+
+/*
+ * routes.c: adds a risk for each queue whose later messages lose their way out,
+ * and for each key of a publisher that loses its route. Sets `refused` unless
+ * '--expect' agrees to the sum of `dropped` and the waiting messages that lose
+ * their way out. Returns as a session does.
+ */
+enum lq_status lq_run_check_routes(struct lq_steps_run *run) LQ_CHECK;
 
 /* applied.c: appends the writes that apply has left to do, as steps. */
 void lq_list_applied(const struct lq_steps_run *run, struct lq_steps *out);

@@ -115,7 +115,7 @@ static enum lq_status take_migration(struct lq_steps_run *run,
                     run->parts.count == 1 && !run->wanted.records)) {
         status = check_again(run, part);
     } else if (run->apply) {
-        run->apply->dropped = part->dropped;
+        run->dropped = part->dropped;
         status = lq_session_connect(&part->session);
     }
     if (status == LQ_OK) {
@@ -226,9 +226,7 @@ enum lq_status lq_run_take(struct lq_steps_run *run)
 {
     enum lq_status status = LQ_OK;
 
-    if (run->apply) {
-        run->apply->dropped = 0;
-    }
+    run->dropped = 0;
     status = take_parts(run, true);
     if (status == LQ_OK && run->apply_steps > 0) {
         status = take_apply(run);

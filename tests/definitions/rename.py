@@ -205,7 +205,7 @@ def follows_dead_letters_by_name(test, by_policy):
     run(test, with_source(definitions(queue("jobs")), "jobs"), "apply")
     test.fill(range(3))
     options = ("--policies", "--publishers-stopped", *RENAME)
-    assert "would still dead-letter" in refused(test, with_source(renamed(), "jobs"), *options)
+    assert "route for key 'jobs'" in refused(test, with_source(renamed(), "jobs"), *options)
     run(test, with_source(renamed(), "work"), "migrate", *options)
     test.vhost.reconnect()
     test.vhost.channel.basic_publish("shop", "in", "3", pika.BasicProperties(expiration="0"))

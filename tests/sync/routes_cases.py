@@ -153,6 +153,59 @@ def takes_a_policy_that_routes_the_keys_it_has_read(test):
     broker.wait_until(lambda: test.vhost.ready("dead") == 2, "the dead letters have arrived")
 
 
+def reads_the_keys_for_a_policy_alone(test):
+    """The former route took any key, and the next takes only those that it binds."""
+    def document(*keys, **route):
+        return with_exchanges(definitions(
+            queue("jobs"), queue("dead"),
+            bindings=[binding("shop", "jobs", "a"), *(binding("dlx", "dead", key) for key in keys)],
+            policies=[policy("failures", "^jobs$", dead_letter_exchange="dlx", **route)]),
+            dlx="direct")
+
+    deploy(test, document("any", dead_letter_routing_key="any"))
+    test.fill(range(2), key="a")
+    test.fill([2], exchange="")
+    said = writes_nothing(test, document("a"), *SYNC)
+    assert "key 'jobs'" in said and "'--expect 3'" in said, said
+    run(test, document("a", "jobs"), *SYNC)
+    assert ("dlx", "any", "{}") not in bindings_of(test, "dead")
+    reject_all(test, "jobs", 3)
+    broker.wait_until(lambda: test.vhost.ready("dead") == 3, "the dead letters have arrived")
+
+
+def judges_a_policy_with_the_arguments_of_the_new_queue(test):
+    def document(exchange, *policies):
+        return {**failures("old", "jobs.a"), "policies": list(policies), "queues": [
+            queue("jobs", dead_letter_exchange=exchange), queue("dead")]}
+
+    deploy(test, document("old"))
+    test.fill(range(2), key="jobs.a")
+    run(test, document("", policy("key", "^jobs$", dead_letter_routing_key="dead")), *SYNC)
+    reject_all(test, "jobs", 2)
+    broker.wait_until(lambda: test.vhost.ready("dead") == 2, "the dead letters have arrived")
+
+
+def adds_up_what_policies_and_routes_drop(test):
+    deploy(test, failures("old", "jobs.a"))
+    test.fill(range(2), key="jobs.a")
+    test.fill(range(4), "old", "jobs.a")
+    after = {**failures("new"), "policies": [policy("short", "^dead$", max_length=1)]}
+    assert "'--expect 5'" in writes_nothing(test, after, *SYNC)
+    assert "up to 5 messages" in writes_nothing(test, after, *SYNC, "--expect", "0-3")
+    run(test, after, "migrate", "--policies", "--expect", "5")
+
+
+def refuses_a_type_that_cuts_the_route_of_an_empty_queue(test, *command):
+    def document(kind):
+        return with_exchanges(definitions(
+            queue("jobs", dead_letter_exchange="dlx"), queue("dead"),
+            bindings=[binding("shop", "jobs", "jobs"), binding("dlx", "dead", "other")]), dlx=kind)
+
+    deploy(test, document("fanout"))
+    said = writes_nothing(test, document("direct"), *command, "--publishers-stopped")
+    assert "key 'jobs': add a binding" in said, said
+
+
 def waits_for_a_delay_whose_key_loses_its_route(test):
     def document(exchange, key):
         return with_exchanges(definitions(
@@ -243,6 +296,11 @@ CASES = [
     (takes_no_tap_for_a_way_out,),
     (compares_the_headers_of_two_routes,),
     (takes_a_policy_that_routes_the_keys_it_has_read,),
+    (reads_the_keys_for_a_policy_alone,),
+    (judges_a_policy_with_the_arguments_of_the_new_queue,),
+    (adds_up_what_policies_and_routes_drop,),
+    (refuses_a_type_that_cuts_the_route_of_an_empty_queue, "migrate"),
+    (refuses_a_type_that_cuts_the_route_of_an_empty_queue, *SYNC),
     (waits_for_a_delay_whose_key_loses_its_route,),
     (names_the_policy_whose_route_an_empty_queue_loses,),
     (names_only_a_key_that_loses_its_last_route,),
