@@ -74,8 +74,6 @@ static void list_queues(struct risk_count *count, const struct lq_array *risks)
 {
     const struct lq_policy_risk *const items = risks->items;
 
-    lq_array_init(&count->queues, sizeof(struct counted_queue *));
-    lq_map_init(&count->by_name, count->session->diags->arena);
     lq_live_init(&count->statistics, count->session->client->vhost,
                  count->by_name.arena);
     for (size_t i = 0; i < risks->count; ++i) {
@@ -449,15 +447,24 @@ enum lq_status lq_policy_require_tag(const struct lq_policy_job *job)
 enum lq_status lq_policy_guard(struct lq_policy_job *job,
                                struct lq_session *session)
 {
+    struct lq_arena *const arena = job->diags->arena;
     struct lq_session own = {.client = NULL};
-    struct risk_count count = {.session = session ? session : &own};
+    struct risk_count count = {.session = session ? session : &own,
+                               .queues.item_size = sizeof(void *),
+                               .by_name.arena = arena};
     struct lq_array links = {.item_size = sizeof(struct restarted_link)};
     enum lq_status status = LQ_OK;
 
     if (job->risks.count == 0) {
         return LQ_OK;
     }
-    status = list_links(job, &links);
+    if (!job->steps) {
+        job->steps =
+            lq_alloc_array(arena, job->policies->count, sizeof(*job->steps));
+        job->outcomes =
+            lq_alloc_array(arena, job->policies->count, sizeof(*job->outcomes));
+    }
+    status = lq_arena_status(arena, list_links(job, &links));
     if (status == LQ_OK && job->risks.count > 0 && !session) {
         lq_session_use(&own, job->client);
         status = lq_session_connect(&own);
@@ -469,7 +476,7 @@ enum lq_status lq_policy_guard(struct lq_policy_job *job,
         judge(job, &count, &links);
     }
     lq_session_close(&own);
-    return lq_arena_status(job->diags->arena, status);
+    return lq_arena_status(arena, status);
 }
 
 /* Refuses the step for each loss, or warns of it. */
@@ -569,8 +576,6 @@ enum lq_status lq_operator_policy_guard(struct lq_records_job *records,
         return LQ_OK;
     }
     policies = (struct lq_own_policies){NULL, list.items, list.count};
-    job.steps = lq_alloc_array(arena, list.count, sizeof(*job.steps));
-    job.outcomes = lq_alloc_array(arena, list.count, sizeof(*job.outcomes));
     /* operator policies are written after the policies of the plan */
     before =
         lq_live_with_policies(live, plan->policies, plan->policy_count, arena);
@@ -579,7 +584,7 @@ enum lq_status lq_operator_policy_guard(struct lq_records_job *records,
     if (status == LQ_OK) {
         status = lq_policy_guard(&job, NULL);
     }
-    for (size_t i = 0; status == LQ_OK && i < list.count; ++i) {
+    for (size_t i = 0; status == LQ_OK && job.conflict && i < list.count; ++i) {
         if (job.steps[i].conflict) {
             lq_records_mark_conflict(records, lq_array_pointer(&steps, i),
                                      job.steps[i].conflict);

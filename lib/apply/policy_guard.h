@@ -21,7 +21,8 @@ enum lq_status lq_policy_require_tag(const struct lq_policy_job *job) LQ_CHECK;
  * Counts the messages at the job's `risks`, and makes a conflict of each policy
  * that would remove some, or may, unless the job's `consent` covers them all.
  * Warns of a restarted link whose backlog cannot be counted. Without `session`,
- * it connects if queues are at risk. LQ_OK even with conflicts; otherwise as in
+ * it connects if queues are at risk. A job that was not compared gets its
+ * `steps` and `outcomes`. LQ_OK even with conflicts; otherwise as in
  * transfer/session.h.
  */
 enum lq_status lq_policy_guard(struct lq_policy_job *job,

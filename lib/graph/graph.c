@@ -80,21 +80,20 @@ static enum lq_status add_nodes(struct lq_queue_graph *graph,
     return lq_arena_status(graph->arena, LQ_OK);
 }
 
-/* Appends the keys that the messages in a queue can have. */
-static void collect_keys(const struct lq_queue_graph *graph,
-                         const struct lq_queue_node *node,
-                         struct lq_array *keys)
+struct lq_array lq_queue_keys(const struct lq_queue_graph *graph,
+                              const struct lq_queue_node *node)
 {
+    struct lq_array keys = {.item_size = sizeof(struct lq_routing_key)};
     bool patterns = true;
 
     for (const struct lq_queue_edge *edge = node->in; edge;
          edge = edge->next_in) {
         if (edge->certain) {
-            lq_array_add(keys, &edge->key, graph->arena);
+            lq_array_add(&keys, &edge->key, graph->arena);
         }
     }
     /* Those say more than the wildcard that a waiting queue is bound with. */
-    patterns = keys->count == 0 || node->purpose != LQ_PURPOSE_WAITING;
+    patterns = keys.count == 0 || node->purpose != LQ_PURPOSE_WAITING;
     for (const struct lq_live_binding *binding =
              lq_live_bindings_to(graph->live, node->queue->name);
          binding; binding = binding->next) {
@@ -103,20 +102,12 @@ static void collect_keys(const struct lq_queue_graph *graph,
 
         if (*binding->source && !lq_name_is_road(binding->source) &&
             (patterns || !key.is_pattern)) {
-            lq_array_add(keys, &key, graph->arena);
+            lq_array_add(&keys, &key, graph->arena);
         }
     }
-    if (keys->count == 0) {
-        lq_array_add(keys, &LQ_EXACT_KEY(node->queue->name), graph->arena);
+    if (keys.count == 0) {
+        lq_array_add(&keys, &LQ_EXACT_KEY(node->queue->name), graph->arena);
     }
-}
-
-struct lq_array lq_queue_keys(const struct lq_queue_graph *graph,
-                              const struct lq_queue_node *node)
-{
-    struct lq_array keys = {.item_size = sizeof(struct lq_routing_key)};
-
-    collect_keys(graph, node, &keys);
     return keys;
 }
 
@@ -154,11 +145,12 @@ static void add_edges(const struct lq_queue_graph *graph,
     }
 }
 
-/* Replaces the edges from a node. `scratch` is for struct lq_routing_key. */
+/* Replaces the edges from a node. */
 static void route_node(const struct lq_queue_graph *graph,
-                       struct lq_queue_node *node, struct lq_array *scratch)
+                       struct lq_queue_node *node)
 {
-    struct lq_routing_key *keys = NULL;
+    struct lq_array list;
+    const struct lq_routing_key *keys = NULL;
 
     node->out = NULL;
     node->routed = LQ_MATCH_YES;
@@ -166,11 +158,10 @@ static void route_node(const struct lq_queue_graph *graph,
         add_edges(graph, node, LQ_EXACT_KEY(node->key));
         return;
     }
-    scratch->count = 0;
-    collect_keys(graph, node, scratch);
-    keys = scratch->items;
-    lq_array_sort(scratch, compare_keys);
-    for (size_t i = scratch->count; i-- > 0;) {
+    list = lq_queue_keys(graph, node);
+    keys = list.items;
+    lq_array_sort(&list, compare_keys);
+    for (size_t i = list.count; i-- > 0;) {
         if (i == 0 || compare_keys(&keys[i - 1], &keys[i]) != 0) {
             add_edges(graph, node, keys[i]);
         }
@@ -183,13 +174,11 @@ static void route_node(const struct lq_queue_graph *graph,
  */
 static void route_all(const struct lq_queue_graph *graph, bool again)
 {
-    struct lq_array scratch = {.item_size = sizeof(struct lq_routing_key)};
-
     for (size_t i = 0; i < graph->count; ++i) {
         struct lq_queue_node *const node = &graph->nodes[i];
 
         if (node->exchange && (!again || (!node->key && node->in))) {
-            route_node(graph, node, &scratch);
+            route_node(graph, node);
         }
     }
     for (size_t i = 0; i < graph->count; ++i) {

@@ -33,11 +33,6 @@ static const struct {
 static const char *const level_prefixes[] = {
     "celery_delayed_", "nsb.delay-level-", "nsb.v2.delay-level-"};
 
-static bool is_upper(char c)
-{
-    return c >= 'A' && c <= 'Z';
-}
-
 static bool is_lower(char c)
 {
     return (c >= 'a' && c <= 'z') || (unsigned char)c >= 0x80;
@@ -46,11 +41,8 @@ static bool is_lower(char c)
 /* A word ends at punctuation, a digit, or the next capital of camelCase. */
 static size_t word_length(const char *text)
 {
-    size_t length = 0;
+    size_t length = strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
 
-    while (is_upper(text[length])) {
-        ++length;
-    }
     while (is_lower(text[length])) {
         ++length;
     }

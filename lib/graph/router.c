@@ -1,6 +1,7 @@
 #include "graph/router.h"
 
 #include "base/text.h"
+#include "model/arguments.h"
 #include "policy/settings.h"
 
 #include <stdlib.h>
@@ -74,15 +75,13 @@ static const char *string_of(const struct lq_live_argument *value)
 static enum exchange_type type_of(const struct lq_live_exchange *exchange)
 {
     static const struct {
-        const char *name;
+        const char *names;
         enum exchange_type type;
     } types[] = {{"direct", DIRECT},
                  {"topic", TOPIC},
                  {"fanout", FANOUT},
                  {"headers", HEADERS},
-                 {"x-consistent-hash", ONE_OF},
-                 {"x-modulus-hash", ONE_OF},
-                 {"x-random", ONE_OF}};
+                 {"x-consistent-hash, x-modulus-hash, x-random", ONE_OF}};
     const char *name = exchange->type;
 
     if (lq_str_equal_or_null(name, "x-delayed-message")) {
@@ -90,7 +89,7 @@ static enum exchange_type type_of(const struct lq_live_exchange *exchange)
             string_of(lq_live_argument(&exchange->arguments, "x-delayed-type"));
     }
     for (size_t i = 0; name && i < LQ_COUNT_OF(types); ++i) {
-        if (lq_str_equal(name, types[i].name)) {
+        if (lq_is_listed(types[i].names, name)) {
             return types[i].type;
         }
     }

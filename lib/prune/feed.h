@@ -11,12 +11,18 @@
 struct lq_feed {
     const char *exchange;
     struct lq_routing_key key; /* of the messages that arrive there */
-    const char *why;           /* its route stays: "it is on the route of..." */
+    /* Why its route stays: "WHY 'OWNER'". */
+    const char *why;
+    const char *owner; /* a queue, an exchange or a shovel */
 };
 
+/* The `why` of the dead letters of a queue. */
+extern const char lq_dead_letter_route[];
+
 /*
- * Lists, as struct lq_feed, the alternate exchanges of the exchanges in `graph`
- * and the destinations of `shovels`, which are struct lq_live_shovel.
+ * Lists, as struct lq_feed, the dead letters that the routes of `graph` can
+ * bring about, its alternate exchanges, and the destinations of `shovels`,
+ * which are struct lq_live_shovel.
  */
 struct lq_array lq_feeds_list(const struct lq_queue_graph *graph,
                               const struct lq_array *shovels);

@@ -1,10 +1,10 @@
 #include "prune/leftover.h"
 
 #include "base/text.h"
-#include "compare/compare.h"
+#include "live/planned.h"
+#include "model/arguments.h"
 #include "model/own.h"
 #include "prune/feed.h"
-#include "prune/renamed.h"
 
 static void add_leftover(struct lq_leftovers *left, struct lq_map *index,
                          struct lq_leftover item)
@@ -76,16 +76,6 @@ bool lq_left_is_chosen(const struct lq_leftovers *left,
     return !left->about->only;
 }
 
-static bool has_text(const struct lq_live_arguments *arguments, const char *key,
-                     const char *text)
-{
-    const struct lq_live_argument *const found =
-        lq_live_argument(arguments, key);
-
-    return found && found->type == LQ_LIVE_STRING &&
-           lq_str_equal(found->text, text);
-}
-
 static bool binding_stays(const struct lq_leftovers *left,
                           const struct lq_live_binding *binding)
 {
@@ -112,26 +102,12 @@ static bool has_other_destination(const struct lq_leftovers *left,
     return false;
 }
 
-/* Adds the dead letters of the queues that stay to the feeds. */
-static void add_dead_letter_feeds(struct lq_leftovers *left)
+/* Whether a feed outlasts the run: it is no queue's that goes. */
+static bool feed_stays(const struct lq_leftovers *left,
+                       const struct lq_feed *feed)
 {
-    for (size_t i = 0; i < left->graph.count; ++i) {
-        const struct lq_queue_node *const node = &left->graph.nodes[i];
-        const char *const name = node->queue->name;
-
-        for (const struct lq_queue_edge *at = node->out;
-             at && !lq_map_get(&left->queues, name); at = at->next_out) {
-            if (at->to != node) {
-                lq_array_add(
-                    &left->feeds,
-                    &(struct lq_feed){node->exchange, at->key,
-                                      lq_format(left->arena,
-                                                "queue '%s' dead-letters to it",
-                                                name)},
-                    left->arena);
-            }
-        }
-    }
+    return feed->why != lq_dead_letter_route ||
+           !lq_map_get(&left->queues, feed->owner);
 }
 
 const char *lq_left_needs(const struct lq_leftovers *left, const char *exchange,
@@ -143,13 +119,14 @@ const char *lq_left_needs(const struct lq_leftovers *left, const char *exchange,
     for (size_t i = 0; i < left->feeds.count; ++i) {
         const char *passed = feeds[i].exchange;
 
-        if (!lq_key_may_be(feeds[i].key, key)) {
+        if (!lq_key_may_be(feeds[i].key, key) || !feed_stays(left, &feeds[i])) {
             continue;
         }
         (void)lq_router_route(router, passed, LQ_EXACT_KEY(key));
         for (size_t at = 0; passed; passed = lq_router_passed(router, at++)) {
             if (lq_str_equal(passed, exchange)) {
-                return feeds[i].why;
+                return lq_format(left->arena, "%s '%s'", feeds[i].why,
+                                 feeds[i].owner);
             }
         }
     }
@@ -200,7 +177,8 @@ static bool is_referenced(const struct lq_leftovers *left, const char *exchange)
     const struct lq_feed *const feeds = left->feeds.items;
 
     for (size_t i = 0; i < left->feeds.count; ++i) {
-        if (lq_str_equal(feeds[i].exchange, exchange)) {
+        if (lq_str_equal(feeds[i].exchange, exchange) &&
+            feed_stays(left, &feeds[i])) {
             return true;
         }
     }
@@ -208,17 +186,12 @@ static bool is_referenced(const struct lq_leftovers *left, const char *exchange)
         const struct lq_live_arguments *const definition =
             &lq_live_policy_at(&live->policies, i)->definition;
 
-        if (has_text(definition, "alternate-exchange", exchange) ||
-            has_text(definition, "dead-letter-exchange", exchange)) {
-            return true;
-        }
-    }
-    for (size_t i = 0; i < left->graph.count; ++i) {
-        const struct lq_queue_node *const node = &left->graph.nodes[i];
-
-        if (lq_str_equal_or_null(node->exchange, exchange) &&
-            !lq_map_get(&left->queues, node->queue->name)) {
-            return true;
+        for (size_t k = 0; k < definition->count; ++k) {
+            if (lq_is_listed("alternate-exchange, dead-letter-exchange",
+                             definition->items[k].key) &&
+                lq_str_equal(definition->items[k].text, exchange)) {
+                return true;
+            }
         }
     }
     return false;
@@ -250,16 +223,14 @@ static void take_v1_bindings(struct lq_leftovers *left, const char *exchange)
         const struct lq_leftover *const queue =
             lq_map_get(&left->queues, at->destination);
         struct lq_binding *const binding =
-            queue && !at->to_exchange && lq_str_equal(at->source, exchange)
-                ? lq_alloc(left->arena, sizeof(*binding))
+            queue && !at->to_exchange && lq_str_equal(at->source, exchange) &&
+                    at->arguments.count == 0
+                ? lq_planned_binding_of(at, left->arena)
                 : NULL;
 
         if (binding) {
-            *binding = (struct lq_binding){.source = at->source,
-                                           .destination = at->destination,
-                                           .routing_key = at->routing_key,
-                                           .role = queue->step.role,
-                                           .logical = queue->step.logical};
+            binding->role = queue->step.role;
+            binding->logical = queue->step.logical;
             add_unless_needed(left, binding, queue->step.why);
         }
     }
@@ -383,9 +354,9 @@ bool lq_left_goes(const struct lq_leftovers *left,
     return ends || (way && binding->arguments.count == 0);
 }
 
-enum lq_status lq_leftovers_find(struct lq_leftovers *left)
+enum lq_status lq_leftovers_find(struct lq_leftovers *left,
+                                 const struct lq_diff *found)
 {
-    struct lq_diff diff = {.findings.item_size = sizeof(struct lq_finding)};
     struct lq_own earlier = {.plan = NULL};
     enum lq_status status = LQ_OK;
 
@@ -394,16 +365,7 @@ enum lq_status lq_leftovers_find(struct lq_leftovers *left)
     lq_map_init(&left->queues, left->arena);
     lq_map_init(&left->bindings, left->arena);
     lq_map_init(&left->exchanges, left->arena);
-    if (left->found) {
-        diff = *left->found;
-    } else if (left->about->before) {
-        status = lq_change_with_renames(left->about, left->about->plan,
-                                        left->arena, &diff);
-    } else {
-        status = lq_diff_unexpected(left->about->plan, left->live, left->arena,
-                                    &diff);
-    }
-    if (status == LQ_OK && left->about->before) {
+    if (left->about->before) {
         status =
             lq_own_init(&earlier, lq_v2_part(left->about->before), left->arena);
     }
@@ -413,12 +375,11 @@ enum lq_status lq_leftovers_find(struct lq_leftovers *left)
     if (status == LQ_OK) {
         left->feeds = lq_feeds_list(&left->graph, &left->about->live->shovels);
         /* What may go of each kind depends on the kinds before it. */
-        take(left, &earlier, &diff, LQ_QUEUE_ORPHANED, LQ_QUEUE_OF_V1,
+        take(left, &earlier, found, LQ_QUEUE_ORPHANED, LQ_QUEUE_OF_V1,
              take_queue);
-        add_dead_letter_feeds(left);
-        take(left, &earlier, &diff, LQ_BINDING_ORPHANED, LQ_BINDING_LEFT,
+        take(left, &earlier, found, LQ_BINDING_ORPHANED, LQ_BINDING_LEFT,
              take_binding);
-        take(left, &earlier, &diff, LQ_EXCHANGE_ORPHANED, LQ_EXCHANGE_OF_V1,
+        take(left, &earlier, found, LQ_EXCHANGE_ORPHANED, LQ_EXCHANGE_OF_V1,
              take_exchange);
     }
     for (size_t i = 0; i < left->all.count; ++i) {

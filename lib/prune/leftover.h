@@ -25,16 +25,14 @@ struct lq_leftover {
 /* A binding that the plan does not have, but that may still be in use. */
 struct lq_kept_binding {
     const struct lq_binding *binding;
-    /* That of a struct lq_feed which needs it; NULL: no former plan is known to
-       have had it. */
+    /* Of lq_left_needs(); NULL: no former plan is known to have had it. */
     const char *why;
 };
 
 struct lq_leftovers {
     /* the caller sets these; the rest is zeroed at first */
     const struct lq_prune_case *about;
-    const struct lq_live *live;  /* after the steps for definitions */
-    const struct lq_diff *found; /* beside definitions; NULL: to be compared */
+    const struct lq_live *live; /* after the steps for definitions */
     struct lq_arena *arena;
     /* set by lq_leftovers_find() */
     struct lq_array all;  /* struct lq_leftover * */
@@ -46,16 +44,17 @@ struct lq_leftovers {
     struct lq_map exchanges;
 };
 
-/* LQ_OK or LQ_NOMEM. */
-enum lq_status lq_leftovers_find(struct lq_leftovers *left) LQ_CHECK;
+/* Chooses among the `entries` of lq_unwanted_find(). LQ_OK or LQ_NOMEM. */
+enum lq_status lq_leftovers_find(struct lq_leftovers *left,
+                                 const struct lq_diff *found) LQ_CHECK;
 
 /* Whether `only` admits an entry. NULL is admitted only if all entries are. */
 bool lq_left_is_chosen(const struct lq_leftovers *left,
                        const struct lq_logical *logical);
 
 /*
- * The `why` of a feed whose messages may come to an exchange with a key, or
- * NULL. The dead letters of the queues that stay are among the feeds.
+ * Names a feed that stays, and whose messages may come to an exchange with a
+ * key, as the reason to keep their route; or NULL.
  */
 const char *lq_left_needs(const struct lq_leftovers *left, const char *exchange,
                           const char *key);

@@ -50,22 +50,6 @@ static void check_kept(const struct pruner *pruner)
     }
 }
 
-static bool is_kept(const struct pruner *pruner,
-                    const struct lq_live_binding *binding)
-{
-    const struct lq_kept_binding *const kept = pruner->left.kept.items;
-
-    for (size_t i = 0; i < pruner->left.kept.count; ++i) {
-        if (kept[i].why &&
-            lq_str_equal(kept[i].binding->source, binding->source) &&
-            lq_str_equal(kept[i].binding->destination, binding->destination) &&
-            lq_str_equal(kept[i].binding->routing_key, binding->routing_key)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* A temporary queue still needs its queue, and the routes of both plans. */
 static void check_migrations(const struct pruner *pruner,
                              const struct lq_topology *plan)
@@ -101,7 +85,7 @@ static void check_bindings(const struct pruner *pruner)
             at->destination);
 
         if (touches && *at->source != '\0' && !lq_name_is_road(at->source) &&
-            !lq_left_goes(&pruner->left, at) && !is_kept(pruner, at)) {
+            !lq_left_goes(&pruner->left, at)) {
             (void)lq_error(
                 pruner->diags, NULL,
                 "cannot delete %s '%s': no plan has its binding to exchange "
@@ -279,14 +263,18 @@ static enum lq_status check(const struct pruner *pruner)
 {
     const struct lq_prune_case *const about = pruner->about;
     struct lq_leftover *const *const leftovers = pruner->left.all.items;
-    const enum lq_status status = check_plan(pruner);
+    enum lq_status status = LQ_OK;
 
+    /* a binding that is kept has an error of its own by now */
+    if (pruner->diags->error_count == pruner->errors) {
+        check_bindings(pruner);
+    }
+    status = check_plan(pruner);
     if (pruner->diags->error_count == pruner->errors) {
         check_successors(pruner);
     }
     check_migrations(pruner, about->plan);
     check_migrations(pruner, about->before);
-    check_bindings(pruner);
     check_shovels(pruner);
     if (about->plan->entries &&
         !lq_live_has(about->live, LQ_LIVE_HAS_POLICIES)) {
@@ -346,29 +334,25 @@ enum lq_status lq_prune(const struct lq_prune_case *about,
                         struct lq_diags *diags, struct lq_steps *out)
 {
     struct lq_arena *const arena = diags->arena;
+    struct lq_live after;
     struct pruner pruner = {
         .about = about,
         .diags = diags,
         .arena = arena,
         .steps = out,
         .errors = diags->error_count,
-        .left = {.about = about, .live = about->live, .arena = arena}};
-    struct lq_live after;
+        .left = {.about = about, .live = &after, .arena = arena}};
     struct lq_diff files;
     struct lq_diff entries;
     enum lq_status status = LQ_OK;
 
     lq_array_init(&out->items, sizeof(struct lq_step));
     /* The steps for definitions come first; entries get what is then live. */
-    if (about->plan->entries || about->retire) {
-        if (lq_unwanted_find(about, arena, &files, &entries) != LQ_OK ||
-            lq_unwanted_steps(about, &files, diags, out, &after) != LQ_OK) {
-            return LQ_NOMEM;
-        }
-        pruner.left.live = &after;
-        pruner.left.found = &entries;
+    if (lq_unwanted_find(about, arena, &files, &entries) != LQ_OK ||
+        lq_unwanted_steps(about, &files, diags, out, &after) != LQ_OK) {
+        return LQ_NOMEM;
     }
-    status = lq_leftovers_find(&pruner.left);
+    status = lq_leftovers_find(&pruner.left, &entries);
     check_kept(&pruner);
     if (status == LQ_OK && out->items.count + pruner.left.all.count > 0) {
         status = check(&pruner);

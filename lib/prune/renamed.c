@@ -2,39 +2,38 @@
 
 #include "base/text.h"
 #include "compare/compare.h"
+#include "compare/index.h"
 #include "live/planned.h"
 
-/* Identifies a binding to a queue, whichever queue that is. */
-static const char *route_id(struct lq_binding binding, struct lq_arena *arena)
+const char *lq_route_id(struct lq_binding binding, const char *vhost,
+                        struct lq_arena *arena)
 {
-    binding.destination = "";
+    binding.destination = vhost ? vhost : "";
+    binding.to_exchange = false;
     return lq_planned_binding_id(&binding, arena);
 }
 
 enum lq_status lq_change_with_renames(const struct lq_prune_case *about,
-                                      const struct lq_topology *plan,
                                       struct lq_arena *arena,
                                       struct lq_diff *out)
 {
+    const struct lq_topology *const plan = lq_whole(about->plan);
     struct lq_topology before = *about->before;
     struct lq_array bindings = {.item_size = sizeof(struct lq_binding)};
-    struct lq_map earlier_queues = {.arena = arena};
-    struct lq_map gone = {.arena = arena}; /* bindings, by route_id() */
+    const struct lq_plan_index earlier = lq_plan_index_of(&before, arena);
+    struct lq_map gone = {.arena = arena}; /* bindings, by lq_route_id() */
 
-    for (size_t i = 0; i < before.queue_count; ++i) {
-        (void)lq_map_keep(&earlier_queues, before.queues[i].name, &before);
-    }
     for (size_t i = 0; i < before.binding_count; ++i) {
         const struct lq_binding *const at = &before.bindings[i];
 
         lq_array_add(&bindings, at, arena);
         if (!at->to_exchange && !lq_live_queue(about->live, at->destination)) {
-            (void)lq_map_keep(&gone, route_id(*at, arena), at);
+            (void)lq_map_keep(&gone, lq_route_id(*at, NULL, arena), at);
         }
     }
     for (size_t i = 0; gone.count > 0 && i < plan->queue_count; ++i) {
         const struct lq_queue *const queue = &plan->queues[i];
-        const bool is_new = !lq_map_get(&earlier_queues, queue->name);
+        const bool is_new = !lq_map_get(&earlier.maps[LQ_QUEUE], queue->name);
         const char *const old_name = lq_map_get(&about->renames, queue->name);
 
         for (const struct lq_live_binding *at =
@@ -43,7 +42,8 @@ enum lq_status lq_change_with_renames(const struct lq_prune_case *about,
             const struct lq_binding *const live =
                 lq_planned_binding_of(at, arena);
             const struct lq_binding *const former =
-                live ? lq_map_get(&gone, route_id(*live, arena)) : NULL;
+                live ? lq_map_get(&gone, lq_route_id(*live, NULL, arena))
+                     : NULL;
             struct lq_binding *const moved =
                 former &&
                         (is_new || lq_str_equal(former->destination, old_name))

@@ -80,30 +80,20 @@ static void keep(struct unwanted_search *search, struct unwanted_object *object,
     }
 }
 
-/* Indexes the objects that the broker has; the others lose their finding. */
-static void index_objects(struct unwanted_search *search)
+static void index_objects(struct unwanted_search *search,
+                          const struct lq_diff *diff)
 {
     const struct lq_live *const live = search->live;
-    const struct lq_map policies = lq_policy_index(live, search->arena);
-    const struct lq_map *const present[LQ_VHOST] = {
-        [LQ_EXCHANGE] = &live->exchange_index,
-        [LQ_QUEUE] = &live->queue_index,
-        [LQ_POLICY] = &policies};
 
     for (size_t i = 0; i < search->count; ++i) {
-        struct unwanted_object *const object = &search->objects[i];
-        const struct lq_finding *const found = object->finding;
+        const struct lq_finding *const found = lq_diff_at(diff, i);
 
-        if (found->binding) {
-            (void)lq_map_keep(
-                &search->index[LQ_BINDING],
-                lq_planned_binding_id(found->binding, search->arena), object);
-        } else if (lq_map_get(present[found->resource], found->name)) {
-            (void)lq_map_keep(&search->index[found->resource], found->name,
-                              object);
-        } else {
-            object->finding = NULL;
-        }
+        search->objects[i].finding = found;
+        (void)lq_map_keep(&search->index[found->resource],
+                          found->binding ? lq_planned_binding_id(found->binding,
+                                                                 search->arena)
+                                         : found->name,
+                          &search->objects[i]);
     }
     for (size_t i = 0; i < live->bindings.count; ++i) {
         const struct lq_live_binding *const at = lq_live_binding_at(live, i);
@@ -200,9 +190,8 @@ static void keep_foreign_objects(struct unwanted_search *search)
         struct unwanted_object *const at = &search->objects[i];
         const struct lq_finding *const found = at->finding;
         const struct lq_live_queue *const queue =
-            found && found->resource == LQ_QUEUE
-                ? lq_live_queue(live, found->name)
-                : NULL;
+            found->resource == LQ_QUEUE ? lq_live_queue(live, found->name)
+                                        : NULL;
 
         if (queue && queue->exclusive == LQ_LIVE_YES) {
             at->stays = "it is exclusive, and goes with its owner";
@@ -211,14 +200,19 @@ static void keep_foreign_objects(struct unwanted_search *search)
             at->stays = "a stream cannot be proven empty; delete it by hand";
         } else if (at->binding ? lq_is_system_binding(live, at->binding)
                    : queue     ? lq_is_system_queue(live, queue->name)
-                               : found && found->resource == LQ_EXCHANGE &&
+                               : found->resource == LQ_EXCHANGE &&
                                  lq_is_system_exchange(live, found->name)) {
             at->stays = system_object;
-        } else if (found && found->source_unplanned &&
-                   !search->about->owns_vhost) {
+        } else if (found->source_unplanned && !search->about->owns_vhost) {
             at->stays = "the files have no such binding from that exchange, so "
                         "an application or another team may need it; "
                         "'--owns-vhost' deletes the binding";
+        } else if (found->resource != LQ_POLICY) {
+            /* the others are judged with every policy gone, so none may stay */
+            const struct lq_step step =
+                lq_deletion_of(found, search->about->vhost);
+
+            at->stays = lq_prune_unlisted(search->about, &step, search->arena);
         }
     }
 }
@@ -232,7 +226,7 @@ static enum lq_status build_after(const struct unwanted_search *search,
     for (size_t i = 0; i < search->count; ++i) {
         const struct unwanted_object *const at = &search->objects[i];
 
-        if (at->finding && !at->stays) {
+        if (!at->stays) {
             const struct lq_step step = lq_deletion_of(at->finding, NULL);
 
             lq_steps_add(&steps, &step, search->arena);
@@ -340,30 +334,6 @@ static struct unwanted_object *next_passed(const struct unwanted_search *search,
     return next;
 }
 
-/* Keeps the route of the messages of a feed, unless they have another. */
-static void keep_route(struct unwanted_search *search,
-                       const struct lq_feed *feed)
-{
-    struct unwanted_object *at = NULL;
-    struct lq_routing routing;
-
-    if (lq_is_routed(&search->after, feed->exchange, feed->key)) {
-        return;
-    }
-    routing = lq_router_route(search->before.router, feed->exchange, feed->key);
-    for (size_t i = 0; i < routing.count; ++i) {
-        if (!routing.items[i].binding) {
-            keep(search, find(search, LQ_QUEUE, routing.items[i].queue->name),
-                 feed->why, NULL);
-        }
-    }
-    for (size_t i = 0; (at = next_passed(search, at, &i));) {
-        if (!at->stays && is_needed(search, feed, at->binding)) {
-            keep(search, at, feed->why, NULL);
-        }
-    }
-}
-
 /*
  * Whether a binding is there for another queue than `node`: for the retries of
  * one that goes, or for the dead letters of an empty one.
@@ -386,86 +356,72 @@ static bool serves_another(const struct unwanted_search *search,
     return serves;
 }
 
-/* A message keeps its key when the binding that brought it is long gone. */
-static void keep_unknown_keys(struct unwanted_search *search,
-                              const struct lq_queue_node *node)
+/*
+ * Keeps the route of the messages of a feed, unless they have another. With
+ * `holder`, the feed is all that this queue may hold, whatever the keys.
+ */
+static void keep_route(struct unwanted_search *search,
+                       const struct lq_feed *feed,
+                       const struct lq_queue_node *holder)
 {
     struct unwanted_object *at = NULL;
+    struct lq_routing routing;
 
-    (void)lq_router_route(search->before.router, node->exchange, LQ_ANY_KEY);
+    if (lq_is_routed(&search->after, feed->exchange, feed->key)) {
+        return;
+    }
+    routing = lq_router_route(search->before.router, feed->exchange, feed->key);
+    for (size_t i = 0; i < routing.count; ++i) {
+        if (!routing.items[i].binding) {
+            keep(search, find(search, LQ_QUEUE, routing.items[i].queue->name),
+                 feed->why, feed->owner);
+        }
+    }
     for (size_t i = 0; (at = next_passed(search, at, &i));) {
-        if (!at->stays &&
-            !lq_is_routed(
-                &search->after, node->exchange,
-                lq_binding_keys(search->before.router, at->binding)) &&
-            !serves_another(search, node, at->binding)) {
-            keep(search, at,
-                 "dead letters may have its key until no message is left in or "
-                 "on the way to queue",
-                 node->queue->name);
+        if (!at->stays && is_needed(search, feed, at->binding) &&
+            !(holder && serves_another(search, holder, at->binding))) {
+            keep(search, at, feed->why, feed->owner);
         }
     }
 }
 
 /*
- * Adds the keys that a migration has read in a queue, and its name for what is
- * sent by name since. False if it may have, or get, messages with other keys.
+ * Keeps the routes of the messages that a queue without a dead-letter routing
+ * key may have. A message keeps its key when the binding that brought it is
+ * long gone, so any key counts unless a migration has read them all.
  */
-static bool add_read_keys(const struct unwanted_search *search,
-                          const struct lq_queue_node *node,
-                          struct lq_array *keys)
+static void keep_waiting_keys(struct unwanted_search *search,
+                              const struct lq_queue_node *node)
 {
     const char *const name = node->queue->name;
     const char *const old_name = lq_map_get(&search->about->renames, name);
-    const struct lq_array *const read =
+    const struct lq_array *read =
         lq_map_get(&search->about->read_keys, old_name ? old_name : name);
+    const struct lq_array keys = lq_queue_keys(&search->before, node);
+    struct lq_feed feed = {node->exchange, LQ_ANY_KEY, lq_dead_letter_route,
+                           name};
 
     for (const struct lq_queue_edge *at = node->in; at; at = at->next_in) {
         if (!at->from->key &&
             lq_map_get(&search->occupied, at->from->queue->name)) {
-            return false;
+            read = NULL;
         }
     }
-    for (size_t i = 0; read && i <= read->count; ++i) {
-        lq_array_add(
-            keys,
-            &LQ_EXACT_KEY(i < read->count ? lq_array_pointer(read, i) : name),
-            search->arena);
-    }
-    return read != NULL;
-}
-
-/*
- * Keeps what a queue of `after` needs. An empty one needs no route for a key
- * that nothing brings it any more.
- */
-static void check_queue(struct unwanted_search *search,
-                        const struct lq_queue_node *after)
-{
-    const char *const name = after->queue->name;
-    const struct lq_queue_node *const node =
-        lq_graph_node(&search->before, name);
-    const bool is_occupied = lq_map_get(&search->occupied, name);
-    struct lq_array keys = is_occupied ? lq_queue_keys(&search->before, node)
-                                       : lq_queue_keys(&search->after, after);
-    struct lq_feed feed = {
-        node->exchange, LQ_EXACT_KEY(node->key),
-        lq_format(search->arena, "it is on the dead-letter route of queue '%s'",
-                  name)};
-    const bool has_unknown_keys =
-        !node->key && is_occupied && !add_read_keys(search, node, &keys);
-
-    keep(search, find(search, LQ_EXCHANGE, node->exchange),
-         "it is the dead-letter exchange of queue", name);
-    if (node->key) {
-        keep_route(search, &feed);
-    }
-    for (size_t i = 0; !node->key && i < keys.count; ++i) {
+    for (size_t i = 0; i < keys.count; ++i) {
         feed.key = ((struct lq_routing_key *)keys.items)[i];
-        keep_route(search, &feed);
+        keep_route(search, &feed, NULL);
     }
-    if (has_unknown_keys && search->by_source.count > 0) {
-        keep_unknown_keys(search, node);
+    /* the last is for what is sent by name meanwhile */
+    for (size_t i = 0; read && i <= read->count; ++i) {
+        feed.key =
+            LQ_EXACT_KEY(i < read->count ? lq_array_pointer(read, i) : name);
+        keep_route(search, &feed, NULL);
+    }
+    if (!read && search->by_source.count > 0) {
+        feed.key = LQ_ANY_KEY;
+        feed.why = "dead letters may have its key until no message is left in "
+                   "or on the way to queue";
+        keep_route(search, &feed, node);
     }
 }
 
@@ -509,13 +465,20 @@ static enum lq_status run_round(struct unwanted_search *search,
         return LQ_OK;
     }
     for (size_t i = 0; i < search->after.count; ++i) {
-        if (search->after.nodes[i].exchange) {
-            check_queue(search, &search->after.nodes[i]);
+        const char *const name = search->after.nodes[i].queue->name;
+        const struct lq_queue_node *const node =
+            lq_graph_node(&search->before, name);
+
+        keep(search, find(search, LQ_EXCHANGE, node->exchange),
+             "it is the dead-letter exchange of queue", name);
+        if (node->exchange && !node->key &&
+            lq_map_get(&search->occupied, name)) {
+            keep_waiting_keys(search, node);
         }
     }
     feeds = lq_feeds_list(&search->after, &search->live->shovels);
     for (size_t i = 0; i < feeds.count; ++i) {
-        keep_route(search, (const struct lq_feed *)feeds.items + i);
+        keep_route(search, (const struct lq_feed *)feeds.items + i, NULL);
     }
     return LQ_OK;
 }
@@ -550,22 +513,6 @@ static struct lq_step step_of(const struct unwanted_search *search,
     return step;
 }
 
-static void keep_unlisted(struct unwanted_search *search)
-{
-    for (size_t i = 0; i < search->count; ++i) {
-        struct unwanted_object *const at = &search->objects[i];
-
-        /* the others are judged with every policy gone, so none may stay */
-        if (at->finding && at->finding->resource != LQ_POLICY) {
-            const struct lq_step step = step_of(search, at->finding);
-
-            at->stays = at->stays ? at->stays
-                                  : lq_prune_unlisted(search->about, &step,
-                                                      search->arena);
-        }
-    }
-}
-
 static void add_steps(const struct unwanted_search *search,
                       enum lq_resource resource, bool late,
                       struct lq_diags *diags, struct lq_steps *steps)
@@ -574,9 +521,14 @@ static void add_steps(const struct unwanted_search *search,
         const struct unwanted_object *const object = &search->objects[i];
         struct lq_step step;
 
-        if (!object->finding || object->finding->resource != resource ||
-            object->late != late ||
-            (resource == LQ_BINDING && !object->binding)) {
+        /* an earlier file may have what the broker lacks */
+        if (object->finding->resource != resource || object->late != late ||
+            (resource == LQ_BINDING
+                 ? !object->binding
+                 : !lq_map_get(resource == LQ_QUEUE
+                                   ? &search->live->queue_index
+                                   : &search->live->exchange_index,
+                               object->finding->name))) {
             continue;
         }
         step = step_of(search, object->finding);
@@ -645,10 +597,7 @@ enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
         lq_map_init(&search.index[i], arena);
     }
     lq_map_init(&search.by_source, arena);
-    for (size_t i = 0; i < search.count; ++i) {
-        search.objects[i].finding = lq_diff_at(found, i);
-    }
-    index_objects(&search);
+    index_objects(&search, found);
     before =
         lq_live_without_policies(about->live, &search.index[LQ_POLICY], arena);
     keep_foreign_objects(&search);
@@ -657,7 +606,6 @@ enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
         return LQ_NOMEM;
     }
     keep_busy_retired(&search);
-    keep_unlisted(&search);
     find_occupied(&search);
     do {
         if (run_round(&search, after) != LQ_OK || arena->failed) {
@@ -716,11 +664,11 @@ enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
                                 struct lq_arena *arena, struct lq_diff *files,
                                 struct lq_diff *entries)
 {
-    const struct lq_topology *const whole = lq_whole(about->plan);
     struct lq_diff all;
     const enum lq_status status =
-        about->before ? lq_change_with_renames(about, whole, arena, &all)
-                      : lq_diff_all(whole, about->live, NULL, arena, &all);
+        about->before ? lq_change_with_renames(about, arena, &all)
+                      : lq_diff_all(lq_whole(about->plan), about->live, NULL,
+                                    arena, &all);
 
     *files = (struct lq_diff){.counts = {0}};
     lq_array_init(&files->findings, sizeof(struct lq_finding));

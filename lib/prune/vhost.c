@@ -114,13 +114,9 @@ enum lq_status lq_prune_guard_policies(struct lq_session *session,
 
     list.list = deleted.items;
     list.count = deleted.count;
-    guard.steps = lq_alloc_array(arena, list.count + 1, sizeof(*guard.steps));
-    guard.outcomes =
-        lq_alloc_array(arena, list.count + 1, sizeof(*guard.outcomes));
-    if (lq_arena_status(arena, status) != LQ_OK) {
-        return LQ_NOMEM;
+    if (status == LQ_OK && list.count > 0) {
+        status = lq_policy_require_tag(&guard);
     }
-    status = list.count > 0 ? lq_policy_require_tag(&guard) : LQ_OK;
     if (status == LQ_OK) {
         status = lq_policy_guard(&guard, session->control ? session : NULL);
     }

@@ -6,17 +6,9 @@
 #include "base/text.h"
 #include "live/planned.h"
 #include "migrate/routes.h"
+#include "prune/renamed.h"
 #include "prune/retire.h"
 #include "steps/deployed.h"
-
-/* Equal for bindings that take the same messages, wherever they lead. */
-static const char *key_id(const char *vhost, struct lq_binding binding,
-                          struct lq_arena *arena)
-{
-    binding.destination = vhost ? vhost : "";
-    binding.to_exchange = false;
-    return lq_planned_binding_id(&binding, arena);
-}
 
 /* Takes the missing bindings with an `unbound` key out of a vhost's plan. */
 static void hold_bindings(struct lq_steps_run *run, struct lq_vhost *vhost,
@@ -32,7 +24,7 @@ static void hold_bindings(struct lq_steps_run *run, struct lq_vhost *vhost,
     for (size_t i = 0; plan && i < plan->binding_count; ++i) {
         const struct lq_binding *const at = &plan->bindings[i];
 
-        if (lq_map_get(unbound, key_id(vhost->name, *at, arena)) &&
+        if (lq_map_get(unbound, lq_route_id(*at, vhost->name, arena)) &&
             at->ownership != LQ_EXTERNAL &&
             lq_binding_index_has(&bound, at) == LQ_LIVE_NO) {
             lq_steps_add(&run->held,
@@ -64,7 +56,8 @@ bool lq_run_hold_moved_keys(struct lq_steps_run *run)
 
         if (step->prunes && step->binding) {
             (void)lq_map_keep(&unbound,
-                              key_id(step->vhost, *step->binding, arena), step);
+                              lq_route_id(*step->binding, step->vhost, arena),
+                              step);
         }
     }
     for (struct lq_vhost *at = &run->early.first; at && unbound.count > 0;) {

@@ -47,7 +47,7 @@ keeps_keys_of_a_main_queue() {
     dead_letter_to orders orders
     prune --expect 0 --against before.ini
     is "$(keys orders)" 'mail orders orders.new team-b' 'a former key stays for dead letters'
-    has "$err" "queue 'theirs' dead-letters to it" 'a warning names their queue'
+    has "$err" "it is on the dead-letter route of queue 'theirs'" 'a warning names their queue'
     dead_letter_to orders mail
     prune --expect 0 --against before.ini
     is "$(keys orders)" 'mail orders.new team-b' 'otherwise the former key goes, and no other'
@@ -66,7 +66,7 @@ retires_an_entry_beside_others() {
         dead_letter_to "${route%:*}" "${route#*:}"
         prune --dry-run --against before.ini
         exits 4 "so do somebody else's dead letters to $route"
-        has "$err" "queue 'cart.dlq.v2': queue 'theirs' dead-letters to it" 'both queues are named'
+        has "$err" "queue 'cart.dlq.v2': it is on the dead-letter route of queue 'theirs'" 'both queues are named'
     done
     dead_letter_to '' mail
     on_shop bills >neighbour.ini
@@ -99,7 +99,7 @@ keeps_exchanges_that_others_name() {
 # needs_queue QUEUE NAME [ARGUMENT...]: tests that "theirs" keeps a queue from being deleted
 needs_queue() {
     prune --dry-run "${@:3}"
-    has "$err" "cannot delete queue '$1': queue 'theirs' dead-letters to it" "$2"
+    has "$err" "cannot delete queue '$1': it is on the dead-letter route of queue 'theirs'" "$2"
 }
 
 follows_every_dead_letter_route() {

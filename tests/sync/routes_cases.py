@@ -98,8 +98,13 @@ def follows_a_rejection_through_another_delay_queue(test, *options):
     deploy(test, document("jobs.wait", "shop"))
     test.fill(range(2))
     after = document("jobs.delay", "nowhere")
-    assert "'--expect 2'" in writes_nothing(test, after, *SYNC, *options)
-    run(test, after, *SYNC, *options, "--expect", "2", "--owns-vhost")
+    if "--rename" in options:
+        assert "'--expect 2'" in writes_nothing(test, after, *SYNC, *options)
+        run(test, after, *SYNC, *options, "--expect", "2", "--owns-vhost")
+    else:
+        run(test, after, *SYNC, *options, status=3)
+        run(test, after, "prune", "--expect", "0", *options)
+        assert bindings_of(test, "jobs.wait") == [("later", "", "{}")]
 
 
 def judges_what_one_delay_queue_drains_into_another(test):
