@@ -2,6 +2,7 @@
 
 #include "base/buffer.h"
 #include "base/text.h"
+#include "compare/index.h"
 #include "compare/unfinished.h"
 #include "live/planned.h"
 #include "model/names.h"
@@ -14,22 +15,16 @@ const char *lq_lost_bindings_text(const struct lq_topology *plan,
                                   const struct lq_finding *about,
                                   struct lq_arena *arena)
 {
-    struct lq_map planned = {.arena = arena}; /* set of binding ids */
+    const struct lq_plan_index planned = lq_plan_index_of(plan, arena);
     struct lq_buffer lost = {.arena = arena};
     size_t count = 0;
 
-    for (size_t i = 0; i < plan->binding_count; ++i) {
-        const struct lq_binding *const at = &plan->bindings[i];
-
-        if (lq_str_equal(at->destination, about->name)) {
-            (void)lq_map_keep(&planned, lq_planned_binding_id(at, arena), at);
-        }
-    }
     for (const struct lq_live_binding *at =
              lq_live_bindings_to(live, about->name);
          at; at = at->next) {
         if (*at->source && !lq_name_is_road(at->source) &&
-            !lq_map_get(&planned, lq_live_binding_id(at, arena))) {
+            !lq_map_get(&planned.maps[LQ_BINDING],
+                        lq_live_binding_id(at, arena))) {
             lq_buffer_add(
                 &lost,
                 lq_format(arena, "%sexchange '%s' to queue '%s' with key '%s'",

@@ -9,12 +9,6 @@
 
 #include <string.h>
 
-bool lq_is_compared(const struct lq_live *live,
-                    const struct lq_live_queue *queue, const char *key)
-{
-    return lq_queue_knows(lq_version_of(live->version), queue->type, key);
-}
-
 bool lq_is_compared_exchange(const char *key)
 {
     return lq_str_equal(key, "alternate-exchange");
@@ -99,10 +93,12 @@ static void compare_table(const struct lq_differ *differ,
             !(queue && is_filled_in(differ->live, at))) {
             /* one that the broker does not compare is in nobody's way */
             const bool compared =
-                queue ? lq_is_compared(differ->live, queue, at->key)
+                queue ? lq_queue_knows(lq_version_of(differ->live->version),
+                                       queue->type, at->key)
                       : of_plugin || lq_is_compared_exchange(at->key);
 
-            lq_differ_add_extra(differ, compared ? different : extra, at);
+            lq_differ_add_field(differ, compared ? different : extra, at->key,
+                                lq_no_value, lq_actual_value(at));
         }
     }
 }

@@ -55,17 +55,7 @@ void lq_diff_policy(const struct lq_policy *planned,
                     const struct lq_live_policy *actual, struct lq_arena *arena,
                     struct lq_diff *diff);
 
-/*
- * Whether a broker compares an x-argument of a queue when the queue is declared
- * again. It compares those that the type of the existing queue knows; any other
- * may be different or missing. Where version or type are unknown, an argument
- * that some broker compares counts as compared. From the brokers themselves:
- * 3.10.8, 4.0.5 and 4.3.6.
- */
-bool lq_is_compared(const struct lq_live *live,
-                    const struct lq_live_queue *queue, const char *key);
-
-/* The same for an exchange's. */
+/* Whether a broker compares an argument of an exchange that is declared again. */
 bool lq_is_compared_exchange(const char *key);
 
 /*

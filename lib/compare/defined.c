@@ -100,11 +100,8 @@ static struct lq_finding *add(struct undefined_search *search,
                               enum lq_resource resource, const char *id)
 {
     /* beside entries alone, these are notes */
-    static const enum lq_finding_code codes[][2] = {
-        [LQ_EXCHANGE] = {LQ_EXCHANGE_UNDEFINED, LQ_EXCHANGE_UNPLANNED},
-        [LQ_QUEUE] = {LQ_QUEUE_UNDEFINED, LQ_QUEUE_UNPLANNED},
-        [LQ_BINDING] = {LQ_BINDING_UNDEFINED, LQ_BINDING_UNPLANNED},
-        [LQ_POLICY] = {LQ_POLICY_UNDEFINED, LQ_POLICY_UNPLANNED}};
+    const enum lq_finding_code first =
+        search->plan->entries ? LQ_EXCHANGE_UNDEFINED : LQ_EXCHANGE_UNPLANNED;
     struct keyed_finding *const item =
         lq_map_get(&search->planned.maps[resource], id) ||
                 lq_map_get(&search->settled.maps[resource], id)
@@ -114,11 +111,8 @@ static struct lq_finding *add(struct undefined_search *search,
     if (!item) {
         return NULL;
     }
-    *item =
-        (struct keyed_finding){id,
-                               {.code = codes[resource][!search->plan->entries],
-                                .resource = resource,
-                                .name = id}};
+    *item = (struct keyed_finding){
+        id, {.code = first + resource, .resource = resource, .name = id}};
     return &item->finding;
 }
 

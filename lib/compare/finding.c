@@ -6,10 +6,47 @@
 #include "live/planned.h"
 #include "policy/during.h"
 
-struct finding_row {
-    const char *code;
+enum finding_class {
+    TO_CREATE,
+    AWAITED,
+    OWNERS_TO_CREATE,
+    TO_UPDATE,
+    CONFLICT,
+    TO_REPLACE,
+    MAY_BE_REPLACED,
+    TOLERATED,
+    EXTRA,
+    TO_PRUNE,
+    TEMPORARY,
+    SHADOWED,
+    UNVERIFIED,
+    NOTE
+};
+
+static const struct {
     enum lilyq_finding kind;
     enum lq_remedy remedy;
+    unsigned mender; /* unless that is apply */
+} classes[] = {
+    [TO_CREATE] = {LILYQ_MISSING, LQ_REMEDY_APPLY, 0},
+    [AWAITED] = {LILYQ_MISSING, LQ_REMEDY_NONE, 0},
+    [OWNERS_TO_CREATE] = {LILYQ_MISSING, LQ_REMEDY_LEAVE, 0},
+    [TO_UPDATE] = {LILYQ_DIFFERENT, LQ_REMEDY_APPLY, 0},
+    [CONFLICT] = {LILYQ_DIFFERENT, LQ_REMEDY_NONE, 0},
+    [TO_REPLACE] = {LILYQ_DIFFERENT, LQ_REMEDY_NONE, LILYQ_MENDS_MIGRATE},
+    [MAY_BE_REPLACED] = {LILYQ_DIFFERENT, LQ_REMEDY_LEAVE, LILYQ_MENDS_MIGRATE},
+    [TOLERATED] = {LILYQ_DIFFERENT, LQ_REMEDY_LEAVE, 0},
+    [EXTRA] = {LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, 0},
+    [TO_PRUNE] = {LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, LILYQ_MENDS_PRUNE},
+    [TEMPORARY] = {LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, LILYQ_MENDS_MIGRATE},
+    [SHADOWED] = {LILYQ_SHADOWED, LQ_REMEDY_LEAVE, 0},
+    [UNVERIFIED] = {LILYQ_UNVERIFIED, LQ_REMEDY_LEAVE, 0},
+    [NOTE] = {LILYQ_NOTE, LQ_REMEDY_LEAVE, 0},
+};
+
+struct finding_row {
+    const char *code;
+    enum finding_class class;
     const char *advice; /* NULL: see lq_finding_advice() */
 };
 
@@ -110,243 +147,215 @@ static const char *const defined_advice[LQ_FINDING_CODE_COUNT] = {
 };
 
 static const struct finding_row rows[] = {
-    [LQ_EXCHANGE_MISSING] = {"exchange-missing", LILYQ_MISSING, LQ_REMEDY_APPLY,
+    [LQ_EXCHANGE_MISSING] = {"exchange-missing", TO_CREATE,
                              DECLARE},
-    [LQ_QUEUE_MISSING] = {"queue-missing", LILYQ_MISSING, LQ_REMEDY_APPLY,
+    [LQ_QUEUE_MISSING] = {"queue-missing", TO_CREATE,
                           DECLARE},
-    [LQ_BINDING_MISSING] = {"binding-missing", LILYQ_MISSING, LQ_REMEDY_APPLY,
+    [LQ_BINDING_MISSING] = {"binding-missing", TO_CREATE,
                             DECLARE},
     [LQ_EXTERNAL_EXCHANGE_MISSING] =
-        {"external-exchange-missing", LILYQ_MISSING, LQ_REMEDY_NONE,
+        {"external-exchange-missing", AWAITED,
          "ask the owner to declare the external resource"},
     [LQ_EXTERNAL_QUEUE_MISSING] =
-        {"external-queue-missing", LILYQ_MISSING, LQ_REMEDY_NONE,
+        {"external-queue-missing", AWAITED,
          "ask the owner to declare the external resource"},
     [LQ_EXTERNAL_BINDING_MISSING] =
-        {"external-binding-missing", LILYQ_MISSING, LQ_REMEDY_LEAVE,
+        {"external-binding-missing", OWNERS_TO_CREATE,
          "ask the owner to bind the external queue"},
     [LQ_EXCHANGE_PROPERTY_DIFFERENT] = {"exchange-property-different",
-                                        LILYQ_DIFFERENT, LQ_REMEDY_NONE,
+                                        TO_REPLACE,
                                         REPLACE_EXCHANGE},
     [LQ_EXCHANGE_ARGUMENT_DIFFERENT] = {"exchange-argument-different",
-                                        LILYQ_DIFFERENT, LQ_REMEDY_NONE,
+                                        TO_REPLACE,
                                         REPLACE_EXCHANGE},
     [LQ_QUEUE_PROPERTY_DIFFERENT] = {"queue-property-different",
-                                     LILYQ_DIFFERENT, LQ_REMEDY_NONE,
+                                     TO_REPLACE,
                                      DIFFERENT},
     [LQ_QUEUE_ARGUMENT_DIFFERENT] = {"queue-argument-different",
-                                     LILYQ_DIFFERENT, LQ_REMEDY_NONE,
+                                     TO_REPLACE,
                                      DIFFERENT},
     [LQ_EXCHANGE_ARGUMENT_EXTRA] =
-        {"exchange-argument-extra", LILYQ_DIFFERENT, LQ_REMEDY_LEAVE,
+        {"exchange-argument-extra", MAY_BE_REPLACED,
          "the broker does not compare this argument: declarations succeed, so "
          "it may stay until the exchange is next created"},
     [LQ_QUEUE_ARGUMENT_EXTRA] =
-        {"queue-argument-extra", LILYQ_DIFFERENT, LQ_REMEDY_LEAVE,
+        {"queue-argument-extra", MAY_BE_REPLACED,
          "the broker does not compare this argument: declarations succeed, so "
          "it may stay until the queue is next created"},
-    [LQ_EXCHANGE_NOT_SEEN] = {"exchange-unverified", LILYQ_UNVERIFIED,
-                              LQ_REMEDY_LEAVE, UNSEEN},
-    [LQ_QUEUE_NOT_SEEN] = {"queue-unverified", LILYQ_UNVERIFIED,
-                           LQ_REMEDY_LEAVE, UNSEEN},
-    [LQ_BINDING_NOT_SEEN] = {"binding-unverified", LILYQ_UNVERIFIED,
-                             LQ_REMEDY_LEAVE, UNSEEN},
-    [LQ_PROPERTY_NOT_SEEN] = {"property-unverified", LILYQ_UNVERIFIED,
-                              LQ_REMEDY_LEAVE, UNSEEN},
+    [LQ_EXCHANGE_NOT_SEEN] = {"exchange-unverified", UNVERIFIED, UNSEEN},
+    [LQ_QUEUE_NOT_SEEN] = {"queue-unverified", UNVERIFIED, UNSEEN},
+    [LQ_BINDING_NOT_SEEN] = {"binding-unverified", UNVERIFIED, UNSEEN},
+    [LQ_PROPERTY_NOT_SEEN] = {"property-unverified", UNVERIFIED, UNSEEN},
     [LQ_ARGUMENT_ROUNDED] =
-        {"argument-rounded", LILYQ_UNVERIFIED, LQ_REMEDY_LEAVE,
+        {"argument-rounded", UNVERIFIED,
          "a tool such as jq seems to have rounded a large integer in the file: "
          "compare with an unedited export"},
-    [LQ_EXCHANGE_CREATED] = {"exchange-created", LILYQ_MISSING, LQ_REMEDY_APPLY,
+    [LQ_EXCHANGE_CREATED] = {"exchange-created", TO_CREATE,
                              DECLARE},
-    [LQ_QUEUE_CREATED] = {"queue-created", LILYQ_MISSING, LQ_REMEDY_APPLY,
+    [LQ_QUEUE_CREATED] = {"queue-created", TO_CREATE,
                           DECLARE},
-    [LQ_BINDING_CREATED] = {"binding-created", LILYQ_MISSING, LQ_REMEDY_APPLY,
+    [LQ_BINDING_CREATED] = {"binding-created", TO_CREATE,
                             DECLARE},
-    [LQ_EXTERNAL_EXCHANGE_WANTED] = {"external-exchange-wanted", LILYQ_MISSING,
-                                     LQ_REMEDY_NONE, WANTED},
-    [LQ_EXTERNAL_QUEUE_WANTED] = {"external-queue-wanted", LILYQ_MISSING,
-                                  LQ_REMEDY_NONE, WANTED},
-    [LQ_EXTERNAL_BINDING_WANTED] = {"external-binding-wanted", LILYQ_MISSING,
-                                    LQ_REMEDY_LEAVE,
+    [LQ_EXTERNAL_EXCHANGE_WANTED] = {"external-exchange-wanted", AWAITED, WANTED},
+    [LQ_EXTERNAL_QUEUE_WANTED] = {"external-queue-wanted", AWAITED, WANTED},
+    [LQ_EXTERNAL_BINDING_WANTED] = {"external-binding-wanted", OWNERS_TO_CREATE,
                                     "ask the owner to bind the external queue"},
-    [LQ_QUEUE_PROPERTY_CHANGED] = {"queue-property-changed", LILYQ_DIFFERENT,
-                                   LQ_REMEDY_NONE, CHANGED},
-    [LQ_QUEUE_ARGUMENT_CHANGED] = {"queue-argument-changed", LILYQ_DIFFERENT,
-                                   LQ_REMEDY_NONE, CHANGED},
+    [LQ_QUEUE_PROPERTY_CHANGED] = {"queue-property-changed", TO_REPLACE, CHANGED},
+    [LQ_QUEUE_ARGUMENT_CHANGED] = {"queue-argument-changed", TO_REPLACE, CHANGED},
     [LQ_OWNER_ENTERS] =
-        {"owner-enters", LILYQ_DIFFERENT, LQ_REMEDY_LEAVE,
+        {"owner-enters", TOLERATED,
          "apply declares the resource from now on, and ends with a conflict, "
          "exit status 4, if the former owner declared it differently"},
-    [LQ_OWNER_LEAVES] = {"owner-leaves", LILYQ_DIFFERENT, LQ_REMEDY_LEAVE,
+    [LQ_OWNER_LEAVES] = {"owner-leaves", TOLERATED,
                          "apply only checks from now on that the resource "
                          "exists: the new owner must keep it as planned"},
-    [LQ_EXCHANGE_ORPHANED] = {"exchange-orphaned", LILYQ_UNEXPECTED,
-                              LQ_REMEDY_LEAVE, NULL},
-    [LQ_QUEUE_ORPHANED] = {"queue-orphaned", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
+    [LQ_EXCHANGE_ORPHANED] = {"exchange-orphaned", TO_PRUNE, NULL},
+    [LQ_QUEUE_ORPHANED] = {"queue-orphaned", TO_PRUNE,
                            NULL},
     [LQ_BINDING_ORPHANED] =
-        {"binding-orphaned", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
+        {"binding-orphaned", TO_PRUNE,
          "apply never unbinds: the binding is deleted with its queue"},
     [LQ_BINDING_LEFT] =
-        {"binding-left", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
+        {"binding-left", TO_PRUNE,
          "apply never unbinds, so messages with this routing key still reach "
          "the queue; to unbind, run 'lilyq prune --against FILE' with the file "
          "that had the binding"},
     [LQ_EXTERNAL_EXCHANGE_DROPPED] = {"external-exchange-dropped",
-                                      LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
+                                      EXTRA,
                                       DROPPED},
-    [LQ_EXTERNAL_QUEUE_DROPPED] = {"external-queue-dropped", LILYQ_UNEXPECTED,
-                                   LQ_REMEDY_LEAVE, DROPPED},
+    [LQ_EXTERNAL_QUEUE_DROPPED] = {"external-queue-dropped", EXTRA, DROPPED},
     [LQ_EXTERNAL_BINDING_DROPPED] = {"external-binding-dropped",
-                                     LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
+                                     EXTRA,
                                      DROPPED},
-    [LQ_EXTRAS_NOT_SEEN] = {"extras-unverified", LILYQ_UNVERIFIED,
-                            LQ_REMEDY_LEAVE, UNSEEN},
-    [LQ_QUEUE_OF_GONE_ENTRY] = {"queue-of-gone-entry", LILYQ_UNEXPECTED,
-                                LQ_REMEDY_LEAVE, NULL},
-    [LQ_BINDING_OF_GONE_ENTRY] = {"binding-of-gone-entry", LILYQ_UNEXPECTED,
-                                  LQ_REMEDY_LEAVE, NULL},
-    [LQ_EXCHANGE_OF_V1] = {"exchange-of-v1", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
+    [LQ_EXTRAS_NOT_SEEN] = {"extras-unverified", UNVERIFIED, UNSEEN},
+    [LQ_QUEUE_OF_GONE_ENTRY] = {"queue-of-gone-entry", TO_PRUNE, NULL},
+    [LQ_BINDING_OF_GONE_ENTRY] = {"binding-of-gone-entry", TO_PRUNE, NULL},
+    [LQ_EXCHANGE_OF_V1] = {"exchange-of-v1", TO_PRUNE,
                            V1_LEFT PRUNE},
-    [LQ_QUEUE_OF_V1] = {"queue-of-v1", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, NULL},
+    [LQ_QUEUE_OF_V1] = {"queue-of-v1", TO_PRUNE, NULL},
     [LQ_EXCHANGE_UNFINISHED] =
-        {"exchange-unfinished", LILYQ_DIFFERENT, LQ_REMEDY_LEAVE,
+        {"exchange-unfinished", MAY_BE_REPLACED,
          "it may lack bindings, other teams' too: unless "
          "'lilyq migrate' is still running, run it again"},
-    [LQ_QUEUE_STAND_IN] = {"queue-stand-in", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
+    [LQ_QUEUE_STAND_IN] = {"queue-stand-in", TEMPORARY,
                            "unless 'lilyq migrate' is still running, run it "
                            "again to resume the migration"},
     [LQ_MAIN_KEY_SHARED] =
-        {"main-key-shared", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
+        {"main-key-shared", EXTRA,
          "the destination gets every message of the main queue, and a "
          "duplicate with each retry: unbind it, give it an exchange or routing "
          "key of its own, or " ACCEPT},
-    [LQ_RETRY_SHARED] = {"retry-shared", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
+    [LQ_RETRY_SHARED] = {"retry-shared", EXTRA,
                          "retries with this routing key also go to the "
                          "destination: delete the binding"},
     [LQ_DEAD_LETTERS_SHARED] =
-        {"dead-letters-shared", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
+        {"dead-letters-shared", EXTRA,
          "dead-lettered messages with this routing key also go to the "
          "destination: unbind it, unless another file has it, or " ACCEPT},
     [LQ_RETRY_FED] =
-        {"retry-fed", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
+        {"retry-fed", EXTRA,
          "messages routed into a retry bucket reach the main queue after the "
          "delay, as if they were retries: delete the binding"},
-    [LQ_DEAD_LETTERS_FED] = {"dead-letters-fed", LILYQ_UNEXPECTED,
-                             LQ_REMEDY_LEAVE,
+    [LQ_DEAD_LETTERS_FED] = {"dead-letters-fed", EXTRA,
                              "messages routed this way fill the dead-letter "
                              "queue: delete the binding, or " ACCEPT},
     [LQ_BINDING_DUPLICATE] =
-        {"binding-duplicate", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
+        {"binding-duplicate", EXTRA,
          "a direct exchange ignores arguments, so this binding keeps routing "
          "when the planned one is removed: delete it by hand"},
     [LQ_QUEUE_LEADERLESS] =
-        {"queue-leaderless", LILYQ_DIFFERENT, LQ_REMEDY_NONE,
+        {"queue-leaderless", CONFLICT,
          "a quorum queue without a leader accepts and delivers nothing: start "
          "the nodes that 'rabbitmq-queues quorum_status' lists; if all are "
          "running, see lilyq-diff(1)"},
-    [LQ_BUCKET_CONSUMED] = {"bucket-consumed", LILYQ_NOTE, LQ_REMEDY_LEAVE,
+    [LQ_BUCKET_CONSUMED] = {"bucket-consumed", NOTE,
                             "a message consumed from a retry bucket is not "
                             "retried: stop the bucket's consumers"},
-    [LQ_QUEUE_NEAR_BOUND] = {"queue-near-bound", LILYQ_NOTE, LQ_REMEDY_LEAVE,
+    [LQ_QUEUE_NEAR_BOUND] = {"queue-near-bound", NOTE,
                              NULL},
-    [LQ_EXCHANGE_SHADOWED] = {"exchange-shadowed", LILYQ_SHADOWED,
-                              LQ_REMEDY_LEAVE, NULL},
-    [LQ_QUEUE_SHADOWED] = {"queue-shadowed", LILYQ_SHADOWED, LQ_REMEDY_LEAVE,
+    [LQ_EXCHANGE_SHADOWED] = {"exchange-shadowed", SHADOWED, NULL},
+    [LQ_QUEUE_SHADOWED] = {"queue-shadowed", SHADOWED,
                            NULL},
-    [LQ_POLICIES_NOT_SEEN] = {"policies-unverified", LILYQ_UNVERIFIED,
-                              LQ_REMEDY_LEAVE, UNSEEN},
+    [LQ_POLICIES_NOT_SEEN] = {"policies-unverified", UNVERIFIED, UNSEEN},
     [LQ_OPERATOR_POLICIES_NOT_SEEN] = {"operator-policies-unverified",
-                                       LILYQ_UNVERIFIED, LQ_REMEDY_LEAVE,
+                                       UNVERIFIED,
                                        UNSEEN},
     [LQ_POLICY_DOUBTFUL] =
-        {"policy-unverified", LILYQ_UNVERIFIED, LQ_REMEDY_LEAVE,
+        {"policy-unverified", UNVERIFIED,
          "its pattern and keys leave open whether the policy is in force: make "
          "the pattern simpler, or ask the broker which it applies"},
     [LQ_POLICY_TIED] =
-        {"policy-tie-unverified", LILYQ_UNVERIFIED, LQ_REMEDY_LEAVE,
+        {"policy-tie-unverified", UNVERIFIED,
          "another policy of the same priority matches too, and the broker "
          "alone decides which is in force: give them different priorities"},
     [LQ_POLICY_KEY_NOT_KNOWN] =
-        {"policy-key-unverified", LILYQ_UNVERIFIED, LQ_REMEDY_LEAVE,
+        {"policy-key-unverified", UNVERIFIED,
          "lilyq does not know what this key of the policy does: make sure that "
          "it is meant for what the plan has"},
-    [LQ_OWN_POLICY_MISSING] = {"own-policy-missing", LILYQ_MISSING,
-                               LQ_REMEDY_APPLY,
+    [LQ_OWN_POLICY_MISSING] = {"own-policy-missing", TO_CREATE,
                                "set with 'lilyq apply --policies'"},
-    [LQ_OWN_POLICY_DIFFERENT] = {"own-policy-different", LILYQ_DIFFERENT,
-                                 LQ_REMEDY_APPLY,
+    [LQ_OWN_POLICY_DIFFERENT] = {"own-policy-different", TO_UPDATE,
                                  "update with 'lilyq apply --policies'"},
     [LQ_OWN_POLICY_SHARED] =
-        {"own-policy-shared", LILYQ_DIFFERENT, LQ_REMEDY_NONE,
+        {"own-policy-shared", CONFLICT,
          "the policy may belong to another topology, so apply does not change "
          "it: use '--policy-name', or delete the queue first"},
     [LQ_OWN_POLICY_ORPHANED] =
-        {"own-policy-orphaned", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
+        {"own-policy-orphaned", EXTRA,
          "the policy stays in force: pass the options that it was set with, or "
          "delete it by hand after 'lilyq apply --policies'"},
     [LQ_OWN_POLICY_SHADOWED] =
-        {"own-policy-shadowed", LILYQ_SHADOWED, LQ_REMEDY_LEAVE,
+        {"own-policy-shadowed", SHADOWED,
          "only one policy is in force for a queue: " OUTRANK},
     [LQ_POLICY_NOT_IN_FORCE] =
-        {"policy-not-in-force", LILYQ_SHADOWED, LQ_REMEDY_LEAVE,
+        {"policy-not-in-force", SHADOWED,
          "its policy is listed, but not in force: raise the policy's priority "
          "by one and lower it again, so that the queue applies it"},
-    [LQ_OWN_POLICY_NOT_SEEN] = {"own-policy-unverified", LILYQ_UNVERIFIED,
-                                LQ_REMEDY_LEAVE, NULL},
-    [LQ_OWN_POLICY_CREATED] = {"own-policy-created", LILYQ_MISSING,
-                               LQ_REMEDY_APPLY,
+    [LQ_OWN_POLICY_NOT_SEEN] = {"own-policy-unverified", UNVERIFIED, NULL},
+    [LQ_OWN_POLICY_CREATED] = {"own-policy-created", TO_CREATE,
                                "set with 'lilyq apply --policies'"},
     [LQ_OWN_POLICY_CHANGED] =
-        {"own-policy-changed", LILYQ_DIFFERENT, LQ_REMEDY_APPLY,
+        {"own-policy-changed", TO_UPDATE,
          "update with 'lilyq apply --policies', which keeps former retry "
          "buckets in the policy until they are pruned"},
     [LQ_EXCHANGE_PROPERTY_CHANGED] = {"exchange-property-changed",
-                                      LILYQ_DIFFERENT, LQ_REMEDY_NONE,
+                                      TO_REPLACE,
                                       REPLACE_EXCHANGE},
     [LQ_EXCHANGE_ARGUMENT_CHANGED] = {"exchange-argument-changed",
-                                      LILYQ_DIFFERENT, LQ_REMEDY_NONE,
+                                      TO_REPLACE,
                                       REPLACE_EXCHANGE},
-    [LQ_BINDING_EXTRA] = {"binding-extra", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
+    [LQ_BINDING_EXTRA] = {"binding-extra", TO_PRUNE,
                           UNBIND},
-    [LQ_POLICY_MISSING] = {"policy-missing", LILYQ_MISSING, LQ_REMEDY_APPLY,
+    [LQ_POLICY_MISSING] = {"policy-missing", TO_CREATE,
                            DECLARE},
-    [LQ_POLICY_DIFFERENT] = {"policy-different", LILYQ_DIFFERENT,
-                             LQ_REMEDY_APPLY, UPDATE},
-    [LQ_POLICY_CREATED] = {"policy-created", LILYQ_MISSING, LQ_REMEDY_APPLY,
+    [LQ_POLICY_DIFFERENT] = {"policy-different", TO_UPDATE, UPDATE},
+    [LQ_POLICY_CREATED] = {"policy-created", TO_CREATE,
                            DECLARE},
-    [LQ_POLICY_CHANGED] = {"policy-changed", LILYQ_DIFFERENT, LQ_REMEDY_APPLY,
+    [LQ_POLICY_CHANGED] = {"policy-changed", TO_UPDATE,
                            UPDATE},
-    [LQ_POLICY_ORPHANED] = {"policy-orphaned", LILYQ_UNEXPECTED,
-                            LQ_REMEDY_LEAVE, LEFT},
+    [LQ_POLICY_ORPHANED] = {"policy-orphaned", TO_PRUNE, LEFT},
     [LQ_POLICY_SHADOWED] =
-        {"policy-shadowed", LILYQ_SHADOWED, LQ_REMEDY_LEAVE,
+        {"policy-shadowed", SHADOWED,
          "only one policy is in force for an object: raise the priority in the "
          "file, or narrow the other policy's pattern"},
-    [LQ_EXCHANGE_UNDEFINED] = {"exchange-undefined", LILYQ_UNEXPECTED,
-                               LQ_REMEDY_LEAVE, UNDEFINED},
-    [LQ_QUEUE_UNDEFINED] = {"queue-undefined", LILYQ_UNEXPECTED,
-                            LQ_REMEDY_LEAVE, UNDEFINED},
-    [LQ_BINDING_UNDEFINED] = {"binding-undefined", LILYQ_UNEXPECTED,
-                              LQ_REMEDY_LEAVE, UNDEFINED},
-    [LQ_POLICY_UNDEFINED] = {"policy-undefined", LILYQ_UNEXPECTED,
-                             LQ_REMEDY_LEAVE, UNDEFINED},
-    [LQ_EXCHANGE_UNPLANNED] = {"exchange-unplanned", LILYQ_NOTE,
-                               LQ_REMEDY_LEAVE, UNPLANNED},
-    [LQ_QUEUE_UNPLANNED] = {"queue-unplanned", LILYQ_NOTE, LQ_REMEDY_LEAVE,
+    [LQ_EXCHANGE_UNDEFINED] = {"exchange-undefined", TO_PRUNE, UNDEFINED},
+    [LQ_QUEUE_UNDEFINED] = {"queue-undefined", TO_PRUNE, UNDEFINED},
+    [LQ_BINDING_UNDEFINED] = {"binding-undefined", TO_PRUNE, UNDEFINED},
+    [LQ_POLICY_UNDEFINED] = {"policy-undefined", TO_PRUNE, UNDEFINED},
+    [LQ_EXCHANGE_UNPLANNED] = {"exchange-unplanned", NOTE, UNPLANNED},
+    [LQ_QUEUE_UNPLANNED] = {"queue-unplanned", NOTE,
                             UNPLANNED},
-    [LQ_BINDING_UNPLANNED] = {"binding-unplanned", LILYQ_NOTE, LQ_REMEDY_LEAVE,
+    [LQ_BINDING_UNPLANNED] = {"binding-unplanned", NOTE,
                               UNPLANNED},
-    [LQ_POLICY_UNPLANNED] = {"policy-unplanned", LILYQ_NOTE, LQ_REMEDY_LEAVE,
+    [LQ_POLICY_UNPLANNED] = {"policy-unplanned", NOTE,
                              UNPLANNED},
     [LQ_DEFAULT_TYPE_DIFFERENT] =
-        {"default-queue-type-different", LILYQ_NOTE, LQ_REMEDY_LEAVE,
+        {"default-queue-type-different", NOTE,
          "the broker refuses an application that declares a queue of the "
          "file's default type without x-queue-type (406): set the default with "
          "'rabbitmqctl update_vhost_metadata VHOST --default-queue-type TYPE'"},
     [LQ_OPERATOR_POLICY_IN_FORCE] =
-        {"operator-policy-in-force", LILYQ_NOTE, LQ_REMEDY_LEAVE,
+        {"operator-policy-in-force", NOTE,
          "the file gives no value for this, so it is not counted as drift: "
          "ask the broker's operator if the value does not suit the queue"},
 };
@@ -439,12 +448,7 @@ const struct lq_place *lq_finding_place(const struct lq_finding *finding)
 
 enum lq_finding_code lq_shared_code(enum lq_role role)
 {
-    static const enum lq_finding_code codes[] = {
-        [LQ_ROLE_MAIN] = LQ_MAIN_KEY_SHARED,
-        [LQ_ROLE_RETRY] = LQ_RETRY_SHARED,
-        [LQ_ROLE_DEAD_LETTER] = LQ_DEAD_LETTERS_SHARED};
-
-    return codes[role];
+    return LQ_MAIN_KEY_SHARED + role;
 }
 
 const char *lq_finding_code(enum lq_finding_code code)
@@ -454,7 +458,7 @@ const char *lq_finding_code(enum lq_finding_code code)
 
 enum lilyq_finding lq_finding_kind(enum lq_finding_code code)
 {
-    return rows[code].kind;
+    return classes[rows[code].class].kind;
 }
 
 const char *lq_finding_kind_name(enum lilyq_finding kind)
@@ -478,40 +482,11 @@ const char *lq_finding_kind_name(enum lilyq_finding kind)
 
 enum lq_remedy lq_finding_remedy(enum lq_finding_code code)
 {
-    return rows[code].remedy;
+    return classes[rows[code].class].remedy;
 }
 
 unsigned lq_finding_mender(const struct lq_finding *finding)
 {
-    static const unsigned char others[LQ_FINDING_CODE_COUNT] = {
-        [LQ_EXCHANGE_PROPERTY_DIFFERENT] = LILYQ_MENDS_MIGRATE,
-        [LQ_EXCHANGE_ARGUMENT_DIFFERENT] = LILYQ_MENDS_MIGRATE,
-        [LQ_EXCHANGE_ARGUMENT_EXTRA] = LILYQ_MENDS_MIGRATE,
-        [LQ_EXCHANGE_PROPERTY_CHANGED] = LILYQ_MENDS_MIGRATE,
-        [LQ_EXCHANGE_ARGUMENT_CHANGED] = LILYQ_MENDS_MIGRATE,
-        [LQ_QUEUE_PROPERTY_DIFFERENT] = LILYQ_MENDS_MIGRATE,
-        [LQ_QUEUE_ARGUMENT_DIFFERENT] = LILYQ_MENDS_MIGRATE,
-        [LQ_QUEUE_ARGUMENT_EXTRA] = LILYQ_MENDS_MIGRATE,
-        [LQ_QUEUE_PROPERTY_CHANGED] = LILYQ_MENDS_MIGRATE,
-        [LQ_QUEUE_ARGUMENT_CHANGED] = LILYQ_MENDS_MIGRATE,
-        [LQ_EXCHANGE_UNFINISHED] = LILYQ_MENDS_MIGRATE,
-        [LQ_QUEUE_STAND_IN] = LILYQ_MENDS_MIGRATE,
-        [LQ_EXCHANGE_ORPHANED] = LILYQ_MENDS_PRUNE,
-        [LQ_QUEUE_ORPHANED] = LILYQ_MENDS_PRUNE,
-        [LQ_BINDING_ORPHANED] = LILYQ_MENDS_PRUNE,
-        [LQ_BINDING_LEFT] = LILYQ_MENDS_PRUNE,
-        [LQ_QUEUE_OF_GONE_ENTRY] = LILYQ_MENDS_PRUNE,
-        [LQ_BINDING_OF_GONE_ENTRY] = LILYQ_MENDS_PRUNE,
-        [LQ_EXCHANGE_OF_V1] = LILYQ_MENDS_PRUNE,
-        [LQ_QUEUE_OF_V1] = LILYQ_MENDS_PRUNE,
-        [LQ_BINDING_EXTRA] = LILYQ_MENDS_PRUNE,
-        [LQ_POLICY_ORPHANED] = LILYQ_MENDS_PRUNE,
-        [LQ_EXCHANGE_UNDEFINED] = LILYQ_MENDS_PRUNE,
-        [LQ_QUEUE_UNDEFINED] = LILYQ_MENDS_PRUNE,
-        [LQ_BINDING_UNDEFINED] = LILYQ_MENDS_PRUNE,
-        [LQ_POLICY_UNDEFINED] = LILYQ_MENDS_PRUNE,
-    };
-
     if (lq_is_migration_policy(finding->policy)) {
         return LILYQ_MENDS_MIGRATE;
     }
@@ -524,7 +499,7 @@ unsigned lq_finding_mender(const struct lq_finding *finding)
                                               : LILYQ_MENDS_APPLY;
     }
     return finding->reweights || finding->irreplaceable ? 0
-                                                        : others[finding->code];
+                                                        : classes[rows[finding->code].class].mender;
 }
 
 bool lq_finding_is_of_gone(const struct lq_finding *finding)
@@ -535,19 +510,16 @@ bool lq_finding_is_of_gone(const struct lq_finding *finding)
 
 bool lq_finding_is_foreign(const struct lq_finding *finding)
 {
-    return finding->code == LQ_MAIN_KEY_SHARED ||
-           finding->code == LQ_RETRY_SHARED ||
-           finding->code == LQ_DEAD_LETTERS_SHARED ||
-           finding->code == LQ_RETRY_FED ||
-           finding->code == LQ_DEAD_LETTERS_FED;
+    return finding->code >= LQ_MAIN_KEY_SHARED &&
+           finding->code <= LQ_DEAD_LETTERS_FED;
 }
 
 bool lq_finding_in_place(enum lq_finding_code code)
 {
-    const struct finding_row *const row = &rows[code];
+    const enum finding_class class = rows[code].class;
 
-    return row->kind == LILYQ_MISSING || row->kind == LILYQ_SHADOWED ||
-           row->remedy == LQ_REMEDY_APPLY || code == LQ_OWNER_ENTERS ||
+    return classes[class].kind == LILYQ_MISSING || class == SHADOWED ||
+           class == TO_UPDATE || code == LQ_OWNER_ENTERS ||
            code == LQ_OWNER_LEAVES;
 }
 
@@ -658,13 +630,4 @@ struct lq_side_value lq_actual_value(const struct lq_live_argument *value)
     };
 
     return (struct lq_side_value){value->text, types[value->type]};
-}
-
-/* What exists, but is not in the plan. */
-void lq_differ_add_extra(const struct lq_differ *differ,
-                         enum lq_finding_code code,
-                         const struct lq_live_argument *argument)
-{
-    lq_differ_add_field(differ, code, argument->key, lq_no_value,
-                        lq_actual_value(argument));
 }

@@ -19,6 +19,7 @@ enum lq_resource {
 /* What a finding says. lq_finding_code() gives each a name that never changes.
  */
 enum lq_finding_code {
+    /* twice in the order of enum lq_resource */
     LQ_EXCHANGE_MISSING,
     LQ_QUEUE_MISSING,
     LQ_BINDING_MISSING,
@@ -64,6 +65,7 @@ enum lq_finding_code {
     LQ_QUEUE_OF_V1,
     LQ_EXCHANGE_UNFINISHED, /* it has a backup: lq_diff_unfinished() */
     LQ_QUEUE_STAND_IN,      /* for a planned one that is being replaced */
+    /* five are lq_finding_is_foreign(); three in the order of enum lq_role */
     LQ_MAIN_KEY_SHARED,     /* a binding that gets messages of a main queue */
     LQ_RETRY_SHARED,        /* one that may get what waits for a retry */
     LQ_DEAD_LETTERS_SHARED, /* one that may get dead letters */
@@ -102,7 +104,7 @@ enum lq_finding_code {
     LQ_POLICY_CHANGED,
     LQ_POLICY_ORPHANED,
     LQ_POLICY_SHADOWED, /* another one is in force for the file's objects */
-    /* these four may be a neighbour's */
+    /* these four, in the order of enum lq_resource, may be a neighbour's */
     LQ_EXCHANGE_UNDEFINED,
     LQ_QUEUE_UNDEFINED,
     LQ_BINDING_UNDEFINED,
@@ -264,10 +266,5 @@ void lq_differ_add_field(const struct lq_differ *differ,
                          enum lq_finding_code code, const char *field,
                          struct lq_side_value planned,
                          struct lq_side_value actual);
-
-/* The same about an argument that exists, but is not planned. */
-void lq_differ_add_extra(const struct lq_differ *differ,
-                         enum lq_finding_code code,
-                         const struct lq_live_argument *argument);
 
 #endif

@@ -11,6 +11,18 @@ struct part {
     const char *entry; /* what v2 derived it from */
 };
 
+const char *lq_formers_original(const struct lq_formers *formers,
+                                const char *queue)
+{
+    const char *const original = lq_original_name(queue, formers->arena);
+
+    /* an import has no plan, and makes no entry of a temporary queue */
+    return !original || formers->own->plan->logical_count == 0 ||
+                   lq_own_binding_to(formers->own, original)
+               ? queue
+               : original;
+}
+
 /* Any name may be a main queue's. */
 static struct part take_apart(const struct lq_formers *formers,
                               const char *queue)
@@ -19,7 +31,7 @@ static struct part take_apart(const struct lq_formers *formers,
     size_t length = strlen(queue);
     uint64_t delay = 0;
 
-    if (lq_name_is_bucket(queue, &length, &delay)) {
+    if (lq_name_is_bucket(lq_formers_original(formers, queue), &length, &delay)) {
         part.role = LQ_ROLE_RETRY;
     } else if (lq_name_ends(queue, LQ_DEAD_LETTER_QUEUE_SUFFIX, &length)) {
         part.role = LQ_ROLE_DEAD_LETTER;
@@ -52,16 +64,6 @@ static bool is_target(const struct lq_formers *formers, const char *entry,
                binding->routing_key);
 }
 
-static bool has_root(const struct lq_former *former, const char *exchange)
-{
-    for (size_t i = 0; i < former->roots.count; ++i) {
-        if (lq_str_equal(lq_array_pointer(&former->roots, i), exchange)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* What the name of an exchange is derived from by a suffix, or NULL. */
 static const char *root_of(const struct lq_formers *formers,
                            const char *exchange, const char *suffix)
@@ -78,7 +80,11 @@ static bool is_of_v2(const struct lq_formers *formers,
                      const struct lq_live_binding *binding,
                      const struct part *part)
 {
-    const struct lq_former *former = NULL;
+    const struct lq_former *const former =
+        lq_map_get(&formers->entries, part->entry);
+    const struct lq_own_exchange *const source =
+        lq_own_exchange(formers->own, binding->source);
+    const bool is_planned = former && !former->is_gone;
     const char *root = NULL;
     size_t length = 0;
 
@@ -87,26 +93,25 @@ static bool is_of_v2(const struct lq_formers *formers,
         return (lq_name_ends(binding->source, LQ_DEAD_LETTER_EXCHANGE_SUFFIX,
                              &length) &&
                 lq_str_equal(binding->routing_key, part->entry) &&
-                !lq_own_is(lq_own_exchange(formers->own, binding->source),
-                           LQ_OWN_MAIN)) ||
+                (!lq_own_is(source, LQ_OWN_MAIN) ||
+                 (is_planned && lq_own_is(source, LQ_OWN_DEAD_LETTER)))) ||
                is_target(formers, part->entry, binding);
     }
     root = root_of(formers, binding->source, LQ_RETRY_EXCHANGE_SUFFIX);
     if (!root ||
-        !lq_name_is_bucket_key(binding->routing_key, binding->destination,
+        !lq_name_is_bucket_key(binding->routing_key, lq_formers_original(formers, binding->destination),
                                strlen(part->entry))) {
         return false;
     }
     /*
      * The bucket returns to the exchange that its source is named after. Or it
-     * has changed since, and the entry's other exchanges show that name.
+     * has changed since, and the plan or the entry's other exchanges show that name.
      */
-    former = lq_map_get(&formers->entries, part->entry);
-    return lq_str_equal_or_null(
+    return (is_planned && lq_own_is(source, LQ_OWN_RETRY)) || lq_str_equal_or_null(
                root,
                lq_live_text(lq_live_queue(formers->live, binding->destination),
                             "x-dead-letter-exchange")) ||
-           (former && has_root(former, root));
+           (former && lq_map_get(&former->roots, root));
 }
 
 /* The entry of that name, which is gone if it is new; NULL when out of memory.
@@ -119,7 +124,7 @@ static struct lq_former *take_entry(struct lq_formers *formers,
     if (!former && (former = lq_alloc(formers->arena, sizeof(*former)))) {
         former->name = name;
         former->is_gone = true;
-        lq_array_init(&former->roots, sizeof(const char *));
+        lq_map_init(&former->roots, formers->arena);
         (void)lq_map_keep(&formers->entries, name, former);
     }
     return former;
@@ -198,8 +203,8 @@ static void learn(struct lq_formers *formers,
         (retry ? returns(formers, binding->destination, part->entry)
                : is_target(formers, part->entry, binding));
     note_exchange(formers, former, binding->source, part->role);
-    if (root && !has_root(former, root)) {
-        lq_array_add(&former->roots, &root, formers->arena);
+    if (root) {
+        (void)lq_map_keep(&former->roots, root, root);
     }
 }
 
@@ -249,12 +254,11 @@ void lq_formers_init(struct lq_formers *formers, const struct lq_own *own,
     }
     for (size_t i = 0; i < live->bindings.count; ++i) {
         const struct lq_live_binding *const at = lq_live_binding_at(live, i);
-        const struct lq_former *const found =
+        struct lq_former *const found =
             lq_formers_binding(formers, at, &role);
 
         if (found) {
-            note_exchange(formers, lq_map_get(&formers->entries, found->name),
-                          at->source, role);
+            note_exchange(formers, found, at->source, role);
         }
     }
     for (size_t i = 0; i < live->bindings.count; ++i) {
@@ -284,12 +288,12 @@ const struct lq_former *lq_formers_queue(const struct lq_formers *formers,
     return former && former->is_gone ? former : NULL;
 }
 
-const struct lq_former *
+struct lq_former *
 lq_formers_binding(const struct lq_formers *formers,
                    const struct lq_live_binding *binding, enum lq_role *role)
 {
     const char *const queue = binding->destination;
-    const struct lq_former *former = NULL;
+    struct lq_former *former = NULL;
     struct part part = {.role = LQ_ROLE_MAIN, .entry = queue};
     bool own = false;
 
@@ -310,7 +314,7 @@ lq_formers_binding(const struct lq_formers *formers,
     } else if (former->is_gone) {
         own = former->has_main; /* every binding goes with the queue */
     } else {
-        own = has_root(former, binding->source) ||
+        own = lq_map_get(&former->roots, binding->source) ||
               lq_str_equal(former->near->entry->exchange_name, binding->source);
     }
     return own ? former : NULL;

@@ -17,8 +17,7 @@ struct lq_former {
      */
     const struct lq_logical *near;
     bool has_main; /* the queue of that name is its main queue */
-    struct lq_array
-        roots; /* const char *: what its exchanges are named after */
+    struct lq_map roots; /* set: what its exchanges are named after */
 };
 
 /* An exchange of such entries whose name is not in the plan. */
@@ -47,6 +46,13 @@ void lq_formers_init(struct lq_formers *formers, const struct lq_own *own,
                      const struct lq_live *live, struct lq_arena *arena);
 
 /*
+ * The queue whose name says what `queue` is. The temporary queue of a bucket
+ * that is no longer planned empties itself, and is pruned like that bucket.
+ */
+const char *lq_formers_original(const struct lq_formers *formers,
+                                const char *queue);
+
+/*
  * The entry that is gone and left this queue, and the queue's role; NULL: none
  * is known to have had it.
  */
@@ -57,7 +63,7 @@ const struct lq_former *lq_formers_queue(const struct lq_formers *formers,
  * The entry, gone or planned, of a binding that v2 declared, or that leads from
  * the entry's exchange to its main queue by another key; NULL: of none.
  */
-const struct lq_former *
+struct lq_former *
 lq_formers_binding(const struct lq_formers *formers,
                    const struct lq_live_binding *binding, enum lq_role *role);
 

@@ -36,7 +36,7 @@ static void check_report(struct lq_differ differ, const json_t *report,
     }
 }
 
-/* Asks for the reports once; `out` is what they differ in. */
+/* Asks for the reports once, and adds what they differ in. */
 static enum lq_status compare_reports(struct lq_management *management,
                                       const struct lq_topology *plan,
                                       const struct lq_policies *policies,
@@ -51,7 +51,6 @@ static enum lq_status compare_reports(struct lq_management *management,
     const enum lq_status status =
         lq_management_json(management, path, LQ_JSON_IF_OK, &list);
 
-    *out = (struct lq_diff){.counts = {0}};
     for (size_t i = 0; i < json_array_size(list); ++i) {
         json_t *const report = json_array_get(list, i);
 
@@ -76,7 +75,7 @@ enum lq_status lq_diff_reported(struct lq_management *management,
     struct lq_arena *const arena = diags->arena;
     const uint64_t until = lq_now_millis() + STALE_MILLIS;
     struct lq_policies policies;
-    struct lq_diff found = {.counts = {0}};
+    const struct lq_diff before = *diff;
     enum lq_status status = LQ_OK;
 
     if (!lq_live_has_quorum(live, plan) ||
@@ -88,14 +87,12 @@ enum lq_status lq_diff_reported(struct lq_management *management,
     while (status == LQ_OK) {
         const bool is_last = lq_now_millis() >= until;
 
-        status = compare_reports(management, plan, &policies, arena, &found);
-        if (is_last || found.findings.count == 0) {
+        *diff = before;
+        status = compare_reports(management, plan, &policies, arena, diff);
+        if (is_last || diff->findings.count == before.findings.count) {
             break;
         }
         (void)poll(NULL, 0, POLL_MILLIS);
-    }
-    for (size_t i = 0; i < found.findings.count; ++i) {
-        lq_diff_add(diff, lq_diff_at(&found, i), arena);
     }
     return lq_arena_status(
         arena, status == LQ_OK ? lq_diff_order(plan, arena, diff) : status);

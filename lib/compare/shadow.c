@@ -1,8 +1,8 @@
 #include "compare/compare.h"
 
-#include "base/bytes.h"
 #include "base/text.h"
 #include "live/planned.h"
+#include "model/arguments.h"
 #include "policy/own_policies.h"
 #include "policy/settings.h"
 
@@ -72,6 +72,12 @@ enum removal {
     IN_DLQ         /* which has no target for what comes back too often */
 };
 
+/* What a key does to a queue, without and with advice. */
+struct effect_words {
+    const char *effect;
+    const char *advice;
+};
+
 /* A key that matters to a plan. */
 struct key {
     const char *name;
@@ -79,72 +85,7 @@ struct key {
     bool (*shadows)(const struct lq_queue_facts *facts,
                     const struct lq_setting *value);
     enum removal removes;
-};
-
-static const struct key keys[] = {
-    {"message-ttl", is_foreign, ALWAYS},
-    {"expires", NULL, ALWAYS},
-    {"max-length", NULL, IF_DROPS_HEAD},
-    {"max-length-bytes", NULL, IF_DROPS_HEAD},
-    {"max-age", NULL, ALWAYS},
-    {"overflow", is_other_overflow, ALWAYS},
-    {"dead-letter-exchange", NULL, NEVER},
-    {"dead-letter-routing-key", is_key_in_use, NEVER},
-    {"delivery-limit", is_stricter_limit, IN_DLQ},
-    {"consumer-timeout", is_too_short_for_work, NEVER},
-};
-
-#define KEY_COUNT LQ_COUNT_OF(keys)
-
-/* Whether a key is one of these, or never shadows anything. */
-static bool is_known(const char *key)
-{
-    static const char *const others[] = {
-        "alternate-exchange",
-        "consumer-disconnected-timeout",
-        "dead-letter-strategy",
-        "delayed-retry-max",
-        "delayed-retry-min",
-        "delayed-retry-type",
-        "ha-mode",
-        "ha-params",
-        "ha-promote-on-failure",
-        "ha-promote-on-shutdown",
-        "ha-sync-batch-size",
-        "ha-sync-mode",
-        "initial-cluster-size",
-        "max-in-memory-bytes",
-        "max-in-memory-length",
-        "queue-leader-locator",
-        "queue-master-locator",
-        "queue-mode",
-        "queue-version",
-        "stream-filter-size-bytes",
-        "stream-max-segment-size-bytes",
-        "target-group-size",
-        NULL,
-    };
-
-    for (size_t i = 0; i < KEY_COUNT; ++i) {
-        if (lq_str_equal(keys[i].name, key)) {
-            return true;
-        }
-    }
-    return lq_bytes_among(lq_bytes_of(key), others);
-}
-
-/* What a key does to a queue, without and with advice. */
-struct effect_words {
-    const char *effect;
-    const char *advice;
-};
-
-/* By the role of the queue: main, bucket, DLQ. */
-struct key_effect {
-    const char *key;
-    bool removes; /* this row is for keys that do; it follows the other row of
-                     its key */
-    struct effect_words words[3];
+    struct effect_words words[3]; /* by role: main, bucket, DLQ */
 };
 
 #define WORDS(effect, remedy)                                                  \
@@ -162,22 +103,20 @@ struct key_effect {
 #define KEEP_OFF_OR_RAISE KEEP_OFF ", or raise the value"
 #define KEEP_OFF_OR_REFUSE KEEP_OFF ", or set reject-publish"
 
-#define DROPS                                                                  \
-    {                                                                          \
-        WORDS("the broker drops the oldest messages above that bound, which "  \
-              "become dead letters untried",                                   \
-              KEEP_OFF_OR_REFUSE),                                             \
-            WORDS("the broker drops the oldest messages above that bound, "    \
-                  "which return at once",                                      \
-                  KEEP_OFF_OR_REFUSE),                                         \
-            WORDS("the broker deletes the oldest dead letters above that "     \
-                  "bound",                                                     \
-                  KEEP_OFF_OR_REFUSE)                                          \
-    }
+/* The words for a key that is IF_DROPS_HEAD, in a queue that does. */
+static const struct effect_words drops[] = {
+    WORDS("the broker drops the oldest messages above that bound, which become "
+          "dead letters untried",
+          KEEP_OFF_OR_REFUSE),
+    WORDS("the broker drops the oldest messages above that bound, which return "
+          "at once",
+          KEEP_OFF_OR_REFUSE),
+    WORDS("the broker deletes the oldest dead letters above that bound",
+          KEEP_OFF_OR_REFUSE)};
 
-static const struct key_effect rows[] = {
-    {"message-ttl",
-     false,
+/* The last is for exchanges, and the others are for queues. */
+static const struct key keys[] = {
+    {"message-ttl", is_foreign, ALWAYS,
      {WORDS("messages that wait longer are dead-lettered unhandled, and a "
             "classic queue deletes those that the DLQ has no room for",
             KEEP_OFF_OR_PLAN),
@@ -185,8 +124,7 @@ static const struct key_effect rows[] = {
             "deletes those that the main queue has no room for",
             KEEP_OFF),
       WORDS("the broker deletes dead letters that wait longer", KEEP_OFF)}},
-    {"expires",
-     false,
+    {"expires", NULL, ALWAYS,
      {WORDS("the broker deletes the queue with its messages once it has had no "
             "consumer for that long",
             KEEP_OFF),
@@ -196,14 +134,13 @@ static const struct key_effect rows[] = {
       WORDS("the broker deletes the queue with its dead letters once nobody "
             "has read it for that long",
             KEEP_OFF)}},
-    {"max-length", false,
+    {"max-length", NULL, IF_DROPS_HEAD,
      SAME("the queue is full sooner than planned", KEEP_OFF_OR_PLAN)},
-    {"max-length", true, DROPS},
-    {"max-length-bytes", false,
+    {"max-length-bytes", NULL, IF_DROPS_HEAD,
      SAME("the queue is full sooner than planned", KEEP_OFF_OR_PLAN)},
-    {"max-length-bytes", true, DROPS},
-    {"overflow",
-     false,
+    {"max-age", NULL, ALWAYS,
+     SAME("the value in force is not as planned", KEEP_OFF)},
+    {"overflow", is_other_overflow, ALWAYS,
      {WORDS("a full queue drops its oldest messages, which become dead letters "
             "untried, instead of refusing new ones, and at-least-once "
             "dead-lettering is off",
@@ -215,13 +152,12 @@ static const struct key_effect rows[] = {
       WORDS("a full DLQ deletes its oldest dead letters instead of refusing "
             "new ones",
             KEEP_OFF_OR_REFUSE)}},
-    {"dead-letter-exchange", false,
+    {"dead-letter-exchange", NULL, NEVER,
      SAME("what is rejected or expires leaves the DLQ for that exchange",
           KEEP_OFF)},
-    {"dead-letter-routing-key", false,
+    {"dead-letter-routing-key", is_key_in_use, NEVER,
      SAME("what leaves the DLQ does so with that key", KEEP_OFF)},
-    {"delivery-limit",
-     false,
+    {"delivery-limit", is_stricter_limit, IN_DLQ,
      {WORDS("a message that is requeued that often is dead-lettered, even if "
             "retries are left",
             KEEP_OFF_OR_RAISE),
@@ -231,29 +167,50 @@ static const struct key_effect rows[] = {
           KEEP_OFF_OR_RAISE),
       WORDS("the broker deletes a dead letter that was read that often",
             KEEP_OFF_OR_RAISE)}},
-    {"consumer-timeout", false,
+    {"consumer-timeout", is_too_short_for_work, NEVER,
      SAME("work within delivery_execution_timeout_millis may take longer, and "
           "is then delivered once more",
           "raise consumer-timeout or lower that timeout")},
-    {"alternate-exchange", false,
+    {"alternate-exchange", NULL, NEVER,
      SAME("messages that no queue is bound for go there, and their publisher "
           "does not learn of it",
           "exclude the exchange from the policy")},
 };
 
-static const struct effect_words *words_of(const struct lq_finding *finding)
+static const struct key *key_named(const char *name)
 {
-    static const struct effect_words other =
-        WORDS("the value in force is not as planned", KEEP_OFF);
-    const struct effect_words *found = &other;
-
-    for (size_t i = 0; i < LQ_COUNT_OF(rows); ++i) {
-        if (lq_str_equal_or_null(rows[i].key, finding->field) &&
-            (finding->removes || !rows[i].removes)) {
-            found = &rows[i].words[finding->role];
+    for (size_t i = 0; i < LQ_COUNT_OF(keys); ++i) {
+        if (lq_str_equal_or_null(keys[i].name, name)) {
+            return &keys[i];
         }
     }
-    return found;
+    return NULL;
+}
+
+/* Whether a key is one of these, or never shadows anything. */
+static bool is_known(const char *key)
+{
+    return key_named(key) ||
+           lq_is_listed(
+               "consumer-disconnected-timeout, dead-letter-strategy, "
+               "delayed-retry-max, delayed-retry-min, delayed-retry-type, "
+               "ha-mode, ha-params, ha-promote-on-failure, "
+               "ha-promote-on-shutdown, ha-sync-batch-size, ha-sync-mode, "
+               "initial-cluster-size, max-in-memory-bytes, "
+               "max-in-memory-length, queue-leader-locator, "
+               "queue-master-locator, queue-mode, queue-version, "
+               "stream-filter-size-bytes, stream-max-segment-size-bytes, "
+               "target-group-size", key);
+}
+
+static const struct effect_words *words_of(const struct lq_finding *finding)
+{
+    const struct key *key = key_named(finding->field);
+
+    key = key ? key : key_named("max-age"); /* its words fit any key */
+    return key->removes == IF_DROPS_HEAD && finding->removes
+               ? &drops[finding->role]
+               : &key->words[finding->role];
 }
 
 const char *lq_shadow_effect(const struct lq_finding *finding)
@@ -342,8 +299,9 @@ static void add_doubts(struct shadow *shadow, const struct lq_winner *winner,
 
         for (size_t i = 0; i < definition->count; ++i) {
             if (!is_known(definition->items[i].key)) {
-                lq_differ_add_extra(&shadow->differ, LQ_POLICY_KEY_NOT_KNOWN,
-                                    &definition->items[i]);
+                lq_differ_add_field(&shadow->differ, LQ_POLICY_KEY_NOT_KNOWN,
+                                    definition->items[i].key, lq_no_value,
+                                    lq_actual_value(&definition->items[i]));
             }
         }
     }
@@ -493,7 +451,7 @@ static void check_queue(struct shadow *shadow, const struct lq_queue *queue)
         return;
     }
     if (find_in_force(shadow, lq_about_queue(queue), &actual, &expected)) {
-        for (size_t i = 0; i < KEY_COUNT; ++i) {
+        for (size_t i = 0; i < LQ_COUNT_OF(keys) - 1; ++i) {
             check_key(shadow, &keys[i], &actual, &expected);
         }
     }

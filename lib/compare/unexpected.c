@@ -18,73 +18,6 @@ struct extras {
     struct lq_diff *diff;
 };
 
-/*
- * The queue whose name says what `queue` is. The temporary queue of a bucket
- * that is no longer planned empties itself, and is pruned like that bucket.
- */
-static const char *original_of(const struct extras *extras, const char *queue)
-{
-    const char *const original = lq_original_name(queue, extras->arena);
-
-    return !original || lq_own_binding_to(&extras->own, original) ? queue
-                                                                  : original;
-}
-
-/* What a binding that is not planned says about its destination. */
-enum trace {
-    TRACE_NONE,  /* nothing: it is not one that v2 derives */
-    TRACE_ENTRY, /* what an entry of the plan had: `logical` */
-    TRACE_GONE   /* what an entry had that is not in the plan */
-};
-
-/*
- * Recognizes a binding from one of the plan's exchanges to a bucket, with the
- * key that belongs to its name, or to a DLQ, with the entry's name as key.
- */
-static enum trace trace_binding(const struct extras *extras,
-                                const struct lq_live_binding *binding,
-                                struct lq_finding *about)
-{
-    const struct lq_own_exchange *const source =
-        lq_own_exchange(&extras->own, binding->source);
-    const char *const queue = binding->destination;
-    const char *const key = binding->routing_key;
-    const char *const bucket = original_of(extras, queue);
-    size_t length = 0; /* of the entry's name */
-    uint64_t delay = 0;
-    bool fits_source = false;
-
-    if (binding->to_exchange || binding->arguments.count > 0) {
-        return TRACE_NONE;
-    }
-    if (lq_own_is(source, LQ_OWN_RETRY) &&
-        lq_name_is_bucket(bucket, &length, &delay) &&
-        lq_name_is_bucket_key(key, bucket, length)) {
-        about->role = LQ_ROLE_RETRY;
-        fits_source = lq_str_equal_or_null(
-            source->main, lq_live_text(lq_live_queue(extras->live, queue),
-                                       "x-dead-letter-exchange"));
-    } else if (lq_own_is(source, LQ_OWN_DEAD_LETTER) &&
-               lq_name_ends(queue, LQ_DEAD_LETTER_QUEUE_SUFFIX, &length) &&
-               strlen(key) == length && lq_has_prefix(queue, key)) {
-        about->role = LQ_ROLE_DEAD_LETTER;
-        fits_source = !lq_own_is(source, LQ_OWN_MAIN);
-    } else {
-        return TRACE_NONE;
-    }
-    switch (lq_own_entry(&extras->own, queue, length, &about->logical)) {
-    case LQ_OWN_EXTERNAL:
-        return TRACE_NONE;
-    case LQ_OWN_ENTRY:
-        return TRACE_ENTRY;
-    case LQ_OWN_NOT_HERE:
-        break;
-    }
-    about->logical = source->logical;
-    return fits_source && !lq_own_binding_to(&extras->own, queue) ? TRACE_GONE
-                                                                  : TRACE_NONE;
-}
-
 /* "a=1, b=x" */
 static const char *arguments_text(const struct lq_live_arguments *arguments,
                                   struct lq_arena *arena)
@@ -92,10 +25,9 @@ static const char *arguments_text(const struct lq_live_arguments *arguments,
     struct lq_buffer buffer = {.arena = arena};
 
     for (size_t i = 0; i < arguments->count; ++i) {
-        lq_buffer_add(&buffer, i > 0 ? ", " : "");
-        lq_buffer_add(&buffer, arguments->items[i].key);
-        lq_buffer_add(&buffer, "=");
-        lq_buffer_add(&buffer, arguments->items[i].text);
+        lq_buffer_add(&buffer, lq_format(arena, "%s%s=%s", i > 0 ? ", " : "",
+                                         arguments->items[i].key,
+                                         arguments->items[i].text));
     }
     return lq_buffer_text(&buffer);
 }
@@ -210,21 +142,12 @@ static void check_binding(const struct extras *extras,
     const bool named = planned &&
                        lq_str_equal(planned->source, binding->source) &&
                        lq_str_equal(planned->routing_key, binding->routing_key);
-    const enum lq_finding_code left =
-        planned ? LQ_BINDING_LEFT : LQ_BINDING_ORPHANED;
     const struct lq_former *former = NULL;
     struct lq_finding about = {.logical = NULL};
-    enum trace trace = TRACE_NONE;
 
     if (lq_is_system_binding(extras->live, binding) ||
         (binding->arguments.count == 0 && named) ||
         (!binding->to_exchange && stood_in_for(extras, binding->destination))) {
-        return;
-    }
-    trace = trace_binding(extras, binding, &about);
-    if (trace != TRACE_NONE) {
-        add_binding(extras, binding, &about,
-                    trace == TRACE_GONE ? LQ_BINDING_OF_GONE_ENTRY : left);
         return;
     }
     if (named && planned->role == LQ_ROLE_MAIN &&
@@ -240,7 +163,7 @@ static void check_binding(const struct extras *extras,
                                       binding->routing_key))) {
         about.logical = former->near;
         add_binding(extras, binding, &about,
-                    former->is_gone ? LQ_BINDING_OF_GONE_ENTRY : left);
+                    former->is_gone ? LQ_BINDING_OF_GONE_ENTRY : planned ? LQ_BINDING_LEFT : LQ_BINDING_ORPHANED);
     } else if (named || !check_source(extras, binding)) {
         check_destination(extras, binding);
     }
@@ -296,7 +219,7 @@ static bool has_derived_name(const struct extras *extras,
     }
     about->code = LQ_QUEUE_OF_V1;
     about->role = LQ_ROLE_RETRY;
-    if (lq_name_is_bucket(original_of(extras, about->name), &length, &delay)) {
+    if (lq_name_is_bucket(lq_formers_original(&extras->formers, about->name), &length, &delay)) {
         about->code = LQ_QUEUE_ORPHANED;
     } else if (lq_name_ends(about->name, LQ_V1_DEAD_LETTER_QUEUE_SUFFIX,
                             &length)) {
@@ -308,28 +231,6 @@ static bool has_derived_name(const struct extras *extras,
            LQ_OWN_ENTRY;
 }
 
-/*
- * Recognizes a queue of an entry that is gone: by a binding from one of the
- * plan's exchanges, or by what else the entry left.
- */
-static bool is_of_gone_entry(const struct extras *extras,
-                             struct lq_finding *about)
-{
-    const struct lq_former *former = NULL;
-
-    about->code = LQ_QUEUE_OF_GONE_ENTRY;
-    for (const struct lq_live_binding *at =
-             lq_live_bindings_to(extras->live, about->name);
-         at; at = at->next) {
-        if (trace_binding(extras, at, about) == TRACE_GONE) {
-            return true;
-        }
-    }
-    former = lq_formers_queue(&extras->formers, about->name, &about->role);
-    about->logical = former ? former->near : NULL;
-    return former != NULL;
-}
-
 static void check_queue(const struct extras *extras,
                         const struct lq_live_queue *queue)
 {
@@ -339,11 +240,20 @@ static void check_queue(const struct extras *extras,
                                .messages = queue->messages,
                                .consumers = queue->consumers};
 
-    if (!lq_own_binding_to(&extras->own, queue->name) &&
-        (has_derived_name(extras, &about) ||
-         is_of_gone_entry(extras, &about))) {
-        lq_diff_add(extras->diff, &about, extras->arena);
+    if (lq_own_binding_to(&extras->own, queue->name)) {
+        return;
     }
+    if (!has_derived_name(extras, &about)) {
+        const struct lq_former *const former =
+            lq_formers_queue(&extras->formers, queue->name, &about.role);
+
+        if (!former) {
+            return;
+        }
+        about.code = LQ_QUEUE_OF_GONE_ENTRY;
+        about.logical = former->near;
+    }
+    lq_diff_add(extras->diff, &about, extras->arena);
 }
 
 static int compare_texts(const char *a, const char *b)

@@ -12,52 +12,43 @@ static bool is_weighted(const struct lq_live *live, const char *source)
            lq_str_equal_or_null(exchange->type, "x-consistent-hash");
 }
 
-/* Collects the ends of weighted bindings, as sets of lq_binding_ends_id(). */
-static void collect_ends(const struct lq_topology *plan,
-                         const struct lq_live *live, struct lq_arena *arena,
-                         struct lq_map *planned, struct lq_map *bound)
-{
-    for (size_t i = 0; i < plan->binding_count; ++i) {
-        if (is_weighted(live, plan->bindings[i].source)) {
-            (void)lq_map_keep(
-                planned, lq_binding_ends_id(&plan->bindings[i], arena), plan);
-        }
-    }
-    for (size_t i = 0; i < live->bindings.count; ++i) {
-        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
-        const struct lq_binding ends = {.source = at->source,
-                                        .destination = at->destination,
-                                        .to_exchange = at->to_exchange};
-
-        if (is_weighted(live, at->source)) {
-            (void)lq_map_keep(bound, lq_binding_ends_id(&ends, arena), live);
-        }
-    }
-}
-
 void lq_diff_mark_reweighted(const struct lq_topology *plan,
                              const struct lq_live *live, struct lq_arena *arena,
                              struct lq_diff *diff)
 {
     struct lq_finding *const findings = diff->findings.items;
+    /* the weighted bindings, as sets of lq_binding_ends_id() */
     struct lq_map planned = {.arena = arena};
     struct lq_map bound = {.arena = arena};
-    bool collected = false;
 
+    if (diff->counts[LILYQ_MISSING] + diff->counts[LILYQ_UNEXPECTED] == 0) {
+        return;
+    }
+    for (size_t i = 0; i < plan->binding_count; ++i) {
+        if (is_weighted(live, plan->bindings[i].source)) {
+            (void)lq_map_keep(
+                &planned, lq_binding_ends_id(&plan->bindings[i], arena), plan);
+        }
+    }
+    for (size_t i = 0; i < live->bindings.count; ++i) {
+        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
+        const struct lq_binding *const binding =
+            is_weighted(live, at->source) ? lq_planned_binding_of(at, arena)
+                                          : NULL;
+
+        if (binding) {
+            (void)lq_map_keep(&bound, lq_binding_ends_id(binding, arena), live);
+        }
+    }
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_binding *const binding = findings[i].binding;
         const enum lilyq_finding kind = lq_finding_kind(findings[i].code);
 
-        if (!binding || (kind != LILYQ_MISSING && kind != LILYQ_UNEXPECTED) ||
-            !is_weighted(live, binding->source)) {
-            continue;
+        if (binding && (kind == LILYQ_MISSING || kind == LILYQ_UNEXPECTED) &&
+            is_weighted(live, binding->source)) {
+            findings[i].reweights =
+                lq_map_get(kind == LILYQ_MISSING ? &bound : &planned,
+                           lq_binding_ends_id(binding, arena)) != NULL;
         }
-        if (!collected) {
-            collect_ends(plan, live, arena, &planned, &bound);
-            collected = true;
-        }
-        findings[i].reweights =
-            lq_map_get(kind == LILYQ_MISSING ? &bound : &planned,
-                       lq_binding_ends_id(binding, arena)) != NULL;
     }
 }

@@ -1,5 +1,7 @@
 #include "compare/compare.h"
 
+#include "model/arguments.h"
+
 #include "../plan/fixture.h"
 
 struct row {
@@ -12,10 +14,8 @@ struct row {
 static void assert_rows(const struct row *rows, size_t count)
 {
     for (size_t i = 0; i < count; ++i) {
-        const struct lq_live live = {.version = rows[i].version};
-        const struct lq_live_queue queue = {.type = rows[i].type};
-
-        if (lq_is_compared(&live, &queue, rows[i].key) != rows[i].compared) {
+        if (lq_queue_knows(lq_version_of(rows[i].version), rows[i].type,
+                           rows[i].key) != rows[i].compared) {
             fail_msg("%s on a %s queue of %s", rows[i].key, rows[i].type,
                      rows[i].version);
         }
