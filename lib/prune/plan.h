@@ -8,6 +8,8 @@
 #include "live/live.h"
 #include "steps/change.h"
 
+struct lq_queue_graph;
+
 struct lq_prune_case {
     const struct lq_topology *plan;
     const struct lq_live *live; /* with figures */
@@ -20,9 +22,8 @@ struct lq_prune_case {
     const char *vhost;     /* as in a step */
     const char *retire;    /* LILYQ_OPTION_RETIRE */
     struct lq_map renames; /* of the run: the old name, by the new name */
-    /* By the present name of a queue whose messages a migration has all read:
-       their routing keys, as a struct lq_array of const char *. */
-    struct lq_map read_keys;
+    /* The routes before the migration of the same run, or NULL. */
+    const struct lq_queue_graph *former;
     /* Saved changes: what they keep stays, though it could go now; or NULL. */
     const struct lq_changes *reviewed;
     /* The set of the lq_step_id() of all that may go; NULL: anything may. */

@@ -335,8 +335,32 @@ static struct unwanted_object *next_passed(const struct unwanted_search *search,
 }
 
 /*
- * Whether a binding is there for another queue than `node`: for the retries of
- * one that goes, or for the dead letters of an empty one.
+ * Whether the run takes this dead-letter routing key from a queue, and no
+ * message can have come with it by name or as a retry.
+ */
+static bool is_former_key(const struct lq_prune_case *about, const char *queue,
+                          const char *key)
+{
+    const char *const old_name = lq_map_get(&about->renames, queue);
+    const struct lq_queue_node *const old =
+        about->former
+            ? lq_graph_node(about->former, old_name ? old_name : queue)
+            : NULL;
+
+    for (const struct lq_queue_edge *at = old ? old->in : NULL; at;
+         at = at->next_in) {
+        if (lq_key_may_be(at->key, key)) {
+            return false;
+        }
+    }
+    return old && lq_str_equal_or_null(old->key, key) &&
+           !lq_str_equal(old->queue->name, key);
+}
+
+/*
+ * Whether a binding is there for something else than the messages of `node`:
+ * for its former dead-letter routing key, for the retries of a queue that goes,
+ * or for the dead letters of an empty one.
  */
 static bool serves_another(const struct unwanted_search *search,
                            const struct lq_queue_node *node,
@@ -344,8 +368,10 @@ static bool serves_another(const struct unwanted_search *search,
 {
     const struct lq_queue_node *const target =
         lq_graph_node(&search->before, binding->destination);
-    bool serves = node->purpose == LQ_PURPOSE_WAITING &&
-                  goes(search, LQ_QUEUE, binding->destination);
+    bool serves =
+        is_former_key(search->about, node->queue->name, binding->routing_key) ||
+        (node->purpose == LQ_PURPOSE_WAITING &&
+         goes(search, LQ_QUEUE, binding->destination));
 
     for (const struct lq_queue_edge *at = target ? target->in : NULL;
          at && !serves; at = at->next_in) {
@@ -388,41 +414,23 @@ static void keep_route(struct unwanted_search *search,
 /*
  * Keeps the routes of the messages that a queue without a dead-letter routing
  * key may have. A message keeps its key when the binding that brought it is
- * long gone, so any key counts unless a migration has read them all.
+ * long gone.
  */
 static void keep_waiting_keys(struct unwanted_search *search,
                               const struct lq_queue_node *node)
 {
-    const char *const name = node->queue->name;
-    const char *const old_name = lq_map_get(&search->about->renames, name);
-    const struct lq_array *read =
-        lq_map_get(&search->about->read_keys, old_name ? old_name : name);
     const struct lq_array keys = lq_queue_keys(&search->before, node);
     struct lq_feed feed = {node->exchange, LQ_ANY_KEY, lq_dead_letter_route,
-                           name};
+                           node->queue->name};
 
-    for (const struct lq_queue_edge *at = node->in; at; at = at->next_in) {
-        if (!at->from->key &&
-            lq_map_get(&search->occupied, at->from->queue->name)) {
-            read = NULL;
-        }
-    }
     for (size_t i = 0; i < keys.count; ++i) {
         feed.key = ((struct lq_routing_key *)keys.items)[i];
         keep_route(search, &feed, NULL);
     }
-    /* the last is for what is sent by name meanwhile */
-    for (size_t i = 0; read && i <= read->count; ++i) {
-        feed.key =
-            LQ_EXACT_KEY(i < read->count ? lq_array_pointer(read, i) : name);
-        keep_route(search, &feed, NULL);
-    }
-    if (!read && search->by_source.count > 0) {
-        feed.key = LQ_ANY_KEY;
-        feed.why = "dead letters may have its key until no message is left in "
-                   "or on the way to queue";
-        keep_route(search, &feed, node);
-    }
+    feed.key = LQ_ANY_KEY;
+    feed.why = "dead letters may have its key until no message is left in or "
+               "on the way to queue";
+    keep_route(search, &feed, node);
 }
 
 /* A queue may get a message until it is deleted, and then stays. */
@@ -471,7 +479,7 @@ static enum lq_status run_round(struct unwanted_search *search,
 
         keep(search, find(search, LQ_EXCHANGE, node->exchange),
              "it is the dead-letter exchange of queue", name);
-        if (node->exchange && !node->key &&
+        if (node->exchange && !node->key && search->count > 0 &&
             lq_map_get(&search->occupied, name)) {
             keep_waiting_keys(search, node);
         }

@@ -395,6 +395,8 @@ static enum lq_status add_deletions(struct lq_steps_run *run,
                                     const struct lq_vhost_pair *pair)
 {
     const struct lq_vhost *const vhost = &pair->now;
+    const struct lq_run_part *const migrated =
+        lq_run_part_in(run, vhost->name, true);
     struct lq_run_part *const part = add_part(run, vhost);
 
     if (!part) {
@@ -408,7 +410,8 @@ static enum lq_status add_deletions(struct lq_steps_run *run,
     part->about.vhost = vhost->name;
     part->about.reviewed = run->saved ? &run->saved->changes : NULL;
     part->about.kept = &part->kept;
-    part->about.read_keys = lq_run_read_keys(run, vhost->name);
+    part->about.former =
+        migrated ? &migrated->migration->migration.routes.before : NULL;
     lq_map_init(&part->about.renames, run->diags->arena);
     for (size_t i = 0;
          run->migrate && vhost->all && i < run->migrate->renames.count; ++i) {

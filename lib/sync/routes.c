@@ -90,8 +90,7 @@ bool lq_run_needs_keys(const struct lq_steps_run *run,
     return needs;
 }
 
-/* The migration of a vhost, or else its deletions; NULL if the run has none. */
-static const struct lq_run_part *part_in(const struct lq_steps_run *run,
+const struct lq_run_part *lq_run_part_in(const struct lq_steps_run *run,
                                          const char *vhost, bool migration)
 {
     for (size_t i = 0; i < run->parts.count; ++i) {
@@ -103,23 +102,6 @@ static const struct lq_run_part *part_in(const struct lq_steps_run *run,
         }
     }
     return NULL;
-}
-
-struct lq_map lq_run_read_keys(const struct lq_steps_run *run,
-                               const char *vhost)
-{
-    const struct lq_run_part *const part = part_in(run, vhost, true);
-    struct lq_map keys = {.arena = run->diags->arena};
-
-    for (size_t i = 0; part && i < part->migration->flows.backlogs.count; ++i) {
-        const struct lq_backlog *const backlog =
-            lq_array_pointer(&part->migration->flows.backlogs, i);
-
-        if (lq_has_all_keys(backlog)) {
-            (void)lq_map_keep(&keys, backlog->queue->name, &backlog->keys);
-        }
-    }
-    return keys;
 }
 
 struct route_check {
@@ -253,8 +235,8 @@ static enum lq_status check_vhost(struct route_check *check, const char *vhost,
         return lq_arena_status(arena, LQ_OK);
     }
     check->vhost = vhost;
-    check->migration = part_in(run, vhost, true);
-    check->deletions = part_in(run, vhost, false);
+    check->migration = lq_run_part_in(run, vhost, true);
+    check->deletions = lq_run_part_in(run, vhost, false);
     lq_survey_enter(&run->survey, vhost);
     for (size_t i = 0; i < routes->after.count && status == LQ_OK; ++i) {
         const struct lq_queue_node *const new = &routes->after.nodes[i];

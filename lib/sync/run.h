@@ -135,9 +135,9 @@ bool lq_run_hold_moved_keys(struct lq_steps_run *run);
 bool lq_run_needs_keys(const struct lq_steps_run *run,
                        const struct lq_vhost *vhost);
 
-/* routes.c: the `read_keys` of struct lq_prune_case, for a vhost. */
-struct lq_map lq_run_read_keys(const struct lq_steps_run *run,
-                               const char *vhost);
+/* routes.c: the migration of a vhost, or else its deletions; or NULL. */
+const struct lq_run_part *lq_run_part_in(const struct lq_steps_run *run,
+                                         const char *vhost, bool migration);
 
 /*
  * routes.c: adds a risk for each queue whose later messages lose their way out,
