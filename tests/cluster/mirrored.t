@@ -1,7 +1,7 @@
 #!/bin/bash
 #
 # The guide's way from mirrored queues to quorum queues, word for word, on three
-# nodes and beside a publisher.
+# nodes and beside a publisher and a consumer.
 
 cluster_size=3
 # shellcheck source=tests/definitions/lib.sh
@@ -22,7 +22,7 @@ api POST "definitions/$vhost" "$(jq '(.exchanges, .queues)[] += {durable: true, 
   "exchanges": [{"name": "shop", "type": "topic"},
                 {"name": "dead", "type": "fanout"}],
   "queues": [{"name": "orders"}, {"name": "audit"},
-             {"name": "dead"}],
+             {"name": "dead"}, {"name": "mail"}],
   "bindings": [
     {"source": "shop", "destination": "orders", "destination_type": "queue", "routing_key": "order.*"},
     {"source": "shop", "destination": "audit", "destination_type": "queue", "routing_key": "#"},
@@ -30,7 +30,7 @@ api POST "definitions/$vhost" "$(jq '(.exchanges, .queues)[] += {durable: true, 
   "policies": [
     {"name": "mirror", "pattern": ".*", "apply-to": "queues", "priority": 0,
      "definition": {"ha-mode": "all", "ha-sync-mode": "automatic", "ha-promote-on-shutdown": "always"}},
-    {"name": "orders", "pattern": "^orders$", "apply-to": "queues", "priority": 1,
+    {"name": "orders", "pattern": "^(orders|mail)$", "apply-to": "queues", "priority": 1,
      "definition": {"ha-mode": "exactly", "ha-params": 2, "queue-mode": "lazy",
                     "queue-master-locator": "client-local", "dead-letter-exchange": "dead"}}]}')"
 
@@ -52,6 +52,21 @@ publish 1 20 0 >/dev/null
 publish 21 9999 0.2 >arrived &
 publisher=$!
 
+# A consumer that reconnects, and prints its messages until the file `stop` exists.
+until [[ -e stop ]]; do
+    pika 'import os
+for method, _, body in channel.consume("mail", inactivity_timeout=0.2):
+    if method:
+        channel.basic_ack(method.delivery_tag)
+        print(body.decode(), flush=True)
+    if os.path.exists("stop"):
+        break' 2>/dev/null || sleep 0.5
+done >mail &
+is_consumed() {
+    [[ $(api GET "consumers/$vhost") == *'"mail"'* ]]
+}
+wait_until 'the API shows the consumer' is_consumed
+
 mkdir bin && ln -s "$lilyq" bin/lilyq
 export LILYQ_URL=$url LILYQ_MANAGEMENT_URL=${managed[1]}
 statuses=()
@@ -63,10 +78,13 @@ while IFS= read -r -d '' command; do
 done < <(commands)
 is "${statuses[*]}" '0 0 0 3 0' 'only the dry run finds something'
 ok 'the publisher is still connected' kill -0 "$publisher"
+has "$err" 'closing connection' 'the consumer was running'
+pika 'channel.basic_publish("", "mail", "hello")'
+wait_until 'it consumes the new queue' grep -q hello mail
 cp arrived confirmed && touch stop
 
 is "$(contents | jq -c '[[.queues[].arguments["x-queue-type"]], [.policies[].definition]]')" \
-    '[["quorum","quorum","quorum"],[{"dead-letter-exchange":"dead"}]]' \
+    '[["quorum","quorum","quorum","quorum"],[{"dead-letter-exchange":"dead"}]]' \
     'the queues are quorum queues, and nothing asks for mirrors'
 for name in orders audit; do
     pika 'while (body := channel.basic_get(sys.argv[2], auto_ack=True)[2]) is not None:
