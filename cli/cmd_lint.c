@@ -62,7 +62,7 @@ static bool has_only_broker(const struct invocation *invocation)
     struct lilyq_setting api;
 
     return invocation->options.operand_count == 0 &&
-           !lilyq_name_at(invocation->run, LILYQ_NAME_QUEUE, 0) &&
+           !input_has_entries(invocation) &&
            !lilyq_has_queue_list(invocation->run) &&
            lilyq_broker_setting(invocation->run, "management_url", &api) ==
                LILYQ_OK &&

@@ -31,8 +31,7 @@ const char *definitions_file(const struct invocation *invocation)
 
 bool definitions_only(const struct invocation *invocation)
 {
-    return definitions_file(invocation) &&
-           !lilyq_name_at(invocation->run, LILYQ_NAME_QUEUE, 0);
+    return definitions_file(invocation) && !input_has_entries(invocation);
 }
 
 /* Tells the run whether to cover all vhosts, and passes the options to it. */

@@ -317,7 +317,7 @@ static void add_framework_file(const struct invocation *invocation,
         !has_framework_file()) {
         return;
     }
-    if (!lilyq_name_at(invocation->run, LILYQ_NAME_QUEUE, 0)) {
+    if (!input_has_entries(invocation)) {
         if (needs_entries || framework_has_entries()) {
             load_file(invocation->run, framework_file(), LILYQ_INPUT_TOML,
                       loading);
@@ -394,7 +394,7 @@ static void add_definitions_file(const struct invocation *invocation,
         !has_definitions(DEFINITIONS_FILE)) {
         return;
     }
-    if (lilyq_name_at(invocation->run, LILYQ_NAME_QUEUE, 0)) {
+    if (input_has_entries(invocation)) {
         report_warning(invocation, DEFINITIONS_FILE
                        " is not read, since there are entries: name the files "
                        "that are meant");
@@ -701,7 +701,7 @@ enum exit_code input_check_compared(const struct invocation *invocation,
     }
     if (findings > 0 || definitions_file(invocation) ||
         lilyq_has_queue_list(invocation->run) ||
-        lilyq_name_at(invocation->run, LILYQ_NAME_QUEUE, 0)) {
+        input_has_entries(invocation)) {
         return EXIT_DONE;
     }
     return command_refuse(
@@ -713,6 +713,11 @@ enum exit_code input_check_compared(const struct invocation *invocation,
 bool input_is_given(const struct invocation *invocation)
 {
     return invocation->options.operand_count > 0 || exists(default_file());
+}
+
+bool input_has_entries(const struct invocation *invocation)
+{
+    return lilyq_name_at(invocation->run, LILYQ_NAME_QUEUE, 0) != NULL;
 }
 
 enum exit_code input_optional(struct invocation *invocation)

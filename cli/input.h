@@ -50,6 +50,9 @@ size_t input_stdin_count(const struct invocation *invocation);
 /* Whether a file is named, or the default file exists. */
 bool input_is_given(const struct invocation *invocation);
 
+/* Whether the files that were loaded have a queue entry. */
+bool input_has_entries(const struct invocation *invocation);
+
 /*
  * Gives the run LILYQ_OPTION_ALL_QUEUES. It needs no entry file, but loads
  * one as input_plan() does, for its [broker], unless it reads definitions.

@@ -1,5 +1,6 @@
 #include "call.h"
 
+#include "../input.h"
 #include "base/buffer.h"
 #include "base/text.h"
 #include "model/names.h"
@@ -160,7 +161,7 @@ static void build_command(struct mcp_call *call)
             add_word(call, entry);
         }
     } else {
-        if (!lilyq_name_at(server->run, LILYQ_NAME_QUEUE, 0)) {
+        if (!input_has_entries(server)) {
             add_word(call, "--all-queues");
         }
         add_word(call, "--");

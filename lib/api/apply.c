@@ -5,42 +5,26 @@
 #include "render/apply.h"
 #include "render/plan.h"
 
-static size_t *counter(struct lilyq_counts *counts, enum lq_result result)
-{
-    switch (result) {
-    case LQ_NOT_DONE:
-        break;
-    case LQ_CREATED:
-        return &counts->created;
-    case LQ_EXISTING:
-        return &counts->existing;
-    case LQ_ENSURED:
-        return &counts->ensured;
-    case LQ_DECLARED:
-        return &counts->declared;
-    case LQ_PENDING:
-        return &counts->pending;
-    case LQ_VERIFIED:
-        return &counts->verified;
-    case LQ_UNVERIFIED:
-        return &counts->unverified;
-    case LQ_CONFLICT:
-        return &counts->conflicts;
-    case LQ_FAILED:
-        return &counts->failed;
-    case LQ_UNCERTAIN:
-        return &counts->uncertain;
-    case LQ_UPDATED:
-        return &counts->updated;
-    }
-    return &counts->not_done;
-}
-
 static void count_up(const struct lq_outcome *outcomes, size_t count,
                      struct lilyq_counts *counts)
 {
+    size_t *const counters[LQ_RESULT_COUNT] = {
+        [LQ_NOT_DONE] = &counts->not_done,
+        [LQ_CREATED] = &counts->created,
+        [LQ_EXISTING] = &counts->existing,
+        [LQ_ENSURED] = &counts->ensured,
+        [LQ_DECLARED] = &counts->declared,
+        [LQ_PENDING] = &counts->pending,
+        [LQ_VERIFIED] = &counts->verified,
+        [LQ_UNVERIFIED] = &counts->unverified,
+        [LQ_CONFLICT] = &counts->conflicts,
+        [LQ_FAILED] = &counts->failed,
+        [LQ_UNCERTAIN] = &counts->uncertain,
+        [LQ_UPDATED] = &counts->updated,
+    };
+
     for (size_t i = 0; i < count; ++i) {
-        ++*counter(counts, outcomes[i].result);
+        ++*counters[outcomes[i].result];
     }
 }
 

@@ -35,6 +35,6 @@ const struct lilyq_command *lilyq_command_at(const struct lilyq *run,
                                              size_t index)
 {
     return index < run->commands.count && !run->arena.failed
-               ? (const struct lilyq_command *)run->commands.items + index
+               ? lq_array_at(&run->commands, index)
                : NULL;
 }

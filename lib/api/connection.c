@@ -234,8 +234,8 @@ enum lilyq_status lilyq_resolve(struct lilyq *run,
     if (status == LQ_OK) {
         out->addresses = "";
         for (size_t i = 0; i < client->route.count; ++i) {
-            out->addresses = lq_format(
-                &run->arena, "%s%s%s", out->addresses, i ? ", " : "",
+            out->addresses = lq_joined(
+                &run->arena, out->addresses, ", ",
                 lq_connection_address(&run->arena, &client->route.ways[i]));
         }
         out->vhost = client->vhost;

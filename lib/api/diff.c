@@ -4,6 +4,8 @@
 #include "compare/defined.h"
 #include "diff/diff.h"
 
+#include <string.h>
+
 enum lq_status lq_session_diff(struct lilyq *run,
                                const struct lq_diff_request *request,
                                struct lilyq_drift *out)
@@ -17,9 +19,7 @@ enum lq_status lq_session_diff(struct lilyq *run,
     if (!run->compared) {
         return status;
     }
-    for (size_t i = 0; i < LILYQ_FINDING_COUNT; ++i) {
-        out->counts[i] = drift->diff.counts[i];
-    }
+    memcpy(out->counts, drift->diff.counts, sizeof(drift->diff.counts));
     for (size_t i = 0; i < drift->diff.findings.count; ++i) {
         const struct lq_finding *const finding = lq_diff_at(&drift->diff, i);
         const unsigned mender = lq_finding_mender(finding);

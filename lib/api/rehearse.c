@@ -1,6 +1,7 @@
 #include "api/session.h"
 
 #include "base/hooks.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "broker/check.h"
 #include "explain/figure.h"
@@ -28,7 +29,7 @@ static void announce(const struct lq_rehearsal *rehearsal,
         const uint64_t delay =
             count > 0 ? logical->buckets[count - 1].delay_millis : 0;
 
-        longest = delay > longest ? delay : longest;
+        longest = lq_max(delay, longest);
     }
     lq_hooks_notice(
         hooks,

@@ -40,7 +40,7 @@ enum lilyq_status lq_session_end_from(struct lilyq *run, size_t first,
     struct lq_diags fresh = run->diags;
 
     if (run->diags.items.count > first) {
-        fresh.items.items = (struct lq_diag *)run->diags.items.items + first;
+        fresh.items.items = lq_array_at(&run->diags.items, first);
         fresh.items.count -= first;
         lq_diags_sort(&fresh);
     }

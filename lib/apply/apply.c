@@ -4,13 +4,12 @@
 #include "apply/job.h"
 #include "apply/policy_guard.h"
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "broker/url.h"
 #include "compare/amqp.h"
 #include "compare/unfinished.h"
 #include "policy/options.h"
-
-#include <poll.h>
 
 /* One virtual host, from its check to its writes. */
 struct vhost_apply {
@@ -517,9 +516,7 @@ static enum lq_status await_durable(const struct lq_apply_run *run)
     enum lq_status status = LQ_OK;
 
     while (status == LQ_OK && lq_now_millis() < run->durable_at) {
-        const uint64_t left = lq_millis_until(run->durable_at);
-
-        (void)poll(NULL, 0, left < 250 ? (int)left : 250);
+        lq_sleep(lq_min(lq_millis_until(run->durable_at), 250));
         status = lq_management_get(run->survey->client->management, "whoami",
                                    &response);
     }

@@ -309,7 +309,7 @@ enum lq_status lq_record_backlogs(struct lq_backlogs *backlogs,
         /* a set restarts every link, an upstream those of its name anywhere */
         for (size_t i = 0; i < backlogs->links.count; ++i) {
             struct lq_link_backlog *const link =
-                (struct lq_link_backlog *)backlogs->links.items + i;
+                lq_array_at(&backlogs->links, i);
 
             if (!lq_str_equal(component, UPSTREAM) ||
                 lq_str_equal(link->upstream, text_of(record->fields, "name"))) {

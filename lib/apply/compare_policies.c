@@ -30,17 +30,15 @@ static const char *change_text(const struct lq_policy *planned,
                                const struct lq_live_policy *actual,
                                struct lq_arena *arena)
 {
-    struct lq_diff diff = {.counts = {0}};
-    struct lq_buffer text = {.arena = arena};
+    struct lq_diff diff = {.findings.item_size = sizeof(struct lq_finding)};
+    const char *text = "";
 
-    lq_array_init(&diff.findings, sizeof(struct lq_finding));
     lq_diff_policy(planned, actual, arena, &diff);
     for (size_t i = 0; i < diff.findings.count; ++i) {
-        lq_buffer_add(&text, i > 0 ? "; " : "");
-        lq_buffer_add(&text,
-                      lq_finding_difference(lq_diff_at(&diff, i), arena));
+        text = lq_joined(arena, text, "; ",
+                         lq_finding_difference(lq_diff_at(&diff, i), arena));
     }
-    return lq_buffer_text(&text);
+    return text;
 }
 
 /* Why the broker is known to refuse a policy, or NULL. */

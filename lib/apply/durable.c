@@ -9,10 +9,9 @@
 #include "apply/job.h"
 
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "live/cluster.h"
-
-#include <poll.h>
 
 #define CHECK_MILLIS 250
 
@@ -59,9 +58,7 @@ enum lq_status lq_job_await_durable(struct lq_job *job, uint64_t declared_at)
         return LQ_OK;
     }
     while (status == LQ_OK && lq_now_millis() < until) {
-        const uint64_t left = lq_millis_until(until);
-
-        (void)poll(NULL, 0, left < CHECK_MILLIS ? (int)left : CHECK_MILLIS);
+        lq_sleep(lq_min(lq_millis_until(until), CHECK_MILLIS));
         status = check_alive(job);
     }
     if (status == LQ_LOST) {

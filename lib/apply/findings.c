@@ -296,10 +296,9 @@ static void warn_default_type(const struct lq_job *job)
     static const struct lq_live unseen;
     const struct lq_live *const live = job->options->live;
     struct lq_diags *const diags = job->stages.diags;
-    struct lq_diff diff = {.counts = {0}};
+    struct lq_diff diff = {.findings.item_size = sizeof(struct lq_finding)};
     const struct lq_finding *finding = NULL;
 
-    lq_array_init(&diff.findings, sizeof(struct lq_finding));
     lq_diff_default_type(job->plan, live ? live : &unseen, diags->arena, &diff);
     if (diff.findings.count == 0) {
         return;

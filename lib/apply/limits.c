@@ -1,6 +1,7 @@
 /* Finds, before any write, the objects that the broker would refuse. */
 #include "apply/job.h"
 
+#include "base/bytes.h"
 #include "base/text.h"
 #include "model/violations.h"
 
@@ -12,10 +13,10 @@ static bool is_to_create(const struct lq_job *job, size_t index)
            lq_is_managed(job->plan->queues[index].ownership);
 }
 
-static void refuse(struct lq_job *job, size_t index, const char *reason)
+static void refuse(struct lq_job *job, struct lq_outcome *outcome,
+                   const char *reason)
 {
-    job->report->queues[index] =
-        (struct lq_outcome){.result = LQ_FAILED, .text = reason};
+    *outcome = (struct lq_outcome){.result = LQ_FAILED, .text = reason};
     job->conflict = true;
 }
 
@@ -27,7 +28,8 @@ static void check_max_queues(struct lq_job *job, const struct lq_live *live)
 
     for (size_t i = 0; i < job->plan->queue_count; ++i) {
         if (is_to_create(job, i) && ++missing > room) {
-            refuse(job, i, "exceeds the vhost's max-queues limit");
+            refuse(job, &job->report->queues[i],
+                   "exceeds the vhost's max-queues limit");
         }
     }
     if (missing > room) {
@@ -51,7 +53,8 @@ static void check_transient(struct lq_job *job, enum lq_live_flag permitted)
         }
         first = first ? first : job->plan->queues[i].name;
         if (permitted == LQ_LIVE_NO) {
-            refuse(job, i, "the broker denies transient queues");
+            refuse(job, &job->report->queues[i],
+                   "the broker denies transient queues");
         }
     }
     if (first && permitted == LQ_LIVE_NO) {
@@ -94,7 +97,8 @@ static void check_locator(struct lq_job *job, size_t index,
         live ? live->permits_locator : LQ_LIVE_UNKNOWN;
 
     if (permitted == LQ_LIVE_NO) {
-        refuse(job, index, "the broker denies 'x-queue-master-locator'");
+        refuse(job, &job->report->queues[index],
+               "the broker denies 'x-queue-master-locator'");
         lq_error(job->stages.diags, queue->place,
                  "queue '%s': the broker denies 'x-queue-master-locator': "
                  "remove it, or permit the deprecated feature "
@@ -127,7 +131,7 @@ static void check_queues(struct lq_job *job, struct lq_version broker)
                                          lq_job_queue_type(job, queue), arena);
         text = lq_violations_text(&violations, arena);
         if (text) {
-            refuse(job, i, text);
+            refuse(job, &job->report->queues[i], text);
         }
         if (text && !lq_str_equal_or_null(told, queue->group)) {
             lq_error(job->stages.diags, queue->place, "queue '%s': %s",
@@ -169,9 +173,7 @@ static void check_binding(struct lq_job *job, size_t index, const char *type,
     const char *const text = lq_violations_text(&violations, arena);
 
     if (text) {
-        job->report->bindings[index] =
-            (struct lq_outcome){.result = LQ_FAILED, .text = text};
-        job->conflict = true;
+        refuse(job, &job->report->bindings[index], text);
         lq_error(job->stages.diags, binding->place, "%s: %s",
                  lq_request_subject(&request, arena), text);
     }
@@ -201,15 +203,11 @@ static void check_exchange_types(struct lq_job *job, const char *const *types)
 {
     for (size_t i = 0; types && i < job->plan->exchange_count; ++i) {
         const struct lq_exchange *const exchange = &job->plan->exchanges[i];
-        const char *const *known = types;
 
-        while (*known && !lq_str_equal(*known, lq_exchange_type(exchange))) {
-            ++known;
-        }
-        if (!*known && job->report->exchanges[i].result == LQ_NOT_DONE) {
-            job->report->exchanges[i] = (struct lq_outcome){
-                .result = LQ_FAILED, .text = "the broker lacks its type"};
-            job->conflict = true;
+        if (!lq_bytes_among(lq_bytes_of(lq_exchange_type(exchange)), types) &&
+            job->report->exchanges[i].result == LQ_NOT_DONE) {
+            refuse(job, &job->report->exchanges[i],
+                   "the broker lacks its type");
             lq_error(
                 job->stages.diags, exchange->place,
                 "exchange '%s': the broker has no type '%s': enable its plugin",

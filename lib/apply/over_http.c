@@ -7,8 +7,6 @@
 #include "live/planned.h"
 #include "live/source.h"
 
-#include <poll.h>
-
 /* Objects in one request: it stays well within the API's size and time. */
 #define IMPORT_MAX 100
 #define REPEATS_MOST 2   /* further imports of what did not appear */
@@ -151,13 +149,11 @@ enum lq_status lq_http_broker_run(struct lq_broker *broker,
     size_t sent = 0;
     bool stopped = false;
 
-    for (size_t i = 0; i < batch->count; ++i) {
-        batch->answers[i] = (struct lq_answer){.kind = LQ_UNSENT};
-    }
+    lq_batch_reset(batch);
     for (int round = 0;
          status == LQ_OK && missing > 0 && !stopped && round <= REPEATS_MOST;
          ++round) {
-        (void)poll(NULL, 0, round > 1 ? PAUSE_MILLIS : 0);
+        lq_sleep(round > 1 ? PAUSE_MILLIS : 0);
         for (size_t first = 0;
              status == LQ_OK && !stopped && first < batch->count;
              first += IMPORT_MAX) {

@@ -63,7 +63,6 @@ static const char *path_of(const struct lq_policy_job *job, const char *policy)
 /* Sets the policy at `index`, or a copy of it, and records the outcome. */
 static enum lq_status put(struct lq_policy_job *job, size_t index,
                           const struct lq_policy *policy,
-                          struct lq_management *management,
                           struct lq_diags *errors)
 {
     struct lq_arena *const arena = job->diags->arena;
@@ -76,10 +75,11 @@ static enum lq_status put(struct lq_policy_job *job, size_t index,
     enum lq_status status = lq_arena_status(arena, LQ_OK);
 
     if (status == LQ_OK) {
-        status = lq_management_put(management, path, body, &response);
+        status =
+            lq_management_put(job->client->management, path, body, &response);
     }
     if (status == LQ_OK) {
-        status = lq_management_accept(management, &response);
+        status = lq_management_accept(job->client->management, &response);
     }
     if (status == LQ_NOMEM) {
         return status;
@@ -113,7 +113,6 @@ static struct lq_policy handover_of(const struct lq_policy_job *job,
 }
 
 static enum lq_status set(struct lq_policy_job *job, size_t index,
-                          struct lq_management *management,
                           struct lq_diags *errors)
 {
     enum lq_status status = LQ_OK;
@@ -121,16 +120,15 @@ static enum lq_status set(struct lq_policy_job *job, size_t index,
     if (job->steps[index].handover) {
         const struct lq_policy copy = handover_of(job, index);
 
-        status = put(job, index, &copy, management, errors);
+        status = put(job, index, &copy, errors);
     }
-    return status == LQ_OK ? put(job, index, &job->policies->list[index],
-                                 management, errors)
-                           : status;
+    return status == LQ_OK
+               ? put(job, index, &job->policies->list[index], errors)
+               : status;
 }
 
 static enum lq_status delete_handover(const struct lq_policy_job *job,
-                                      size_t index,
-                                      struct lq_management *management)
+                                      size_t index)
 {
     const char *const name = handover_of(job, index).name;
     const char *const path = path_of(job, name);
@@ -138,10 +136,10 @@ static enum lq_status delete_handover(const struct lq_policy_job *job,
     enum lq_status status = lq_arena_status(job->diags->arena, LQ_OK);
 
     if (status == LQ_OK) {
-        status = lq_management_delete(management, path, &response);
+        status = lq_management_delete(job->client->management, path, &response);
     }
     if (status == LQ_OK) {
-        status = lq_management_accept(management, &response);
+        status = lq_management_accept(job->client->management, &response);
     }
     if (status != LQ_OK) {
         lq_warning(job->diags, NULL,
@@ -175,7 +173,6 @@ static void check_validation(struct lq_policy_job *job, size_t index,
 
 /* Fails a defined policy if the broker refuses more than BARRIER_KEY. */
 static enum lq_status validate(struct lq_policy_job *job, size_t index,
-                               struct lq_management *management,
                                struct lq_diags *errors)
 {
     struct lq_arena *const arena = job->diags->arena;
@@ -190,8 +187,9 @@ static enum lq_status validate(struct lq_policy_job *job, size_t index,
     struct lq_response response;
     json_t *answer = NULL;
     const enum lq_status status =
-        arena->failed ? LQ_NOMEM
-                      : lq_management_put(management, path, body, &response);
+        arena->failed
+            ? LQ_NOMEM
+            : lq_management_put(job->client->management, path, body, &response);
 
     if (status != LQ_OK) {
         fail(job, index, errors, false);
@@ -217,7 +215,6 @@ static enum lq_status validate(struct lq_policy_job *job, size_t index,
 
 /* Only RabbitMQ has a version here; another product might set the policy. */
 static enum lq_status validate_all(struct lq_policy_job *job,
-                                   struct lq_management *management,
                                    struct lq_diags *errors)
 {
     enum lq_status status = LQ_OK;
@@ -227,7 +224,7 @@ static enum lq_status validate_all(struct lq_policy_job *job,
         if (job->steps[i].need != LQ_POLICY_KEEP &&
             lq_policy_depends_on_setup(&job->policies->list[i],
                                        job->diags->arena)) {
-            status = validate(job, i, management, errors);
+            status = validate(job, i, errors);
         }
     }
     return status == LQ_OK && job->conflict ? LQ_REFUSED : status;
@@ -274,8 +271,7 @@ static double handover_priority(const struct lq_policy_job *job, size_t index)
 
 /* Deletes the least priority first, so that no other copy comes into force. */
 static enum lq_status delete_handovers(const struct lq_policy_job *job,
-                                       struct write_range range,
-                                       struct lq_management *management)
+                                       struct write_range range)
 {
     enum lq_status status = LQ_OK;
 
@@ -294,25 +290,23 @@ static enum lq_status delete_handovers(const struct lq_policy_job *job,
         if (least == SIZE_MAX) {
             break;
         }
-        status = delete_handover(job, least, management);
+        status = delete_handover(job, least);
         job->steps[least].handover = NULL;
     }
     return status;
 }
 
 static enum lq_status set_all(struct lq_policy_job *job,
-                              struct write_range range,
-                              struct lq_management *management,
-                              struct lq_diags *errors)
+                              struct write_range range, struct lq_diags *errors)
 {
     enum lq_status status = LQ_OK;
 
     for (size_t i = range.first; i < range.end && status == LQ_OK; ++i) {
         status = lq_client_is_stopped(job->client)
                      ? LQ_REFUSED
-                     : set(job, index_at(job, i), management, errors);
+                     : set(job, index_at(job, i), errors);
     }
-    return status == LQ_OK ? delete_handovers(job, range, management) : status;
+    return status == LQ_OK ? delete_handovers(job, range) : status;
 }
 
 static enum lq_status write_policies(struct lq_policy_job *job,
@@ -324,9 +318,9 @@ static enum lq_status write_policies(struct lq_policy_job *job,
 
     lq_diags_init(&errors, job->diags->arena);
     lq_management_tell(management, &errors);
-    status = validates ? validate_all(job, management, &errors) : LQ_OK;
+    status = validates ? validate_all(job, &errors) : LQ_OK;
     if (status == LQ_OK) {
-        status = set_all(job, range, management, &errors);
+        status = set_all(job, range, &errors);
     }
     lq_management_tell(management, job->diags);
     return status;

@@ -90,7 +90,7 @@ static void keep_worst(struct lq_queue_loss found, struct lq_map *places,
     struct lq_queue_loss *slot = NULL;
 
     if (place) {
-        slot = (struct lq_queue_loss *)out->items + *place;
+        slot = lq_array_at(out, *place);
         *slot = is_worse(found.loss, slot->loss) ? found : *slot;
         return;
     }

@@ -54,8 +54,7 @@ static void warn_displaced(const struct lq_policy_job *job,
         (void)lq_map_keep(&wanted, job->policies->list[i].name, &job->steps[i]);
     }
     for (size_t i = 0; i < meetings.count; ++i) {
-        const struct lq_meeting *const met =
-            (const struct lq_meeting *)meetings.items + i;
+        const struct lq_meeting *const met = lq_array_at(&meetings, i);
 
         if (!lq_map_get(&wanted, met->other->name)) {
             lq_warn_displaced(&job->policies->list[met->own], met, job->diags);
@@ -73,8 +72,7 @@ static void warn_outranked(const struct lq_topology *plan,
         lq_meetings_outranked(plan, transition->before, arena);
 
     for (size_t i = 0; i < meetings.count; ++i) {
-        const struct lq_meeting *const met =
-            (const struct lq_meeting *)meetings.items + i;
+        const struct lq_meeting *const met = lq_array_at(&meetings, i);
         const struct lq_policy *const policy = &plan->policies[met->own];
 
         lq_warning(

@@ -1,5 +1,7 @@
 #include "apply/job.h"
 
+#include "base/hooks.h"
+
 /* Lists the objects. Each takes a check, and a declaration if it is managed. */
 static void list_objects(struct lq_job *job)
 {
@@ -97,9 +99,7 @@ void lq_job_end(struct lq_job *job, enum lq_status status)
     if (status == LQ_OK) {
         report->ending =
             report->mode == LILYQ_DRY_RUN ? LILYQ_ENDED_DRY : LILYQ_APPLIED;
-        if (hooks->progress) {
-            hooks->progress(hooks->data, job->stages.total, job->stages.total);
-        }
+        lq_hooks_progress(hooks, job->stages.total, job->stages.total);
         return;
     }
     report->ending = job->conflict && status == LQ_REFUSED

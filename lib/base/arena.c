@@ -248,7 +248,7 @@ void *lq_array_push(struct lq_array *array, struct lq_arena *arena)
     if (array->count == array->capacity && grow(array, arena)) {
         return NULL;
     }
-    return (unsigned char *)array->items + array->item_size * array->count++;
+    return lq_array_at(array, array->count++);
 }
 
 void *lq_array_add(struct lq_array *array, const void *item,

@@ -118,6 +118,12 @@ void *lq_array_push(struct lq_array *array, struct lq_arena *arena);
 void *lq_array_add(struct lq_array *array, const void *item,
                    struct lq_arena *arena);
 
+/* The item at `index`. */
+static inline void *lq_array_at(const struct lq_array *array, size_t index)
+{
+    return (char *)array->items + index * array->item_size;
+}
+
 /* The item at `index` of an array of pointers. */
 static inline void *lq_array_pointer(const struct lq_array *array, size_t index)
 {

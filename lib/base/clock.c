@@ -26,6 +26,14 @@ uint64_t lq_millis_until(uint64_t moment)
     return moment > now ? moment - now : 0;
 }
 
+void lq_sleep(uint64_t millis)
+{
+    const struct timespec pause = {(time_t)(millis / 1000),
+                                   (long)(millis % 1000) * 1000000};
+
+    (void)nanosleep(&pause, NULL);
+}
+
 int64_t lq_unix_millis(void)
 {
     struct timespec now = {0};

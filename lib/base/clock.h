@@ -13,6 +13,9 @@ uint64_t lq_now_millis(void);
 /* Milliseconds from now to a moment, 0 when it has passed. */
 uint64_t lq_millis_until(uint64_t moment);
 
+/* Pauses for so long, or until a signal is caught. */
+void lq_sleep(uint64_t millis);
+
 /* Milliseconds since 1970 in UTC, from the clock that people set. */
 int64_t lq_unix_millis(void);
 

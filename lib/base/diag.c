@@ -177,13 +177,11 @@ const char *lq_redact(struct lq_arena *arena, const struct lq_login *login,
 
 void lq_diags_init(struct lq_diags *diags, struct lq_arena *arena)
 {
-    diags->arena = arena;
-    diags->vhost = NULL;
-    diags->error_count = 0;
-    diags->error_reported = LQ_ERRORS_MAX;
-    lq_array_init(&diags->items, sizeof(struct lq_diag));
-    lq_array_init(&diags->files, sizeof(const char *));
-    lq_array_init(&diags->logins, sizeof(struct lq_login));
+    *diags = (struct lq_diags){.arena = arena,
+                               .items.item_size = sizeof(struct lq_diag),
+                               .files.item_size = sizeof(const char *),
+                               .logins.item_size = sizeof(struct lq_login),
+                               .error_reported = LQ_ERRORS_MAX};
 }
 
 void lq_diags_excuse(struct lq_diags *diags, const struct lq_diags *before)
@@ -210,7 +208,7 @@ void lq_diags_add_file(struct lq_diags *diags, const char *file)
 
 const struct lq_diag *lq_diags_at(const struct lq_diags *diags, size_t index)
 {
-    return (const struct lq_diag *)diags->items.items + index;
+    return lq_array_at(&diags->items, index);
 }
 
 static void add(struct lq_diags *diags, enum lq_severity severity,

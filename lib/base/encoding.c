@@ -1,6 +1,7 @@
 #include "base/encoding.h"
 
 #include "base/buffer.h"
+#include "base/quantity.h"
 #include "base/text.h"
 
 #include <stdint.h>
@@ -82,8 +83,7 @@ static bool emit_character(struct lq_decoder *decoder)
             0x10000 + ((code & SURROGATE_MASK) << 10) + (next & SURROGATE_MASK);
         size *= 2;
     }
-    consume(decoder,
-            size < decoder->pending_count ? size : decoder->pending_count);
+    consume(decoder, lq_min_size(size, decoder->pending_count));
     if (code > LAST_CODE_POINT || is_surrogate(code, HIGH_SURROGATE) ||
         is_surrogate(code, LOW_SURROGATE)) {
         return emit(decoder, "\xff", 1);

@@ -12,6 +12,15 @@ static inline bool lq_hooks_stop(const struct lilyq_hooks *hooks)
     return hooks->stop && hooks->stop(hooks->data);
 }
 
+/* Tells the caller how far the run has come. */
+static inline void lq_hooks_progress(const struct lilyq_hooks *hooks,
+                                     size_t done, size_t total)
+{
+    if (hooks->progress) {
+        hooks->progress(hooks->data, done, total);
+    }
+}
+
 /* Tells the caller what the run is doing; `text` is printable. */
 static inline void lq_hooks_notice(const struct lilyq_hooks *hooks,
                                    const char *text)

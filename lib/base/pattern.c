@@ -20,10 +20,8 @@ static enum sort sort_of(char c)
     if (c >= '0' && c <= '9') {
         return DIGIT;
     }
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-                   ((unsigned char)c & 0x80) != 0
-               ? LETTER
-               : SIGN;
+    return lq_ascii_is_alnum(c) || ((unsigned char)c & 0x80) != 0 ? LETTER
+                                                                  : SIGN;
 }
 
 static bool continues_character(char c)
@@ -85,18 +83,14 @@ static int compare(const char *a, const char *b, enum lq_grain grain)
 
 static int compare_words(const void *a, const void *b)
 {
-    const char *const *const first = a;
-    const char *const *const second = b;
-
-    return compare(*first, *second, LQ_GRAIN_WORDS);
+    return compare(*(const char *const *)a, *(const char *const *)b,
+                   LQ_GRAIN_WORDS);
 }
 
 static int compare_characters(const void *a, const void *b)
 {
-    const char *const *const first = a;
-    const char *const *const second = b;
-
-    return compare(*first, *second, LQ_GRAIN_CHARACTERS);
+    return compare(*(const char *const *)a, *(const char *const *)b,
+                   LQ_GRAIN_CHARACTERS);
 }
 
 void lq_token_sort(const char **names, size_t count, enum lq_grain grain)
@@ -109,14 +103,11 @@ void lq_token_sort(const char **names, size_t count, enum lq_grain grain)
 
 void lq_token_escape(struct lq_buffer *buffer, const char *text, size_t length)
 {
-    static const char digits[] = "0123456789ABCDEF";
-
     for (size_t i = 0; i < length; ++i) {
         const unsigned char byte = (unsigned char)text[i];
-        const char escape[] = {'\\', 'x', digits[byte >> 4], digits[byte & 15]};
 
         if (byte >= 0x80) {
-            lq_buffer_add_bytes(buffer, escape, sizeof(escape));
+            lq_buffer_add(buffer, lq_format(buffer->arena, "\\x%02X", byte));
         } else {
             lq_buffer_add(buffer, strchr(SPECIAL, text[i]) ? "\\" : "");
             lq_buffer_add_bytes(buffer, &text[i], 1);

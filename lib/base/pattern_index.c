@@ -2,6 +2,7 @@
 
 #include "base/ascii.h"
 #include "base/map.h"
+#include "base/quantity.h"
 #include "base/text.h"
 
 #include <stdbool.h>
@@ -253,8 +254,7 @@ static struct literal_set read_alternatives(struct pattern_reader *reader)
         all.last->next = next.first;
         all.last = next.last;
         all.load += next.load;
-        all.shortest =
-            next.shortest < all.shortest ? next.shortest : all.shortest;
+        all.shortest = lq_min_size(next.shortest, all.shortest);
     }
     return all;
 }

@@ -11,11 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
-
 enum lq_number lq_parse_u64(const char *text, uint64_t *out)
 {
     uint64_t value = 0;
@@ -27,7 +22,7 @@ enum lq_number lq_parse_u64(const char *text, uint64_t *out)
     for (; *text; ++text) {
         uint64_t digit = 0;
 
-        if (!is_digit(*text)) {
+        if (*text < '0' || *text > '9') {
             return LQ_NUMBER_SYNTAX;
         }
         digit = (uint64_t)(*text - '0');
@@ -43,10 +38,7 @@ enum lq_number lq_parse_u64(const char *text, uint64_t *out)
 
 static const char *skip_digits(const char *text)
 {
-    while (is_digit(*text)) {
-        ++text;
-    }
-    return text;
+    return text + strspn(text, "0123456789");
 }
 
 /* digits [. digits] [e [sign] digits], a minus allowed in front */
@@ -253,43 +245,13 @@ bool lq_is_shown(uint32_t code)
     return (code & 0xfffe) != 0xfffe;
 }
 
-/* "\\uXXXX" of 16 bits. */
-static void put_json_unit(uint32_t unit, char *out)
-{
-    static const char hex[] = "0123456789ABCDEF";
-
-    out[0] = '\\';
-    out[1] = 'u';
-    for (size_t i = 0; i < 4; ++i) {
-        out[2 + i] = hex[unit >> (12 - 4 * i) & 15];
-    }
-}
-
-size_t lq_json_escape(uint32_t code, char *out)
+size_t lq_json_escape(uint32_t code, char out[LQ_ESCAPE_BYTES])
 {
     if (code < 0x10000) {
-        put_json_unit(code, out);
-        return 6;
+        return (size_t)snprintf(out, LQ_ESCAPE_BYTES, "\\u%04X", code);
     }
-    put_json_unit(0xd7c0 + (code >> 10), out);
-    put_json_unit(0xdc00 + (code & 0x3ff), out + 6);
-    return 12;
-}
-
-/* Writes each byte as \xNN; returns where it ends. */
-static char *put_hex(const char *bytes, size_t length, char *out)
-{
-    static const char hex[] = "0123456789abcdef";
-
-    for (size_t i = 0; i < length; ++i) {
-        const unsigned char byte = (unsigned char)bytes[i];
-
-        *out++ = '\\';
-        *out++ = 'x';
-        *out++ = hex[byte >> 4];
-        *out++ = hex[byte & 15];
-    }
-    return out;
+    return (size_t)snprintf(out, LQ_ESCAPE_BYTES, "\\u%04X\\u%04X",
+                            0xd7c0 + (code >> 10), 0xdc00 + (code & 0x3ff));
 }
 
 const char *lq_printable(struct lq_arena *arena, const char *text,
@@ -315,7 +277,10 @@ const char *lq_printable(struct lq_arena *arena, const char *text,
             memcpy(end, text + at, step);
             end += step;
         } else {
-            end = put_hex(text + at, step, end);
+            for (size_t i = at; i < at + step; ++i) {
+                end += snprintf(end, sizeof("\\xff"), "\\x%02x",
+                                (unsigned char)text[i]);
+            }
         }
         at += step;
     }
@@ -362,6 +327,13 @@ const char *lq_counted(struct lq_arena *arena, uint64_t count, const char *noun)
                ? lq_format(arena, "%" PRIu64 " %.*sies", count, (int)length - 1,
                            noun)
                : lq_format(arena, "%" PRIu64 " %ss", count, noun);
+}
+
+const char *lq_joined(struct lq_arena *arena, const char *left,
+                      const char *separator, const char *right)
+{
+    return lq_format(arena, "%s%s%s", left, *left && *right ? separator : "",
+                     right);
 }
 
 #define SUGGEST_MAX ((size_t)64)
@@ -438,6 +410,16 @@ const char *lq_suggest(const char *word, const char *const *words, size_t count)
         }
     }
     return best;
+}
+
+size_t lq_word_index(const char *word, const char *const *words, size_t count)
+{
+    size_t index = 0;
+
+    while (index < count && !lq_str_equal(words[index], word)) {
+        ++index;
+    }
+    return index;
 }
 
 bool lq_str_equal(const char *a, const char *b)

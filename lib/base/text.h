@@ -56,11 +56,13 @@ bool lq_is_control(uint32_t code);
  */
 bool lq_is_shown(uint32_t code);
 
+#define LQ_ESCAPE_BYTES 13 /* of a surrogate pair, with a NUL */
+
 /*
- * Writes the JSON escape of a code point, \uXXXX or a surrogate pair, to `out`,
- * without a NUL. Returns its bytes, 6 or 12.
+ * Writes the JSON escape of a code point, \uXXXX or a surrogate pair, to `out`.
+ * Returns its bytes without the NUL, 6 or 12.
  */
-size_t lq_json_escape(uint32_t code, char *out);
+size_t lq_json_escape(uint32_t code, char out[LQ_ESCAPE_BYTES]);
 
 /*
  * The text made safe to show on a terminal: characters for which lq_is_shown()
@@ -86,12 +88,19 @@ size_t lq_line_length(const char *text, size_t columns);
 const char *lq_counted(struct lq_arena *arena, uint64_t count,
                        const char *noun);
 
+/* Two texts, with the separator between them unless one is empty. */
+const char *lq_joined(struct lq_arena *arena, const char *left,
+                      const char *separator, const char *right);
+
 /*
  * The one of `words` that a mistyped `word` most likely means, or NULL when
  * none is near (edit distance over a third of the length).
  */
 const char *lq_suggest(const char *word, const char *const *words,
                        size_t count);
+
+/* The index of `word` among `words`, or `count` if it is none of them. */
+size_t lq_word_index(const char *word, const char *const *words, size_t count);
 
 bool lq_str_equal(const char *a, const char *b);
 

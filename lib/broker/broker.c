@@ -34,6 +34,13 @@ const char *lq_request_subject(const struct lq_request *request,
                                  : request->of.queue->name));
 }
 
+void lq_batch_reset(const struct lq_batch *batch)
+{
+    for (size_t i = 0; i < batch->count; ++i) {
+        batch->answers[i] = (struct lq_answer){.kind = LQ_UNSENT};
+    }
+}
+
 enum lq_status lq_stages_reserve(struct lq_stages *stages, size_t capacity)
 {
     struct lq_arena *const arena = stages->diags->arena;
@@ -60,10 +67,7 @@ static bool tick(void *data, size_t answered)
     struct lq_stages *const stages = data;
     const struct lilyq_hooks *const hooks = &stages->hooks;
 
-    if (hooks->progress) {
-        hooks->progress(hooks->data, stages->finished + answered,
-                        stages->total);
-    }
+    lq_hooks_progress(hooks, stages->finished + answered, stages->total);
     if (!stages->stopped && lq_hooks_stop(hooks)) {
         stages->stopped = true;
     }
@@ -123,9 +127,7 @@ enum lq_status lq_stages_run(struct lq_stages *stages, bool writes)
     if (stages->diags->arena->failed) {
         return LQ_NOMEM; /* what is asked may lack a name */
     }
-    for (size_t i = 0; i < stages->count; ++i) {
-        stages->answers[i] = (struct lq_answer){.kind = LQ_UNSENT};
-    }
+    lq_batch_reset(&batch);
     if (stages->count > 0 && !tick(stages, 0)) {
         status = stages->broker->run(stages->broker, &batch);
         stages->finished += stages->count;

@@ -111,6 +111,9 @@ struct lq_batch {
     void *data; /* for both functions */
 };
 
+/* Makes every answer LQ_UNSENT. */
+void lq_batch_reset(const struct lq_batch *batch);
+
 /* More in flight is no faster, not even over long distances. */
 #define LQ_IN_FLIGHT 512
 

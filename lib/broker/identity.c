@@ -1,12 +1,12 @@
 #include "broker/identity.h"
 
+#include "base/clock.h"
 #include "base/text.h"
 #include "base/version.h"
 #include "broker/amqp/amqp.h"
 #include "broker/url.h"
 #include "json/value.h"
 
-#include <poll.h>
 #include <string.h>
 #include <strings.h>
 
@@ -135,8 +135,8 @@ enum lq_status lq_identity_verify(struct lq_identity_check *check,
     if (!server.is_rabbitmq) {
         return LQ_OK; /* a pooling proxy may reuse an earlier connection */
     }
-    for (int i = 0; i < ATTEMPTS && found == CONNECTION_ABSENT; ++i) {
-        (void)poll(NULL, 0, i * PAUSE_STEP_MILLIS);
+    for (uint64_t i = 0; i < ATTEMPTS && found == CONNECTION_ABSENT; ++i) {
+        lq_sleep(i * PAUSE_STEP_MILLIS);
         found = find_connection(check, server.connection_name);
         if (check->needs_old_broker &&
             !lq_broker_does(lq_version_of(server.version),
@@ -154,11 +154,11 @@ enum lq_status lq_identity_verify(struct lq_identity_check *check,
 
 bool lq_identity_saw_close(struct lq_identity_check *check)
 {
-    for (int i = 0; i < ATTEMPTS && check->arrived.count > 0; ++i) {
+    for (uint64_t i = 0; i < ATTEMPTS && check->arrived.count > 0; ++i) {
         const json_t *list = NULL;
         size_t left = 0;
 
-        (void)poll(NULL, 0, i * PAUSE_STEP_MILLIS);
+        lq_sleep(i * PAUSE_STEP_MILLIS);
         list = list_connections(check);
         for (size_t j = 0; j < json_array_size(list); ++j) {
             const char *const name =
@@ -248,11 +248,11 @@ enum lq_status lq_identity_verify_lock(struct lq_management *management,
                                        lq_url_encode(arena, lock->vhost),
                                        lq_url_encode(arena, lock->queue));
 
-    for (int i = 0; i < ATTEMPTS && !broker->identified; ++i) {
+    for (uint64_t i = 0; i < ATTEMPTS && !broker->identified; ++i) {
         json_t *queue = NULL;
         enum lq_status status = LQ_OK;
 
-        (void)poll(NULL, 0, i * PAUSE_STEP_MILLIS);
+        lq_sleep(i * PAUSE_STEP_MILLIS);
         status = lq_management_json(management, path, LQ_JSON_IF_FOUND, &queue);
         if (status != LQ_OK) {
             return status;

@@ -11,7 +11,6 @@
 #include <stdint.h>
 #include <string.h>
 #include <strings.h>
-#include <time.h>
 
 /* URLs that were read: those of a management API, or of a broker. */
 struct endpoint {
@@ -115,11 +114,9 @@ static enum lq_status read_url(const char *url, bool is_management,
     for (size_t i = 0; i < endpoint->count; ++i) {
         const struct lq_connection *const way = &endpoint->ways[i];
 
-        endpoint->url.tls = endpoint->url.tls || way->tls;
-        endpoint->url.has_password =
-            endpoint->url.has_password || way->password;
-        endpoint->url.is_remote =
-            endpoint->url.is_remote || !is_near(way->host);
+        endpoint->url.tls |= way->tls;
+        endpoint->url.has_password |= way->password != NULL;
+        endpoint->url.is_remote |= !is_near(way->host);
     }
     *out = &endpoint->url;
     return LQ_OK;
@@ -476,10 +473,8 @@ lq_management_addresses(struct lq_arena *arena,
 /* Sleeps until the moment comes or the hooks say stop. */
 static void sleep_until(uint64_t moment, const struct lilyq_hooks *hooks)
 {
-    const struct timespec slice = {0, SLICE_MILLIS * 1000000L};
-
     while (lq_now_millis() < moment && !lq_hooks_stop(hooks)) {
-        (void)nanosleep(&slice, NULL);
+        lq_sleep(SLICE_MILLIS);
     }
 }
 
@@ -673,12 +668,10 @@ static enum lq_status connect_and_run(struct lq_broker *broker,
     struct lq_lazy *const lazy = (struct lq_lazy *)broker;
     enum lq_status status = LQ_OK;
 
-    for (size_t i = 0; i < batch->count; ++i) {
-        batch->answers[i] = (struct lq_answer){.kind = LQ_UNSENT};
-    }
+    lq_batch_reset(batch);
     status = lq_lazy_connect(lazy);
     if (status == LQ_OK) {
-        lazy->wrote = lazy->wrote || batch->writes;
+        lazy->wrote |= batch->writes;
         status = run_anywhere(lazy, batch);
         broker->refused = lazy->inner->refused;
     }

@@ -618,8 +618,7 @@ void lq_ini_load(struct lq_config *config, const char *file, const char *text,
         config->entries.count = document.first_entry;
     }
     for (size_t i = document.first_entry; i < config->entries.count; ++i) {
-        struct lq_entry *const entry =
-            (struct lq_entry *)config->entries.items + i;
+        struct lq_entry *const entry = lq_array_at(&config->entries, i);
 
         lq_fill_inherit(entry, &document.defaults);
         lq_fill_require(entry, diags);

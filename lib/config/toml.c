@@ -139,7 +139,7 @@ static void load_connections(const struct toml_reader *reader, size_t first)
     }
     for (size_t i = first; i < config->consumers.count; ++i) {
         struct lq_consumer_settings *const consumer =
-            (struct lq_consumer_settings *)config->consumers.items + i;
+            lq_array_at(&config->consumers, i);
 
         consumer->is_default = true;
         for (size_t key = 0; key < LQ_CONSUMER_KEY_COUNT; ++key) {
@@ -163,7 +163,7 @@ static void load_values(const struct toml_reader *reader)
     lq_json_load(config, reader->file, lq_buffer_text(&reader->json),
                  reader->json.length, reader->diags);
     for (size_t i = first_problem; i < problems->count; ++i) {
-        struct lq_diag *const problem = (struct lq_diag *)problems->items + i;
+        struct lq_diag *const problem = lq_array_at(problems, i);
         const char *const path = problem->place.path;
 
         /* A problem that is about no entry has its path as its only subject. */
@@ -174,8 +174,7 @@ static void load_values(const struct toml_reader *reader)
         }
     }
     for (size_t i = first_entry; i < config->entries.count; ++i) {
-        struct lq_entry *const entry =
-            (struct lq_entry *)config->entries.items + i;
+        struct lq_entry *const entry = lq_array_at(&config->entries, i);
 
         for (enum lq_entry_field field = 0; field < LQ_FIELD_COUNT; ++field) {
             if (entry->given & lq_field_bit(field)) {

@@ -27,9 +27,7 @@ static void *find(const struct object_list *list, const char *id)
 {
     const size_t *const position = lq_map_get(&list->positions, id);
 
-    return position
-               ? (char *)list->items.items + *position * list->items.item_size
-               : NULL;
+    return position ? lq_array_at(&list->items, *position) : NULL;
 }
 
 /* Appends a copy and returns NULL, or returns the earlier item with that id. */

@@ -5,7 +5,6 @@
 
 #include "definitions/object.h"
 
-#include "base/buffer.h"
 #include "base/text.h"
 #include "live/object.h"
 #include "live/planned.h"
@@ -49,17 +48,6 @@ struct file_reader {
     bool has_elements[LIST_COUNT];
     size_t warnings;
 };
-
-/* The position of a word in a list; `count` if it is not there. */
-static size_t index_of(const char *word, const char *const *words, size_t count)
-{
-    size_t index = 0;
-
-    while (index < count && !lq_str_equal(words[index], word)) {
-        ++index;
-    }
-    return index;
-}
 
 static void warn(struct file_reader *reader, const struct lq_object *object,
                  const char *key, const char *text)
@@ -197,7 +185,7 @@ static void check_members(struct file_reader *reader, json_t *value,
             warn(reader, object, key,
                  "'renamed_from' is ignored: only a queue can be renamed");
         }
-        if (index_of(key, members, LQ_COUNT_OF(members)) <
+        if (lq_word_index(key, members, LQ_COUNT_OF(members)) <
                 LQ_COUNT_OF(members) ||
             lq_str_equal(key, "description")) {
             continue;
@@ -295,7 +283,7 @@ static enum lq_status take_element(void *data,
                                    const struct lq_json_element *element)
 {
     struct file_reader *const reader = data;
-    const size_t list = index_of(element->key, lists, LIST_COUNT);
+    const size_t list = lq_word_index(element->key, lists, LIST_COUNT);
 
     lq_json_scan_element(&reader->scan);
     if (list < LIST_COUNT &&
@@ -342,7 +330,7 @@ static struct lq_place member_place(const struct file_reader *reader,
 static void check_list(struct file_reader *reader, const char *key,
                        const json_t *value)
 {
-    const bool known = index_of(key, lists, LIST_COUNT) < LQ_OBJECT_KINDS;
+    const bool known = lq_word_index(key, lists, LIST_COUNT) < LQ_OBJECT_KINDS;
     const char *const meant = lq_suggest(key, lists, LQ_OBJECT_KINDS);
     struct lq_place place;
 
@@ -379,7 +367,7 @@ static void finish(struct file_reader *reader, json_t *document,
     const bool portable = is_vhost_export(first, document);
     struct lq_objects *const objects = reader->objects;
     const struct lq_place place = {.file = reader->file->file};
-    struct lq_buffer names;
+    const char *names = "";
 
     for (struct lq_object *at = first; at; at = at->next) {
         if (portable) {
@@ -396,17 +384,14 @@ static void finish(struct file_reader *reader, json_t *document,
     note_default_type(reader, document, NULL, 0);
     objects->original_vhost = lq_json_get_text(document, "original_vhost_name",
                                                objects->original_vhost);
-    lq_buffer_init(&names, reader->arena);
     for (size_t i = 0; i < LIST_COUNT; ++i) {
         if (reader->has_elements[i]) {
-            lq_buffer_add(&names, names.length > 0 ? ", " : "");
-            lq_buffer_add(&names, lists[i]);
+            names = lq_joined(reader->arena, names, ", ", lists[i]);
         }
     }
-    if (names.length > 0 && !reader->objects->records) {
+    if (*names && !objects->records) {
         lq_warning(reader->diags, &place,
-                   "not managed without '--whole-file': %s",
-                   lq_buffer_text(&names));
+                   "not managed without '--whole-file': %s", names);
     }
 }
 

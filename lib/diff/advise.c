@@ -258,8 +258,7 @@ static bool find_busy(struct adviser *it, const struct lq_live *live)
     lq_arena_note(it->arena, lq_unwanted_risks(&it->steps, false, live,
                                                it->arena, &deleted, &risks));
     for (size_t i = 0; i < risks.count; ++i) {
-        const struct lq_policy_risk *const risk =
-            (const struct lq_policy_risk *)risks.items + i;
+        const struct lq_policy_risk *const risk = lq_array_at(&risks, i);
 
         if (risk->parts &&
             risk->parts->queue->messages > (risk->in_bytes ? 0 : risk->most)) {

@@ -404,7 +404,7 @@ static enum lq_status compare_records(const struct lq_diff_request *request,
     status = lq_records_compare(job);
     for (size_t i = 0; i < job->findings.count; ++i) {
         const struct lq_record_finding *const at =
-            (const struct lq_record_finding *)job->findings.items + i;
+            lq_array_at(&job->findings, i);
 
         if (at->kind <= LILYQ_UNEXPECTED) {
             lq_steps_add(&steps,
@@ -464,8 +464,7 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
     }
     /* Compare each vhost, keep what the user asks about, and advise on it. */
     for (size_t i = 0; status == LQ_OK && i < pairs.count; ++i) {
-        const struct lq_vhost_pair *const pair =
-            (struct lq_vhost_pair *)pairs.items + i;
+        const struct lq_vhost_pair *const pair = lq_array_at(&pairs, i);
         struct vhost_diff job = {.request = request,
                                  .vhost = &pair->now,
                                  .whole = lq_whole(pair->now.plan),

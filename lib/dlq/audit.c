@@ -1,6 +1,7 @@
 #include "dlq/audit.h"
 
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "json/dump.h"
 
 #include <errno.h>
@@ -83,8 +84,7 @@ static enum lq_status check_file(const struct lq_log *log)
     }
     length = (size_t)count;
     text = lq_decode_text(log->diags->arena, begin, &length);
-    if (memcmp(text, BEGIN, length < strlen(BEGIN) ? length : strlen(BEGIN)) !=
-        0) {
+    if (memcmp(text, BEGIN, lq_min_size(length, strlen(BEGIN))) != 0) {
         return lq_error(log->diags, NULL, "'%s' is not an audit", log->shown);
     }
     return LQ_OK;
@@ -261,7 +261,6 @@ static int set_lock(const struct lq_audit *audit, int how, struct flock *lock)
 /* Keeps other runs from writing: each holds the lock for a moment only. */
 static enum lq_status take_lock(const struct lq_audit *audit)
 {
-    static const struct timespec pause = {.tv_nsec = 2000000};
     const uint64_t patience = lq_now_millis() + LOCK_MILLIS;
     struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
 
@@ -270,7 +269,7 @@ static enum lq_status take_lock(const struct lq_audit *audit)
             return lq_log_fail(&audit->log, "lock");
         }
         if (lq_now_millis() <= patience) {
-            (void)nanosleep(&pause, NULL);
+            lq_sleep(2);
             continue;
         }
         if (set_lock(audit, F_GETLK, &lock) || lock.l_type == F_UNLCK) {

@@ -1,5 +1,7 @@
 #include "dlq/discard.h"
 
+#include "base/hooks.h"
+
 /*
  * Deletes one window of letters. The outcome of the previous window is written
  * down together with the intention for this one.
@@ -63,9 +65,7 @@ enum lq_status lq_discard_run(struct lq_dlq_job *job)
         }
         status =
             delete_window(&job->tasks, rest < window ? rest : window, report);
-        if (hooks->progress) {
-            hooks->progress(hooks->data, report->done, count);
-        }
+        lq_hooks_progress(hooks, report->done, count);
     }
     if (status == LQ_OK) {
         status = lq_ledger_sync(job->tasks.ledger);

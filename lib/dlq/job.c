@@ -1,6 +1,7 @@
 #include "dlq/job.h"
 
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "dlq/discard.h"
 #include "dlq/preflight.h"
@@ -18,7 +19,6 @@
 
 #include <inttypes.h>
 #include <string.h>
-#include <time.h>
 
 #define WINDOW 1024
 #define MAX_REPLAYS 3
@@ -558,9 +558,7 @@ static enum lq_status check_sizes(struct lq_dlq_job *job)
 /* Keeps the letters while somebody makes up their mind. */
 static enum lq_status wait_for_answer(struct lq_dlq_job *job)
 {
-    const struct timespec pause = {.tv_nsec = ASK_MILLIS * 1000000L};
-
-    (void)nanosleep(&pause, NULL);
+    lq_sleep(ASK_MILLIS);
     if (lq_now_millis() >= job->browse.until) {
         return lq_session_refuse(
             &job->session,
@@ -723,8 +721,7 @@ static enum lq_status count_reasons(struct lq_dlq_job *job)
             return status;
         }
         pattern = lq_reason_pattern(&letter, scratch);
-        pattern.length =
-            pattern.length < REASON_BYTES ? pattern.length : REASON_BYTES;
+        pattern.length = lq_min_size(pattern.length, REASON_BYTES);
         if (!lq_histogram_add(&reasons,
                               pattern.length > 0
                                   ? lq_printable(scratch,

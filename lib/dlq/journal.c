@@ -198,12 +198,10 @@ static bool take_fate(struct lq_past *past, const json_t *line)
     const size_t first = count_of(line, "first");
     const size_t last = count_of(line, "last");
     struct lq_past_letter *const letters = past->letters.items;
-    size_t fate = 0;
+    const size_t fate =
+        word ? lq_word_index(word, words, FATE_COUNT) : FATE_COUNT;
 
-    while (word && fate < FATE_COUNT && !lq_str_equal(word, words[fate])) {
-        ++fate;
-    }
-    if (!word || fate == FATE_COUNT || first == 0 || first > last ||
+    if (fate == FATE_COUNT || first == 0 || first > last ||
         last > past->letters.count) {
         return false;
     }

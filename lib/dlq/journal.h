@@ -87,7 +87,7 @@ enum lq_status lq_journal_read(const char *path, bool is_selection,
 static inline const struct lq_past_letter *
 lq_past_letter(const struct lq_past *past, size_t index)
 {
-    return (const struct lq_past_letter *)past->letters.items + index;
+    return lq_array_at(&past->letters, index);
 }
 
 /* Goes on with a journal that was read. As lq_journal_create(). */

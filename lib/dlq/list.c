@@ -1,6 +1,7 @@
 #include "dlq/list.h"
 
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "broker/check.h"
 #include "compare/unfinished.h"
@@ -78,7 +79,7 @@ static void sum_up(const struct lq_stock_list *list,
         out->missing += row->missing;
         out->uncounted += !row->missing && !row->ready.known;
         out->letters += row->total;
-        out->most = row->total > out->most ? row->total : out->most;
+        out->most = lq_max(row->total, out->most);
         out->scanned += row->scan ? row->scan->looked : 0;
         if (age > 0 && (uint64_t)age > out->oldest_millis) {
             out->oldest_millis = (uint64_t)age;

@@ -1,6 +1,7 @@
 #include "dlq/look.h"
 
 #include "base/clock.h"
+#include "base/hooks.h"
 #include "base/text.h"
 #include "dlq/queue.h"
 #include "dlq/read_audit.h"
@@ -40,7 +41,7 @@ struct look_result {
 static const struct look_result *result_at(const struct lq_look *look,
                                            size_t index)
 {
-    return (const struct look_result *)look->results.items + index;
+    return lq_array_at(&look->results, index);
 }
 
 static enum lq_status choose(void *data, const struct lq_message *message,
@@ -81,8 +82,8 @@ static void tell_of_others(const struct lq_look *look)
 
     /* with the lock, lq_browse_collect() warns of consumers */
     if (look->browse.busy && session->hooks->notice) {
-        session->hooks->notice(
-            session->hooks->data,
+        lq_hooks_notice(
+            session->hooks,
             lq_format(session->diags->arena,
                       "somebody else is working on queue '%s': the messages "
                       "that they hold are not shown",

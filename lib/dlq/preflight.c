@@ -1,5 +1,6 @@
 #include "dlq/preflight.h"
 
+#include "base/quantity.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "transfer/inspect.h"
@@ -108,7 +109,7 @@ static void check_pace(struct lq_dlq_job *job, size_t count)
     const uint64_t hold = lq_queue_hold_millis(&job->queue);
     const uint64_t needed =
         (uint64_t)count * 2000 / (hold + 1) + 1; /* for half of it */
-    const uint64_t rate = needed > SUGGESTED_RATE ? needed : SUGGESTED_RATE;
+    const uint64_t rate = lq_max(needed, SUGGESTED_RATE);
     const char *const option =
         lq_format(arena_of(job), "--rate %" PRIu64 "/s", rate);
 

@@ -1,5 +1,6 @@
 #include "dlq/routing.h"
 
+#include "base/quantity.h"
 #include "base/text.h"
 #include "model/names.h"
 
@@ -12,8 +13,7 @@ struct lq_short_text lq_short_text_of(struct lq_bytes bytes)
     struct lq_short_text out = {""};
 
     if (bytes.length > 0) {
-        memcpy(out.text, bytes.at,
-               bytes.length < UINT8_MAX ? bytes.length : UINT8_MAX);
+        memcpy(out.text, bytes.at, lq_min_size(bytes.length, UINT8_MAX));
     }
     return out;
 }

@@ -148,8 +148,7 @@ static const char *filter_for(const struct lq_array *rows,
     const char *filter = "dlq|dead|_error|_skipped|" LQ_TEMPORARY_SUFFIX;
 
     for (size_t i = 0; i < rows->count; ++i) {
-        const char *const name =
-            lq_stock_queue((const struct lq_stock *)rows->items + i);
+        const char *const name = lq_stock_queue(lq_array_at(rows, i));
         const char *const part = name + strcspn(name, plain);
 
         if (strstr(name, "dlq") || strstr(name, "dead") ||

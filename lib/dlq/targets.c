@@ -459,9 +459,8 @@ enum lq_status lq_targets_skip(struct lq_targets *targets)
 const struct lq_target_route *lq_targets_route(const struct lq_targets *targets,
                                                size_t index)
 {
-    return targets && !targets->planned
-               ? (const struct lq_target_route *)targets->routes.items + index
-               : NULL;
+    return targets && !targets->planned ? lq_array_at(&targets->routes, index)
+                                        : NULL;
 }
 
 static enum lq_status declare(struct lq_session *session,

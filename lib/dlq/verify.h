@@ -31,7 +31,7 @@ struct lq_verdict {
 static inline const struct lq_flaw *lq_flaw_at(const struct lq_verdict *verdict,
                                                size_t index)
 {
-    return (const struct lq_flaw *)verdict->flaws.items + index;
+    return lq_array_at(&verdict->flaws, index);
 }
 
 /*

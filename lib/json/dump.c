@@ -82,7 +82,7 @@ static void add_escaped(struct lq_buffer *buffer, const char *text,
     while ((at += lq_ascii_length(at, (size_t)(end - at))) < end) {
         uint32_t code = 0;
         const size_t step = lq_utf8_decode(at, (size_t)(end - at), &code);
-        char escape[16];
+        char escape[LQ_ESCAPE_BYTES];
 
         if (!lq_is_shown(code)) {
             lq_buffer_add_bytes(buffer, text, (size_t)(at - text));

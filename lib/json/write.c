@@ -147,7 +147,7 @@ static void push(struct lq_json *json, const char *key, json_t *value)
         (struct lq_json_level){value, json_object_iter(value)};
 }
 
-static void pop(struct lq_json *json)
+void lq_json_object_end(struct lq_json *json)
 {
     if (json->depth == 0) {
         return; /* a push failed */
@@ -186,11 +186,6 @@ void lq_json_object_begin(struct lq_json *json, const char *key)
     push(json, key, reusable ? json_incref(old) : json_object());
 }
 
-void lq_json_object_end(struct lq_json *json)
-{
-    pop(json);
-}
-
 void lq_json_array_begin(struct lq_json *json, const char *key)
 {
     push(json, key, json_array());
@@ -198,7 +193,7 @@ void lq_json_array_begin(struct lq_json *json, const char *key)
 
 void lq_json_array_end(struct lq_json *json)
 {
-    pop(json);
+    lq_json_object_end(json);
 }
 
 void lq_json_text(struct lq_json *json, const char *key, const char *text)
@@ -239,9 +234,6 @@ void lq_json_null(struct lq_json *json, const char *key)
 void lq_json_count_or_null(struct lq_json *json, const char *key,
                            uint64_t number)
 {
-    if (number > 0) {
-        lq_json_count(json, key, number);
-    } else {
-        lq_json_null(json, key);
-    }
+    lq_json_value(json, key,
+                  number > 0 ? lq_json_unsigned(number) : json_null());
 }

@@ -1,6 +1,7 @@
 #include "letter/line.h"
 
 #include "base/base64.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "letter/digest.h"
 #include "letter/line_kind.h"
@@ -16,7 +17,7 @@
 /* Runs keep this of every letter: a plain text takes no more than its bytes. */
 static const char *cut(struct lq_bytes text, struct lq_arena *arena)
 {
-    const size_t length = text.length < BRIEF_MOST ? text.length : BRIEF_MOST;
+    const size_t length = lq_min_size(text.length, BRIEF_MOST);
     size_t plain = 0;
 
     if (length == 0) {

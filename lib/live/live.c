@@ -18,13 +18,8 @@ const char *const lq_live_scope_words[LQ_LIVE_OTHERS] = {
 
 enum lq_live_scope lq_live_scope_of(const char *word)
 {
-    unsigned scope = LQ_LIVE_ALL;
-
-    while (scope < LQ_LIVE_OTHERS &&
-           !lq_str_equal(lq_live_scope_words[scope], word)) {
-        ++scope;
-    }
-    return (enum lq_live_scope)scope;
+    return (enum lq_live_scope)lq_word_index(word, lq_live_scope_words,
+                                             LQ_LIVE_OTHERS);
 }
 
 void lq_live_init(struct lq_live *live, const char *vhost,

@@ -321,7 +321,7 @@ void lq_take_figures(struct lq_intake *intake, const json_t *object)
         intake->live->has_unlisted = true;
         return;
     }
-    queue->down = queue->down || is_down(object);
+    queue->down |= is_down(object);
     if (messages && consumers) {
         queue->messages = take_count(intake, object, "messages");
         queue->consumers = take_count(intake, object, "consumers");

@@ -106,14 +106,13 @@ static void add_queue_nodes(struct sides *sides, const json_t *queues)
 static const char *side_text(const struct lq_array *side,
                              struct lq_arena *arena)
 {
-    const char *const *const names = (const char *const *)side->items;
     const char *text = side->count > 1 ? "nodes" : "node";
 
     for (size_t i = 0; i < side->count; ++i) {
         const char *const joint = i + 1 < side->count ? "," : " and";
 
         text = lq_format(arena, "%s%s '%s'", text, i > 0 ? joint : "",
-                         lq_shown(arena, names[i]));
+                         lq_shown(arena, lq_array_pointer(side, i)));
     }
     return side->count > 0 ? text : NULL;
 }

@@ -37,8 +37,7 @@ static const json_t *get(struct gathering *gathering, const char *path)
         (response.status != HTTP_OK && response.status != HTTP_UNAVAILABLE)) {
         return NULL;
     }
-    return lq_json_try(response.body, response.length, LQ_JSON_DUPLICATES,
-                       gathering->diags->arena);
+    return lq_response_try(&response, gathering->diags->arena);
 }
 
 static void gather_for_others(struct gathering *gathering, const char *vhost)

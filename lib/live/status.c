@@ -80,8 +80,7 @@ enum lq_status lq_live_ask_shovels(struct lq_management *management,
     }
     lq_array_init(&live->shovels, sizeof(struct lq_live_shovel));
     lq_map_init(&live->shovels_by_queue, live->arena);
-    list = lq_json_try(response.body, response.length, LQ_JSON_DUPLICATES,
-                       live->arena);
+    list = lq_response_try(&response, live->arena);
     for (size_t i = 0; i < json_array_size(list); ++i) {
         lq_live_add_shovel(live, json_array_get(list, i));
     }
@@ -93,9 +92,9 @@ enum lq_status lq_live_ask_report(struct lq_management *management,
                                   const json_t **out)
 {
     struct lq_arena *const arena = live->arena;
-    const char *const vhost = lq_url_encode(arena, live->vhost);
     const char *const path =
-        lq_format(arena, "queues/%s/%s", vhost, lq_url_encode(arena, queue));
+        lq_format(arena, "queues/%s/%s", lq_url_encode(arena, live->vhost),
+                  lq_url_encode(arena, queue));
     json_t *report = NULL;
     const enum lq_status status =
         lq_management_json(management, path, LQ_JSON_IF_ANY, &report);
@@ -130,9 +129,9 @@ static enum lq_status ask_members(struct lq_management *management,
                                   enum lq_live_flag *out)
 {
     struct lq_arena *const arena = live->arena;
-    const char *const vhost = lq_url_encode(arena, live->vhost);
     const char *const path = lq_format(arena, "queues/quorum/%s/%s/status",
-                                       vhost, lq_url_encode(arena, queue));
+                                       lq_url_encode(arena, live->vhost),
+                                       lq_url_encode(arena, queue));
     json_t *members = NULL;
     const enum lq_status status =
         lq_management_json(management, path, LQ_JSON_IF_ANY, &members);

@@ -144,31 +144,23 @@ json_t *lq_queue_json(const struct lq_queue *queue)
         lq_arguments_json(queue->arguments, queue->argument_count));
 }
 
-void lq_json_argument(struct lq_json *json, const struct lq_argument *argument)
-{
-    lq_json_value(json, argument->key, pack_value(argument));
-}
-
 void lq_json_arguments(struct lq_json *json, const char *key,
                        const struct lq_argument *arguments, size_t count)
 {
     lq_json_object_begin(json, key);
     for (size_t i = 0; i < count; ++i) {
-        lq_json_argument(json, &arguments[i]);
+        lq_json_value(json, arguments[i].key, pack_value(&arguments[i]));
     }
     lq_json_object_end(json);
 }
 
 json_t *lq_policy_json(const struct lq_policy *policy)
 {
-    json_t *object = json_object();
-
-    object = lq_json_with(object, "name", lq_json_string(policy->name));
-    object = lq_json_with(object, "pattern", lq_json_string(policy->pattern));
-    object = lq_json_with(object, "apply-to", lq_json_string(policy->apply_to));
-    object = lq_json_with(object, "priority", json_integer(policy->priority));
-    return lq_json_with(object, "definition",
-                        lq_arguments_json(policy->keys, policy->key_count));
+    return json_pack("{so so so sI so}", "name", lq_json_string(policy->name),
+                     "pattern", lq_json_string(policy->pattern), "apply-to",
+                     lq_json_string(policy->apply_to), "priority",
+                     (json_int_t)policy->priority, "definition",
+                     lq_arguments_json(policy->keys, policy->key_count));
 }
 
 void lq_refuse_former_name(const struct lq_queue *queue, const char *reason,

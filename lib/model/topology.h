@@ -282,10 +282,7 @@ struct json_t *lq_arguments_json(const struct lq_argument *arguments,
 /* The same for the name, flags and arguments of a queue, as the API has them. */
 struct json_t *lq_queue_json(const struct lq_queue *queue);
 
-/* An x-argument, or a key of a policy, as a member. */
-void lq_json_argument(struct lq_json *json, const struct lq_argument *argument);
-
-/* The same for all of a table, as the object `key`. */
+/* Adds x-arguments, or the keys of a policy, as the object `key`. */
 void lq_json_arguments(struct lq_json *json, const char *key,
                        const struct lq_argument *arguments, size_t count);
 

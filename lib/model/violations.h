@@ -55,7 +55,7 @@ struct lq_array lq_policy_violations(struct lq_version broker,
 static inline const struct lq_violation *
 lq_violation_at(const struct lq_array *violations, size_t index)
 {
-    return (const struct lq_violation *)violations->items + index;
+    return lq_array_at(violations, index);
 }
 
 /* Whether there is one of that kind. */

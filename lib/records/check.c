@@ -268,11 +268,11 @@ static const char *differences(const struct lq_records_job *job,
     lq_record_differences(job, record, fields, actual, &findings);
     for (size_t i = 0; i < findings.count && !arena->failed; ++i) {
         const struct lq_record_finding *const finding =
-            (const struct lq_record_finding *)findings.items + i;
+            lq_array_at(&findings, i);
 
         if (finding->kind == LILYQ_DIFFERENT) {
-            text = lq_format(arena, "%s%s%s", text ? text : "",
-                             text ? "; " : "", finding->text + label);
+            text =
+                lq_joined(arena, text ? text : "", "; ", finding->text + label);
         }
     }
     return text;

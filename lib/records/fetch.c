@@ -15,8 +15,7 @@ enum lq_status lq_records_get(struct lq_management *api, const char *path,
     }
     status = lq_management_expect(api, &response);
     if (status == LQ_OK) {
-        *out = lq_json_try(response.body, response.length, LQ_JSON_DUPLICATES,
-                           diags->arena);
+        *out = lq_response_try(&response, diags->arena);
     }
     if (status == LQ_OK && !json_is_array(*out) && !json_is_object(*out)) {
         lq_error(diags, NULL, "%s: the answer is not that of a management API",

@@ -24,7 +24,7 @@ enum lq_status lq_records_left_over(struct lq_records_job *job,
     }
     for (size_t i = 0; status == LQ_OK && i < compared.findings.count; ++i) {
         const struct lq_record_finding *const finding =
-            (const struct lq_record_finding *)compared.findings.items + i;
+            lq_array_at(&compared.findings, i);
         const struct lq_record *const record =
             lq_map_get(&job->live->by_id, finding->record->id);
 

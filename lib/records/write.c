@@ -41,10 +41,8 @@ static const char *reason_of(const json_t *body,
                              const struct lq_diags *diags)
 {
     struct lq_arena *const arena = diags->arena;
-    const char *reason =
-        lq_json_get_text(lq_json_try(response->body, response->length,
-                                     LQ_JSON_DUPLICATES, arena),
-                         "reason", "no reason given");
+    const char *reason = lq_json_get_text(lq_response_try(response, arena),
+                                          "reason", "no reason given");
     const json_t *const value = json_object_get(body, "value");
     const char *const password = lq_json_get_text(
         body, "password", lq_json_get_text(body, "password_hash", ""));
@@ -105,7 +103,6 @@ static const char *body_of(const struct lq_record_step *step,
 }
 
 static enum lq_status write_record(struct lq_records_job *job,
-                                   struct lq_management *api,
                                    struct lq_record_step *step)
 {
     struct lq_arena *const arena = job->diags->arena;
@@ -113,9 +110,10 @@ static enum lq_status write_record(struct lq_records_job *job,
     const char *const path = lq_record_path(record, arena);
     const char *const body = body_of(step, arena);
     struct lq_response response = {.status = 0};
-    enum lq_status status = arena->failed
-                                ? LQ_NOMEM
-                                : lq_management_put(api, path, body, &response);
+    enum lq_status status =
+        arena->failed
+            ? LQ_NOMEM
+            : lq_management_put(job->client->management, path, body, &response);
 
     if (status == LQ_OK && response.status / 100 == 2 &&
         record->kind == LQ_RECORD_VHOST) {
@@ -144,7 +142,6 @@ static enum lq_status write_record(struct lq_records_job *job,
 enum lq_status lq_records_write(struct lq_records_job *job,
                                 enum lq_record_phase phase)
 {
-    struct lq_management *const api = job->client->management;
     enum lq_status status = job->conflict ? LQ_REFUSED : LQ_OK;
 
     for (size_t i = 0; status == LQ_OK && i < job->wanted->items.count; ++i) {
@@ -156,7 +153,7 @@ enum lq_status lq_records_write(struct lq_records_job *job,
             lq_error(job->diags, NULL, "stopped");
             status = LQ_REFUSED;
         } else {
-            status = write_record(job, api, &job->steps[i]);
+            status = write_record(job, &job->steps[i]);
         }
     }
     return lq_arena_status(job->diags->arena, status);

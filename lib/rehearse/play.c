@@ -48,9 +48,8 @@ static const struct source *source_of(const struct lq_player *player,
     for (size_t i = 0; i < tag.length; ++i) {
         index = index * 10 + (size_t)(tag.at[i] - '0');
     }
-    return index < player->sources.count
-               ? (const struct source *)player->sources.items + index
-               : NULL;
+    return index < player->sources.count ? lq_array_at(&player->sources, index)
+                                         : NULL;
 }
 
 /* A message as it was delivered. */
@@ -227,10 +226,8 @@ static void look(struct lq_player *player)
         part->filling.open = false;
         lq_player_settle(player, part);
     }
-    if (hooks->progress) {
-        hooks->progress(hooks->data, player->rehearsal->count - player->open,
-                        player->rehearsal->count);
-    }
+    lq_hooks_progress(hooks, player->rehearsal->count - player->open,
+                      player->rehearsal->count);
     if (lq_hooks_stop(hooks)) {
         lq_player_fail(player, LQ_REFUSED);
     }

@@ -274,7 +274,7 @@ static void take_outcome(struct lq_player *player,
 static struct lq_sending *sending_at(const struct lq_player *player,
                                      size_t index)
 {
-    return (struct lq_sending *)player->sendings.items + index;
+    return lq_array_at(&player->sendings, index);
 }
 
 static enum lq_status prepare(void *data, size_t index,

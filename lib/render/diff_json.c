@@ -173,9 +173,9 @@ enum lq_status lq_diff_json_render(const struct lq_diff_document *about,
     lq_json_array_end(&json);
     lq_json_bool(&json, "drift", drift);
     lq_json_object_begin(&json, "summary");
-    for (unsigned i = 0; i < LILYQ_FINDING_COUNT; ++i) {
-        lq_json_count(&json, lq_finding_kind_name((enum lilyq_finding)i),
-                      about->diff.counts[i]);
+    for (enum lilyq_finding kind = 0; kind < LILYQ_FINDING_COUNT; ++kind) {
+        lq_json_count(&json, lq_finding_kind_name(kind),
+                      about->diff.counts[kind]);
     }
     lq_json_object_end(&json);
     write_findings(&json, "findings", &about->diff.findings);

@@ -1,6 +1,7 @@
 #include "render/dlq_cell.h"
 
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "explain/figure.h"
 #include "render/grid.h"
@@ -16,7 +17,7 @@ const char *lq_cell_text(struct lq_bytes text, size_t columns,
         return LQ_CELL_UNKNOWN;
     }
     shown = lq_printable(arena, (const char *)text.at,
-                         text.length < enough ? text.length : enough);
+                         lq_min_size(text.length, enough));
     if (lq_columns(shown, strlen(shown)) <= columns) {
         return shown;
     }
@@ -52,8 +53,8 @@ struct lq_bytes lq_origin_label(const struct lq_letter *letter,
 {
     const struct lq_origin *const origin = &letter->origin;
 
-    if (letter->origin.queue.length > 0 || !origin->has_route) {
-        return letter->origin.queue;
+    if (origin->queue.length > 0 || !origin->has_route) {
+        return origin->queue;
     }
     return lq_bytes_of(lq_format(
         arena, "%.*s/%.*s", (int)origin->exchange.length,

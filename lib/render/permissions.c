@@ -53,8 +53,8 @@ enum lq_status lq_permissions_shell_render(const struct lq_accounts *accounts,
     for (size_t i = 0; i < accounts->count; ++i) {
         const struct lq_account *const account = &accounts->list[i];
 
-        lq_write_text(&writer, i > 0 ? "\n" : "");
-        lq_write_texts(&writer, "# ", lq_user_role_word(account->role), ": ",
+        lq_write_texts(&writer, i > 0 ? "\n# " : "# ",
+                       lq_user_role_word(account->role), ": ",
                        purposes[account->role], "\n", NULL);
         if (account->role == LILYQ_MIGRATOR) {
             /* a comment: the command would take the user's other tags away */

@@ -378,8 +378,8 @@ void lq_write_declaration(struct lq_writer *writer,
 {
     const char *const type = lq_queue_type_name(queue);
 
-    lq_write_text(writer, type ? type : "default type");
-    lq_write_texts(writer, queue->durable ? "" : ", transient",
+    lq_write_texts(writer, type ? type : "default type",
+                   queue->durable ? "" : ", transient",
                    queue->auto_delete ? ", auto-delete" : "", NULL);
     for (size_t i = 0; i < queue->argument_count; ++i) {
         const struct lq_argument *const argument = &queue->arguments[i];

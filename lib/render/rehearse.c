@@ -12,11 +12,6 @@ static const char *const kinds[] = {[LQ_PROOF_MAIN] = "main",
                                     [LQ_PROOF_BUCKET] = "retry_bucket",
                                     [LQ_PROOF_DEAD_LETTERS] = "dead_letter"};
 
-static const char *fault_at(const struct lq_proof *proof, size_t index)
-{
-    return lq_array_pointer(&proof->faults, index);
-}
-
 /* "queue 'a': message-ttl is 500, plan says 1000" */
 static const char *cause_at(const struct lq_proof *proof, size_t index,
                             struct lq_arena *arena)
@@ -68,7 +63,7 @@ static size_t write_entry(struct lq_writer *writer,
 
         for (size_t k = 0; k < proof->faults.count; ++k) {
             lq_write_texts(writer, "    ", title_of(proof, arena), ": ",
-                           fault_at(proof, k), "\n", NULL);
+                           lq_array_pointer(&proof->faults, k), "\n", NULL);
         }
         for (size_t k = 0; k < proof->causes.count; ++k) {
             lq_write_texts(writer, "      cause: ", cause_at(proof, k, arena),
@@ -140,7 +135,8 @@ static const char *failure_text(const struct lq_proof *proof,
     const char *text = "";
 
     for (size_t i = 0; i < proof->faults.count; ++i) {
-        text = lq_joined(arena, text, "\n", fault_at(proof, i));
+        text =
+            lq_joined(arena, text, "\n", lq_array_pointer(&proof->faults, i));
     }
     for (size_t i = 0; i < proof->causes.count; ++i) {
         text =

@@ -47,7 +47,7 @@ void lq_write_escaped_with(struct lq_writer *writer, const char *text,
     for (size_t at = 0; at < length; at += step) {
         uint32_t code = 0;
         const size_t known = lq_utf8_decode(text + at, length - at, &code);
-        const char *const other = known ? replace(code) : NULL;
+        const char *const other = known && replace ? replace(code) : NULL;
 
         step = known ? known : 1;
         if (other) {
@@ -66,15 +66,9 @@ void lq_write_escaped(struct lq_writer *writer, const char *text,
     lq_write_escaped_with(writer, text, replace, "\\");
 }
 
-static const char *replace_none(uint32_t code)
-{
-    (void)code;
-    return NULL;
-}
-
 void lq_write_shown(struct lq_writer *writer, const char *text)
 {
-    lq_write_escaped(writer, text, replace_none);
+    lq_write_escaped(writer, text, NULL);
 }
 
 void lq_write_between(struct lq_writer *writer, const char *before,
@@ -97,13 +91,6 @@ void lq_write_format(struct lq_writer *writer, const char *format, ...)
         lq_writer_fail(writer, LQ_NOMEM);
     }
     va_end(args);
-}
-
-const char *lq_joined(struct lq_arena *arena, const char *left,
-                      const char *separator, const char *right)
-{
-    return lq_format(arena, "%s%s%s", left, *left && *right ? separator : "",
-                     right);
 }
 
 void lq_json_name(struct lq_json *json, const char *key, const char *name)

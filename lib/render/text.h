@@ -3,6 +3,7 @@
 #define LQ_RENDER_TEXT_H
 
 #include "base/shell.h"
+#include "base/text.h"
 #include "base/writer.h"
 #include "model/topology.h"
 #include "json/write.h"
@@ -24,9 +25,10 @@ void lq_write_hanging(struct lq_writer *writer, const char *text, size_t taken,
 
 /*
  * Writes a text of any bytes. `replace` gives the escape of a character, or
- * NULL if it needs none. Any other character for which lq_is_shown() is false,
- * and bytes that are not UTF-8, become \xNN: this includes everything that XML
- * forbids, and marks that would turn a name around.
+ * NULL if it needs none; without `replace`, none does. Any other character for
+ * which lq_is_shown() is false, and bytes that are not UTF-8, become \xNN: this
+ * includes everything that XML forbids, and marks that would turn a name
+ * around.
  */
 void lq_write_escaped(struct lq_writer *writer, const char *text,
                       const char *(*replace)(uint32_t code));
@@ -53,10 +55,6 @@ void lq_write_between(struct lq_writer *writer, const char *before,
  */
 void lq_write_format(struct lq_writer *writer, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-
-/* Two texts, with the separator between them unless one is empty. */
-const char *lq_joined(struct lq_arena *arena, const char *left,
-                      const char *separator, const char *right);
 
 /*
  * Adds a name, or null for NULL. One that is not UTF-8, as when a broker's text

@@ -1,6 +1,7 @@
 #include "transfer/browse.h"
 
 #include "base/clock.h"
+#include "base/hooks.h"
 #include "base/quantity.h"
 #include "base/text.h"
 #include "transfer/copy_marks.h"
@@ -31,7 +32,7 @@
 static const struct lq_held *held_at(const struct lq_browse *browse,
                                      size_t index)
 {
-    return (const struct lq_held *)browse->chosen.items + index;
+    return lq_array_at(&browse->chosen, index);
 }
 
 static enum lq_status keep(struct lq_browse *browse,
@@ -221,8 +222,8 @@ static enum lq_status read_batch(struct lq_browse *browse, size_t size,
             silence_of(browse) >= CHECK_MILLIS) {
             status = check_silence(browse, more);
         }
-        if (hooks->progress && browse->looked <= browse->ready) {
-            hooks->progress(hooks->data, browse->looked, browse->ready);
+        if (browse->looked <= browse->ready) {
+            lq_hooks_progress(hooks, browse->looked, browse->ready);
         }
         check_time(browse);
     }

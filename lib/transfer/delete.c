@@ -7,8 +7,6 @@
 #include "transfer/members.h"
 #include "json/dump.h"
 
-#include <poll.h>
-
 /* Followers stop after delete-ok; a new member cannot start until they have. */
 #define FOLLOWER_STOP_MILLIS 100
 /* For a member that starts or is busy; too short for a node to restart. */
@@ -133,7 +131,7 @@ static enum lq_status replace(struct lq_session *session,
     enum lq_status status = LQ_OK;
 
     if (last->unverified) {
-        (void)poll(NULL, 0, FOLLOWER_STOP_MILLIS);
+        lq_sleep(FOLLOWER_STOP_MILLIS);
     }
     for (struct lq_deletion *at = first; at <= last; ++at) {
         if (at->deleted && at->replacement) {

@@ -8,8 +8,6 @@
 #include "transfer/republish.h"
 #include "transfer/rescue.h"
 
-#include <poll.h>
-
 #define SLICE_MILLIS 5     /* a wait for confirms while deliveries may arrive */
 #define IDLE_MILLIS 50     /* a wait for deliveries */
 #define CHECK_MILLIS 500   /* between two passive declares of the source */
@@ -354,7 +352,7 @@ static enum lq_status settle_source(const struct drain_round *round, bool *left)
             round->drain->end == LQ_DRAIN_IN_USE || lq_now_millis() > until) {
             return status;
         }
-        (void)poll(NULL, 0, SLICE_MILLIS);
+        lq_sleep(SLICE_MILLIS);
     }
 }
 
@@ -368,7 +366,7 @@ static enum lq_status await_requeue(const struct drain_round *round)
     while (status == LQ_OK && stats.exists &&
            (stats.consumers > 0 || stats.ready == 0) &&
            lq_now_millis() < until) {
-        (void)poll(NULL, 0, SLICE_MILLIS);
+        lq_sleep(SLICE_MILLIS);
         status =
             lq_queue_stats_read(round->session, round->drain->from, &stats);
     }

@@ -623,9 +623,7 @@ enum lq_status lq_mover_run(struct lq_mover *mover)
     while (status == LQ_OK && !lq_mover_is_idle(mover)) {
         status =
             lq_mover_step(mover, lq_now_millis() + step_millis(&mover->pace));
-        if (hooks->progress) {
-            hooks->progress(hooks->data, mover->counts.acked, mover->count);
-        }
+        lq_hooks_progress(hooks, mover->counts.acked, mover->count);
     }
     return lq_mover_finish(mover, status);
 }

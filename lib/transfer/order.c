@@ -2,7 +2,6 @@
 
 #include "base/clock.h"
 
-#include <poll.h>
 #include <stdlib.h>
 
 /* Before 4.0, a basic.nack for more messages requeues them in any order. */
@@ -131,7 +130,7 @@ static enum lq_status run_round(struct order_run *run,
     expected += run->done - first;
     while (status == LQ_OK && stats->ready < expected &&
            lq_now_millis() < until) {
-        (void)poll(NULL, 0, 1);
+        lq_sleep(1);
         lq_consumer_heartbeat(run->rescue->consumer);
         status = lq_queue_stats_read(run->rescue->session,
                                      run->rescue->queue->name, stats);

@@ -4,8 +4,6 @@
 #include "transfer/copy_marks.h"
 #include "transfer/room.h"
 
-#include <poll.h>
-
 #define POLL_MILLIS 5
 #define STEADY_MILLIS 5000 /* without a change, before a count is final */
 #define APPLY_MILLIS 30000 /* for a quorum queue to apply the requeue */
@@ -187,7 +185,7 @@ struct lq_requeue_verdict lq_requeue_judge(const struct lq_requeue *requeue,
 static enum lq_status recount(const struct lq_requeue *requeue,
                               struct lq_queue_stats *out)
 {
-    (void)poll(NULL, 0, POLL_MILLIS);
+    lq_sleep(POLL_MILLIS);
     return lq_queue_stats_read(requeue->rescue->session,
                                requeue->rescue->queue->name, out);
 }

@@ -17,7 +17,6 @@
 #include "transfer/room.h"
 
 #include <inttypes.h>
-#include <poll.h>
 #include <stdlib.h>
 
 #define WINDOW 256
@@ -864,7 +863,7 @@ static bool publish_by_exchange(struct rescue_run *run, const char *name,
     if (is_denied(run) || ++*failures == EXCHANGE_TRIES) {
         give_up_exchanges(run);
     } else {
-        (void)poll(NULL, 0, EXCHANGE_PAUSE_MILLIS);
+        lq_sleep(EXCHANGE_PAUSE_MILLIS);
     }
     return true;
 }

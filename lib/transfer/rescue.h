@@ -112,7 +112,7 @@ int64_t lq_requeue_count(const struct lq_delivery *delivery);
 static inline struct lq_rescue_item *
 lq_rescue_item(const struct lq_rescue *rescue, size_t index)
 {
-    return (struct lq_rescue_item *)rescue->items.items + index;
+    return lq_array_at(&rescue->items, index);
 }
 
 /* Reads its message, valid until the next call. False on failure. */

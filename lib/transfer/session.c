@@ -9,7 +9,6 @@
 #include "live/source.h"
 #include "model/names.h"
 
-#include <poll.h>
 #include <stdarg.h>
 #include <string.h>
 
@@ -37,7 +36,7 @@ enum lq_status lq_session_sleep(const struct lq_session *session,
         if (session->consumer) {
             status = lq_consumer_next(session->consumer, until, &delivery);
         } else {
-            (void)poll(NULL, 0, LOCK_PAUSE_MILLIS);
+            lq_sleep(LOCK_PAUSE_MILLIS);
         }
     }
     return status;
@@ -268,7 +267,7 @@ enum lq_status lq_session_lock(struct lq_session *session, const char *queue,
 
     while (status == LQ_OK && answer.code == RESOURCE_LOCKED &&
            lq_now_millis() < until && !lq_session_is_cancelled(session)) {
-        (void)poll(NULL, 0, LOCK_PAUSE_MILLIS);
+        lq_sleep(LOCK_PAUSE_MILLIS);
         status = take_lock(session, name, holder, &answer);
     }
     if (status != LQ_OK || answer.kind == LQ_DONE) {

@@ -260,8 +260,7 @@ const struct lq_topology *lq_part_of(const struct lq_topology *all,
     entry_count = copy.logicals.count;
     copy_logicals(&copy, all, false);
     for (size_t i = 0; i < copy.logicals.count; ++i) {
-        struct lq_logical *const at =
-            (struct lq_logical *)copy.logicals.items + i;
+        struct lq_logical *const at = lq_array_at(&copy.logicals, i);
 
         (void)lq_map_keep(&copy.entries, at->entry->name, at);
     }

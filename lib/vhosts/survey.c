@@ -91,10 +91,8 @@ static enum lq_status read_empty(struct lq_client *client,
         status =
             lq_live_read(out, LQ_DOCUMENT_OVERVIEW, &source, client->diags);
         /* the node's default */
-        out->default_queue_type =
-            lq_read_vhost_type(lq_json_try(response.body, response.length,
-                                           LQ_JSON_DUPLICATES, out->arena),
-                               out->arena);
+        out->default_queue_type = lq_read_vhost_type(
+            lq_response_try(&response, out->arena), out->arena);
     }
     if (status == LQ_OK) {
         status = lq_live_ask_limits(client->management, out);

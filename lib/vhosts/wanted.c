@@ -76,7 +76,7 @@ static enum lq_status add_records(struct lq_wanted *wanted,
         }
     }
     for (size_t i = 0; i < plans.count; ++i) {
-        struct lq_topology *const plan = (struct lq_topology *)plans.items + i;
+        struct lq_topology *const plan = lq_array_at(&plans, i);
 
         plan->next = i + 1 < plans.count ? plan + 1 : NULL;
         *list = plans.items;

@@ -339,7 +339,7 @@ static enum lq_status run_flight(struct lq_flight *flight)
         if (flight->link->blocked) {
             /* it owes no answer meanwhile */
             timing.heard += now - timing.looked;
-            timing.heard = timing.heard < now ? timing.heard : now;
+            timing.heard = lq_min(timing.heard, now);
         }
         timing.looked = now;
         if (batch->tick && now >= timing.next_tick) {
@@ -382,9 +382,7 @@ enum lq_status lq_amqp_run(struct lq_broker *broker,
     struct lq_flight flight = {.link = link, .batch = batch, .sending = true};
     enum lq_status status = LQ_OK;
 
-    for (size_t i = 0; i < batch->count; ++i) {
-        batch->answers[i] = (struct lq_answer){.kind = LQ_UNSENT};
-    }
+    lq_batch_reset(batch);
     if (!link->open) {
         return LQ_LOST;
     }

@@ -244,10 +244,9 @@ static enum lq_status advance(struct lq_carrier *carrier, uint64_t until,
             break;
         }
         if (events) {
-            status = carrier_status(
-                carrier,
-                lq_amqp_await(carrier->link, events,
-                              left < SLICE_MILLIS ? left : SLICE_MILLIS));
+            status = carrier_status(carrier,
+                                    lq_amqp_await(carrier->link, events,
+                                                  lq_min(left, SLICE_MILLIS)));
         }
     }
     return status;

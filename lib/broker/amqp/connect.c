@@ -7,7 +7,6 @@
 
 #include <poll.h>
 #include <stdlib.h>
-#include <time.h>
 #include <unistd.h>
 
 #define GOODBYE_MILLIS 2000
@@ -253,7 +252,6 @@ void lq_amqp_close(struct lq_broker *broker)
 
 enum lq_status lq_amqp_reopen(struct lq_link *link)
 {
-    const struct timespec pause = {.tv_nsec = REOPEN_MILLIS * 1000000L};
     size_t count = link->channel_count > 1 ? link->channel_count / 2 : 1;
     enum lq_status status = LQ_OK;
 
@@ -261,7 +259,7 @@ enum lq_status lq_amqp_reopen(struct lq_link *link)
         count = link->channel_limit;
     }
     hang_up(link);
-    (void)nanosleep(&pause, NULL);
+    lq_sleep(REOPEN_MILLIS);
     link->blocked = false;
     link->overloaded = false;
     link->limited = true;

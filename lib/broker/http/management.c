@@ -140,6 +140,13 @@ enum lq_status lq_response_json(const struct lq_response *response,
     return lq_json_parse(&source, LQ_JSON_DUPLICATES, diags, out);
 }
 
+json_t *lq_response_try(const struct lq_response *response,
+                        struct lq_arena *arena)
+{
+    return lq_json_try(response->body, response->length, LQ_JSON_DUPLICATES,
+                       arena);
+}
+
 /* An error of the API is short; anything longer is another server's page. */
 #define ERROR_MAX_BYTES 65536
 
@@ -149,11 +156,9 @@ static const char *error_member(const struct lq_management *management,
                                 const char *key)
 {
     struct lq_arena *const arena = management->diags->arena;
-    const json_t *const document =
-        response->length <= ERROR_MAX_BYTES
-            ? lq_json_try(response->body, response->length, LQ_JSON_DUPLICATES,
-                          arena)
-            : NULL;
+    const json_t *const document = response->length <= ERROR_MAX_BYTES
+                                       ? lq_response_try(response, arena)
+                                       : NULL;
 
     return lq_shown(arena, lq_json_get_text(document, key, ""));
 }
@@ -898,8 +903,7 @@ enum lq_status lq_management_json(struct lq_management *management,
         return status;
     }
     if (need == LQ_JSON_IF_ANY) {
-        *out = lq_json_try(response.body, response.length, LQ_JSON_DUPLICATES,
-                           diags->arena);
+        *out = lq_response_try(&response, diags->arena);
     } else if (lq_response_json(&response, diags, out) != LQ_OK) {
         status = LQ_REFUSED;
     }

@@ -241,6 +241,10 @@ lq_management_expect(struct lq_management *management,
 enum lq_status lq_response_json(const struct lq_response *response,
                                 struct lq_diags *diags, json_t **out) LQ_CHECK;
 
+/* The same without an error: NULL if the body is not JSON. */
+json_t *lq_response_try(const struct lq_response *response,
+                        struct lq_arena *arena);
+
 /* What lq_management_json() makes of an answer that is not a document. */
 enum lq_json_need {
     LQ_JSON_REQUIRED, /* it fails as in lq_management_expect() */

@@ -2,8 +2,6 @@
 #include "base/clock.h"
 #include "broker/http/link.h"
 
-#include <poll.h>
-
 #define FIRST_PAUSE_MILLIS 100U
 #define DOUBLINGS_MAX 4U
 #define SLICE_MILLIS 50 /* how often the stop hook is called */
@@ -58,7 +56,7 @@ bool lq_management_back_off(const struct lq_management *management,
         if (lq_management_tick(management)) {
             return false;
         }
-        (void)poll(NULL, 0, SLICE_MILLIS);
+        lq_sleep(SLICE_MILLIS);
     }
     return true;
 }
