@@ -226,7 +226,6 @@ static bool is_consistent(const struct invocation *invocation)
 static enum exit_code run_command(struct invocation *invocation)
 {
     struct lilyq_policy_options policies;
-    enum exit_code code = EXIT_DONE;
     const struct lilyq_policy_options *wanted = NULL;
     const unsigned chosen = option_number(invocation, &fail_on_option);
     const struct lilyq_diff_style style = {
@@ -242,7 +241,7 @@ static enum exit_code run_command(struct invocation *invocation)
         policy_options_read(invocation, &policies) != EXIT_DONE) {
         return EXIT_INVALID;
     }
-    code = input_plan(invocation);
+    enum exit_code code = input_plan(invocation);
     if (code == EXIT_DONE && !definitions_file(invocation) &&
         !options_agree(invocation, &against_option, &option_vhost)) {
         return EXIT_INVALID;

@@ -61,7 +61,6 @@ static enum exit_code count(struct invocation *invocation,
         .spend_delivery =
             option_text(invocation, &option_spend_delivery) != NULL};
     struct target target;
-    enum lilyq_status status = LILYQ_OK;
     enum exit_code code = asked.scan > 0
                               ? connection_find(invocation, &target)
                               : connection_find_view(invocation, &target);
@@ -85,8 +84,9 @@ static enum exit_code count(struct invocation *invocation,
     } else {
         interrupt_catch(invocation);
     }
-    status = lilyq_dlq_list(invocation->run, &target.connection, &asked,
-                            watch_begin(invocation), out);
+    const enum lilyq_status status =
+        lilyq_dlq_list(invocation->run, &target.connection, &asked,
+                       watch_begin(invocation), out);
     code = letters_outcome(invocation, status, out->declined, "listed");
     if (code != EXIT_DONE) {
         remedy_report(invocation, NULL);

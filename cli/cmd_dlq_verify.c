@@ -25,16 +25,13 @@ static enum exit_code run_command(struct invocation *invocation)
     const char *const file =
         given->operand_count > 0 ? given->operands[0] : AUDIT;
     struct lilyq_dlq_audit audit;
-    enum lilyq_status status = LILYQ_OK;
-    enum exit_code code = EXIT_DONE;
-    const char *lines = NULL;
 
     if (given->operand_count > 1) {
         return command_refuse(invocation,
                               "'dlq verify' takes one file, not '%s' as well",
                               given->operands[1]);
     }
-    status = lilyq_dlq_verify(
+    enum lilyq_status status = lilyq_dlq_verify(
         invocation->run, lq_str_equal(file, "-") ? "/dev/stdin" : file,
         option_text(invocation, &known_hash_option), &audit);
     if (status != LILYQ_OK) {
@@ -44,11 +41,12 @@ static enum exit_code run_command(struct invocation *invocation)
         invocation->run,
         (enum lilyq_dlq_verify_format)option_number(invocation, &format_option),
         &invocation->sink);
-    code = output_rendered(invocation, status);
+    const enum exit_code code = output_rendered(invocation, status);
     if (code != EXIT_DONE) {
         return code;
     }
-    lines = lq_counted(invocation->arena, (size_t)audit.lines, "line");
+    const char *const lines =
+        lq_counted(invocation->arena, (size_t)audit.lines, "line");
     if (option_text(invocation, &known_hash_option) && audit.known_line == 0) {
         report_error(invocation,
                      "no line of '%s' has the known hash: the line was changed "

@@ -20,13 +20,11 @@ static const struct option_row *const options[] = {&option_definitions,
 
 static enum exit_code run_command(struct invocation *invocation)
 {
-    struct lilyq_import_options wanted = {.queues = NULL};
+    struct lilyq_import_options wanted = {0};
     struct lilyq_imported imported;
     struct input_source live;
-    enum exit_code code = EXIT_DONE;
     struct lq_arena *const arena = invocation->arena;
     const char *const file = option_text(invocation, &option_definitions);
-    const char *source = NULL;
 
     if (!options_agree(invocation, &option_definitions,
                        &option_management_url) ||
@@ -37,7 +35,7 @@ static enum exit_code run_command(struct invocation *invocation)
     if (!option_names(invocation, &queue_option, &wanted.queues)) {
         return command_out_of_memory(invocation);
     }
-    code = input_source(invocation, &live);
+    enum exit_code code = input_source(invocation, &live);
     if (code != EXIT_DONE) {
         return code;
     }
@@ -53,8 +51,8 @@ static enum exit_code run_command(struct invocation *invocation)
     if (code != EXIT_DONE) {
         return code;
     }
-    source = lq_format(arena, "%s vhost '%s'", imported.drift.source,
-                       imported.drift.vhost);
+    const char *const source = lq_format(
+        arena, "%s vhost '%s'", imported.drift.source, imported.drift.vhost);
     if (imported.adopted == imported.entries && imported.impossible == 0) {
         report_note(
             invocation, "adopted: %s holds what %s", source,

@@ -192,7 +192,6 @@ static enum exit_code run_command(struct invocation *invocation)
 {
     struct lilyq_lint_options wanted = {0};
     struct lilyq_policy_options policies;
-    enum exit_code code = EXIT_DONE;
 
     if (!names_source(invocation)) {
         input_default_to_definitions(invocation);
@@ -218,7 +217,7 @@ static enum exit_code run_command(struct invocation *invocation)
                        "no lilyq.ini here: assuming '--all-queues'");
         return lint_all_queues(invocation, &wanted);
     }
-    code = input_plan(invocation);
+    enum exit_code code = input_plan(invocation);
     if (code == EXIT_DONE && !definitions_file(invocation) &&
         !fits_entries(invocation)) {
         return EXIT_INVALID;

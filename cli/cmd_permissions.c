@@ -44,13 +44,12 @@ static enum exit_code run_command(struct invocation *invocation)
         option_text(invocation, &user_option)};
     struct lilyq_accounts accounts = {
         NULL, &account, option_text(invocation, &role_option) ? 1 : 0};
-    enum exit_code code = EXIT_DONE;
 
     if (!option_text(invocation, &role_option) &&
         !option_absent(invocation, &user_option, "needs '--role'")) {
         return EXIT_INVALID;
     }
-    code = input_plan(invocation);
+    enum exit_code code = input_plan(invocation);
     if (code == EXIT_DONE) {
         code = connection_vhost(invocation, &accounts.vhost);
     }

@@ -97,7 +97,6 @@ static bool is_consistent(const struct invocation *invocation)
 static enum exit_code run_command(struct invocation *invocation)
 {
     struct lilyq_policy_options policies;
-    enum exit_code code = EXIT_DONE;
     const char *const declares = declarations[format_of(invocation)];
     struct lilyq_render_options wanted = {
         .cluster = option_text(invocation, &cluster_option),
@@ -110,7 +109,7 @@ static enum exit_code run_command(struct invocation *invocation)
         policy_options_read(invocation, &policies) != EXIT_DONE) {
         return EXIT_INVALID;
     }
-    code = input_plan(invocation);
+    enum exit_code code = input_plan(invocation);
     /* entries are the same in every virtual host */
     if (code == EXIT_DONE && !declares && !definitions_file(invocation) &&
         !option_absent(invocation, &vhost_option, NEEDS_DECLARATIONS)) {

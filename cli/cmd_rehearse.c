@@ -52,8 +52,6 @@ static enum exit_code run_command(struct invocation *invocation)
     enum exit_code code = EXIT_DONE;
     struct lilyq_rehearsal rehearsal;
     struct target target;
-    const char *cases = NULL;
-    const char *time = NULL;
 
     if (scale && (!lq_parse_ratio(scale, &wanted.scale) || wanted.scale <= 0)) {
         (void)option_refuse(invocation, &scale_option,
@@ -98,8 +96,9 @@ static enum exit_code run_command(struct invocation *invocation)
     if (code != EXIT_DONE) {
         return code;
     }
-    cases = lq_counted(invocation->arena, rehearsal.cases, "case");
-    time = words_time(invocation->arena, rehearsal.millis);
+    const char *const cases =
+        lq_counted(invocation->arena, rehearsal.cases, "case");
+    const char *const time = words_time(invocation->arena, rehearsal.millis);
     if (rehearsal.failed == 0) {
         report_note(invocation, "%s passed on %s in %s", cases,
                     rehearsal.broker, time);

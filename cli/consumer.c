@@ -201,13 +201,13 @@ static bool vhost_at(const struct invocation *invocation, size_t index,
                      struct lilyq_setting *out)
 {
     const char *text = NULL;
-    bool in_url = false;
 
     if (!lilyq_consumer_setting(invocation->run, index, "vhost", out)) {
         return false;
     }
-    in_url = !out->text && lilyq_consumer_setting(invocation->run, index,
-                                                  "connection_string", out);
+    const bool in_url =
+        !out->text && lilyq_consumer_setting(invocation->run, index,
+                                             "connection_string", out);
     if (!is_secret(out) && (out->kind == LILYQ_SETTING_TEXT ||
                             (!out->withheld && !secret_is_missing(out)))) {
         (void)secret_resolve(invocation, out, &text);
@@ -219,7 +219,7 @@ static bool vhost_at(const struct invocation *invocation, size_t index,
 enum exit_code consumer_vhost(const struct invocation *invocation,
                               const char *url, const char **out)
 {
-    struct lilyq_setting found = {.place = NULL};
+    struct lilyq_setting found = {0};
     struct lilyq_setting vhost;
 
     for (size_t i = 0;

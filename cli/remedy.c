@@ -189,7 +189,6 @@ static bool is_passed_on(const struct invocation *invocation,
                          const struct lilyq_command *advised)
 {
     const struct option_row *const row = given->row;
-    const struct command *command = NULL;
 
     if (has_option(advised->arguments,
                    row == &option_whole_file ? &option_vhost : row)) {
@@ -198,7 +197,8 @@ static bool is_passed_on(const struct invocation *invocation,
     if (lq_has_prefix(advised->name, "dlq ")) {
         return selects_broker(row);
     }
-    command = command_find(invocation, NULL, advised->name);
+    const struct command *const command =
+        command_find(invocation, NULL, advised->name);
     /* a sync that deletes nothing can do without a pipe that it cannot read */
     if (lq_str_equal(row->name, "against")) {
         return command == &cmd_prune ||

@@ -144,7 +144,6 @@ static ssize_t read_typed(char *bytes, size_t size)
 static ssize_t read_hidden(const char *question, char *bytes, size_t size)
 {
     struct termios shown;
-    struct termios hidden;
     sigset_t held;
     sigset_t before;
     const int keyboard = fileno(report_keyboard());
@@ -156,7 +155,7 @@ static ssize_t read_hidden(const char *question, char *bytes, size_t size)
     }
     (void)sigprocmask(SIG_BLOCK, &held, &before);
     if (tcgetattr(keyboard, &shown) == 0) {
-        hidden = shown;
+        struct termios hidden = shown;
         hidden.c_lflag &= ~(tcflag_t)ECHO;
         (void)tcsetattr(keyboard, TCSAFLUSH, &hidden);
         (void)fputs(question, stderr);

@@ -97,10 +97,8 @@ void watch_end(const struct invocation *invocation)
 enum exit_code watch_outcome(struct invocation *invocation,
                              enum lilyq_status status, const char *done)
 {
-    enum exit_code code = EXIT_DONE;
-
     watch_end(invocation);
-    code = input_outcome(invocation, status);
+    const enum exit_code code = input_outcome(invocation, status);
     if (code != EXIT_DONE && status != LILYQ_NOMEM) {
         report_error(invocation, "%snothing %s",
                      code == EXIT_FAILED && interrupt_came() ? "interrupted, "

@@ -27,13 +27,11 @@ static void add_option(struct mcp_call *call, const char *name,
 
 static const char *option_value(const json_t *value, struct lq_arena *arena)
 {
-    struct lq_buffer list;
-
     if (!json_is_array(value)) {
         return json_is_string(value) ? json_string_value(value)
                                      : lq_json_as_digits(value, arena);
     }
-    lq_buffer_init(&list, arena);
+    struct lq_buffer list = {.arena = arena};
     for (size_t i = 0; i < json_array_size(value); ++i) {
         lq_buffer_add(&list, i > 0 ? "," : "");
         lq_buffer_add(&list, json_string_value(json_array_get(value, i)));

@@ -135,7 +135,6 @@ static json_t *type_schema(const struct mcp_argument *row)
 static json_t *describe(const struct mcp_tool *tool)
 {
     json_t *properties = json_object();
-    json_t *schema = NULL;
 
     for (const struct mcp_argument *row = arguments; row->name; ++row) {
         if (row->tools & tool->id) {
@@ -145,8 +144,8 @@ static json_t *describe(const struct mcp_tool *tool)
                                           json_string(row->description)));
         }
     }
-    schema = json_pack("{sssosb}", "type", "object", "properties", properties,
-                       "additionalProperties", false);
+    json_t *schema = json_pack("{sssosb}", "type", "object", "properties",
+                               properties, "additionalProperties", false);
     if (tool->id == MCP_INSPECT) {
         schema = lq_json_with(schema, "required", json_pack("[s]", "queue"));
     }

@@ -44,13 +44,13 @@ const char *lilyq_name_at(const struct lilyq *run, enum lilyq_name_kind kind,
 enum lilyq_status lilyq_check_names(struct lilyq *run)
 {
     const struct lq_array *const remarks = &run->config.remarks;
-    struct lq_ignores *ignores = NULL;
 
     if (!lq_session_chosen(run)) {
         return lq_session_end(
             run, lq_error(&run->diags, NULL, "there is no plan to check"));
     }
-    ignores = lq_ignores_read(remarks->items, remarks->count, &run->arena);
+    struct lq_ignores *const ignores =
+        lq_ignores_read(remarks->items, remarks->count, &run->arena);
     if (ignores) {
         lq_warn_literals(lq_session_chosen(run), &run->config.broker, ignores,
                          &run->diags);

@@ -57,7 +57,6 @@ enum lilyq_status lilyq_plan(struct lilyq *run)
 {
     const char *const vhost = lq_option_text(run, LILYQ_OPTION_VHOST);
     const bool whole = lq_option_number(run, LILYQ_OPTION_WHOLE_FILE);
-    enum lq_status status = LQ_OK;
 
     if (run->stage != LQ_STAGE_LOADING) {
         return (enum lilyq_status)run->outcome;
@@ -69,7 +68,7 @@ enum lilyq_status lilyq_plan(struct lilyq *run)
         .all_vhosts = !vhost && lq_option_number(run, LILYQ_OPTION_ALL_VHOSTS),
         .listed = whole,
         .records = whole};
-    status = lq_wanted_plan(&run->wanted, &run->diags);
+    enum lq_status status = lq_wanted_plan(&run->wanted, &run->diags);
     if (status == LQ_OK && run->diags.error_count > run->option_errors) {
         status = LQ_INVALID;
     }
@@ -77,7 +76,7 @@ enum lilyq_status lilyq_plan(struct lilyq *run)
     run->outcome = (enum lq_status)lq_session_end_from(run, 0, status);
     run->chosen_warnings = run->diags;
     if (run->outcome != LQ_OK) {
-        run->wanted.first = (struct lq_vhost){.plan = NULL};
+        run->wanted.first = (struct lq_vhost){0};
     }
     return (enum lilyq_status)run->outcome;
 }

@@ -51,7 +51,6 @@ static enum lq_status rehearse(struct lilyq *run,
     struct lq_rehearsal *const rehearsal = &run->rehearsal;
     struct lq_live *const live = lq_alloc(&run->arena, sizeof(*live));
     const struct lq_own_policies *own = NULL;
-    enum lq_status status = LQ_OK;
 
     if (!lq_has_management(connection)) {
         return lq_error(&run->diags, NULL,
@@ -59,9 +58,10 @@ static enum lq_status rehearse(struct lilyq *run,
                         "give its URL with '--management-url', or as "
                         "'management_url' in [broker]");
     }
-    status = live ? lq_client_open(connection, hooks, &run->diags,
-                                   &rehearsal->client)
-                  : LQ_NOMEM;
+    enum lq_status status =
+        live
+            ? lq_client_open(connection, hooks, &run->diags, &rehearsal->client)
+            : LQ_NOMEM;
     if (status == LQ_OK) {
         status = options->definitions
                      ? lq_live_from_definitions(options->definitions,
@@ -109,10 +109,9 @@ enum lilyq_status lilyq_rehearse(struct lilyq *run,
 {
     static const struct lilyq_rehearse_options no_options;
     struct lq_rehearsal *const rehearsal = &run->rehearsal;
-    enum lq_status status = LQ_OK;
 
-    *rehearsal = (struct lq_rehearsal){.count = 0};
-    status =
+    *rehearsal = (struct lq_rehearsal){0};
+    const enum lq_status status =
         lq_session_entries(run)
             ? rehearse(run, connection, options ? options : &no_options, hooks)
             : lq_error(&run->diags, NULL, "there is no plan to rehearse");

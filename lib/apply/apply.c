@@ -289,7 +289,6 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
                                             plan->policy_count > 0 || records,
                                         .limits_for = plan};
     const bool exists = lq_survey_has_vhost(run->survey);
-    enum lq_status status = LQ_OK;
 
     job->options = (struct lq_apply_options){
         .mode = options->mode,
@@ -307,9 +306,10 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
                                .client = client,
                                .consent = run->consent,
                                .updates = run->request->survey != NULL};
-    status = client->management
-                 ? lq_survey_read(run->survey, plan, &wants, &job->live)
-                 : lq_lazy_connect(&client->amqp);
+    enum lq_status status =
+        client->management
+            ? lq_survey_read(run->survey, plan, &wants, &job->live)
+            : lq_lazy_connect(&client->amqp);
     if (records) {
         job->options.durable_at = &run->durable_at;
         run->backlogs.client = client;
@@ -375,13 +375,11 @@ static bool permits_all(const json_t *permission, const char *key)
  */
 static void find_open_vhosts(struct lq_apply_run *run)
 {
-    const json_t *plain = NULL;
-    const json_t *topics = NULL;
     struct lq_map limited = {.arena = run->diags->arena};
 
     run->lacks_amqp = run->survey->client->route.is_default;
-    plain = ask_permissions(run, "permissions");
-    topics = ask_permissions(run, "topic-permissions");
+    const json_t *const plain = ask_permissions(run, "permissions");
+    const json_t *const topics = ask_permissions(run, "topic-permissions");
     lq_map_init(&run->open_vhosts, run->diags->arena);
     for (size_t i = 0; i < json_array_size(topics); ++i) {
         json_t *const item = json_array_get(topics, i);
@@ -404,12 +402,11 @@ static bool can_use_amqp(struct lq_apply_run *run)
 {
     struct lq_client *const client = run->survey->client;
     const struct lq_diags before = *run->diags;
-    enum lq_status status = LQ_OK;
 
     if (run->lacks_amqp || !lq_map_get(&run->open_vhosts, client->vhost)) {
         return false;
     }
-    status = lq_lazy_connect(&client->amqp);
+    const enum lq_status status = lq_lazy_connect(&client->amqp);
     if (status != LQ_OK) {
         lq_diags_excuse(run->diags, &before);
         lq_warning(run->diags, NULL,
@@ -574,7 +571,6 @@ enum lq_status lq_apply_check(const struct lq_apply_request *request,
         request->survey ? request->survey
                         : lq_alloc(diags->arena, sizeof(*survey));
     struct lq_apply_run *const run = lq_alloc(diags->arena, sizeof(*run));
-    enum lq_status status = LQ_OK;
 
     if (!run || !survey) {
         return LQ_NOMEM;
@@ -588,7 +584,7 @@ enum lq_status lq_apply_check(const struct lq_apply_request *request,
     if (begin(run) != LQ_OK) {
         return LQ_NOMEM;
     }
-    status = check_request(run, with_api);
+    enum lq_status status = check_request(run, with_api);
     if (status == LQ_OK && !request->survey) {
         survey->records = request->records;
         status = lq_survey_open(survey, request->wanted, request->connection,

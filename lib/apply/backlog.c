@@ -173,8 +173,6 @@ enum lq_status lq_backlogs_read(struct lq_backlogs *backlogs)
         "parameters/federation-upstream-set"};
     struct lq_arena *const arena = backlogs->client->diags->arena;
     json_t *answers[COUNT] = {NULL};
-    struct lq_map policies;
-    struct lq_map sets;
     enum lq_status status = LQ_OK;
 
     if (backlogs->cluster) {
@@ -199,8 +197,8 @@ enum lq_status lq_backlogs_read(struct lq_backlogs *backlogs)
                       arena);
     }
     lq_totals_add(&backlogs->totals, answers[QUEUES]);
-    policies = index_of(answers[POLICIES], arena);
-    sets = index_of(answers[SETS], arena);
+    struct lq_map policies = index_of(answers[POLICIES], arena);
+    struct lq_map sets = index_of(answers[SETS], arena);
     for (size_t i = 0; i < json_array_size(answers[EXCHANGES]); ++i) {
         const json_t *const exchange = json_array_get(answers[EXCHANGES], i);
         const json_t *const policy =

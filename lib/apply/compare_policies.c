@@ -103,7 +103,7 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
         lq_live_with_policies(live, plan->policies, first, arena);
     const struct lq_map index = lq_policy_index(live, arena);
     struct lq_own_policies *const all = lq_alloc(arena, sizeof(*all));
-    struct lq_own_policies own = {.count = 0};
+    struct lq_own_policies own = {0};
     struct lq_policy *list = NULL;
     enum lq_status status = LQ_OK;
 

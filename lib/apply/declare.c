@@ -187,7 +187,6 @@ enum lq_status lq_job_declare(struct lq_job *job,
 {
     const struct lq_binding *const unsent = find_binding(job, routes, 0);
     enum lq_status status = lq_stages_reserve(&job->stages, job->count);
-    uint64_t declared_at = 0;
 
     if (status == LQ_OK) {
         status = declare_all(job, LQ_DECLARE_EXCHANGE, routes);
@@ -199,7 +198,7 @@ enum lq_status lq_job_declare(struct lq_job *job,
     if (status == LQ_OK) {
         status = declare_all(job, LQ_DECLARE_QUEUE, routes);
     }
-    declared_at = lq_now_millis();
+    const uint64_t declared_at = lq_now_millis();
     if (status == LQ_OK) {
         find_unseen_bindings(job);
         status = declare_all(job, LQ_BIND_QUEUE, routes);

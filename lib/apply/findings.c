@@ -66,13 +66,13 @@ static void close_conflict(struct taking *taking)
 {
     struct lq_diags *const diags = taking->job->stages.diags;
     const struct lq_finding *const conflict = taking->conflict;
-    const char *subject = NULL;
 
     if (!conflict) {
         return;
     }
     taking->conflict = NULL;
-    subject = lq_request_subject(&taking->object->request, diags->arena);
+    const char *const subject =
+        lq_request_subject(&taking->object->request, diags->arena);
     lq_error(diags, conflict->place, "%s: %s; %s", subject,
              taking->object->outcome->text, lq_finding_advice(conflict));
 }
@@ -214,7 +214,6 @@ static void take_all(struct lq_job *job, const struct lq_diff *diff)
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const finding = lq_diff_at(diff, i);
         const enum lilyq_finding kind = lq_finding_kind(finding->code);
-        struct lq_job_object *object = NULL;
 
         /* apply leaves alone what is not planned, and what a policy does */
         if (kind == LILYQ_UNEXPECTED || kind == LILYQ_SHADOWED ||
@@ -225,7 +224,7 @@ static void take_all(struct lq_job *job, const struct lq_diff *diff)
               lq_finding_mender(finding) == LILYQ_MENDS_MIGRATE))) {
             continue;
         }
-        object = find(&taking, finding);
+        struct lq_job_object *const object = find(&taking, finding);
         if (object != taking.object) {
             close_conflict(&taking);
         }
@@ -297,13 +296,12 @@ static void warn_default_type(const struct lq_job *job)
     const struct lq_live *const live = job->options->live;
     struct lq_diags *const diags = job->stages.diags;
     struct lq_diff diff = {.findings.item_size = sizeof(struct lq_finding)};
-    const struct lq_finding *finding = NULL;
 
     lq_diff_default_type(job->plan, live ? live : &unseen, diags->arena, &diff);
     if (diff.findings.count == 0) {
         return;
     }
-    finding = lq_diff_at(&diff, 0);
+    const struct lq_finding *const finding = lq_diff_at(&diff, 0);
     lq_warning(diags, finding->place, "the vhost's %s; %s",
                finding->actual.text
                    ? lq_finding_difference(finding, diags->arena)

@@ -121,15 +121,13 @@ static void check_queues(struct lq_job *job, struct lq_version broker)
 
     for (size_t i = 0; i < job->plan->queue_count; ++i) {
         const struct lq_queue *const queue = &job->plan->queues[i];
-        struct lq_array violations;
-        const char *text = NULL;
 
         if (!is_to_create(job, i)) {
             continue;
         }
-        violations = lq_queue_violations(broker, queue,
-                                         lq_job_queue_type(job, queue), arena);
-        text = lq_violations_text(&violations, arena);
+        struct lq_array violations = lq_queue_violations(
+            broker, queue, lq_job_queue_type(job, queue), arena);
+        const char *const text = lq_violations_text(&violations, arena);
         if (text) {
             refuse(job, &job->report->queues[i], text);
         }

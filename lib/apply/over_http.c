@@ -26,7 +26,6 @@ static enum lq_status import(const struct lq_http_broker *api,
     struct lq_buffer body;
     const struct lilyq_sink sink = {lq_buffer_write, &body};
     struct lq_response response;
-    enum lq_status status = LQ_OK;
 
     for (size_t i = first; i < end; ++i) {
         const struct lq_request *const request = &batch->requests[i];
@@ -46,7 +45,7 @@ static enum lq_status import(const struct lq_http_broker *api,
     }
     lq_arena_init(&arena);
     lq_buffer_init(&body, &arena);
-    status = api->render(&part, api->client->vhost, &sink);
+    enum lq_status status = api->render(&part, api->client->vhost, &sink);
     if (lq_arena_status(&arena, status) == LQ_OK) {
         status = lq_management_post(api->client->management, "definitions",
                                     lq_buffer_text(&body), &response);

@@ -185,7 +185,6 @@ static enum lq_status validate(struct lq_policy_job *job, size_t index,
                       JSON_COMPACT, arena);
     const char *const path = path_of(job, policy->name);
     struct lq_response response;
-    json_t *answer = NULL;
     const enum lq_status status =
         arena->failed
             ? LQ_NOMEM
@@ -195,7 +194,8 @@ static enum lq_status validate(struct lq_policy_job *job, size_t index,
         fail(job, index, errors, false);
         return status;
     }
-    answer = lq_json_try(response.body, response.length, 0, arena);
+    json_t *const answer =
+        lq_json_try(response.body, response.length, 0, arena);
     check_validation(job, index, lq_json_get_text(answer, "reason", ""));
     for (size_t i = 0;
          i < policy->key_count && !job->steps[index].conflict && !arena->failed;
@@ -314,11 +314,10 @@ static enum lq_status write_policies(struct lq_policy_job *job,
 {
     struct lq_management *const management = job->client->management;
     struct lq_diags errors; /* without the name of the policy */
-    enum lq_status status = LQ_OK;
 
     lq_diags_init(&errors, job->diags->arena);
     lq_management_tell(management, &errors);
-    status = validates ? validate_all(job, &errors) : LQ_OK;
+    enum lq_status status = validates ? validate_all(job, &errors) : LQ_OK;
     if (status == LQ_OK) {
         status = set_all(job, range, &errors);
     }

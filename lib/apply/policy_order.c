@@ -179,10 +179,8 @@ static void index_bindings(struct needed_route_search *search)
         lq_alloc_array(search->arena, count, sizeof(*items));
 
     for (size_t i = 0; items && i < count; ++i) {
-        struct outgoing_binding *first = NULL;
-
         items[i].binding = lq_live_binding_at(search->live, i);
-        first =
+        struct outgoing_binding *const first =
             lq_map_keep(&search->bindings, items[i].binding->source, &items[i]);
         if (first && first != &items[i]) {
             items[i].next = first->next;

@@ -61,7 +61,6 @@ enum lq_status lq_job_check(struct lq_job *job)
         plan->exchange_count + plan->queue_count + plan->binding_count;
     const struct lq_apply_options *const options = job->options;
     struct lq_arena *const arena = job->stages.diags->arena;
-    enum lq_status status = LQ_OK;
 
     job->stages.hooks = options->hooks;
     job->stages.max_in_flight = options->max_in_flight;
@@ -72,7 +71,7 @@ enum lq_status lq_job_check(struct lq_job *job)
     }
     job->count = count;
     list_objects(job);
-    status = lq_job_compare(job);
+    const enum lq_status status = lq_job_compare(job);
     /* a dry run says what is missing even if something else is in the way */
     if (options->mode == LILYQ_DRY_RUN && !job->stages.stopped &&
         (status == LQ_OK || status == LQ_REFUSED)) {
@@ -123,10 +122,9 @@ enum lq_status lq_declare(struct lq_broker *broker,
                          .options = options,
                          .plan = topology,
                          .report = out};
-    enum lq_status status = LQ_OK;
 
     lq_apply_report_init(out, topology, options->mode, diags->arena);
-    status = lq_job_check(&job);
+    enum lq_status status = lq_job_check(&job);
     if (status == LQ_OK && options->mode != LILYQ_DRY_RUN) {
         status = lq_job_declare(&job, NULL);
     }

@@ -102,21 +102,19 @@ void *lq_alloc(struct lq_arena *arena, size_t size)
 {
     const size_t unit = alignof(max_align_t);
     struct lq_arena_block *block = arena->blocks;
-    size_t rounded = 0;
-    void *memory = NULL;
 
     if (arena->failed || size > SIZE_MAX - unit || arena->limit == 0) {
         return fail(arena);
     }
     arena->limit -= arena->limit != SIZE_MAX;
-    rounded = (size + unit - 1) / unit * unit;
+    const size_t rounded = (size + unit - 1) / unit * unit;
     if (!block || block->capacity - block->used < rounded) {
         block = add_block(arena, rounded);
     }
     if (!block) {
         return fail(arena);
     }
-    memory = block->data + block->used;
+    void *const memory = block->data + block->used;
     block->used += rounded;
     return memory;
 }
@@ -124,7 +122,6 @@ void *lq_alloc(struct lq_arena *arena, size_t size)
 void lq_arena_drop(struct lq_arena *arena, const void *memory, size_t size)
 {
     struct lq_arena_block **at = &arena->blocks;
-    struct lq_arena_block *block = NULL;
 
     if (size <= BLOCK_SIZE) {
         return; /* others may be in its block */
@@ -132,7 +129,7 @@ void lq_arena_drop(struct lq_arena *arena, const void *memory, size_t size)
     while ((const void *)(*at)->data != memory) {
         at = &(*at)->next;
     }
-    block = *at;
+    struct lq_arena_block *const block = *at;
     *at = block->next;
     free(block);
 }
@@ -194,13 +191,12 @@ const char *lq_vformat(struct lq_arena *arena, const char *format, va_list args)
 {
     char first[256]; /* holds most texts, which are then formatted once only */
     va_list again;
-    int length = 0;
-    char *text = NULL;
 
     va_copy(again, args);
-    length = vsnprintf(first, sizeof(first), format, again);
+    const int length = vsnprintf(first, sizeof(first), format, again);
     va_end(again);
-    text = length < 0 ? fail(arena) : lq_alloc(arena, (size_t)length + 1);
+    char *const text =
+        length < 0 ? fail(arena) : lq_alloc(arena, (size_t)length + 1);
     if (!text) {
         return "";
     }
@@ -214,10 +210,9 @@ const char *lq_vformat(struct lq_arena *arena, const char *format, va_list args)
 const char *lq_format(struct lq_arena *arena, const char *format, ...)
 {
     va_list args;
-    const char *text = NULL;
 
     va_start(args, format);
-    text = lq_vformat(arena, format, args);
+    const char *const text = lq_vformat(arena, format, args);
     va_end(args);
     return text;
 }

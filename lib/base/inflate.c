@@ -26,13 +26,12 @@ static enum lq_inflate_result read_stream(z_stream *stream, size_t limit,
 
     while (code == Z_OK && !buffer->failed) {
         uint8_t chunk[CHUNK_BYTES];
-        size_t length = 0;
 
         stream->next_out = chunk;
         stream->avail_out = sizeof(chunk);
         code = inflate(stream, Z_NO_FLUSH);
         stream->next_out = NULL;
-        length = sizeof(chunk) - stream->avail_out;
+        const size_t length = sizeof(chunk) - stream->avail_out;
         if (length > limit - buffer->length) {
             return LQ_INFLATE_TOO_LARGE;
         }
@@ -53,7 +52,6 @@ enum lq_inflate_result lq_inflate(struct lq_bytes data, size_t limit,
         lq_inflate_has_header(data) ? MAX_WBITS + DETECT_HEADER : -MAX_WBITS;
     z_stream stream = {.next_in = data.at, .avail_in = (uInt)data.length};
     enum lq_inflate_result result = LQ_INFLATE_OK;
-    struct lq_buffer buffer;
 
     if (data.length >= UINT_MAX) {
         return LQ_INFLATE_TOO_LARGE;
@@ -62,7 +60,7 @@ enum lq_inflate_result lq_inflate(struct lq_bytes data, size_t limit,
         lq_arena_note(arena, LQ_NOMEM);
         return LQ_INFLATE_CORRUPT;
     }
-    lq_buffer_init(&buffer, arena);
+    struct lq_buffer buffer = {.arena = arena};
     buffer.unmarked = true;
     result = read_stream(&stream, limit, &buffer);
     (void)inflateEnd(&stream);

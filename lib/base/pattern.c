@@ -198,17 +198,16 @@ static enum lq_status add_way(struct builder *builder, size_t to,
     const char *const way = builder->latest + fork->at;
     const size_t length = lq_token_length(way, builder->how->grain);
     const char *const head = lq_strndup(builder->arena, way, length);
-    struct branch *branch = NULL;
-    struct lq_buffer tail;
 
     if (length == 0) {
         fork->ends = true;
         return LQ_OK;
     }
-    lq_buffer_init(&tail, builder->arena);
+    struct lq_buffer tail = {.arena = builder->arena};
     lq_token_escape(&tail, way + length, to - fork->at - length);
     lq_buffer_add(&tail, rest);
-    branch = branch_with(builder, fork, lq_buffer_text(&tail));
+    struct branch *const branch =
+        branch_with(builder, fork, lq_buffer_text(&tail));
     return branch && lq_array_add(&branch->heads, &head, builder->arena)
                ? LQ_OK
                : LQ_NOMEM;
@@ -445,12 +444,11 @@ struct lq_pattern lq_pattern_of(const char **names, size_t count,
 {
     const struct alternation words = {
         LQ_GRAIN_WORDS, style == LQ_PATTERN_PLAIN ? add_list : add_split};
-    struct lq_buffer buffer;
 
     if (count == 0) {
         return (struct lq_pattern){"^" END_OF_NAME, 3, FRAME_BYTES};
     }
-    lq_buffer_init(&buffer, arena);
+    struct lq_buffer buffer = {.arena = arena};
     lq_buffer_add(&buffer, "^(");
     add_alternation(&buffer, names, count, &words);
     lq_buffer_add(&buffer, END);

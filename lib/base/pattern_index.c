@@ -82,11 +82,11 @@ static void offer(const struct pattern_reader *reader, const char *text,
     struct lq_arena *const arena = reader->index->arena;
     struct required_literal *const literal =
         length > 0 ? lq_alloc(arena, sizeof(*literal)) : NULL;
-    const struct literal_bucket *bucket = NULL;
 
     if (literal) {
         literal->text = lq_strndup(arena, text, length);
-        bucket = lq_map_get(&reader->index->buckets, literal->text);
+        const struct literal_bucket *const bucket =
+            lq_map_get(&reader->index->buckets, literal->text);
         keep_better(best, (struct literal_set){
                               literal, literal,
                               bucket ? bucket->first->count : 0, length});
@@ -192,7 +192,6 @@ static void read_group(struct pattern_reader *reader, struct literal_set *best)
 {
     const char *const open = reader->at++;
     bool is_matched = true; /* not a lookahead or lookbehind */
-    struct literal_set inner;
 
     if (open[1] == '?') {
         const char *const flags = open + 2 + strspn(open + 2, "ims-");
@@ -210,7 +209,7 @@ static void read_group(struct pattern_reader *reader, struct literal_set *best)
         return;
     }
     ++reader->depth;
-    inner = read_alternatives(reader);
+    const struct literal_set inner = read_alternatives(reader);
     --reader->depth;
     reader->failed = reader->failed || *reader->at != ')';
     if (!reader->failed && !is_quantifier(*++reader->at) && is_matched) {
@@ -243,10 +242,8 @@ static struct literal_set read_alternatives(struct pattern_reader *reader)
     struct literal_set all = read_sequence(reader);
 
     while (!reader->failed && *reader->at == '|') {
-        struct literal_set next;
-
         ++reader->at;
-        next = read_sequence(reader);
+        const struct literal_set next = read_sequence(reader);
         if (!all.first || !next.first) {
             all.first = NULL;
             continue;

@@ -65,11 +65,11 @@ static enum lq_status look_for_login(struct broker_check *check,
 {
     struct lq_identity_check identity;
     struct lq_broker *broker = NULL;
-    enum lq_status status = LQ_OK;
 
     lq_identity_begin(&identity, check->management, &check->way,
                       check->causes.arena);
-    status = lq_amqp_open(&check->way, &check->causes, &broker);
+    const enum lq_status status =
+        lq_amqp_open(&check->way, &check->causes, &broker);
     if (status == LQ_OK) {
         *name = lq_amqp_server(broker).cluster_name;
         if (lq_identity_verify(&identity, broker, &check->causes) ==
@@ -234,16 +234,16 @@ enum lq_status lq_check_broker(struct lq_client *client)
                                  .settings = &client->api,
                                  .management = client->management,
                                  .way = route->ways[0]};
-    enum lq_status status = LQ_OK;
 
     if (route->check == LILYQ_CHECK_NONE || client->checked) {
         return LQ_OK;
     }
     lq_diags_init(&check.causes, diags->arena);
     lq_management_tell(check.management, &check.causes);
-    status = is_required(route) ? lq_persist(route, client->hooks,
-                                             &check.causes, examine, &check)
-                                : examine(&check);
+    const enum lq_status status =
+        is_required(route)
+            ? lq_persist(route, client->hooks, &check.causes, examine, &check)
+            : examine(&check);
     lq_management_tell(check.management, diags);
     if (lq_arena_status(diags->arena, status) == LQ_NOMEM) {
         return LQ_NOMEM;

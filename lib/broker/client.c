@@ -35,12 +35,10 @@ enum lq_status lq_client_resolve(const struct lilyq_connection *connection,
 
 static enum lq_status open_api(struct lq_client *client)
 {
-    enum lq_status status = LQ_OK;
-
     client->api.peer.deadline = lq_route_deadline(&client->route);
     client->api.stop = client->hooks->stop;
     client->api.data = client->hooks->data;
-    status =
+    const enum lq_status status =
         lq_management_open(&client->api, client->diags, &client->management);
     client->route.management = client->management;
     return status;

@@ -61,8 +61,6 @@ void lq_identity_begin(struct lq_identity_check *check,
                        const struct lq_connection *connection,
                        struct lq_arena *arena)
 {
-    json_t *list = NULL;
-
     *check = (struct lq_identity_check){.connection = connection};
     if (!management || !knows_user(connection)) {
         return;
@@ -73,7 +71,7 @@ void lq_identity_begin(struct lq_identity_check *check,
     lq_diags_init(&check->ignored, arena);
     lq_map_init(&check->earlier, arena);
     lq_map_init(&check->arrived, arena);
-    list = list_connections(check);
+    json_t *const list = list_connections(check);
     for (size_t i = 0; i < json_array_size(list); ++i) {
         (void)lq_map_keep(&check->earlier,
                           lq_json_get_text(json_array_get(list, i), "name", ""),
@@ -126,12 +124,11 @@ enum lq_status lq_identity_verify(struct lq_identity_check *check,
                                   struct lq_diags *diags)
 {
     enum connection_evidence found = CONNECTION_ABSENT;
-    struct lq_amqp_server server;
 
     if (!check->management) {
         return LQ_OK;
     }
-    server = lq_amqp_server(broker);
+    const struct lq_amqp_server server = lq_amqp_server(broker);
     if (!server.is_rabbitmq) {
         return LQ_OK; /* a pooling proxy may reuse an earlier connection */
     }
@@ -155,11 +152,10 @@ enum lq_status lq_identity_verify(struct lq_identity_check *check,
 bool lq_identity_saw_close(struct lq_identity_check *check)
 {
     for (uint64_t i = 0; i < ATTEMPTS && check->arrived.count > 0; ++i) {
-        const json_t *list = NULL;
         size_t left = 0;
 
         lq_sleep(i * PAUSE_STEP_MILLIS);
-        list = list_connections(check);
+        const json_t *const list = list_connections(check);
         for (size_t j = 0; j < json_array_size(list); ++j) {
             const char *const name =
                 lq_json_get_text(json_array_get(list, j), "name", "");
@@ -250,10 +246,10 @@ enum lq_status lq_identity_verify_lock(struct lq_management *management,
 
     for (uint64_t i = 0; i < ATTEMPTS && !broker->identified; ++i) {
         json_t *queue = NULL;
-        enum lq_status status = LQ_OK;
 
         lq_sleep(i * PAUSE_STEP_MILLIS);
-        status = lq_management_json(management, path, LQ_JSON_IF_FOUND, &queue);
+        const enum lq_status status =
+            lq_management_json(management, path, LQ_JSON_IF_FOUND, &queue);
         if (status != LQ_OK) {
             return status;
         }

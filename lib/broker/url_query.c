@@ -112,12 +112,11 @@ static enum lq_status read_pair(struct url_query *query, const char *pair,
 {
     const size_t name_length = strcspn(pair, "=&");
     const char *value = "";
-    enum lq_status status = LQ_OK;
 
     if (name_length == length) {
         return lq_url_fail(query->url, "must write a parameter as name=value");
     }
-    status = lq_url_decode(
+    const enum lq_status status = lq_url_decode(
         query->url,
         (struct lq_url_part){pair + name_length + 1, length - name_length - 1},
         &value);

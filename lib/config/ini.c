@@ -83,7 +83,6 @@ report(struct document *document, const char *format, ...)
         .line = document->line.number,
         .column = document->line.column,
     };
-    const char *text = NULL;
     va_list args;
 
     if (document->diags->error_count >= LQ_ERRORS_MAX) {
@@ -91,7 +90,7 @@ report(struct document *document, const char *format, ...)
         return;
     }
     va_start(args, format);
-    text = lq_vformat(document->diags->arena, format, args);
+    const char *const text = lq_vformat(document->diags->arena, format, args);
     va_end(args);
     lq_error(document->diags, &place, "%s%s", label(document), text);
 }
@@ -184,7 +183,6 @@ static void begin_queue(struct document *document, const struct lq_slice *name)
 {
     struct lq_arena *const arena = document->diags->arena;
     struct lq_array *const entries = &document->config->entries;
-    struct lq_entry *entry = NULL;
 
     document->section = SKIPPED;
     if (entries->count == LQ_ENTRIES_MAX) {
@@ -192,7 +190,8 @@ static void begin_queue(struct document *document, const struct lq_slice *name)
         document->stopped = true;
         return;
     }
-    entry = lq_array_add(entries, &document->blank, arena);
+    struct lq_entry *const entry =
+        lq_array_add(entries, &document->blank, arena);
     if (entry) {
         entry->place.file = document->file;
         entry->place.line = document->line.number;
@@ -314,12 +313,10 @@ static const struct lq_key *find_key(const struct document *document,
 static const struct lq_key *find_meant(const struct document *document,
                                        const char *name)
 {
-    const struct lq_key *key = NULL;
-
     if (document->section == BROKER) {
         return lq_keys_suggest(&document->broker_keys, name);
     }
-    key = lq_keys_suggest(&document->queue_keys, name);
+    const struct lq_key *key = lq_keys_suggest(&document->queue_keys, name);
     if (!key) {
         key = lq_keys_suggest(&document->retention_keys, name);
     }
@@ -422,7 +419,6 @@ static void take_unreadable(struct document *document, const char *why)
 {
     struct lq_entry *const entry = current_entry(document);
     const struct lq_line *const line = &document->line;
-    const struct lq_key *key = NULL;
     size_t length = 0;
 
     if (line->length > 0 && line->text[0] == '[') {
@@ -435,9 +431,10 @@ static void take_unreadable(struct document *document, const char *why)
         ++length;
     }
     length = lq_trimmed(line->text, length).length;
-    key = entry ? find_key(document, lq_strndup(document->diags->arena,
-                                                line->text, length))
-                : NULL;
+    const struct lq_key *const key =
+        entry ? find_key(document,
+                         lq_strndup(document->diags->arena, line->text, length))
+              : NULL;
     if (key) {
         lq_fill_spoil(entry, key->field);
     }
@@ -448,7 +445,6 @@ static void take_unreadable(struct document *document, const char *why)
 static void take_former_dlq(struct document *document, struct lq_slice name)
 {
     struct lq_arena *const arena = document->diags->arena;
-    const char *kept = NULL;
 
     name = lq_trimmed(name.text, name.length);
     if (name.length == 0 || name.length > UINT8_MAX ||
@@ -456,7 +452,7 @@ static void take_former_dlq(struct document *document, struct lq_slice name)
         report(document, "'lilyq:dlq' needs a queue name of 1 to 255 bytes");
         return;
     }
-    kept = lq_strndup(arena, name.text, name.length);
+    const char *kept = lq_strndup(arena, name.text, name.length);
     lq_array_add(&document->config->former_dlqs, &kept, arena);
 }
 
@@ -516,8 +512,6 @@ static int hear(void *user, const char *section, const char *name,
     struct document *const document = user;
     const char *const text = document->line.text;
     char copy[LQ_LINE_MAX_BYTES + 1];
-    struct lq_slice rest;
-    size_t at = 0;
 
     (void)section;
     (void)name; /* without a byte order mark that does not belong there */
@@ -525,9 +519,9 @@ static int hear(void *user, const char *section, const char *name,
         return 1;
     }
     document->heard = true;
-    at = (size_t)(value - document->given);
-    rest = lq_trimmed(text + at,
-                      at < document->content ? document->content - at : 0);
+    const size_t at = (size_t)(value - document->given);
+    const struct lq_slice rest = lq_trimmed(
+        text + at, at < document->content ? document->content - at : 0);
     memcpy(copy, rest.text, rest.length);
     copy[rest.length] = '\0';
     take_key(document, document->given, copy);

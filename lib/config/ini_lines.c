@@ -76,7 +76,6 @@ bool lq_lines_next(struct lq_lines *lines, struct lq_line *out)
 {
     const size_t left = (size_t)(lines->end - lines->at);
     const char *const feed = left ? memchr(lines->at, '\n', left) : NULL;
-    struct lq_slice content;
     size_t at = 0;
 
     if (left == 0) {
@@ -97,7 +96,7 @@ bool lq_lines_next(struct lq_lines *lines, struct lq_line *out)
     } else if (out->length > LQ_LINE_MAX_BYTES) {
         out->fault = LQ_LINE_LONG;
     }
-    content = lq_trimmed(out->text, out->length);
+    const struct lq_slice content = lq_trimmed(out->text, out->length);
     out->text = content.text;
     out->length = content.length;
     return true;
@@ -221,12 +220,11 @@ static struct lq_slice strip(struct lq_slice slice)
 static const char *take_word(struct lq_slice *slice, struct lq_arena *arena)
 {
     size_t length = 0;
-    char *word = NULL;
 
     while (length < slice->length && !separates(slice->text[length])) {
         ++length;
     }
-    word = lq_copy(arena, slice->text, length);
+    char *const word = lq_copy(arena, slice->text, length);
     for (size_t i = 0; word && i < length; ++i) {
         word[i] = lq_ascii_lower(word[i]);
     }

@@ -156,15 +156,14 @@ static void read_entry(const struct entry_reader *reader, const char *path,
                        json_t *node)
 {
     json_t *member = json_object_get(node, "name");
-    struct lq_entry *entry = NULL;
     const char *key = NULL;
 
     if (!json_is_object(node)) {
         report_at(reader, path, "an object", node);
         return;
     }
-    entry = lq_array_add(&reader->config->entries, &reader->blank,
-                         reader->diags->arena);
+    struct lq_entry *const entry = lq_array_add(
+        &reader->config->entries, &reader->blank, reader->diags->arena);
     if (!entry) {
         return;
     }

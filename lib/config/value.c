@@ -275,7 +275,6 @@ static const char *hint(const struct lq_key *key, const struct lq_value *value,
     static const char *const truths[] = {"true", "false", NULL};
     const char *const *const words =
         key->type == LQ_KEY_BOOL ? truths : key->choices;
-    const char *word = NULL;
     size_t count = 0;
 
     if (key->type == LQ_KEY_RATIO && strchr(value->text, '%')) {
@@ -292,7 +291,7 @@ static const char *hint(const struct lq_key *key, const struct lq_value *value,
            words[count]) {
         ++count;
     }
-    word = lq_suggest(value->text, words, count);
+    const char *const word = lq_suggest(value->text, words, count);
     if (word && (value->kind == LQ_VALUE_PLAIN || key->type == LQ_KEY_CHOICE)) {
         return lq_format(arena, "; did you mean '%s'?", word);
     }
@@ -437,7 +436,6 @@ void lq_fill_spoil_retention(struct lq_entry *entry)
 void lq_fill_require(struct lq_entry *entry, struct lq_diags *diags)
 {
     for (enum lq_entry_field field = 0; field < LQ_FIELD_COUNT; ++field) {
-
         if (field == RETENTION_FIRST && lacks_all_retention(entry)) {
             lq_fill_spoil_retention(entry);
             lq_entry_error(diags, entry, field, "'retention' is required: %s",

@@ -172,12 +172,12 @@ static void report(const struct object_check *check, struct lq_array violations)
     for (size_t i = 0; i < violations.count; ++i) {
         const struct lq_violation *const violation =
             lq_violation_at(&violations, i);
-        struct lq_place place;
 
         if (!lq_is_certain(violation) && violation->kind != LQ_MAY_ACCEPT) {
             continue;
         }
-        place = lq_object_place(check->object, violation->key, check->diags);
+        struct lq_place place =
+            lq_object_place(check->object, violation->key, check->diags);
         if (violation->kind == LQ_INVALID_VALUE) {
             lq_error(check->diags, &place, "%s: %s",
                      lq_object_label(check->object, check->arena),

@@ -224,23 +224,23 @@ static void add_binding(struct object_merge *merge,
                         const struct lq_object *object)
 {
     const struct lq_binding *const binding = &object->as.binding;
-    struct lq_binding *earlier = NULL;
-    const struct lq_exchange *source = NULL;
 
     if (is_unlisted_link(merge, binding->source) ||
         (binding->to_exchange &&
          is_unlisted_link(merge, binding->destination))) {
         return; /* the link binds it again */
     }
-    earlier = add(merge, object->kind,
-                  lq_planned_binding_id(binding, merge->arena), binding);
+    struct lq_binding *const earlier =
+        add(merge, object->kind, lq_planned_binding_id(binding, merge->arena),
+            binding);
     if (earlier && earlier->ownership == LQ_EXTERNAL) {
         *earlier = *binding;
     }
     require_end(merge, binding->place, binding->source, true);
     require_end(merge, binding->place, binding->destination,
                 binding->to_exchange);
-    source = find(&merge->lists[LQ_OBJECT_EXCHANGE], binding->source);
+    const struct lq_exchange *const source =
+        find(&merge->lists[LQ_OBJECT_EXCHANGE], binding->source);
     /* the routing key is a weight there, and the broker keeps the first */
     if (source && lq_str_equal(lq_exchange_type(source), "x-consistent-hash")) {
         const struct lq_place *const first = lq_map_keep(

@@ -11,7 +11,6 @@ void lq_objects_note_parameter(struct lq_objects *objects,
                                struct lq_arena *arena)
 {
     const char *const vhost = lq_json_get_text(element->value, "vhost", NULL);
-    const struct lq_live_policy *found = NULL;
     struct lq_object *object = NULL;
     struct lq_diags ignored;
     struct lq_live live;
@@ -26,7 +25,8 @@ void lq_objects_note_parameter(struct lq_objects *objects,
     if (live.operator_policies.count == 0 || !lq_check_ok(&intake.check)) {
         return;
     }
-    found = lq_live_policy_at(&live.operator_policies, 0);
+    const struct lq_live_policy *const found =
+        lq_live_policy_at(&live.operator_policies, 0);
     object = found->scope == LQ_LIVE_OTHERS ? NULL
                                             : lq_alloc(arena, sizeof(*object));
     if (object) {

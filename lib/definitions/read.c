@@ -102,8 +102,6 @@ static void read_queue(struct file_reader *reader, json_t *value,
     struct lq_queue *const queue = &out->as.queue;
     const json_t *const foreign = lq_json_optional(value, "foreign_bindings");
     struct lq_live_queue found = {0};
-    const char *type = NULL;
-    const char *former = NULL;
 
     lq_read_queue(&reader->intake, value, &found);
     *queue = lq_planned_queue_of(&found, reader->arena);
@@ -111,7 +109,7 @@ static void read_queue(struct file_reader *reader, json_t *value,
     if (is_external(value)) {
         queue->ownership = LQ_EXTERNAL;
     }
-    former =
+    const char *const former =
         lq_check_text_or(&reader->intake.check, value, "renamed_from", NULL);
     if (!lq_check_expect(&reader->intake.check,
                          !foreign || json_is_boolean(foreign), value,
@@ -123,7 +121,7 @@ static void read_queue(struct file_reader *reader, json_t *value,
         queue->renamed_from = lq_strdup(reader->arena, former);
         queue->renamed_line = lq_json_scan_line(out->text, "renamed_from");
     }
-    type = lq_queue_type_name(queue);
+    const char *const type = lq_queue_type_name(queue);
     if (found.type && !strstr(found.type, type ? type : "classic")) {
         warn(reader, out, "type",
              "'type' is ignored, as by RabbitMQ: the argument 'x-queue-type' "
@@ -139,11 +137,11 @@ static void read_binding(struct file_reader *reader, json_t *value,
                          struct lq_object *out)
 {
     struct lq_live_binding found = {0};
-    const struct lq_binding *planned = NULL;
 
     (void)fill_in(reader, value, "destination_type", "queue");
     lq_read_binding(&reader->intake, value, &found);
-    planned = lq_planned_binding_of(&found, reader->arena);
+    const struct lq_binding *const planned =
+        lq_planned_binding_of(&found, reader->arena);
     if (planned) {
         out->as.binding = *planned;
         out->as.binding.place = &out->place;
@@ -178,7 +176,6 @@ static void check_members(struct file_reader *reader, json_t *value,
          at && reader->warnings < WARNINGS_MAX;
          at = json_object_iter_next(value, at)) {
         const char *const key = json_object_iter_key(at);
-        const char *meant = NULL;
 
         if (object->kind != LQ_OBJECT_QUEUE &&
             lq_str_equal(key, "renamed_from")) {
@@ -190,7 +187,8 @@ static void check_members(struct file_reader *reader, json_t *value,
             lq_str_equal(key, "description")) {
             continue;
         }
-        meant = lq_suggest(key, members, LQ_COUNT_OF(members));
+        const char *const meant =
+            lq_suggest(key, members, LQ_COUNT_OF(members));
         if (lq_has_prefix(key, "x-") || lq_str_equal(key, "args") ||
             lq_str_equal(key, "alternate-exchange")) {
             warn(reader, object, key,

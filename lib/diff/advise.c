@@ -461,13 +461,12 @@ static bool choose_part(struct adviser *it, const struct lq_live *live)
 {
     const bool has_conflict = it->left_out.count > 0;
     const bool prunes = it->diff->counts[LILYQ_UNEXPECTED] > 0;
-    const struct lq_topology *part = NULL;
 
     if ((!prunes || plan_prune(it, it->advice->vhost->plan, live)) &&
         !has_conflict) {
         return true;
     }
-    part = narrow(it);
+    const struct lq_topology *const part = narrow(it);
     if (part && (!prunes || plan_prune(it, part, live))) {
         return true;
     }
@@ -484,8 +483,6 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
     struct lq_work *const total = &advice->total;
     const bool is_emptied = advice->vhost->name && lq_topology_is_empty(plan);
     struct lq_live assumed;
-    struct adviser it;
-    bool syncs = false;
 
     if (drift->diff.findings.count == 0) {
         return;
@@ -502,14 +499,14 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
     if (!advice->commands || (is_emptied && !advice->before)) {
         return;
     }
-    it = begin(advice, &drift->diff);
+    struct adviser it = begin(advice, &drift->diff);
     /* an export or an earlier file may be all that names the vhost */
     if (!it.vhost && plan->entries && !plan->vhost &&
         !lq_str_equal_or_null(live->vhost, "/")) {
         it.vhost = live->vhost;
     }
     it.renames = lq_suggest_renames(drift, live, it.arena);
-    syncs = choose_part(&it, live);
+    const bool syncs = choose_part(&it, live);
     account(&it);
     total->menders |= it.work.menders;
     total->by_name |= it.work.by_name;
@@ -562,14 +559,13 @@ void lq_advise_apply(struct lq_advice *advice, bool whole_file,
     const struct lq_topology *const plan = advice->vhost->plan;
     const struct lq_live *const live = advice->live;
     struct lq_diff diff;
-    struct adviser it;
 
     if (lq_diff(plan, live, advice->arena, &diff) != LQ_OK) {
         return;
     }
     lq_diff_defined_policies(plan, live, advice->arena, &diff);
     lq_diff_advise(plan, live, advice->arena, &diff);
-    it = begin(advice, &diff);
+    struct adviser it = begin(advice, &diff);
     if (it.left_out.count > 0 && !narrow(&it)) {
         return;
     }

@@ -73,7 +73,6 @@ static enum lq_status compare_with_api(struct vhost_diff *job,
     struct lq_live *const live = &job->live;
     struct lq_diff *const diff = &job->drift.diff;
     enum lq_status status = lq_survey_read(survey, plan, &wants, live);
-    bool prunes = false;
 
     if (status == LQ_OK) {
         status = compare_live(job);
@@ -81,7 +80,7 @@ static enum lq_status compare_with_api(struct vhost_diff *job,
     if (status != LQ_OK || !lq_survey_has_vhost(survey)) {
         return status;
     }
-    prunes = lq_advice_has_prune(diff, job->request->owns_vhost);
+    const bool prunes = lq_advice_has_prune(diff, job->request->owns_vhost);
     if (lq_diff_needs_figures(job->whole, live, diff) ||
         (prunes && !lq_live_has(live, LQ_LIVE_HAS_FIGURES))) {
         status = lq_live_fetch_counts(client, live);
@@ -141,14 +140,13 @@ static enum lq_status compare_with_export(struct vhost_diff *job)
     const struct lq_topology *const plan = job->vhost->plan;
     struct lilyq_definitions export = *job->request->source->definitions;
     const bool fits_any = plan->portable && !export.vhost;
-    enum lq_status status = LQ_OK;
 
     if (plan->listed) {
         return lq_wanted_check_vhost(job->request->wanted, NULL, job->diags);
     }
     export.vhost = export.vhost ? export.vhost : plan->vhost;
-    status = fits_any
-                 ? lq_live_from_any_export(&export, job->diags, &job->live)
+    enum lq_status status =
+        fits_any ? lq_live_from_any_export(&export, job->diags, &job->live)
                  : lq_live_from_definitions(&export, job->diags, &job->live);
     if (status == LQ_OK) {
         status = compare_live(job);
@@ -351,7 +349,7 @@ static void list_parameters(const struct lq_wanted *wanted, const char *vhost,
         files->files, files->count, LQ_RECORDS_EARLIER,
         files->from_vhost ? files->from_vhost : vhost};
     struct lq_arena *const arena = out->diags->arena;
-    struct lq_records records = {.shown = 0};
+    struct lq_records records = {0};
     struct lq_diags ignored;
 
     lq_diags_init(&ignored, arena);
@@ -448,10 +446,10 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
     struct lq_advice advice = {.owns_vhost = request->owns_vhost,
                                .arena = diags->arena,
                                .commands = commands};
-    struct lq_records synced = {.shown = 0};
+    struct lq_records synced = {0};
     enum lq_status status = lq_arena_status(diags->arena, LQ_OK);
 
-    *out = (struct lq_diff_document){.plan = NULL};
+    *out = (struct lq_diff_document){0};
     if (request->survey) {
         survey = *request->survey;
     } else if (status == LQ_OK && source->connection && !request->live) {

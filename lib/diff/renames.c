@@ -40,10 +40,9 @@ static void add_queue(struct groups *groups, const struct lq_live *live,
     for (const struct lq_live_binding *at = lq_live_bindings_to(live, name); at;
          at = at->next) {
         struct lq_live_binding route = *at;
-        const char *id = NULL;
 
         route.destination = "";
-        id = lq_live_binding_id(&route, arena);
+        const char *id = lq_live_binding_id(&route, arena);
         /* a migration leaves a binding from its transfer exchange */
         if (!lq_is_system_binding(live, at)) {
             lq_array_add(&ids, &id, arena);

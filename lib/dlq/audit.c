@@ -41,7 +41,6 @@ static const char *describe(const struct lq_run *run, struct lq_arena *arena)
     char login[256] = "";
     struct utsname host;
     json_t *who = json_object();
-    const char *text = NULL;
 
     who = with_text(who, "run", run->id);
     who = with_text(who, "verb", run->verb);
@@ -60,7 +59,7 @@ static const char *describe(const struct lq_run *run, struct lq_arena *arena)
     who = with_text(who, "broker", run->broker);
     who = with_text(who, "vhost", run->vhost);
     who = with_text(who, "broker_user", run->broker_user);
-    text = lq_json_print(who, JSON_COMPACT, arena);
+    const char *const text = lq_json_print(who, JSON_COMPACT, arena);
     return *text ? lq_strndup(arena, text + 1, strlen(text) - 2) : text;
 }
 
@@ -68,22 +67,19 @@ static const char *describe(const struct lq_run *run, struct lq_arena *arena)
 static enum lq_status check_file(const struct lq_log *log)
 {
     char begin[LQ_ENCODING_MAX_BYTES + sizeof(BEGIN)] = "";
-    const char *text = NULL;
-    size_t length = 0;
     struct stat info;
-    ssize_t count = 0;
 
     if (fstat(log->file, &info) == 0 && !S_ISREG(info.st_mode)) {
         return lq_error(log->diags, NULL,
                         "'%s' cannot be an audit: it is not a regular file",
                         log->shown);
     }
-    count = pread(log->file, begin, sizeof(begin), 0);
+    const ssize_t count = pread(log->file, begin, sizeof(begin), 0);
     if (count < 0) {
         return lq_log_fail(log, "read");
     }
-    length = (size_t)count;
-    text = lq_decode_text(log->diags->arena, begin, &length);
+    size_t length = (size_t)count;
+    const char *const text = lq_decode_text(log->diags->arena, begin, &length);
     if (memcmp(text, BEGIN, lq_min_size(length, strlen(BEGIN))) != 0) {
         return lq_error(log->diags, NULL, "'%s' is not an audit", log->shown);
     }
@@ -93,14 +89,13 @@ static enum lq_status check_file(const struct lq_log *log)
 enum lq_status lq_audit_open(struct lq_audit *audit, const char *path,
                              const struct lq_run *run, struct lq_diags *diags)
 {
-    enum lq_status status = LQ_OK;
-
     audit->length = -1;
     audit->sync_due = 0;
     lq_arena_init(&audit->arena);
     lq_array_init(&audit->notes, sizeof(struct note));
     audit->who = describe(run, diags->arena);
-    status = lq_log_open(&audit->log, path, LQ_LOG_ANY, diags);
+    const enum lq_status status =
+        lq_log_open(&audit->log, path, LQ_LOG_ANY, diags);
     return lq_arena_status(diags->arena,
                            status == LQ_OK ? check_file(&audit->log) : status);
 }
@@ -125,7 +120,6 @@ static bool hash_tail(struct lq_audit *audit, const char *tail, size_t length,
 {
     size_t end = length - (length > 0 && tail[length - 1] == '\n');
     size_t start = end;
-    struct lq_bytes line;
 
     while (start > 0 && tail[start - 1] != '\n') {
         --start;
@@ -135,7 +129,8 @@ static bool hash_tail(struct lq_audit *audit, const char *tail, size_t length,
         start = lq_encoding_detect(tail, end).mark_bytes;
     }
     end -= end > start && tail[end - 1] == '\r';
-    line = (struct lq_bytes){(const uint8_t *)tail + start, end - start};
+    struct lq_bytes line =
+        (struct lq_bytes){(const uint8_t *)tail + start, end - start};
     lq_sha256(&line, 1, audit->last);
     return start > 0 || all;
 }
@@ -148,7 +143,6 @@ static enum lq_status find_last(struct lq_audit *audit, bool *torn)
 {
     struct stat info;
     size_t length = 0;
-    char *tail = NULL;
 
     *torn = false;
     if (fstat(audit->log.file, &info)) {
@@ -162,7 +156,7 @@ static enum lq_status find_last(struct lq_audit *audit, bool *torn)
     for (bool found = info.st_size == 0; !found;) {
         length = length > 0 ? length * 2 : TAIL_BYTES;
         length = (off_t)length < info.st_size ? length : (size_t)info.st_size;
-        tail = lq_alloc(&audit->arena, length);
+        char *const tail = lq_alloc(&audit->arena, length);
         if (!tail) {
             return LQ_NOMEM;
         }
@@ -186,11 +180,9 @@ static void add_line(struct lq_audit *audit, struct lq_buffer *lines,
     const size_t start = lines->length;
     const json_int_t first = (json_int_t)note->first;
     char time[LQ_TIME_TEXT] = "";
-    json_t *own = NULL;
-    struct lq_bytes line;
 
     (void)lq_time_text(note->unix_millis, time);
-    own =
+    json_t *own =
         json_pack("{s:s, s:s, s:I, s:I}", "time", time, "result", note->result,
                   "first", first + 1, "last", first + (json_int_t)note->count);
     own = brief ? lq_line_with_brief(own, brief) : own;
@@ -206,8 +198,8 @@ static void add_line(struct lq_audit *audit, struct lq_buffer *lines,
     lq_buffer_add(lines, audit->last);
     lq_buffer_add(lines, *audit->last ? "\"}\n" : "}\n");
     if (!lines->failed) {
-        line = (struct lq_bytes){(const uint8_t *)lines->bytes + start,
-                                 lines->length - start - 1};
+        struct lq_bytes line = (struct lq_bytes){
+            (const uint8_t *)lines->bytes + start, lines->length - start - 1};
         lq_sha256(&line, 1, audit->last);
     }
 }
@@ -217,14 +209,13 @@ static enum lq_status append(struct lq_audit *audit,
                              const struct lq_brief *briefs)
 {
     const struct note *const notes = audit->notes.items;
-    struct lq_buffer lines;
     bool torn = false;
     enum lq_status status = find_last(audit, &torn);
 
     if (status != LQ_OK) {
         return status;
     }
-    lq_buffer_init(&lines, &audit->arena);
+    struct lq_buffer lines = {.arena = &audit->arena};
     if (torn) {
         lq_buffer_add(&lines, "\n");
     }

@@ -24,13 +24,12 @@ static const char *opening_of(const struct lq_run *run, struct lq_arena *arena)
     json_t *object = json_pack("{s:o, s:n, s:n}", "queue",
                                lq_json_string(run->queue ? run->queue : ""),
                                "event_id", "reason");
-    const char *text = NULL;
 
     if (!run->queue) {
         object = lq_json_with(object, "dead_letter_queue",
                               lq_json_string(run->dead_letter_queue));
     }
-    text = lq_json_print(object, JSON_COMPACT, arena);
+    const char *const text = lq_json_print(object, JSON_COMPACT, arena);
     return *text ? lq_strndup(arena, text, strlen(text) - 1) : text;
 }
 

@@ -47,7 +47,6 @@ static enum lq_status read_known(const struct lq_log *log, const char *path,
     struct lq_log_lines lines;
     struct lq_letter_line line;
     struct stat about;
-    enum lq_status status = LQ_OK;
 
     /* a device or a pipe may have no end */
     if (fstat(log->file, &about) != 0 || !S_ISREG(about.st_mode)) {
@@ -74,7 +73,7 @@ static enum lq_status read_known(const struct lq_log *log, const char *path,
             }
         }
     }
-    status = lq_log_lines_close(&lines);
+    const enum lq_status status = lq_log_lines_close(&lines);
     return status == LQ_OK ? lq_log_end_line(log) : status;
 }
 
@@ -97,7 +96,6 @@ static enum lq_status write_lines(struct lq_look *look,
         const struct lq_arena_mark mark = lq_arena_mark(&scratch);
         struct lq_letter letter;
         struct lq_brief brief;
-        size_t *count = NULL;
 
         status = lq_look_read(look, i, &letter);
         if (status == LQ_OK) {
@@ -106,7 +104,7 @@ static enum lq_status write_lines(struct lq_look *look,
         if (status != LQ_OK) {
             break;
         }
-        count = lq_map_get(known, brief.digest);
+        size_t *const count = lq_map_get(known, brief.digest);
         if (count && *count > 0) {
             --*count;
             ++*skipped;

@@ -95,7 +95,6 @@ static enum lq_status choose(void *data, const struct lq_message *message,
     struct lq_dlq_job *const job = data;
     const size_t limit = job->options.letters->limit;
     struct lq_letter letter;
-    enum lq_status status = LQ_OK;
     bool admitted = false;
 
     *out = LQ_CHOICE_PASS;
@@ -103,7 +102,7 @@ static enum lq_status choose(void *data, const struct lq_message *message,
     if (!lq_select_takes(&job->select, &letter, &job->scratch)) {
         return lq_arena_status(&job->scratch, LQ_OK);
     }
-    status = admit(job, &letter, job->to_queue, &admitted);
+    const enum lq_status status = admit(job, &letter, job->to_queue, &admitted);
     if (status != LQ_OK || !admitted) {
         return lq_arena_status(&job->scratch, status);
     }
@@ -181,7 +180,6 @@ static enum lq_status choose_again(void *data, const struct lq_message *message,
 {
     struct lq_dlq_job *const job = data;
     char digest[LQ_SHA256_TEXT];
-    enum lq_status status = LQ_OK;
     size_t noted = 0;
     bool admitted = false;
 
@@ -199,7 +197,7 @@ static enum lq_status choose_again(void *data, const struct lq_message *message,
     } while (lq_resume_is_gone(&job->resume, noted));
     --job->sought;
     job->unseen -= lq_resume_is_open(&job->resume, noted);
-    status = admit_again(job, message, noted, &admitted);
+    const enum lq_status status = admit_again(job, message, noted, &admitted);
     if (status != LQ_OK || !admitted) {
         return lq_arena_status(&job->scratch, status);
     }
@@ -238,15 +236,15 @@ static enum lq_status read_choice(struct lq_dlq_job *job)
 {
     struct lq_diags *const diags = job->session.diags;
     struct lq_filters saved = {0};
-    enum lq_status status = LQ_OK;
 
     if (!lq_job_has_list(job)) {
         return lq_select_read(job->options.letters, &job->filters,
                               lq_unix_millis(), diags, &job->select);
     }
-    status = job->selection ? lq_selection_load(job)
-                            : lq_resume_open(&job->resume, job->options.resume,
-                                             &job->run, diags);
+    const enum lq_status status =
+        job->selection ? lq_selection_load(job)
+                       : lq_resume_open(&job->resume, job->options.resume,
+                                        &job->run, diags);
     if (status != LQ_OK) {
         return status;
     }
@@ -327,13 +325,11 @@ static enum lq_status route_restored(struct lq_dlq_job *job, size_t index)
 
 static enum lq_status read_source(struct lq_dlq_job *job)
 {
-    enum lq_status status = LQ_OK;
-
     job->browse.session = &job->session;
     job->browse.queue = &job->queue;
     job->browse.consumer = job->session.consumer;
     job->browse.until = LQ_NEVER; /* nothing is held */
-    status =
+    enum lq_status status =
         lq_source_take(&job->source, &job->browse,
                        lq_job_has_list(job) ? &job->resume : NULL, &job->noted);
     for (size_t i = 0; i < job->browse.chosen.count && status == LQ_OK; ++i) {
@@ -408,7 +404,7 @@ static enum lq_status open_queue(struct lq_dlq_job *job)
 static enum lq_status read_remainder(struct lq_dlq_job *job, size_t open)
 {
     const struct lq_holders signs = {.queue = &job->queue};
-    struct lq_queue_stats after = {.ready = 0};
+    struct lq_queue_stats after = {0};
     bool held = false;
     enum lq_status status =
         lq_reading_find_holders(&job->session, &signs, &held);
@@ -531,7 +527,7 @@ static enum lq_status check_sizes(struct lq_dlq_job *job)
     const char *const source =
         job->verb == LQ_VERB_RESTORE ? job->source.path : job->queue.name;
     const struct lq_arena_mark mark = lq_arena_mark(&job->scratch);
-    struct lq_inspection inspection = {.messages = 0};
+    struct lq_inspection inspection = {0};
 
     for (size_t i = 0; i < job->browse.chosen.count; ++i) {
         struct lq_message message;
@@ -599,12 +595,11 @@ static enum lq_status ask(struct lq_dlq_job *job)
                         : 0,
     };
     enum lilyq_consent consent = LILYQ_UNDECIDED;
-    enum lq_status status = LQ_OK;
 
     if (job->options.expected || lq_job_has_list(job)) {
         return LQ_OK;
     }
-    status = job->before_consent(job->data);
+    enum lq_status status = job->before_consent(job->data);
     while (status == LQ_OK && consent == LILYQ_UNDECIDED) {
         consent = job->options.consent
                       ? job->options.consent(hooks->data, &intent)
@@ -714,13 +709,12 @@ static enum lq_status count_reasons(struct lq_dlq_job *job)
     lq_histogram_init(&reasons, job->session.diags->arena);
     for (size_t i = 0; i < job->browse.chosen.count; ++i) {
         struct lq_letter letter;
-        struct lq_bytes pattern;
         const enum lq_status status = lq_record_read(job, i, &letter);
 
         if (status != LQ_OK) {
             return status;
         }
-        pattern = lq_reason_pattern(&letter, scratch);
+        struct lq_bytes pattern = lq_reason_pattern(&letter, scratch);
         pattern.length = lq_min_size(pattern.length, REASON_BYTES);
         if (!lq_histogram_add(&reasons,
                               pattern.length > 0
@@ -743,7 +737,6 @@ static enum lq_status count_reasons(struct lq_dlq_job *job)
 static enum lq_status decide(struct lq_dlq_job *job)
 {
     struct lilyq_dlq_report *const report = job->report;
-    enum lq_status status = LQ_OK;
 
     if (job->browse.ready > report->waiting) {
         report->waiting = (size_t)job->browse.ready; /* its leader is back */
@@ -751,7 +744,7 @@ static enum lq_status decide(struct lq_dlq_job *job)
     report->chosen = job->browse.chosen.count;
     report->refused = job->options.skip_refused ? job->refused : 0;
     summarize(job);
-    status = lq_preflight(job);
+    enum lq_status status = lq_preflight(job);
     if (status == LQ_OK || status == LQ_REFUSED) {
         status = lq_worse(status, check_sizes(job));
     }
@@ -823,9 +816,6 @@ enum lq_status lq_dlq_job_run(struct lq_client *client, struct lq_dlq_job *job)
     struct lq_diags *const diags = client->diags;
     struct lq_dlq_result *const result = job->result;
     const uint64_t began = lq_now_millis();
-    enum lq_status status = LQ_OK;
-    enum lq_status closed = LQ_OK;
-    enum lq_status released = LQ_OK;
 
     lq_session_use(&job->session, client);
     /* a restore reads no queue */
@@ -838,7 +828,7 @@ enum lq_status lq_dlq_job_run(struct lq_client *client, struct lq_dlq_job *job)
         job->targets = lq_alloc(diags->arena, sizeof(*job->targets));
         job->session.figures = true; /* for limits in bytes */
     }
-    status = lq_arena_status(diags->arena, check_options(job));
+    enum lq_status status = lq_arena_status(diags->arena, check_options(job));
     if (status != LQ_OK) {
         return status;
     }
@@ -875,8 +865,9 @@ enum lq_status lq_dlq_job_run(struct lq_client *client, struct lq_dlq_job *job)
         result->report.ending = LILYQ_DLQ_REFUSED;
     }
 
-    closed = lq_ledger_close(job->tasks.ledger);
-    released = job->browse.session ? lq_browse_requeue(&job->browse) : LQ_OK;
+    const enum lq_status closed = lq_ledger_close(job->tasks.ledger);
+    enum lq_status released =
+        job->browse.session ? lq_browse_requeue(&job->browse) : LQ_OK;
     released = lq_worse(released, save_selection(job, released));
     result->replaced = job->browse.rescue.copied;
     lq_browse_close(&job->browse);

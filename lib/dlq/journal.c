@@ -174,14 +174,13 @@ static bool take_letter(struct lq_past *past, const json_t *line,
     const char *const reason = text_of(line, "reason");
     const char *const digest = text_of(line, "digest");
     const char *const destination = text_of(line, "destination");
-    struct lq_past_letter *letter = NULL;
 
     if (!event_id || !reason || !digest ||
         (past->is_selection && !lq_is_digest(digest)) ||
         count_of(line, "letter") != letters->count + 1) {
         return false;
     }
-    letter = lq_array_push(letters, arena);
+    struct lq_past_letter *const letter = lq_array_push(letters, arena);
     if (letter) {
         letter->brief = (struct lq_brief){
             lq_strdup(arena, event_id), lq_strdup(arena, reason),
@@ -243,7 +242,6 @@ enum lq_status lq_journal_read(const char *path, bool is_selection,
 {
     struct lq_log_lines lines;
     bool good = true;
-    enum lq_status status = LQ_OK;
 
     *out = (struct lq_past){.is_selection = is_selection};
     lq_array_init(&out->letters, sizeof(struct lq_past_letter));
@@ -261,7 +259,7 @@ enum lq_status lq_journal_read(const char *path, bool is_selection,
         }
         out->end = good ? lines.end : out->end;
     }
-    status = lq_log_lines_close(&lines);
+    const enum lq_status status = lq_log_lines_close(&lines);
     return status == LQ_OK && (!good || out->end == 0)
                ? reject_line(&lines, out)
                : status;

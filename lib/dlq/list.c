@@ -15,14 +15,13 @@ static enum lq_status discover(struct lq_client *client, struct lq_array *rows)
     struct lq_arena *const arena = client->diags->arena;
     struct lq_live live;
     struct lq_queue_graph graph;
-    enum lq_status status = LQ_OK;
 
     if (!client->management) {
         return lq_error(client->diags, NULL,
                         "AMQP cannot list queues: give the URL of the "
                         "management API with '--management-url'");
     }
-    status = lq_live_fetch(client, &wants, &live);
+    enum lq_status status = lq_live_fetch(client, &wants, &live);
     if (status == LQ_OK) {
         status = lq_queue_graph_build(&live, arena, &graph);
     }
@@ -94,7 +93,7 @@ enum lq_status lq_dlq_list(struct lq_client *client,
 {
     struct lq_arena *const arena = client->diags->arena;
     struct lq_stock_list *const list = lq_alloc(arena, sizeof(*list));
-    struct lq_array rows;
+    struct lq_array rows = {.item_size = sizeof(struct lq_stock)};
     enum lq_status status = LQ_OK;
 
     if (!list) {
@@ -102,7 +101,6 @@ enum lq_status lq_dlq_list(struct lq_client *client,
     }
     list->vhost = client->vhost;
     list->now_millis = lq_unix_millis();
-    lq_array_init(&rows, sizeof(struct lq_stock));
     if (job->all_queues) {
         status = discover(client, &rows);
     } else if (job->plan) {

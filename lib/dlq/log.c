@@ -209,7 +209,6 @@ static enum lq_status grow(struct lq_log_lines *lines)
 {
     const size_t doubled = lines->room > 0 ? 2 * lines->room : BUFSIZ;
     const size_t room = doubled < lines->limit ? doubled : lines->limit + 1;
-    char *text = NULL;
 
     if (lines->room > lines->limit) {
         return lq_error(lines->diags, &lines->place,
@@ -220,7 +219,7 @@ static enum lq_status grow(struct lq_log_lines *lines)
         return lq_error(lines->diags, &lines->place,
                         "file must be text, but begins with a NUL byte");
     }
-    text = realloc(lines->text, room);
+    char *const text = realloc(lines->text, room);
     if (!text) {
         return LQ_NOMEM;
     }

@@ -331,15 +331,14 @@ static enum lq_status confirm_length(struct lq_dlq_job *job,
 {
     const struct lq_queue_limits *const limits = &target->info.limits;
     struct lq_depth depth = lq_depth_of(target->queue);
-    enum lq_status status = LQ_OK;
 
     if (!target->node || lq_stats_are_proven(&target->info.stats) ||
         !limits->quorum || !limits->drops_head ||
         (limits->messages == LQ_UNLIMITED && limits->bytes == LQ_UNLIMITED)) {
         return LQ_OK;
     }
-    status = lq_depth_wait(&job->session, &depth, 1, LQ_DEPTH_DECIDED,
-                           LQ_DEPTH_TIMEOUT_MILLIS);
+    const enum lq_status status = lq_depth_wait(
+        &job->session, &depth, 1, LQ_DEPTH_DECIDED, LQ_DEPTH_TIMEOUT_MILLIS);
     target->info.stats.ready = depth.total.value;
     if (status == LQ_OK && !depth.total.known) {
         REFUSE(job, NULL,
@@ -386,7 +385,6 @@ static enum lq_status refuse_unreturned(struct lq_dlq_job *job)
         .node = lq_routing_guess(job->graph, job->queue.name),
         .messages =
             limit > 0 && limit < left->messages ? limit : left->messages};
-    enum lq_status status = LQ_OK;
 
     if (!likely.node || left->next || left->obstacle != LQ_OBSTACLE_UNKNOWN) {
         return lq_session_refuse(&job->session,
@@ -401,8 +399,8 @@ static enum lq_status refuse_unreturned(struct lq_dlq_job *job)
            likely.queue);
     check_count(job, likely.messages);
     check_pace(job, likely.messages);
-    status = lq_queue_info_read(&job->session, likely.queue, LQ_QUORUM,
-                                &likely.info);
+    const enum lq_status status = lq_queue_info_read(
+        &job->session, likely.queue, LQ_QUORUM, &likely.info);
     if (status == LQ_OK) {
         check_target(job, &likely);
     }

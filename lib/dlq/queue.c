@@ -255,13 +255,12 @@ enum lq_status lq_queue_find(struct lq_session *session, const char *name,
                              bool *found)
 {
     struct lq_answer answer;
-    enum lq_status status = LQ_OK;
 
     if (session->surveyed) {
         *found = lq_live_queue(&session->live, name) != NULL;
         return LQ_OK;
     }
-    status = lq_access_check_queue(session, name, &answer);
+    const enum lq_status status = lq_access_check_queue(session, name, &answer);
     *found = answer.kind == LQ_DONE;
     return status;
 }

@@ -64,7 +64,6 @@ enum lq_status lq_read_audit_bodies(const char *path, struct lq_look *look,
     struct lq_brief *briefs = NULL;
     struct lq_audit audit;
     struct lq_arena arena;
-    enum lq_status status = LQ_OK;
 
     if (!path) {
         return LQ_OK;
@@ -74,7 +73,8 @@ enum lq_status lq_read_audit_bodies(const char *path, struct lq_look *look,
     if (!briefs) {
         return LQ_NOMEM;
     }
-    status = open_audit(&audit, path, &look->session, look->logical, verb);
+    enum lq_status status =
+        open_audit(&audit, path, &look->session, look->logical, verb);
     for (size_t i = 0; i < count && status == LQ_OK; ++i) {
         struct lq_letter letter;
 

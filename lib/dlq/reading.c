@@ -70,7 +70,6 @@ static enum lq_status check_room(struct lq_browse *browse)
     struct lq_session *const session = browse->session;
     const struct lq_queue_info *const queue = browse->queue;
     const enum lq_status status = lq_room_read(session, queue, &browse->room);
-    const char *shortage = NULL;
 
     browse->requeues_some = browse->read_only ||
                             (browse->requeues_some && !session->spend_delivery);
@@ -81,7 +80,8 @@ static enum lq_status check_room(struct lq_browse *browse)
         return status;
     }
     browse->in_steps = browse->room.known;
-    shortage = session->spend_delivery ? NULL : find_shortage(browse);
+    const char *const shortage =
+        session->spend_delivery ? NULL : find_shortage(browse);
     return shortage
                ? lq_session_refuse(
                      session,

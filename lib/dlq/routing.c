@@ -33,13 +33,12 @@ enum lq_status lq_routing_open(struct lq_session *session)
 {
     struct lq_arena *const arena = session->diags->arena;
     struct lq_queue_graph *graph = NULL;
-    enum lq_status status = LQ_OK;
 
     if (!session->surveyed || session->graph) {
         return LQ_OK;
     }
     graph = lq_alloc(arena, sizeof(*graph));
-    status =
+    const enum lq_status status =
         graph ? lq_queue_graph_build(&session->live, arena, graph) : LQ_NOMEM;
     session->graph = status == LQ_OK ? graph : NULL;
     session->reaches_only = reaches_only;
@@ -50,12 +49,11 @@ bool lq_routing_reaches_only(const struct lq_queue_graph *graph,
                              const char *exchange, const char *key,
                              const char *queue)
 {
-    struct lq_routing routing;
-
     if (!*exchange || !graph) {
         return !*exchange && lq_str_equal(key, queue);
     }
-    routing = lq_router_route(graph->router, exchange, LQ_EXACT_KEY(key));
+    struct lq_routing routing =
+        lq_router_route(graph->router, exchange, LQ_EXACT_KEY(key));
     return !routing.partial && routing.count == 1 && routing.items[0].certain &&
            lq_str_equal(routing.items[0].queue->name, queue);
 }
@@ -251,13 +249,13 @@ static void follow_wait(const struct origin_search *search,
                         const struct lq_queue_node *waiting)
 {
     struct lq_death next = search->origin->newest;
-    const struct lq_queue_node *node = NULL;
 
     next.exchange = lq_bytes_of(waiting->exchange);
     if (waiting->key) {
         next.routing_key = lq_bytes_of(waiting->key);
     }
-    node = follow_route(search, next.exchange, next.routing_key);
+    const struct lq_queue_node *const node =
+        follow_route(search, next.exchange, next.routing_key);
     if (node && node != search->dlq && node->purpose == LQ_PURPOSE_WORK) {
         next.queue = name_of(node);
         lq_origin_use_death(search->origin, &next);
@@ -289,12 +287,11 @@ static void find_conflict(const struct origin_search *search)
 {
     struct lq_origin *const origin = search->origin;
     const struct lq_queue_node *const work = node_named(search, origin->queue);
-    const struct lq_queue_node *other = NULL;
 
     if (!work || has_path(work, search->dlq)) {
         return;
     }
-    other = find_sender(search);
+    const struct lq_queue_node *other = find_sender(search);
     other = other ? other : find_namesake(search);
     if (other && other != work) {
         origin->candidates[0] = origin->queue;

@@ -147,16 +147,16 @@ static bool is_replaceable(const char *path)
     struct lq_arena scratch;
     struct lq_diags ignored;
     struct lq_past earlier;
-    bool is_selection = false;
 
     if (lstat(path, &file) != 0) {
         return true;
     }
     lq_arena_init(&scratch);
     lq_diags_init(&ignored, &scratch);
-    is_selection = S_ISREG(file.st_mode) &&
-                   (file.st_size == 0 ||
-                    lq_journal_read(path, true, &ignored, &earlier) == LQ_OK);
+    const bool is_selection =
+        S_ISREG(file.st_mode) &&
+        (file.st_size == 0 ||
+         lq_journal_read(path, true, &ignored, &earlier) == LQ_OK);
     lq_arena_free(&scratch);
     return is_selection;
 }
@@ -165,9 +165,7 @@ enum lq_status lq_selection_save(struct lq_dlq_job *job)
 {
     const char *const headers = job->options.set_headers;
     const size_t count = job->browse.chosen.count;
-    json_t *options = NULL;
     struct lq_journal file;
-    enum lq_status status = LQ_OK;
 
     if (headers && !lq_utf8_valid(headers, strlen(headers))) {
         return lq_error(job->session.diags, NULL,
@@ -178,13 +176,14 @@ enum lq_status lq_selection_save(struct lq_dlq_job *job)
                         "'%s' exists and is not a selection: name another file",
                         job->save_selection);
     }
-    options = pack_options(job);
+    json_t *const options = pack_options(job);
     if (!options) {
         return LQ_NOMEM;
     }
     (void)unlink(job->save_selection);
-    status = lq_journal_create(&file, job->save_selection, &job->run, options,
-                               count, job->session.diags);
+    enum lq_status status =
+        lq_journal_create(&file, job->save_selection, &job->run, options, count,
+                          job->session.diags);
     for (size_t i = 0; i < count && status == LQ_OK; ++i) {
         status = add_message(job, i, &file);
     }
@@ -229,13 +228,12 @@ static enum lq_status load_options(struct lq_dlq_job *job,
 {
     struct lq_diags *const diags = job->session.diags;
     json_t *const saved = json_object_get(job->selected.header, "options");
-    json_t *unknown = NULL;
     enum lq_status status = LQ_OK;
 
     if (!json_is_object(saved)) {
         return lq_error(diags, place, "'options' must be an object");
     }
-    unknown = lq_json_keep(json_copy(saved), diags->arena);
+    json_t *const unknown = lq_json_keep(json_copy(saved), diags->arena);
     for (size_t i = 0; i < SAVED_COUNT; ++i) {
         const struct saved_option *const row = &saved_options[i];
 

@@ -199,9 +199,7 @@ static enum lq_status read_rows(void *data)
 {
     struct reading *const reading = data;
     struct lq_diags *const diags = reading->client->diags;
-    struct lq_stock *rows = NULL;
     struct lq_map totals;
-    struct lq_map by_name;
     enum lq_status status = read_totals(reading, &totals);
 
     if (status != LQ_OK) {
@@ -211,8 +209,8 @@ static enum lq_status read_rows(void *data)
         lq_discover_former(reading->plan, &totals, reading->rows);
         warn_of_migration(reading->plan, &totals, diags);
     }
-    rows = reading->rows->items;
-    lq_map_init(&by_name, diags->arena);
+    struct lq_stock *const rows = reading->rows->items;
+    struct lq_map by_name = {.arena = diags->arena};
     for (size_t i = 0; i < reading->rows->count; ++i) {
         rows[i].missing =
             !lq_totals_of(&totals, lq_stock_queue(&rows[i])).listed;

@@ -214,14 +214,13 @@ static enum lq_status check_access(struct lq_targets *targets,
                                    const char **denial)
 {
     char *known = lq_map_get(&targets->denials, route->exchange);
-    enum lq_status status = LQ_OK;
 
     if (known) {
         *denial = *known ? known : NULL;
         return LQ_OK;
     }
-    status = lq_access_publish(targets->session, route->exchange, route->key,
-                               denial);
+    const enum lq_status status = lq_access_publish(
+        targets->session, route->exchange, route->key, denial);
     known = *denial ? lq_copy(arena_of(targets), *denial, strlen(*denial))
                     : lq_alloc(arena_of(targets), 1);
     return known && lq_map_keep(&targets->denials, route->exchange, known)
@@ -243,12 +242,11 @@ static enum lq_status plan_exchange(const struct lq_targets *targets,
     const struct lq_queue_graph *const graph = targets->graph;
     const struct lq_bytes name = lq_bytes_of(target->queue);
     char digest[LQ_SHA256_TEXT];
-    struct lq_binding binding;
 
     lq_sha256(&name, 1, digest);
     target->exchange =
         lq_format(arena_of(targets), LQ_REPLAY_EXCHANGE_PREFIX "%.16s", digest);
-    binding = binding_of(target);
+    struct lq_binding binding = binding_of(target);
     if (graph && lq_live_is_source(graph->live, target->exchange) &&
         !lq_routing_reaches_only(graph, target->exchange, "", target->queue)) {
         return lq_session_refuse(targets->session,
@@ -342,7 +340,6 @@ static enum lq_status find_route(struct lq_targets *targets,
     const struct lq_origin *const origin = &letter->origin;
     /* Lily's consumers refuse deliveries from the default exchange */
     const bool needs_exchange = targets->source && letter->event_id.length > 0;
-    const char *denial = NULL;
     enum lq_status status = LQ_OK;
     bool found = false;
 
@@ -362,7 +359,7 @@ static enum lq_status find_route(struct lq_targets *targets,
         return status;
     }
     route->exchange = target->exchange;
-    denial = target->denial;
+    const char *denial = target->denial;
     if (denial && !needs_exchange) { /* by name, which loses the routing key */
         route->exchange = "";
         route->key = route->queue;
@@ -419,7 +416,6 @@ enum lq_status lq_targets_add(struct lq_targets *targets,
                               const struct lq_letter *letter, bool *routed)
 {
     struct lq_target_queue *target = targets->planned;
-    struct lq_target_route *route = NULL;
     enum lq_status status =
         target ? LQ_OK : find_target(targets, letter, &target);
 
@@ -438,7 +434,8 @@ enum lq_status lq_targets_add(struct lq_targets *targets,
         return LQ_OK;
     }
     target->inferred += letter->origin.inferred;
-    route = lq_array_push(&targets->routes, arena_of(targets));
+    struct lq_target_route *const route =
+        lq_array_push(&targets->routes, arena_of(targets));
     if (!route) {
         return LQ_NOMEM;
     }

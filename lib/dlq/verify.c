@@ -137,9 +137,7 @@ enum lq_status lq_verify(const char *path, const char *known,
 {
     struct audit_reading *const reading =
         lq_alloc(diags->arena, sizeof(*reading));
-    struct lq_log_lines *lines = NULL;
     struct lilyq_dlq_audit audit = {0};
-    enum lq_status status = LQ_OK;
 
     *out = (struct lq_verdict){0};
     if (known && !lq_is_digest(known)) {
@@ -153,7 +151,7 @@ enum lq_status lq_verify(const char *path, const char *known,
     }
     lq_array_init(&out->flaws, sizeof(struct lq_flaw));
     reading->verdict = out;
-    lines = &reading->lines;
+    struct lq_log_lines *const lines = &reading->lines;
     lq_log_lines_open(lines, path, diags);
     lines->limit = LQ_AUDIT_LINE_MAX_BYTES;
     while (out->flaws.count <= FLAWS_MAX && lq_log_lines_next(lines)) {
@@ -170,7 +168,7 @@ enum lq_status lq_verify(const char *path, const char *known,
     }
     audit.file = lines->place.file;
     audit.lines = lines->number;
-    status = lq_log_lines_close(lines);
+    const enum lq_status status = lq_log_lines_close(lines);
     if (status != LQ_OK) {
         return status;
     }

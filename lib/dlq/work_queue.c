@@ -78,7 +78,7 @@ static struct work_signs read_signs(const struct lq_queue_graph *graph,
                                     const struct lq_queue_node *node,
                                     bool consumed)
 {
-    struct work_signs signs = {.dlq = NULL};
+    struct work_signs signs = {0};
 
     if (node->purpose != LQ_PURPOSE_WORK) {
         return signs;
@@ -163,10 +163,8 @@ enum lq_status lq_work_queue_refuse(struct lq_session *session,
 {
     const struct lq_queue_node *const node =
         graph ? lq_graph_node(graph, name) : NULL;
-    struct work_signs signs = {.dlq = NULL};
+    struct work_signs signs = {0};
     struct lq_queue_info queue;
-    const char *sign = NULL;
-    enum lq_status status = LQ_OK;
 
     if (node ? node->purpose == LQ_PURPOSE_DLQ
              : (lq_name_hints(name) & LQ_HINT_DLQ) != 0) {
@@ -178,7 +176,8 @@ enum lq_status lq_work_queue_refuse(struct lq_session *session,
         return lq_session_refuse(
             session, WAITING_TEXT "; '--dlq' takes any queue", name);
     }
-    status = lq_queue_info_read(session, name, LQ_QUORUM, &queue);
+    enum lq_status status =
+        lq_queue_info_read(session, name, LQ_QUORUM, &queue);
     if (status != LQ_OK || !queue.stats.exists) {
         return status;
     }
@@ -187,7 +186,7 @@ enum lq_status lq_work_queue_refuse(struct lq_session *session,
     } else {
         status = ask_signs(session, &queue, &signs);
     }
-    sign = describe(&signs, session->diags->arena);
+    const char *const sign = describe(&signs, session->diags->arena);
     if (status == LQ_OK && !sign) {
         warn_unknown(session, node, name);
     }

@@ -81,16 +81,15 @@ struct lq_decimal lq_decimal_of(double number, unsigned decimals)
     const uint64_t scale = scales[decimals];
     const double scaled = fmax(number, 0) * (double)scale;
     struct lq_decimal decimal;
-    uint64_t whole = 0;
-    int end = 0;
 
     if (scaled >= 9e18) {
         (void)snprintf(decimal.text, sizeof(decimal.text), "%.0f", number);
         return decimal;
     }
-    whole = (uint64_t)round(scaled);
-    end = snprintf(decimal.text, sizeof(decimal.text), "%" PRIu64 ".%0*" PRIu64,
-                   whole / scale, (int)decimals, whole % scale);
+    const uint64_t whole = (uint64_t)round(scaled);
+    int end =
+        snprintf(decimal.text, sizeof(decimal.text), "%" PRIu64 ".%0*" PRIu64,
+                 whole / scale, (int)decimals, whole % scale);
     while (decimal.text[end - 1] == '0') {
         --end;
     }

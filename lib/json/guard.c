@@ -29,13 +29,12 @@ struct padded_input {
 static size_t supply(void *buffer, size_t size, void *data)
 {
     struct padded_input *const input = data;
-    size_t left = 0;
 
     if (input->part == PART_COUNT ||
         (input->part <= AFTER_PADDING && errno == ENOMEM)) {
         return 0;
     }
-    left = input->parts[input->part].length - input->offset;
+    const size_t left = input->parts[input->part].length - input->offset;
     size = size < left ? size : left;
     if (input->part == PADDING) {
         memset(buffer, ' ', size);
@@ -68,10 +67,9 @@ enum lq_status lq_json_load_guarded(const struct lq_json_input *input,
                                             {"\",", 2},
                                             {input->text, input->length},
                                             {"]", !input->unclosed}}};
-    json_t *pair = NULL;
 
     errno = 0;
-    pair = json_load_callback(supply, &padded, flags, error);
+    json_t *const pair = json_load_callback(supply, &padded, flags, error);
     *out = json_incref(json_array_get(pair, 1));
     json_decref(pair);
     if (*out) {

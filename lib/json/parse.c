@@ -62,14 +62,13 @@ static enum lq_status report_near(const struct json_parser *parser,
                                   const char *at, const char *text)
 {
     struct lq_arena *const arena = parser->diags->arena;
-    const char *end = NULL;
     size_t length = 1;
 
     if (at == parser->end) {
         return report(parser, at,
                       lq_format(arena, "%s near end of file", text));
     }
-    end = lq_span_end(at, parser->end);
+    const char *const end = lq_span_end(at, parser->end);
     while (at + length < end && (unsigned char)at[length] >= ' ') {
         ++length;
     }
@@ -126,7 +125,6 @@ static enum lq_status report_syntax(const struct json_parser *parser,
 {
     char *const near = strstr(error->text, " near ");
     size_t position = (size_t)error->position;
-    const char *token = NULL;
 
     if (json_error_code(error) == json_error_invalid_utf8) {
         return report(parser, find_invalid_utf8(parser->start, parser->end),
@@ -140,7 +138,7 @@ static enum lq_status report_syntax(const struct json_parser *parser,
     if (lq_str_equal(error->text, "premature end of input")) {
         position = length; /* show where the unfinished string begins */
     }
-    token = find_token(parser, position);
+    const char *const token = find_token(parser, position);
     return closes_after_comma(parser, token)
                ? report(parser, token,
                         lq_format(parser->diags->arena,
@@ -229,7 +227,6 @@ static enum lq_status load(struct json_parser *parser, json_t **out)
         parser->start, (size_t)(parser->stop - parser->start),
         parser->tally.longest, parser->tally.depth > 0};
     struct lq_buffer copy = {.arena = &parser->scratch, .unmarked = true};
-    enum lq_status status = LQ_OK;
     json_error_t error;
 
     if (parser->tally.placeholders > 0) {
@@ -245,7 +242,8 @@ static enum lq_status load(struct json_parser *parser, json_t **out)
     if (copy.failed || !input.text) {
         return LQ_NOMEM;
     }
-    status = lq_json_load_guarded(&input, flags, &error, out);
+    const enum lq_status status =
+        lq_json_load_guarded(&input, flags, &error, out);
     if (status == LQ_INVALID) {
         return report_syntax(parser, &error, input.length);
     }
@@ -270,8 +268,6 @@ static enum lq_status parse(struct json_parser *parser, json_t **out)
     const struct lq_place file = {.file = fragment->place.file};
     /* jansson overlooks a NUL after a number or a word */
     const char *const nul = memchr(fragment->text, 0, fragment->length);
-    const char *rest = NULL;
-    enum lq_status status = LQ_OK;
 
     if (nul) {
         return report(parser, nul, "document must not contain a NUL byte");
@@ -288,8 +284,8 @@ static enum lq_status parse(struct json_parser *parser, json_t **out)
                         "document must have at most %zu values",
                         LQ_JSON_MAX_VALUES);
     }
-    status = load(parser, out);
-    rest = skip_blanks(parser->stop, parser->end);
+    const enum lq_status status = load(parser, out);
+    const char *const rest = skip_blanks(parser->stop, parser->end);
     return status == LQ_OK && rest < parser->end
                ? report_near(parser, rest, "end of document expected")
                : status;
@@ -303,11 +299,11 @@ enum lq_status lq_json_parse_fragment(const struct lq_json_fragment *fragment,
                                  .flags = flags,
                                  .diags = diags,
                                  .end = fragment->text + fragment->length};
-    enum lq_status status = LQ_OK;
 
     *out = NULL;
     lq_arena_init(&parser.scratch);
-    status = lq_arena_status(diags->arena, parse(&parser, out));
+    const enum lq_status status =
+        lq_arena_status(diags->arena, parse(&parser, out));
     lq_arena_free(&parser.scratch);
     lq_arena_note(diags->arena, status);
     if (status != LQ_OK) {

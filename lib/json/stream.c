@@ -112,14 +112,13 @@ static void restart(struct lq_json_stream *stream, const json_t *document)
 static void split(struct lq_json_stream *stream)
 {
     struct lq_buffer *const text = &stream->text;
-    json_t *document = NULL;
 
     stream->spare.length = 0;
     lq_buffer_add_bytes(&stream->spare, text->bytes + stream->scanned,
                         text->length - stream->scanned);
     text->length = stream->scanned;
     lq_buffer_add(text, stream->tally.depth == 1 ? "0]" : "0]}");
-    document = parse_text(stream, true);
+    json_t *const document = parse_text(stream, true);
     if (stream->status == LQ_OK) {
         restart(stream, document);
     }

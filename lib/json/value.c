@@ -62,8 +62,6 @@ static size_t repair(const char *text, size_t length, char *out)
 json_t *lq_json_string(const char *text)
 {
     const size_t length = text ? strlen(text) : 0;
-    json_t *value = NULL;
-    char *copy = NULL;
 
     if (!text) {
         return json_null();
@@ -71,8 +69,8 @@ json_t *lq_json_string(const char *text)
     if (lq_utf8_valid(text, length)) {
         return json_stringn_nocheck(text, length);
     }
-    copy = calloc(length + 1, 4);
-    value =
+    char *const copy = calloc(length + 1, 4);
+    json_t *const value =
         copy ? json_stringn_nocheck(copy, repair(text, length, copy)) : NULL;
     free(copy);
     return value;
@@ -98,12 +96,11 @@ json_t *lq_json_literal(const char *digits, size_t length)
 json_t *lq_json_unsigned(uint64_t number)
 {
     char buffer[LQ_DIGITS_BYTES];
-    const char *digits = NULL;
 
     if (number <= INT64_MAX) {
         return json_integer((json_int_t)number);
     }
-    digits = lq_digits(number, buffer);
+    const char *const digits = lq_digits(number, buffer);
     return lq_json_literal(digits, strlen(digits));
 }
 

@@ -48,13 +48,12 @@ static void take_deaths(struct lq_letter *letter, struct lq_bytes headers,
 {
     struct lq_field deaths;
     struct lq_field entry;
-    struct lq_fields list;
 
     if (!lq_fields_find(headers, "x-death", &deaths) ||
         deaths.type != LQ_FIELD_ARRAY) {
         return;
     }
-    list = lq_fields_of(deaths.value, false);
+    struct lq_fields list = lq_fields_of(deaths.value, false);
     for (bool newest = true; lq_fields_next(&list, &entry); newest = false) {
         struct lq_field time;
         int64_t millis = 0;

@@ -212,7 +212,6 @@ static bool put_field(struct building *building, json_t *field, bool named)
 {
     json_t *const type = json_object_get(field, "type");
     json_t *const value = json_object_get(field, "value");
-    const struct lq_field_row *row = NULL;
     struct lq_bytes name;
 
     if (!lq_json_as_text(type) ||
@@ -220,7 +219,8 @@ static bool put_field(struct building *building, json_t *field, bool named)
                     put_short_string(building, name)))) {
         return false;
     }
-    row = lq_field_row_named(lq_json_as_text(type));
+    const struct lq_field_row *const row =
+        lq_field_row_named(lq_json_as_text(type));
     if (!row || (!value && row->kind != LQ_KIND_NOTHING)) {
         return false;
     }
@@ -366,7 +366,6 @@ enum lq_status lq_line_read(struct lq_bytes text, const struct lq_place *place,
     struct building building = {.arena = diags->arena,
                                 .check = {.diags = diags, .document = line}};
     char digest[LQ_SHA256_TEXT];
-    enum lq_status status = LQ_OK;
 
     *out = (struct lq_letter_line){.has_message = message != NULL};
     if (!json_is_object(line)) {
@@ -382,10 +381,11 @@ enum lq_status lq_line_read(struct lq_bytes text, const struct lq_place *place,
     if (!message) {
         return LQ_OK;
     }
-    status = take_message(&building, message, &out->message)
-                 ? lq_digest(&out->message, diags->arena, digest)
-                 : lq_error(diags, place, "'%s' is not as lilyq writes it",
-                            building.fault ? building.fault : "message");
+    enum lq_status status =
+        take_message(&building, message, &out->message)
+            ? lq_digest(&out->message, diags->arena, digest)
+            : lq_error(diags, place, "'%s' is not as lilyq writes it",
+                       building.fault ? building.fault : "message");
     if (status == LQ_OK && *out->brief.digest &&
         !lq_str_equal(out->brief.digest, digest)) {
         status =

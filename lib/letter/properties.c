@@ -62,13 +62,11 @@ static size_t length_of(enum kind kind, struct lq_bytes rest)
 
 bool lq_properties_read(struct lq_bytes from, struct lq_properties *out)
 {
-    unsigned flags = 0;
-
     *out = (struct lq_properties){.parts = {{NULL, 0}}};
     if (from.length < 2) {
         return false;
     }
-    flags = (unsigned)from.at[0] << 8 | from.at[1];
+    const unsigned flags = (unsigned)from.at[0] << 8 | from.at[1];
     from = (struct lq_bytes){from.at + 2, from.length - 2};
     for (size_t i = 0; i < LQ_PROPERTY_COUNT; ++i) {
         if ((flags & flag_of(i)) != 0) {
@@ -89,20 +87,18 @@ struct lq_bytes lq_properties_write(const struct lq_properties *properties,
 {
     size_t length = 2;
     unsigned flags = 0;
-    uint8_t *bytes = NULL;
-    uint8_t *to = NULL;
 
     for (size_t i = 0; i < LQ_PROPERTY_COUNT; ++i) {
         length += properties->parts[i].length;
         flags |= properties->parts[i].length > 0 ? flag_of(i) : 0;
     }
-    bytes = lq_alloc(arena, length);
+    uint8_t *const bytes = lq_alloc(arena, length);
     if (!bytes) {
         return (struct lq_bytes){NULL, 0};
     }
     bytes[0] = (uint8_t)(flags >> 8);
     bytes[1] = (uint8_t)flags;
-    to = bytes + 2;
+    uint8_t *to = bytes + 2;
     for (size_t i = 0; i < LQ_PROPERTY_COUNT; ++i) {
         to = lq_put_bytes(to, properties->parts[i]);
     }

@@ -101,13 +101,12 @@ struct lq_bytes lq_reason_pattern(const struct lq_letter *letter,
                                   struct lq_arena *arena)
 {
     const struct lq_bytes text = letter->reason;
-    struct lq_buffer pattern;
     size_t end = 0;
 
     if (lq_bytes_equal(text, letter->code)) {
         return text;
     }
-    lq_buffer_init(&pattern, arena);
+    struct lq_buffer pattern = {.arena = arena};
     for (size_t at = 0; at < text.length; at = end) {
         end = skip_ids(text, at);
         if (end > at) {

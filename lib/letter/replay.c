@@ -85,7 +85,7 @@ static bool copy_headers(const struct lq_replay_how *how,
                          int64_t *replays)
 {
     struct lq_fields fields = lq_fields_of(headers, true);
-    struct lq_origin origin = {.frameworks = 0};
+    struct lq_origin origin = {0};
     struct lq_extent extent;
     struct lq_field field;
 
@@ -165,7 +165,6 @@ static const struct lq_bucket *find_bucket(const struct lq_logical *logical,
     struct lq_field field;
     struct lq_bytes event_id = {NULL, 0};
     int64_t count = 0;
-    uint64_t delay = 0;
 
     if (!lq_fields_find(headers, LQ_RETRY_COUNT, &field) ||
         !lq_field_integer(&field, &count) || count < 1 ||
@@ -174,7 +173,7 @@ static const struct lq_bucket *find_bucket(const struct lq_logical *logical,
         return NULL;
     }
     event_id = lq_field_text(&field);
-    delay = lq_backoff_select(
+    const uint64_t delay = lq_backoff_select(
         logical->entry,
         lq_strndup(arena, event_id.at ? (const char *)event_id.at : "",
                    event_id.length),

@@ -37,7 +37,6 @@ static void read_words(struct condition_reading *reading, const char *what,
     lq_array_init(out, sizeof(const char *));
     for (const char *from = list; from;) {
         size_t length = strcspn(from, ",");
-        const char *word = NULL;
 
         while (reading->prose && from[length] && from[length + 1] == ' ') {
             length += 1 + strcspn(from + length + 1, ",");
@@ -46,7 +45,7 @@ static void read_words(struct condition_reading *reading, const char *what,
             refuse(reading, what, "texts with commas between them", list);
             return;
         }
-        word = lq_strndup(arena, from, length);
+        const char *word = lq_strndup(arena, from, length);
         (void)lq_array_add(out, &word, arena);
         from = from[length] ? from + length + 1 : NULL;
     }
@@ -196,14 +195,13 @@ static bool is_in(const struct lq_map *set, struct lq_bytes id,
                   struct lq_arena *arena)
 {
     const struct lq_arena_mark mark = lq_arena_mark(arena);
-    const char *text = NULL;
-    bool found = false;
 
     if (set->count == 0 || id.length == 0) {
         return set->count == 0;
     }
-    text = lq_strndup(arena, (const char *)id.at, id.length);
-    found = text && strlen(text) == id.length && lq_map_get(set, text);
+    const char *const text = lq_strndup(arena, (const char *)id.at, id.length);
+    const bool found =
+        text && strlen(text) == id.length && lq_map_get(set, text);
     lq_arena_release(arena, &mark);
     return found;
 }
@@ -275,7 +273,6 @@ static bool has_match(struct lq_select *select, const struct lq_letter *letter,
     struct lq_bytes body;
     enum lq_body_state state = lq_body_read(letter, arena, &body);
     json_t *node = NULL;
-    bool found = false;
 
     if (state < LQ_BODY_CORRUPT) {
         node = lq_json_try((const char *)body.at, body.length, LQ_JSON_EXACT,
@@ -284,10 +281,11 @@ static bool has_match(struct lq_select *select, const struct lq_letter *letter,
     }
     ++select->bodies.counts[state];
     node = follow(node, select->pointer, arena);
-    found = node &&
-            lq_str_equal(lq_json_as_text(node) ? lq_json_as_text(node)
-                                               : lq_json_canonical(node, arena),
-                         select->value);
+    const bool found =
+        node &&
+        lq_str_equal(lq_json_as_text(node) ? lq_json_as_text(node)
+                                           : lq_json_canonical(node, arena),
+                     select->value);
     lq_arena_release(arena, &mark);
     return found && !arena->failed;
 }

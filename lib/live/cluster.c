@@ -300,18 +300,17 @@ static enum lq_status read_raft_states(struct cluster_reader *reader,
     struct lq_arena *const arena = reader->diags->arena;
     struct lq_members *const members =
         lq_map_get(&reader->cluster->queues, queue);
-    const char *path = NULL;
     json_t *states = NULL;
     json_t *later = NULL;
-    enum lq_status status = LQ_OK;
 
     if (!members || !members->quorum || members->offline) {
         return LQ_OK;
     }
-    path = lq_format(arena, "queues/quorum/%s/%s/status",
-                     lq_url_encode(arena, reader->query->vhost),
-                     lq_url_encode(arena, queue));
-    status = get(reader, path, true, &states);
+    const char *const path =
+        lq_format(arena, "queues/quorum/%s/%s/status",
+                  lq_url_encode(arena, reader->query->vhost),
+                  lq_url_encode(arena, queue));
+    enum lq_status status = get(reader, path, true, &states);
     /* members are asked in turn, and a busy queue moves on meanwhile */
     if (status == LQ_OK && find_ahead(states, states)) {
         status = get(reader, path, true, &later);
@@ -342,10 +341,9 @@ enum lq_status lq_cluster_read(struct lq_management *management,
                                     .cluster = out,
                                     .down.arena = diags->arena,
                                     .mirrors.arena = diags->arena};
-    enum lq_status status = LQ_OK;
 
     *out = (struct lq_cluster){.queues.arena = diags->arena};
-    status = read_nodes(&reader);
+    enum lq_status status = read_nodes(&reader);
     if (status == LQ_OK && needs_queues(query, out)) {
         status = read_queues(&reader, MEMBERS_QUERY, take_members);
     }
@@ -445,17 +443,16 @@ static enum lq_status read_quietly(struct lq_client *client, size_t node,
     struct lq_management *const management = client->management;
     const uint64_t began = lq_now_millis();
     struct lq_diags ignored;
-    struct lq_diags *diags = NULL;
-    enum lq_status status = LQ_OK;
 
-    *out = (struct lq_cluster){.nodes = 0};
+    *out = (struct lq_cluster){0};
     if (node == client->whole_node && began < client->whole_until) {
         return LQ_OK;
     }
     lq_diags_init(&ignored, client->diags->arena);
-    diags = lq_management_tell(management, &ignored);
+    struct lq_diags *const diags = lq_management_tell(management, &ignored);
     lq_management_confine(management, node, began + WARNING_MILLIS);
-    status = lq_cluster_read(management, &query, &ignored, out);
+    const enum lq_status status =
+        lq_cluster_read(management, &query, &ignored, out);
     lq_management_release(management);
     lq_management_tell(management, diags);
     if (status == LQ_OK && out->nodes > 0 && !out->down) {

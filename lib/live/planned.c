@@ -261,13 +261,12 @@ const char *lq_live_binding_id(const struct lq_live_binding *binding,
                                  table_id(&binding->arguments, arena),
                                  NULL};
     size_t size = 1;
-    char *id = NULL;
     char *end = NULL;
 
     for (size_t i = 0; parts[i]; ++i) {
         size += strlen(parts[i]);
     }
-    id = end = lq_alloc(arena, size);
+    char *const id = end = lq_alloc(arena, size);
     for (size_t i = 0; id && parts[i]; ++i) {
         end = stpcpy(end, parts[i]);
     }

@@ -71,7 +71,6 @@ enum lq_status lq_live_ask_shovels(struct lq_management *management,
     struct lq_response response;
     const enum lq_status status =
         lq_management_get(management, "parameters/shovel", &response);
-    const json_t *list = NULL;
 
     if (status != LQ_OK || response.status != 200 || response.is_foreign) {
         live->shovels_denied =
@@ -80,7 +79,7 @@ enum lq_status lq_live_ask_shovels(struct lq_management *management,
     }
     lq_array_init(&live->shovels, sizeof(struct lq_live_shovel));
     lq_map_init(&live->shovels_by_queue, live->arena);
-    list = lq_response_try(&response, live->arena);
+    const json_t *const list = lq_response_try(&response, live->arena);
     for (size_t i = 0; i < json_array_size(list); ++i) {
         lq_live_add_shovel(live, json_array_get(list, i));
     }

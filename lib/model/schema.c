@@ -129,7 +129,6 @@ const struct lq_key *lq_keys_suggest(const struct lq_keys *keys,
 {
     const char *words[WORDS_MAX];
     size_t count = 0;
-    const char *word = NULL;
 
     for (size_t i = 0; i < lq_key_count && count + 1 < WORDS_MAX; ++i) {
         const char *const known = short_name(keys, &lq_keys[i]);
@@ -138,6 +137,6 @@ const struct lq_key *lq_keys_suggest(const struct lq_keys *keys,
             words[count++] = known;
         }
     }
-    word = lq_suggest(name, words, count);
+    const char *const word = lq_suggest(name, words, count);
     return word ? lq_keys_get(keys, word) : NULL;
 }

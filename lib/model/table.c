@@ -88,9 +88,8 @@ static bool take_name(struct lq_bytes *from, struct lq_bytes *out)
 bool lq_fields_next(struct lq_fields *fields, struct lq_field *out)
 {
     struct lq_bytes rest = fields->rest;
-    size_t length = 0;
 
-    *out = (struct lq_field){.type = 0};
+    *out = (struct lq_field){0};
     if (fields->bad || rest.length == 0) {
         return false;
     }
@@ -100,7 +99,7 @@ bool lq_fields_next(struct lq_fields *fields, struct lq_field *out)
     }
     out->type = rest.at[0];
     skip(&rest, 1);
-    length = value_length(out->type, rest);
+    const size_t length = value_length(out->type, rest);
     if (length == NO_LENGTH) {
         return false;
     }
@@ -124,7 +123,7 @@ bool lq_fields_find(struct lq_bytes table, const char *name,
             return true;
         }
     }
-    *out = (struct lq_field){.type = 0};
+    *out = (struct lq_field){0};
     return false;
 }
 
@@ -176,7 +175,7 @@ void lq_nest_begin(struct lq_nest *nest, struct lq_bytes table)
 
 static enum lq_nest_step fail(struct lq_nest *nest, struct lq_field *out)
 {
-    *out = (struct lq_field){.type = 0};
+    *out = (struct lq_field){0};
     nest->depth = 0;
     nest->bad = true;
     return LQ_NEST_OVER;
@@ -187,7 +186,7 @@ enum lq_nest_step lq_nest_next(struct lq_nest *nest, struct lq_field *out)
     struct lq_fields *const level =
         nest->depth > 0 ? &nest->levels[nest->depth - 1] : NULL;
 
-    *out = (struct lq_field){.type = 0};
+    *out = (struct lq_field){0};
     if (!level) {
         return LQ_NEST_OVER;
     }

@@ -100,10 +100,9 @@ bool lq_queue_is_quorum(const struct lq_queue *queue)
 static json_t *parse_value(const char *text)
 {
     struct lq_arena scratch;
-    json_t *value = NULL;
 
     lq_arena_init(&scratch);
-    value =
+    json_t *const value =
         json_incref(lq_json_try(text, strlen(text), LQ_JSON_EXACT, &scratch));
     lq_arena_free(&scratch);
     return value;

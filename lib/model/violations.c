@@ -206,7 +206,6 @@ static void check_value(struct validation *check,
                         const struct lq_argument *value)
 {
     const struct rule_lookup found = look_up(check, value);
-    const char *fault = NULL;
 
     if (!found.first || (!check->broker.known && found.fits_any)) {
         return;
@@ -222,7 +221,7 @@ static void check_value(struct validation *check,
                          removed ? "since" : "before", edge.major, edge.minor));
         return;
     }
-    fault =
+    const char *const fault =
         find_fault(found.own ? found.own : found.first, value, check->arena);
     if (fault) {
         add(check, is_checked(check, &found) ? LQ_INVALID_VALUE : LQ_MAY_ACCEPT,
@@ -460,7 +459,6 @@ static void check_policy_key(struct validation *check,
 {
     const char *const key = value->key;
     const char *known[RULE_COUNT];
-    const char *meant = NULL;
     size_t count = 0;
 
     if (look_up(check, value).first) {
@@ -476,7 +474,7 @@ static void check_policy_key(struct validation *check,
             known[count++] = rules[i].key;
         }
     }
-    meant = lq_suggest(key, known, count);
+    const char *const meant = lq_suggest(key, known, count);
     if (meant) {
         add(check, LQ_MAY_ACCEPT, key,
             lq_format(check->arena,

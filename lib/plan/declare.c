@@ -53,13 +53,13 @@ static void declare_exchanges(struct lq_topology *plan, struct lq_diags *diags)
         for (enum lq_role role = LQ_ROLE_MAIN; role <= LQ_ROLE_DEAD_LETTER;
              ++role) {
             struct lq_exchange *const next = &exchanges[plan->exchange_count];
-            const struct lq_exchange *first = NULL;
 
             if (!names[role] || !lq_field_sound(entry, LQ_TOPOLOGY_OWNERSHIP)) {
                 continue;
             }
             *next = lq_entry_exchange(logical, role, names[role]);
-            first = lq_map_keep(&by_name, next->name, next);
+            const struct lq_exchange *const first =
+                lq_map_keep(&by_name, next->name, next);
             plan->exchange_count += first == next;
             if (first && first->ownership != next->ownership) {
                 (void)lq_entry_error(
@@ -202,10 +202,9 @@ void lq_plan_declare(struct lq_topology *plan, struct lq_diags *diags)
         .diags = diags,
         .queues = lq_alloc_array(arena, count, sizeof(*list.queues)),
         .bindings = lq_alloc_array(arena, count, sizeof(*list.bindings))};
-    struct lq_map entries;
 
     declare_exchanges(plan, diags);
-    lq_map_init(&entries, arena);
+    struct lq_map entries = {.arena = arena};
     lq_map_init(&list.by_name, arena);
     lq_arena_note(arena, lq_map_reserve(&list.by_name, count));
     for (size_t i = 0; i < plan->logical_count && !arena->failed; ++i) {

@@ -65,7 +65,7 @@ static void expand_retries(const struct lq_entry *entry, struct lq_diags *diags,
     struct lq_attempt *const attempts =
         lq_alloc_array(arena, count, sizeof(*attempts));
     struct lq_bucket *buckets = NULL;
-    struct delays delays = {.count = 0};
+    struct delays delays = {0};
 
     if (!attempts) {
         return;

@@ -203,7 +203,7 @@ static struct lq_sum take_sum(struct lq_json_check *check, const json_t *object,
                               const char *key)
 {
     const json_t *const node = json_object_get(object, key);
-    struct lq_sum sum = {.value = 0};
+    struct lq_sum sum = {0};
 
     if (!json_is_null(node)) {
         sum.value = take_count(check, object, key);
@@ -283,7 +283,6 @@ static void read_logical(struct plan_reader *reader, const json_t *object,
     struct lq_arena *const arena = check->diags->arena;
     struct lq_entry *const entry = lq_alloc(arena, sizeof(*entry));
     struct lq_logical *const out = item;
-    const json_t *part = NULL;
 
     if (!entry) {
         return;
@@ -303,7 +302,8 @@ static void read_logical(struct plan_reader *reader, const json_t *object,
                               &out->attempt_count);
     out->buckets =
         read_list(reader, object, "buckets", &bucket, &out->bucket_count);
-    part = lq_check_typed(check, object, "retry_window", JSON_OBJECT);
+    const json_t *part =
+        lq_check_typed(check, object, "retry_window", JSON_OBJECT);
     out->min_wait_millis = take_count(check, part, "min_wait_millis");
     out->max_wait_millis = take_count(check, part, "max_wait_millis");
     part = lq_check_typed(check, object, "dead_letter", JSON_OBJECT);

@@ -269,14 +269,13 @@ static void read_file(struct record_reader *reader,
     const unsigned duplicates =
         reader->input->source == LQ_RECORDS_EXPORT ? LQ_JSON_DUPLICATES : 0;
     struct lq_diags syntax;
-    json_t *document = NULL;
     json_t *value = NULL;
     const char *key = NULL;
 
     lq_diags_init(&syntax, reader->arena);
     reader->scan = lq_json_scan_of(file->text, file->length);
     reader->place.file = file->file;
-    document = lq_json_stream_text(
+    json_t *const document = lq_json_stream_text(
         file, LQ_JSON_SECRET | duplicates,
         (struct lq_json_handler){take_element, reader}, &syntax);
     if (!document) {
@@ -368,7 +367,7 @@ static void warn_undefined(const struct record_reader *reader,
 static struct record_reader begin(struct lq_diags *diags,
                                   struct lq_records *out)
 {
-    *out = (struct lq_records){.shown = 0};
+    *out = (struct lq_records){0};
     lq_array_init(&out->items, sizeof(struct lq_record *));
     lq_map_init(&out->by_id, diags->arena);
     return (struct record_reader){

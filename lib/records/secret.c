@@ -219,12 +219,11 @@ static const char *with_login_of(const char *uri, const char *other,
 {
     const char *const scheme = strstr(uri, "://");
     const char *const host = scheme ? lq_uri_host(scheme + 3) : NULL;
-    const char *theirs = NULL;
 
     if (!scheme || strncmp(uri, other, (size_t)(scheme + 3 - uri)) != 0) {
         return NULL;
     }
-    theirs = lq_uri_host(other + (scheme + 3 - uri));
+    const char *const theirs = lq_uri_host(other + (scheme + 3 - uri));
     if (strcspn(host, "/?") != strcspn(theirs, "/?") ||
         strncmp(host, theirs, strcspn(host, "/?")) != 0 ||
         (host > scheme + 3 && strncmp(scheme + 3, other + (scheme + 3 - uri),
@@ -461,18 +460,15 @@ bool lq_is_impossible_hash(const json_t *user, struct lq_arena *arena)
 
 const char *lq_own_password(const struct lq_records_job *job, const char *user)
 {
-    const struct lq_connection *amqp = NULL;
-    const struct lq_connection *api = NULL;
-
     if (!user || !job->client) {
         return NULL;
     }
-    amqp = job->client->route.ways;
+    const struct lq_connection *const amqp = job->client->route.ways;
     if (!job->client->route.is_default &&
         lq_str_equal_or_null(user, amqp->username)) {
         return amqp->password ? amqp->password : "";
     }
-    api = &job->client->api.peer;
+    const struct lq_connection *const api = &job->client->api.peer;
     if (lq_str_equal_or_null(user, api->username ? api->username : "guest") ||
         lq_str_equal_or_null(user, job->user)) {
         return api->password ? api->password : "guest";

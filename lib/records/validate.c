@@ -99,13 +99,12 @@ static void add(struct record_problems *problems, const char *text)
 static bool is_uri(const char *text)
 {
     const char *at = strstr(text, "://");
-    const char *end = NULL;
 
     if (!at ||
         (strncmp(text, "amqp:", 5) != 0 && strncmp(text, "amqps:", 6) != 0)) {
         return lq_is_reference(text);
     }
-    end = at + 3 + strcspn(at + 3, "/?#");
+    const char *const end = at + 3 + strcspn(at + 3, "/?#");
     at = lq_uri_host(at + 3);
     for (const char *sign = text; (sign = strchr(sign, '%')); ++sign) {
         if (strspn(sign + 1, "0123456789abcdefABCDEF") < 2) {
@@ -243,12 +242,11 @@ static void check_policy(struct record_problems *problems,
 {
     struct lq_arena *const arena = problems->arena;
     struct lq_policy policy;
-    struct lq_array violations;
 
     if (!lq_record_policy(record, arena, &policy)) {
         return;
     }
-    violations = lq_policy_violations(version, &policy, arena);
+    struct lq_array violations = lq_policy_violations(version, &policy, arena);
     add(problems, policy.key_count > 0 ? lq_violations_text(&violations, arena)
                                        : "'definition' must have a key");
     for (size_t i = 0; i < policy.key_count; ++i) {

@@ -109,7 +109,7 @@ static enum lq_status write_record(struct lq_records_job *job,
     const struct lq_record *const record = step->record;
     const char *const path = lq_record_path(record, arena);
     const char *const body = body_of(step, arena);
-    struct lq_response response = {.status = 0};
+    struct lq_response response = {0};
     enum lq_status status =
         arena->failed
             ? LQ_NOMEM

@@ -421,10 +421,9 @@ enum lq_status lq_request_each(const struct lq_connection *connection,
                                struct lq_diags *diags, struct lq_answer **out)
 {
     struct lq_stages stages = {.diags = diags};
-    enum lq_status status = LQ_OK;
 
     *out = lq_alloc_array(diags->arena, count, sizeof(**out));
-    status = lq_stages_reserve(&stages, count);
+    enum lq_status status = lq_stages_reserve(&stages, count);
     if (status == LQ_OK) {
         status = lq_amqp_open(connection, diags, &stages.broker);
     }

@@ -316,7 +316,6 @@ enum lq_status lq_player_connect(struct lq_player *player)
 {
     static const struct lq_mover_callbacks callbacks = {.prepare = prepare,
                                                         .record = record};
-    enum lq_status status = LQ_OK;
 
     lq_arena_init(&player->outbox);
     lq_array_init(&player->messages, sizeof(struct lq_message));
@@ -327,8 +326,8 @@ enum lq_status lq_player_connect(struct lq_player *player)
         .arena = player->diags->arena,
         .pace = {.window = WINDOW, .flight = WINDOW, .until = LQ_NEVER},
         .keep_going = true};
-    status = lq_publisher_open(player->connection, player->diags,
-                               &player->mover.publisher);
+    const enum lq_status status = lq_publisher_open(
+        player->connection, player->diags, &player->mover.publisher);
     return status == LQ_OK ? lq_mover_start(&player->mover) : status;
 }
 

@@ -60,12 +60,11 @@ struct lq_message lq_probe_message(const struct lq_probe *probe,
     static const uint8_t persistent = 2;
     struct lq_properties properties = {{{NULL, 0}}};
     uint8_t *const table = lq_alloc(arena, ADDED_MOST);
-    uint8_t *end = NULL;
 
     if (!table) {
         return (struct lq_message){0};
     }
-    end = lq_put_text(table + 4, LQ_EVENT_ID, probe->event_id);
+    uint8_t *end = lq_put_text(table + 4, LQ_EVENT_ID, probe->event_id);
     end = lq_put_text(end, LQ_SCHEMA_VERSION, "1");
     end = lq_put_text(end, LQ_CONTENT_KIND, "lilyq-rehearsal");
     end = lq_put_text(end, IDENTITY,
@@ -93,7 +92,7 @@ bool lq_probe_read(const struct lq_letter *letter, struct lq_probe *out)
     struct lq_field field;
     int64_t retries = 0;
 
-    *out = (struct lq_probe){.event_id = NULL};
+    *out = (struct lq_probe){0};
     if (letter->malformed || !lq_fields_find(headers, IDENTITY, &field) ||
         !read_identity(lq_field_text(&field), out)) {
         return false;
@@ -117,14 +116,13 @@ struct lq_message lq_probe_hand_off(const struct lq_letter *letter,
     struct lq_fields fields = lq_fields_of(headers, true);
     struct lq_properties properties = letter->properties;
     uint8_t *const table = lq_alloc(arena, headers.length + ADDED_MOST);
-    uint8_t *end = NULL;
     struct lq_probe before;
     struct lq_field field;
 
     if (!table || !lq_probe_read(letter, &before)) {
         return (struct lq_message){0};
     }
-    end = table + 4;
+    uint8_t *end = table + 4;
     while (lq_fields_next(&fields, &field)) {
         end = lq_bytes_among(field.name, replaced)
                   ? end

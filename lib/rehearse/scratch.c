@@ -197,7 +197,7 @@ static void empty(struct farewell *farewell)
 static void begin_cleanup(struct farewell *farewell)
 {
     const struct lq_cluster_query query = {.vhost = farewell->scratch->name};
-    struct lq_cluster cluster = {.offline = NULL};
+    struct lq_cluster cluster = {0};
 
     farewell->settings = *farewell->scratch->settings;
     farewell->settings.stop = NULL;

@@ -10,14 +10,13 @@ const char *lq_cell_text(struct lq_bytes text, size_t columns,
                          struct lq_arena *arena)
 {
     const size_t enough = 4 * (columns + 1); /* bytes of UTF-8 */
-    const char *shown = NULL;
     int end = 0;
 
     if (text.length == 0) {
         return LQ_CELL_UNKNOWN;
     }
-    shown = lq_printable(arena, (const char *)text.at,
-                         lq_min_size(text.length, enough));
+    const char *const shown = lq_printable(arena, (const char *)text.at,
+                                           lq_min_size(text.length, enough));
     if (lq_columns(shown, strlen(shown)) <= columns) {
         return shown;
     }

@@ -92,7 +92,6 @@ static const struct lq_panel *panel_of(const struct lq_chart *chart,
 static void fit(struct lq_chart *chart, struct lq_panel *panel)
 {
     double most = LQ_CHART_LEAST;
-    struct lq_scale unit;
 
     for (size_t i = 0; i < chart->load->level_count; ++i) {
         for (size_t k = 0;
@@ -109,7 +108,7 @@ static void fit(struct lq_chart *chart, struct lq_panel *panel)
         }
     }
     most *= chart->size;
-    unit = scale_of(most, chart->bytes);
+    const struct lq_scale unit = scale_of(most, chart->bytes);
     panel->unit = unit.size;
     panel->unit_name = unit.name;
     panel->step = lq_scale_step(most / unit.size, ROWS);

@@ -61,14 +61,12 @@ struct finding_group {
 static struct finding_group *group_of(struct lint_printer *printer,
                                       const struct lq_lint_finding *finding)
 {
-    struct finding_group *group = NULL;
-    const char *key = NULL;
-
     if (!finding->queue || finding->reason) {
         return NULL;
     }
-    key = lq_in_vhost(printer->arena, finding->vhost, finding->text);
-    group = lq_map_get(&printer->groups, key);
+    const char *const key =
+        lq_in_vhost(printer->arena, finding->vhost, finding->text);
+    struct finding_group *group = lq_map_get(&printer->groups, key);
     if (!group && (group = lq_alloc(printer->arena, sizeof(*group)))) {
         (void)lq_map_keep(&printer->groups, key, group);
     }

@@ -31,12 +31,11 @@ static const char *find_template(const char *text)
 static const char *literal(struct lq_arena *arena, const char *text)
 {
     const char *template = find_template(text);
-    struct lq_buffer buffer;
 
     if (!template) {
         return text;
     }
-    lq_buffer_init(&buffer, arena);
+    struct lq_buffer buffer = {.arena = arena};
     for (; template; template = find_template(text)) {
         lq_buffer_add_bytes(&buffer, text, (size_t)(template - text) + 1);
         lq_buffer_add_bytes(&buffer, template, 2);
@@ -200,7 +199,6 @@ enum lq_status lq_terraform_render(const struct lq_topology *topology,
     struct configuration configuration = {.arena = diags->arena,
                                           .vhost = set->vhost};
     const size_t errors = diags->error_count;
-    enum lq_status status = LQ_OK;
 
     if (!*set->vhost || strchr(set->vhost, '@')) {
         return lq_error(diags, NULL,
@@ -214,7 +212,7 @@ enum lq_status lq_terraform_render(const struct lq_topology *topology,
         }
     }
     lq_tool_check(topology, "Terraform", diags);
-    status = lq_diags_status(diags, errors);
+    const enum lq_status status = lq_diags_status(diags, errors);
     if (status != LQ_OK) {
         return status;
     }

@@ -65,15 +65,15 @@ static enum lq_status offer(struct lq_browse *browse,
     struct lq_delivery original = *delivery;
     enum lq_choice choice = LQ_CHOICE_PASS;
     struct lq_arena scratch;
-    enum lq_status status = LQ_OK;
 
     lq_arena_init(&scratch);
     if (browse->marks) {
         (void)lq_copy_unmark(browse->queue->name, &original.message, &scratch);
     }
-    status = scratch.failed
-                 ? LQ_NOMEM
-                 : browse->choose(browse->data, &original.message, &choice);
+    enum lq_status status =
+        scratch.failed
+            ? LQ_NOMEM
+            : browse->choose(browse->data, &original.message, &choice);
     browse->enough = choice == LQ_CHOICE_ENOUGH;
     if (status == LQ_OK && choice != LQ_CHOICE_PASS) {
         status = keep(browse, &original);
@@ -189,7 +189,7 @@ static enum lq_status subscribe(struct lq_browse *browse, size_t prefetch)
 static enum lq_status unsubscribe(struct lq_browse *browse)
 {
     const uint64_t until = lq_now_millis() + CHECK_MILLIS;
-    struct lq_surplus surplus = {.count = 0};
+    struct lq_surplus surplus = {0};
     struct lq_answer answer;
     enum lq_status status = lq_consumer_cancel(browse->consumer);
 
@@ -513,12 +513,10 @@ enum lq_status lq_browse_collect(struct lq_browse *browse)
 
 enum lq_status lq_browse_follow(struct lq_browse *browse)
 {
-    enum lq_status status = LQ_OK;
-
     browse->marks = true;
     begin(browse);
     browse->follows = true;
-    status = subscribe(browse, LQ_PREFETCH_MAX);
+    const enum lq_status status = subscribe(browse, LQ_PREFETCH_MAX);
     browse->requested = 0; /* the prefetch says nothing about what will come */
     return status;
 }
@@ -694,7 +692,7 @@ static enum lq_status count_overtakers(struct lq_browse *browse, size_t *out)
 {
     const struct lq_rescue *const rescue = &browse->rescue;
     const size_t waiting = rescue->copied - rescue->copies_held;
-    struct lq_queue_stats stats = {.ready = 0};
+    struct lq_queue_stats stats = {0};
     enum lq_status status = LQ_OK;
 
     *out = 0;

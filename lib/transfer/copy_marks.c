@@ -25,12 +25,12 @@ const char *lq_copy_exchange(const char *queue, struct lq_bytes exchange,
 {
     const struct lq_bytes of_queue = lq_bytes_of(queue);
     char digest[LQ_SHA256_TEXT];
-    const char *name = NULL;
 
     lq_sha256(&of_queue, 1, digest);
-    name = lq_format(arena, EXCHANGE_PREFIX "%.*s.%.*s", DIGEST_DIGITS, digest,
-                     (int)exchange.length,
-                     exchange.length > 0 ? (const char *)exchange.at : "");
+    const char *const name =
+        lq_format(arena, EXCHANGE_PREFIX "%.*s.%.*s", DIGEST_DIGITS, digest,
+                  (int)exchange.length,
+                  exchange.length > 0 ? (const char *)exchange.at : "");
     return strlen(name) <= UINT8_MAX ? name : "";
 }
 
@@ -143,20 +143,18 @@ void lq_copy_mark(const struct lq_copy_marks *marks, struct lq_message *copy,
                   struct lq_arena *arena)
 {
     struct lq_properties properties;
-    uint8_t *table = NULL;
-    uint8_t *at = NULL;
 
     if ((!marks->original && marks->expires_at == 0) ||
         !lq_properties_read(copy->properties, &properties)) {
         return;
     }
-    table = lq_alloc(
+    uint8_t *const table = lq_alloc(
         arena, copy->properties.length +
                    lq_copy_mark_bytes(
                        marks->queue, marks->original ? marks->original : copy));
-    at = table ? put_other_headers(table + sizeof(uint32_t),
-                                   properties.parts[LQ_HEADERS])
-               : NULL;
+    uint8_t *at = table ? put_other_headers(table + sizeof(uint32_t),
+                                            properties.parts[LQ_HEADERS])
+                        : NULL;
     if (!at) {
         return;
     }
@@ -210,8 +208,6 @@ int64_t lq_copy_unmark(const char *queue, struct lq_message *message,
     struct lq_bytes *const headers = &properties.parts[LQ_HEADERS];
     struct lq_field marks;
     struct lq_bytes marked_in;
-    uint8_t *table = NULL;
-    const uint8_t *end = NULL;
     int64_t expires_at = 0;
 
     message->exchange = lq_copy_exchange_source(message->exchange);
@@ -220,8 +216,9 @@ int64_t lq_copy_unmark(const char *queue, struct lq_message *message,
         marks.type != LQ_FIELD_TABLE) {
         return 0;
     }
-    table = lq_alloc(arena, headers->length);
-    end = table ? put_other_headers(table + sizeof(uint32_t), *headers) : NULL;
+    uint8_t *const table = lq_alloc(arena, headers->length);
+    const uint8_t *const end =
+        table ? put_other_headers(table + sizeof(uint32_t), *headers) : NULL;
     if (!end) {
         return 0;
     }

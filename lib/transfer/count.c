@@ -33,7 +33,6 @@ static enum lq_status ask_again(struct recount *recount, const size_t *indexes,
     struct lq_request requests[GROUP_SIZE];
     struct lq_answer answers[GROUP_SIZE];
     struct lq_batch group = *recount->batch;
-    enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < count; ++i) {
         requests[i] = group.requests[indexes[i]];
@@ -41,7 +40,7 @@ static enum lq_status ask_again(struct recount *recount, const size_t *indexes,
     group.requests = requests;
     group.answers = answers;
     group.count = count;
-    status = recount->broker->run(recount->broker, &group);
+    const enum lq_status status = recount->broker->run(recount->broker, &group);
     for (size_t i = 0; i < count && status == LQ_OK; ++i) {
         if (answers[i].kind == LQ_UNSENT) {
             recount->until = 0; /* the tick said stop */

@@ -227,12 +227,11 @@ static enum lq_status read_totals(struct lq_session *session,
                                   struct lq_map *totals)
 {
     struct lq_diags own;
-    enum lq_status status = LQ_OK;
 
     lq_diags_init(&own, totals->arena);
     lq_management_tell(session->management, &own);
-    status = lq_totals_read(session->management, session->connection.vhost,
-                            &own, totals);
+    const enum lq_status status = lq_totals_read(
+        session->management, session->connection.vhost, &own, totals);
     lq_management_tell(session->management, session->diags);
     for (size_t i = 0; i < own.items.count; ++i) {
         (void)lq_error(session->diags, NULL, "%s", lq_diags_at(&own, i)->text);
@@ -274,14 +273,13 @@ enum lq_status lq_depth_read(struct lq_session *session,
     const uint64_t began = lq_now_millis();
     struct lq_answer *answers = NULL;
     struct lq_arena scratch;
-    struct lq_map all;
     enum lq_status status = LQ_OK;
 
     if (count == 0) {
         return LQ_OK;
     }
     lq_arena_init(&scratch);
-    lq_map_init(&all, &scratch);
+    struct lq_map all = {.arena = &scratch};
     if (session->management) {
         status = read_totals(session, &all);
     }

@@ -334,8 +334,8 @@ static enum lq_status settle_source(const struct drain_round *round, bool *left)
     const uint64_t until = lq_now_millis() + SETTLE_MILLIS;
 
     for (;;) {
-        struct lq_surplus surplus = {.count = 0};
-        struct lq_answer counted = {.consumers = 0};
+        struct lq_surplus surplus = {0};
+        struct lq_answer counted = {0};
         struct lq_answer stopped;
         enum lq_status status =
             *left && by_nack ? lq_consumer_put_back(consumer, 0, true) : LQ_OK;
@@ -428,7 +428,7 @@ static enum lq_status unsubscribe(struct drain_round *round, bool *left)
 {
     struct lq_consumer *const consumer = round->session->consumer;
     const uint64_t settled = round->mover.counts.acked + round->dropped;
-    struct lq_surplus surplus = {.count = 0};
+    struct lq_surplus surplus = {0};
     struct lq_answer answer;
     enum lq_status status = stop_consuming(round, &surplus);
 

@@ -34,7 +34,6 @@ static void note_key(struct lq_array *keys, struct lq_bytes key,
                      struct lq_arena *arena)
 {
     const char *const *const known = keys->items;
-    const char *text = NULL;
 
     if (keys->count == LQ_MOST_KEYS) {
         return;
@@ -44,7 +43,7 @@ static void note_key(struct lq_array *keys, struct lq_bytes key,
             return;
         }
     }
-    text = lq_strndup(arena, (const char *)key.at, key.length);
+    const char *text = lq_strndup(arena, (const char *)key.at, key.length);
     keys->item_size = sizeof(text);
     lq_array_add(keys, &text, arena);
 }
@@ -116,7 +115,7 @@ enum lq_status lq_inspect_queue(struct lq_session *session, const char *queue,
     enum lq_status status =
         lq_queue_info_read(session, queue, LQ_QUORUM, &info);
 
-    *out = (struct lq_inspection){.messages = 0};
+    *out = (struct lq_inspection){0};
     if (status != LQ_OK || info.stats.ready == 0 ||
         info.cost.kind == LQ_COST_SPENT || info.stats.consumers > 0) {
         return status;

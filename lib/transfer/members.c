@@ -100,11 +100,11 @@ static enum lq_status read_cluster(struct lq_session *session,
                                            .partition =
                                                check->need != LQ_NEED_MEMBERS};
     struct lq_diags own;
-    enum lq_status status = LQ_OK;
 
     lq_diags_init(&own, scratch);
     own.logins = session->diags->logins;
-    status = lq_cluster_read(session->management, &query, &own, out);
+    const enum lq_status status =
+        lq_cluster_read(session->management, &query, &own, out);
     if (own.error_count > 0 && status != LQ_NOMEM) {
         (void)lq_error(session->diags, NULL, "%s", lq_diags_at(&own, 0)->text);
     }
@@ -217,7 +217,7 @@ enum lq_status lq_members_require_majority(struct lq_session *session,
                                            enum lq_cluster_state *state)
 {
     static const struct lq_cluster_query query = {.partition = true};
-    struct lq_cluster cluster = {.nodes = 0};
+    struct lq_cluster cluster = {0};
     struct lq_arena scratch;
     struct lq_diags unheard;
     enum lq_status status = LQ_OK;

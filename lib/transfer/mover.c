@@ -508,7 +508,6 @@ static enum lq_status advance(struct lq_mover *mover)
 enum lq_status lq_mover_step(struct lq_mover *mover, uint64_t until)
 {
     const bool was_idle = lq_mover_is_idle(mover);
-    enum lq_status status = LQ_OK;
 
     if (lq_hooks_stop(mover->hooks)) {
         lq_mover_stop(mover, LILYQ_DLQ_STOPPED, NULL);
@@ -516,7 +515,7 @@ enum lq_status lq_mover_step(struct lq_mover *mover, uint64_t until)
         lq_mover_stop(mover, LILYQ_DLQ_LATE, NULL);
     }
     pause_after_canary(mover);
-    status = advance(mover);
+    enum lq_status status = advance(mover);
     report_canary(mover);
     /* an idle publisher must still exchange heartbeats */
     if (status == LQ_OK && (was_idle || !lq_mover_is_idle(mover))) {

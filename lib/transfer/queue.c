@@ -108,13 +108,12 @@ static enum lq_status compare(struct lq_session *session,
                               struct lq_difference *out)
 {
     struct lq_answer answer = {.kind = LQ_UNSENT};
-    enum lq_status status = LQ_OK;
 
-    *out = (struct lq_difference){.field = NULL};
+    *out = (struct lq_difference){0};
     lq_stages_add(&session->stages,
                   (struct lq_request){LQ_COMPARE_QUEUE, {.queue = queue}},
                   &answer);
-    status = lq_stages_run(&session->stages, false);
+    enum lq_status status = lq_stages_run(&session->stages, false);
     *permitted |= answer.code != ACCESS_REFUSED;
     if (status == LQ_OK && answer.text) {
         status = lq_difference_parse(answer.text, queue->name,
@@ -205,16 +204,15 @@ enum lq_status lq_queue_info_read(struct lq_session *session, const char *name,
 {
     const struct lq_live_queue *const queue =
         session->surveyed ? lq_live_queue(&session->live, name) : NULL;
-    struct queue_probe probe = {.count = 0};
+    struct queue_probe probe = {0};
     struct lq_queue_facts facts = {.planned = &probe.queue};
     const char *type = NULL;
-    enum lq_status status = LQ_OK;
 
     *out = (struct lq_queue_info){
         .name = name,
         .consumer_timeout_millis = (uint64_t)lq_broker_default(
             session->version, LQ_DEFAULT_OF_CONSUMER_TIMEOUT)};
-    status = lq_queue_stats_read(session, name, &out->stats);
+    enum lq_status status = lq_queue_stats_read(session, name, &out->stats);
     if (status != LQ_OK || !out->stats.exists) {
         return status;
     }

@@ -25,12 +25,11 @@ static bool rewrite_headers(const struct lq_republish *how,
     struct lq_field field;
     struct lq_field cc;
     const bool saves = !how->keep_cc && lq_fields_find(*headers, "CC", &cc);
-    uint8_t *at = NULL;
 
     if (!table) {
         return false;
     }
-    at = table + sizeof(uint32_t);
+    uint8_t *at = table + sizeof(uint32_t);
     while (lq_fields_next(&fields, &field)) {
         if (!is_dropped(how, &field) &&
             !(saves && is_named(&field, LQ_SAVED_CC))) {

@@ -72,7 +72,7 @@ static struct suspects find_suspects(const struct lq_rescue *rescue,
                                      size_t missing)
 {
     int64_t next = least_count_at_head(rescue, missing);
-    struct suspects found = {.count = 0};
+    struct suspects found = {0};
 
     while (found.count < missing && next >= 0) {
         found = (struct suspects){.lowest = next};

@@ -104,7 +104,6 @@ static bool is_copy_of(struct lq_rescue *rescue,
     struct lq_message delivered = *message;
     struct lq_message copy;
     struct lq_arena scratch;
-    bool same = false;
 
     if (!lq_rescue_read(rescue, original, &copy) ||
         !lq_bytes_equal(copy.body, message->body)) {
@@ -114,9 +113,9 @@ static bool is_copy_of(struct lq_rescue *rescue,
     (void)lq_copy_unmark(rescue->queue->name, &delivered, &scratch);
     (void)lq_copy_unmark(rescue->queue->name, &copy, &scratch);
     (void)lq_republish(&how, &copy, &scratch);
-    same = lq_digest(&copy, &scratch, digests[0]) == LQ_OK &&
-           lq_digest(&delivered, &scratch, digests[1]) == LQ_OK &&
-           lq_str_equal(digests[0], digests[1]);
+    const bool same = lq_digest(&copy, &scratch, digests[0]) == LQ_OK &&
+                      lq_digest(&delivered, &scratch, digests[1]) == LQ_OK &&
+                      lq_str_equal(digests[0], digests[1]);
     lq_arena_free(&scratch);
     return same;
 }
@@ -241,8 +240,6 @@ enum lq_status lq_rescue_note(struct lq_rescue *rescue,
                                   .count = lq_delivery_count(delivery)};
     const bool is_near = lq_is_near_limit(&rescue->queue->rules, item.count);
     const size_t copies_held = rescue->copies_held;
-    struct lq_rescue_item *slot = NULL;
-    enum lq_status status = LQ_OK;
 
     if (!is_near && rescue->scope == LQ_RESCUE_NEAR_LIMIT) {
         return LQ_OK;
@@ -257,8 +254,9 @@ enum lq_status lq_rescue_note(struct lq_rescue *rescue,
     item.position = position_of(rescue, delivery, item.priority);
     item.is_copy = rescue->copies_held > copies_held;
     note_growth(rescue, &delivery->message, &item);
-    status = store(rescue, &delivery->message, &item);
-    slot = status != LQ_NOMEM ? lq_array_push(&rescue->items, arena) : NULL;
+    const enum lq_status status = store(rescue, &delivery->message, &item);
+    struct lq_rescue_item *const slot =
+        status != LQ_NOMEM ? lq_array_push(&rescue->items, arena) : NULL;
     item.saved = is_near || !slot || rescue->scope == LQ_RESCUE_ALL;
     if (item.saved) {
         lq_rescue_file_add(&rescue->file, &delivery->message);
@@ -403,11 +401,10 @@ static struct lq_message route_copy(const struct rescue_run *run,
 {
     const char *const queue = run->rescue->queue->name;
     const struct lq_message delivered = *message;
-    struct lq_message copy;
 
     *expires_at =
         run->rescue->marks ? lq_copy_unmark(queue, message, scratch) : 0;
-    copy = *message;
+    struct lq_message copy = *message;
     if (run->as_delivered) { /* any publisher can write marks */
         copy.exchange = lq_copy_exchange_source(delivered.exchange);
         copy.routing_key = delivered.routing_key;
@@ -669,11 +666,11 @@ static void publish_copies(struct rescue_run *run)
     struct lq_diags *const diags = rescue->session->diags;
     struct lq_mover_counts *const counts = &run->mover.counts;
     struct lq_connection connection = rescue->session->connection;
-    enum lq_status status = LQ_OK;
 
     connection.stop = NULL;
-    status = lq_publisher_open(&connection, diags, &run->mover.publisher);
-    *counts = (struct lq_mover_counts){.published = 0};
+    enum lq_status status =
+        lq_publisher_open(&connection, diags, &run->mover.publisher);
+    *counts = (struct lq_mover_counts){0};
     run->mover.stop = LILYQ_DLQ_NO_STOP;
     run->mover.reason = NULL;
     /*
@@ -723,11 +720,10 @@ static void name_resource(const struct rescue_run *run,
                           const struct lq_message *message, bool by_topic,
                           char out[ROUTE_TEXT])
 {
-    const struct lq_live_exchange *exchange = NULL;
-
     (void)snprintf(out, ROUTE_TEXT, "%.*s", (int)message->exchange.length,
                    text_of(message->exchange));
-    exchange = lq_live_exchange(&run->rescue->session->live, out);
+    const struct lq_live_exchange *const exchange =
+        lq_live_exchange(&run->rescue->session->live, out);
     if (by_topic && exchange && lq_str_equal_or_null(exchange->type, "topic")) {
         name_topic(message, out);
     }
@@ -996,11 +992,10 @@ void lq_rescue_copy(struct lq_rescue *rescue)
             .arena = arena,
             .pace = {.window = WINDOW, .flight = WINDOW, .until = LQ_NEVER}}};
     const size_t copied = rescue->copied;
-    size_t due = 0;
 
     lq_array_init(&run.declared, sizeof(const char *));
     find_max_body(rescue);
-    due = list_copies(&run);
+    size_t due = list_copies(&run);
     due += run.roomless;
     if (run.mover.count > 0) {
         try_routes(&run);
@@ -1179,14 +1174,13 @@ enum lq_status lq_rescue_finish(struct lq_rescue *rescue,
                                 enum lq_requeue_end end)
 {
     const bool unseen = end == LQ_REQUEUE_UNSEEN && rescue->file.count > 0;
-    bool failed = false;
 
     report_copies(rescue);
     warn_of_uncopyable(rescue);
     for (size_t i = 0; i < rescue->items.count; ++i) {
         rescue->deleted += is_deleted(rescue, lq_rescue_item(rescue, i), end);
     }
-    failed = rescue->deleted > 0 || rescue->incomplete;
+    const bool failed = rescue->deleted > 0 || rescue->incomplete;
     if (failed) {
         report_deleted(rescue, end);
     } else if (unseen) {

@@ -41,13 +41,13 @@ static bool write_line(const struct lq_rescue_file *file,
 {
     struct lq_letter letter;
     struct lq_brief brief;
-    const char *line = NULL;
 
     lq_letter_read(message, "", &letter);
     if (lq_brief_of(&letter, scratch, &brief) != LQ_OK) {
         return false;
     }
-    line = lq_line_exported("", file->queue, &brief, message, scratch);
+    const char *const line =
+        lq_line_exported("", file->queue, &brief, message, scratch);
     return !scratch->failed && fputs(line, file->stream) != EOF &&
            fflush(file->stream) == 0;
 }

@@ -21,14 +21,13 @@ struct lq_count lq_room_used(uint64_t ready, uint64_t messages, uint64_t bytes)
 uint64_t lq_copy_growth(const struct lq_message *message)
 {
     struct lq_properties properties;
-    struct lq_fields headers;
     struct lq_field header;
     uint64_t bytes = sizeof(uint32_t); /* the original may have no table */
 
     if (!lq_properties_read(message->properties, &properties)) {
         return 0;
     }
-    headers = lq_fields_of(properties.parts[LQ_HEADERS], true);
+    struct lq_fields headers = lq_fields_of(properties.parts[LQ_HEADERS], true);
     while (lq_fields_next(&headers, &header)) {
         if (lq_is_death_header(header.name)) {
             bytes += header.whole.length;

@@ -58,11 +58,10 @@ bool lq_keepalive_tick(void *data)
 enum lq_status lq_session_refuse(struct lq_session *session, const char *format,
                                  ...)
 {
-    const char *text = NULL;
     va_list args;
 
     va_start(args, format);
-    text = lq_vformat(session->diags->arena, format, args);
+    const char *const text = lq_vformat(session->diags->arena, format, args);
     va_end(args);
     (void)lq_error(session->diags, NULL, "%s", text);
     ++session->refused;
@@ -87,14 +86,13 @@ enum lq_status lq_session_refuse_unless(struct lq_session *session,
                                         const char *option, const char *format,
                                         ...)
 {
-    const char *text = NULL;
     va_list args;
 
     if (option) {
         add_option(session, option);
     }
     va_start(args, format);
-    text = lq_vformat(session->diags->arena, format, args);
+    const char *const text = lq_vformat(session->diags->arena, format, args);
     va_end(args);
     return lq_session_refuse(session, "%s", text);
 }
@@ -114,12 +112,12 @@ enum lq_status lq_session_survey(struct lq_session *session)
     const struct lq_live_wants wants = {.policies = true,
                                         .figures = session->figures,
                                         .exclusive = !session->no_exclusive};
-    enum lq_status status = LQ_OK;
 
     if (!session->management) {
         return LQ_OK;
     }
-    status = lq_live_fetch(session->client, &wants, &session->live);
+    const enum lq_status status =
+        lq_live_fetch(session->client, &wants, &session->live);
     session->surveyed = status == LQ_OK;
     return status;
 }
@@ -137,15 +135,14 @@ enum lq_status lq_session_connect(struct lq_session *session)
     struct lq_client *const client = session->client;
     struct lq_route route = client->route;
     const struct lq_connection *used = NULL;
-    enum lq_status status = LQ_OK;
 
     route.ways += session->first_url;
     route.count -= session->first_url;
     for (size_t i = 0; i < route.count; ++i) {
         route.ways[i].barrier = session->barrier;
     }
-    status = lq_route_open(&route, session->hooks, session->diags, &used,
-                           &session->control);
+    enum lq_status status = lq_route_open(
+        &route, session->hooks, session->diags, &used, &session->control);
     session->url = used ? (size_t)(used - client->route.ways) : 0;
     if (status != LQ_OK) {
         return status;
@@ -309,16 +306,15 @@ enum lq_status lq_session_identify(struct lq_session *session,
                                    const char *queue)
 {
     bool busy = false;
-    enum lq_status status = LQ_OK;
 
     if (!session->management || session->control->identified) {
         return LQ_OK;
     }
-    status = lq_session_try_lock(session, queue,
-                                 lq_format(session->diags->arena,
-                                           "broker check %lld",
-                                           (long long)lq_unix_millis()),
-                                 &busy);
+    const enum lq_status status = lq_session_try_lock(
+        session, queue,
+        lq_format(session->diags->arena, "broker check %lld",
+                  (long long)lq_unix_millis()),
+        &busy);
     if (status == LQ_OK && !session->control->identified) {
         lq_warning(session->diags, NULL,
                    "cannot verify that AMQP and the management API are the "

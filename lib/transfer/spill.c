@@ -105,12 +105,11 @@ static enum lq_status load(struct lq_spill *spill, uint64_t at, uint64_t size)
     const uint64_t end = spill->read_at + read->length;
     const uint64_t least = lq_max(size, READ_LEAST);
     const uint64_t left = spill->filed - at;
-    enum lq_status status = LQ_OK;
 
     if (at >= spill->read_at && at + size <= end) {
         return LQ_OK;
     }
-    status = make_room(read, least);
+    const enum lq_status status = make_room(read, least);
     read->length = 0;
     spill->read_at = at;
     while (status == LQ_OK && read->length < lq_min(least, left)) {
@@ -130,13 +129,11 @@ static enum lq_status load(struct lq_spill *spill, uint64_t at, uint64_t size)
 static enum lq_status find(struct lq_spill *spill, uint64_t at, uint64_t size,
                            const uint8_t **out)
 {
-    enum lq_status status = LQ_OK;
-
     if (at >= spill->filed) {
         *out = spill->fresh.at + (at - spill->filed);
         return LQ_OK;
     }
-    status = load(spill, at, size);
+    const enum lq_status status = load(spill, at, size);
     *out = spill->read.at + (at - spill->read_at);
     return status;
 }

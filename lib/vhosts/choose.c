@@ -39,7 +39,6 @@ enum lq_status lq_find_entry(const struct lq_topology *plan, const char *name,
                              const struct lq_logical **out)
 {
     const char **names = NULL;
-    const char *near = NULL;
 
     for (size_t i = 0; i < plan->queue_count; ++i) {
         const struct lq_queue *const queue = &plan->queues[i];
@@ -58,7 +57,8 @@ enum lq_status lq_find_entry(const struct lq_topology *plan, const char *name,
     for (size_t i = 0; names && i < plan->logical_count; ++i) {
         names[i] = plan->logicals[i].entry->name;
     }
-    near = names ? lq_suggest(name, names, plan->logical_count) : NULL;
+    const char *const near =
+        names ? lq_suggest(name, names, plan->logical_count) : NULL;
     return near ? lq_error(diags, NULL,
                            "no entry is named '%s'; did you mean '%s'?", name,
                            near)
@@ -247,8 +247,6 @@ const struct lq_topology *lq_part_of(const struct lq_topology *all,
         .arena = arena};
     struct lq_array policies = {.item_size = sizeof(struct lq_policy)};
     struct lq_topology *whole = NULL;
-    struct lq_topology *part = NULL;
-    size_t entry_count = 0;
 
     if (all->entries) {
         lq_arena_note(arena, lq_part_find(all, names, arena, &copy.set));
@@ -257,14 +255,14 @@ const struct lq_topology *lq_part_of(const struct lq_topology *all,
         (void)lq_map_keep(&copy.set.queues, *names, &copy);
     }
     copy_logicals(&copy, all, true);
-    entry_count = copy.logicals.count;
+    const size_t entry_count = copy.logicals.count;
     copy_logicals(&copy, all, false);
     for (size_t i = 0; i < copy.logicals.count; ++i) {
         struct lq_logical *const at = lq_array_at(&copy.logicals, i);
 
         (void)lq_map_keep(&copy.entries, at->entry->name, at);
     }
-    part = cut(copy, all, entry_count, &whole);
+    struct lq_topology *const part = cut(copy, all, entry_count, &whole);
     if (part && all->entries) {
         struct lq_topology *whole_entries = NULL;
 
@@ -289,7 +287,6 @@ enum lq_status lq_choose(const struct lq_topology *all,
 {
     const struct lq_map known = lq_topology_names(all, diags->arena);
     const struct lq_logical *logical = NULL;
-    const struct lq_topology *part = NULL;
     enum lq_status status = LQ_OK;
 
     if (all->listed) {
@@ -308,7 +305,8 @@ enum lq_status lq_choose(const struct lq_topology *all,
             status = lq_worse(status, report_unknown(all, *name, diags));
         }
     }
-    part = status == LQ_OK ? lq_part_of(all, names, diags->arena) : NULL;
+    const struct lq_topology *const part =
+        status == LQ_OK ? lq_part_of(all, names, diags->arena) : NULL;
     *out = part ? part : *out;
     return lq_arena_status(diags->arena, status);
 }

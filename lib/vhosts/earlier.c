@@ -36,7 +36,6 @@ static enum lq_status add_definitions(struct lq_earlier *earlier,
         lq_alloc_array(earlier->diags->arena, count, sizeof(*kept));
     struct lq_definitions_input input = wanted->definitions;
     struct lq_diags own;
-    enum lq_status status = LQ_OK;
 
     if (!kept) {
         return LQ_NOMEM;
@@ -50,7 +49,8 @@ static enum lq_status add_definitions(struct lq_earlier *earlier,
     input.records = false;
     input.earlier = true;
     lq_diags_init(&own, earlier->diags->arena);
-    status = lq_definitions_plan(&input, earlier->plan, &own, &earlier->plan);
+    const enum lq_status status =
+        lq_definitions_plan(&input, earlier->plan, &own, &earlier->plan);
     lq_diags_sort(&own);
     hand_on_errors(&own, earlier->diags);
     return status;
@@ -61,14 +61,14 @@ static enum lq_status plan_entries(struct lq_earlier *earlier,
 {
     struct lq_diags own;
     struct lq_config config;
-    enum lq_status status = LQ_OK;
 
     lq_diags_init(&own, earlier->diags->arena);
     lq_config_init(&config);
     config.toml_parser = earlier->wanted->config->toml_parser;
-    status = document->text
-                 ? lq_load_text(&config, document, &own)
-                 : lq_load_file(&config, document->name, document->input, &own);
+    enum lq_status status =
+        document->text
+            ? lq_load_text(&config, document, &own)
+            : lq_load_file(&config, document->name, document->input, &own);
     if (status != LQ_NOMEM) {
         status = lq_worse(status, lq_plan_build(config.entries.items,
                                                 config.entries.count, &own,
@@ -208,7 +208,6 @@ bool lq_is_saved_plan(const char *path, struct lq_arena *arena)
 {
     struct lq_diags unheard;
     struct lq_file_text text;
-    json_t *root = NULL;
     struct stat about;
 
     lq_diags_init(&unheard, arena);
@@ -219,7 +218,7 @@ bool lq_is_saved_plan(const char *path, struct lq_arena *arena)
         lq_looks_like_definitions(text.bytes, text.length)) {
         return false;
     }
-    root = lq_json_stream_text(
+    json_t *const root = lq_json_stream_text(
         &(struct lq_json_source){path, text.bytes, text.length}, 0,
         (struct lq_json_handler){skip, NULL}, &unheard);
     return root && lq_plan_is_saved(root);

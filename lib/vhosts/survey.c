@@ -20,15 +20,13 @@ enum lq_status lq_survey_open(struct lq_survey *survey,
                               const struct lilyq_hooks *hooks, bool with_api,
                               struct lq_diags *diags)
 {
-    enum lq_status status = LQ_OK;
-
     if (wanted->records && !lq_has_management(connection)) {
         return lq_error(diags, NULL,
                         "'--whole-file' needs the management API: give its URL "
                         "with '--management-url'");
     }
-    status = with_api
-                 ? lq_client_open(connection, hooks, diags, &survey->client)
+    const enum lq_status status =
+        with_api ? lq_client_open(connection, hooks, diags, &survey->client)
                  : lq_client_resolve(connection, hooks, false, diags,
                                      &survey->client);
     if (status != LQ_OK) {
@@ -131,14 +129,13 @@ enum lq_status lq_survey_read(struct lq_survey *survey,
     const bool exists = lq_survey_has_vhost(survey);
     const struct lq_live *const known =
         lq_map_get(&survey->readings, client->vhost);
-    enum lq_status status = LQ_OK;
 
     if (known) {
         *out = *known;
         return LQ_OK;
     }
-    status = exists ? lq_live_fetch(client, wants, out)
-                    : predict_new(survey, plan, out);
+    enum lq_status status = exists ? lq_live_fetch(client, wants, out)
+                                   : predict_new(survey, plan, out);
     if (status == LQ_OK && !out->default_queue_type &&
         survey->live.shown & 1U << LQ_RECORD_VHOST) {
         out->default_queue_type = lq_read_vhost_type(

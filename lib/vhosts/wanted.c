@@ -57,14 +57,12 @@ static enum lq_status add_records(struct lq_wanted *wanted,
     struct lq_records *const records = lq_alloc(diags->arena, sizeof(*records));
     const enum lq_status status =
         records ? lq_records_read(&input, diags, records) : LQ_NOMEM;
-    struct lq_array plans;
-    struct lq_map names;
+    struct lq_array plans = {.item_size = sizeof(struct lq_topology)};
 
     if (status != LQ_OK) {
         return status;
     }
-    lq_array_init(&plans, sizeof(struct lq_topology));
-    lq_map_init(&names, diags->arena);
+    struct lq_map names = {.arena = diags->arena};
     for (const struct lq_topology *at = *list; at && !bare; at = at->next) {
         list_once(*at, &names, &plans);
     }
@@ -96,7 +94,6 @@ static enum lq_status add_definitions(struct lq_wanted *wanted,
                                       const struct lq_topology **plan)
 {
     const struct lq_definitions_input *const input = &wanted->definitions;
-    enum lq_status status = LQ_OK;
 
     if (input->records && (input->count == 0 || input->from_vhost)) {
         return lq_error(diags, NULL, "'--whole-file' %s",
@@ -106,7 +103,8 @@ static enum lq_status add_definitions(struct lq_wanted *wanted,
     if (input->count == 0) {
         return LQ_OK;
     }
-    status = lq_definitions_plan(input, *plan, diags, plan);
+    const enum lq_status status =
+        lq_definitions_plan(input, *plan, diags, plan);
     if (status == LQ_NOMEM || !*plan) {
         return status;
     }

@@ -227,14 +227,13 @@ static enum lq_status advance(struct lq_carrier *carrier, uint64_t until,
     *out = (struct lq_carried){.kind = LQ_CARRIED_NOTHING};
     while (status == LQ_OK) {
         short events = 0;
-        uint64_t left = 0;
 
         status = exchange(carrier, out, &events);
         if (status != LQ_OK || out->kind != LQ_CARRIED_NOTHING) {
             break;
         }
         status = check_time(carrier);
-        left = lq_millis_until(until);
+        const uint64_t left = lq_millis_until(until);
         if (status != LQ_OK || left == 0) {
             break;
         }
@@ -272,7 +271,6 @@ static enum lq_status ask(struct lq_carrier *carrier, amqp_method_number_t id,
     answer->kind = LQ_UNKNOWN;
     while (status == LQ_OK) {
         struct lq_carried in;
-        uint64_t now = 0;
 
         status = advance(carrier, lq_now_millis() + SLICE_MILLIS, false, &in);
         if (status != LQ_OK) {
@@ -293,7 +291,7 @@ static enum lq_status ask(struct lq_carrier *carrier, amqp_method_number_t id,
             return lq_carrier_confused(carrier);
         }
         carrier->surplus += in.kind == LQ_CARRIED_DELIVERY;
-        now = lq_now_millis();
+        const uint64_t now = lq_now_millis();
         if (stopped == LQ_NEVER && lq_amqp_is_stopped(link)) {
             stopped = now;
         }

@@ -230,7 +230,6 @@ enum lq_status lq_channel_send(struct lq_flight *flight,
 {
     struct lq_link *const link = flight->link;
     int result = AMQP_STATUS_OK;
-    size_t index = 0;
 
     if (channel->state == LQ_CHANNEL_CLOSED) {
         amqp_channel_open_t method = {0};
@@ -243,7 +242,7 @@ enum lq_status lq_channel_send(struct lq_flight *flight,
         *slot(channel, channel->tail++) = flight->next;
         flight->next = lq_flight_unanswered(flight, flight->next + 1);
     }
-    index = *slot(channel, channel->sent++);
+    const size_t index = *slot(channel, channel->sent++);
     flight->batch->answers[index].sent_at = lq_now_millis();
     ++flight->in_flight;
     if (result == AMQP_STATUS_OK) {

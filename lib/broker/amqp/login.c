@@ -82,7 +82,6 @@ static enum lq_status expect(struct lq_link *link, amqp_method_number_t id,
     const uint64_t began = lq_now_millis();
     const uint64_t limit = link->connect_deadline;
     int result = AMQP_STATUS_TIMEOUT;
-    uint64_t took = 0;
 
     while (result == AMQP_STATUS_TIMEOUT && lq_millis_until(limit) > 0 &&
            !lq_amqp_is_stopped(link)) {
@@ -90,7 +89,7 @@ static enum lq_status expect(struct lq_link *link, amqp_method_number_t id,
 
         result = lq_amqp_read(link, slice < limit ? slice : limit, out);
     }
-    took = lq_now_millis() - began;
+    const uint64_t took = lq_now_millis() - began;
     if (id == AMQP_CONNECTION_START_METHOD ||
         took < broker->round_trip_millis) {
         broker->round_trip_millis = took;
@@ -224,7 +223,6 @@ static unsigned lesser(unsigned theirs, unsigned ours)
 
 static enum lq_status tune(struct lq_link *link)
 {
-
     struct lq_incoming in = {0};
     amqp_connection_tune_ok_t answer = {0};
     const unsigned seconds = link->connection.heartbeat_seconds;

@@ -31,13 +31,12 @@ int lq_amqp_put(struct lq_link *link, amqp_channel_t channel,
     uint8_t *const frame = lq_output_reserve(&link->output, LQ_AMQP_FRAME_MAX);
     amqp_bytes_t room = {.len = LQ_AMQP_FRAME_MAX - LQ_FRAME_OVERHEAD -
                                 METHOD_SIZE};
-    int length = 0;
 
     if (!frame) {
         return AMQP_STATUS_NO_MEMORY;
     }
     room.bytes = lq_put_u32(frame + LQ_FRAME_OVERHEAD - 1, id);
-    length = amqp_encode_method(id, method, room);
+    const int length = amqp_encode_method(id, method, room);
     if (length < 0) {
         return length;
     }

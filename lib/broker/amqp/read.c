@@ -29,10 +29,9 @@ enum lq_status lq_amqp_fail(struct lq_link *link, enum lq_status status,
                             const char *format, ...)
 {
     va_list args;
-    const char *text = NULL;
 
     va_start(args, format);
-    text = lq_vformat(link->diags->arena, format, args);
+    const char *const text = lq_vformat(link->diags->arena, format, args);
     va_end(args);
     (void)lq_error(link->diags, NULL, "%s: %s", link->name, text);
     return status;
@@ -306,7 +305,6 @@ static bool is_latin_1(const amqp_bytes_t *text)
 static int read_reason(struct lq_link *link, amqp_bytes_t *text)
 {
     const unsigned char *const from = text->bytes;
-    char *to = NULL;
     amqp_bytes_t out;
 
     if (!is_latin_1(text)) {
@@ -316,7 +314,7 @@ static int read_reason(struct lq_link *link, amqp_bytes_t *text)
     if (!out.bytes) {
         return AMQP_STATUS_NO_MEMORY;
     }
-    to = out.bytes;
+    char *to = out.bytes;
     for (size_t i = 0; i < text->len; ++i) {
         to += lq_utf8_encode(from[i], to);
     }
@@ -328,11 +326,8 @@ static int read_reason(struct lq_link *link, amqp_bytes_t *text)
 int lq_amqp_decode(struct lq_link *link, amqp_bytes_t encoded,
                    amqp_method_t *method)
 {
-
-    int result = 0;
-
     recycle_amqp_pool(&link->pool);
-    result =
+    const int result =
         amqp_decode_method(method->id, &link->pool, encoded, &method->decoded);
     if (result == AMQP_STATUS_OK && method->id == AMQP_CHANNEL_CLOSE_METHOD) {
         return read_reason(

@@ -98,10 +98,9 @@ enum lq_status lq_amqp_open_socket(struct lq_link *link)
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
     struct addrinfo *list = NULL;
     char port[16];
-    int error = 0;
 
     (void)snprintf(port, sizeof(port), "%u", link->connection.port);
-    error = getaddrinfo(link->connection.host, port, &hints, &list);
+    int error = getaddrinfo(link->connection.host, port, &hints, &list);
     if (error) {
         return error == EAI_MEMORY
                    ? LQ_NOMEM

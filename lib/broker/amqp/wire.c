@@ -314,19 +314,17 @@ static uint64_t mix_properties(struct lq_bytes properties)
     struct lq_bytes flags = {0};
     struct lq_bytes word = {0};
     struct lq_bytes headers = {0};
-    uint64_t number = 0;
-    uint64_t set = 0;
 
     if (!take(&rest, 2, &flags)) {
         return 0;
     }
-    set = read_number(flags.at, 2);
+    const uint64_t set = read_number(flags.at, 2);
     if ((set & HAS_TYPE && !take_short(&rest, &word)) ||
         (set & HAS_ENCODING && !take_short(&rest, &headers)) ||
         !(set & HAS_HEADERS)) {
         return mix(0, properties);
     }
-    number = mix(mix(set, word), headers);
+    const uint64_t number = mix(mix(set, word), headers);
     return take_long(&rest, &headers) ? mix(number, rest) + mix_headers(headers)
                                       : mix(0, properties);
 }

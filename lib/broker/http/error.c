@@ -13,10 +13,9 @@ enum lq_status lq_management_fail(const struct lq_management *management,
                                   ...)
 {
     va_list args;
-    const char *text = NULL;
 
     va_start(args, format);
-    text = lq_vformat(management->diags->arena, format, args);
+    const char *const text = lq_vformat(management->diags->arena, format, args);
     va_end(args);
     (void)lq_error(management->diags, NULL, "%s: %s", management->target->name,
                    text);

@@ -9,13 +9,12 @@ const char *lq_management_tag_advice(const struct lq_management *management,
     struct lq_arena *const arena = management->diags->arena;
     const char *const user = management->peer.username;
     const char *const need = lq_format(arena, "the user needs the tag %s", tag);
-    const char *quoted = NULL;
 
     /* the tags of a token are among its scopes */
     if (!user || management->has_token) {
         return need;
     }
-    quoted = lq_shell_quoted(arena, user);
+    const char *const quoted = lq_shell_quoted(arena, user);
     /* set_user_tags replaces all tags */
     return lq_format(
         arena, "%s: rabbitmqctl set_user_tags %s%s %s%s", need,

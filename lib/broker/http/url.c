@@ -75,7 +75,6 @@ static enum lq_status get_parts(const struct lq_url *url, CURLU *handle,
     struct lq_arena *const arena = url->diags->arena;
     struct lq_connection *const peer = &out->peer;
     const char *const port = get_part(handle, CURLUPART_PORT, arena);
-    enum lq_status status = LQ_OK;
 
     if (port) {
         peer->port = (unsigned)strtoul(port, NULL, 10);
@@ -85,7 +84,8 @@ static enum lq_status get_parts(const struct lq_url *url, CURLU *handle,
     }
     peer->host = get_host(handle, arena);
     out->prefix = get_prefix(handle, arena);
-    status = get_decoded(url, handle, CURLUPART_USER, &peer->username);
+    const enum lq_status status =
+        get_decoded(url, handle, CURLUPART_USER, &peer->username);
     return status == LQ_OK
                ? get_decoded(url, handle, CURLUPART_PASSWORD, &peer->password)
                : status;
