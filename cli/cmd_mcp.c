@@ -126,8 +126,8 @@ static enum exit_code run_command(struct invocation *invocation)
 
     if (!lq_str_equal(settings.rate, "max") &&
         !lq_parse_rate(settings.rate, &per_second)) {
-        (void)option_refuse(invocation, &rate_option,
-                            "messages in a time, such as 50/s or 30/m, or max");
+        option_refuse(invocation, &rate_option,
+                      "messages in a time, such as 50/s or 30/m, or max");
     } else if (settings.directory && check_files(invocation)) {
         code = input_optional(invocation);
     }

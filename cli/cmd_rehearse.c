@@ -54,8 +54,8 @@ static enum exit_code run_command(struct invocation *invocation)
     struct target target;
 
     if (scale && (!lq_parse_ratio(scale, &wanted.scale) || wanted.scale <= 0)) {
-        (void)option_refuse(invocation, &scale_option,
-                            "a number over 0 and up to 1, such as 0.01");
+        option_refuse(invocation, &scale_option,
+                      "a number over 0 and up to 1, such as 0.01");
         return EXIT_INVALID;
     }
     if (!option_duration(invocation, &tolerance_option, MOST_DAYS,

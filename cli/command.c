@@ -130,7 +130,7 @@ size_t info_count(const struct invocation *invocation, enum lilyq_info info)
 {
     int64_t count = 0;
 
-    (void)lilyq_get_info_number(invocation->run, info, &count);
+    lilyq_get_info_number(invocation->run, info, &count);
     return count > 0 ? (size_t)count : 0;
 }
 
@@ -138,6 +138,6 @@ const char *info_text(const struct invocation *invocation, enum lilyq_info info)
 {
     const char *text = NULL;
 
-    (void)lilyq_get_info_text(invocation->run, info, &text);
+    lilyq_get_info_text(invocation->run, info, &text);
     return text;
 }

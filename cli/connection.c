@@ -929,7 +929,7 @@ static void find_valid_application(struct search *search, bool *assumed)
             search->application = *name;
             search->sources.parts[SOURCE_APPLICATION] = PART_URL;
         } else if (url && !search->before_plan) {
-            (void)locate(search, url, *name, &target);
+            locate(search, url, *name, &target);
             note_problems(search->invocation);
             *assumed = true;
         }

@@ -288,8 +288,8 @@ static unsigned contents_of(const char *file, enum lilyq_input input)
     }
     toml_enable(run);
     if (lilyq_load_file(run, file, input) == LILYQ_OK) {
-        (void)lilyq_get_info_text(run, LILYQ_INFO_DEFINITIONS_FILE, &name);
-        (void)lilyq_broker_setting(run, "management_url", &api);
+        lilyq_get_info_text(run, LILYQ_INFO_DEFINITIONS_FILE, &name);
+        lilyq_broker_setting(run, "management_url", &api);
         contents = (lilyq_name_at(run, LILYQ_NAME_QUEUE, 0) ? HAS_ENTRIES : 0) |
                    (name ? HAS_DEFINITIONS : 0) |
                    (api.text ? HAS_MANAGEMENT_URL : 0);

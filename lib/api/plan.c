@@ -92,9 +92,8 @@ enum lilyq_status lilyq_choose(struct lilyq *run, const char *const *queues)
     if (status == LQ_OK && vhost->all->logical_count > 0) {
         run->chosen_warnings = run->diags;
         lq_array_init(&run->chosen_warnings.items, sizeof(struct lq_diag));
-        (void)lq_capacity_total(vhost->plan->logicals,
-                                vhost->plan->logical_count,
-                                &run->chosen_warnings);
+        lq_capacity_total(vhost->plan->logicals, vhost->plan->logical_count,
+                          &run->chosen_warnings);
         lq_diags_sort(&run->chosen_warnings);
     }
     return lq_session_end(run, status);

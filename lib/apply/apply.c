@@ -384,7 +384,7 @@ static void find_open_vhosts(struct lq_apply_run *run)
     for (size_t i = 0; i < json_array_size(topics); ++i) {
         json_t *const item = json_array_get(topics, i);
 
-        (void)lq_map_keep(&limited, lq_json_get_text(item, "vhost", ""), item);
+        lq_map_keep(&limited, lq_json_get_text(item, "vhost", ""), item);
     }
     for (size_t i = 0; i < json_array_size(plain); ++i) {
         json_t *const item = json_array_get(plain, i);
@@ -392,7 +392,7 @@ static void find_open_vhosts(struct lq_apply_run *run)
 
         if (permits_all(item, "configure") && permits_all(item, "write") &&
             permits_all(item, "read") && !lq_map_get(&limited, vhost)) {
-            (void)lq_map_keep(&run->open_vhosts, vhost, item);
+            lq_map_keep(&run->open_vhosts, vhost, item);
         }
     }
 }
@@ -499,7 +499,7 @@ static enum lq_status refuse_conflicts(struct lq_apply_run *run)
 
     if (advice) {
         run->conflict = true;
-        (void)lq_error(run->diags, NULL, "%s", advice);
+        lq_error(run->diags, NULL, "%s", advice);
     }
     run->conflict |= run->survey->records.conflict;
     run->report->cause = run->conflict ? LILYQ_CAUSE_CONFLICT : LILYQ_NO_CAUSE;

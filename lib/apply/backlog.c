@@ -152,9 +152,9 @@ static struct lq_map index_of(const json_t *list, struct lq_arena *arena)
     for (size_t i = 0; i < json_array_size(list); ++i) {
         const json_t *const item = json_array_get(list, i);
 
-        (void)lq_map_keep(
-            &index, id_of(text_of(item, "vhost"), text_of(item, "name"), arena),
-            item);
+        lq_map_keep(&index,
+                    id_of(text_of(item, "vhost"), text_of(item, "name"), arena),
+                    item);
     }
     return index;
 }

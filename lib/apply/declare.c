@@ -29,7 +29,7 @@ void lq_job_deny(struct lq_job *job, const struct lq_request *request,
     } else {
         job->conflict = true;
     }
-    (void)lq_error(diags, NULL, "%s", text);
+    lq_error(diags, NULL, "%s", text);
 }
 
 /* The name of an exchange or queue; for a binding, that of its source. */
@@ -73,9 +73,9 @@ static void find_unseen_bindings(const struct lq_job *job)
                             binding->destination);
         } else if (at->outcome->result == LQ_CREATED ||
                    at->outcome->result == LQ_PENDING) {
-            (void)lq_map_keep(at->request.kind == LQ_DECLARE_QUEUE ? &queues
-                                                                   : &exchanges,
-                              name_of(&at->request), at);
+            lq_map_keep(at->request.kind == LQ_DECLARE_QUEUE ? &queues
+                                                             : &exchanges,
+                        name_of(&at->request), at);
         }
     }
 }

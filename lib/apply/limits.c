@@ -183,8 +183,8 @@ static void check_bindings(struct lq_job *job, struct lq_version broker)
     struct lq_map index = {.arena = job->stages.diags->arena};
 
     for (size_t i = 0; i < plan->exchange_count; ++i) {
-        (void)lq_map_keep(&index, plan->exchanges[i].name,
-                          &job->report->exchanges[i]);
+        lq_map_keep(&index, plan->exchanges[i].name,
+                    &job->report->exchanges[i]);
     }
     for (size_t i = 0; i < plan->binding_count; ++i) {
         const struct lq_binding *const binding = &plan->bindings[i];

@@ -106,7 +106,7 @@ static enum lq_status confirm(const struct lq_client *client,
     for (size_t i = 0; i < live.bindings.count; ++i) {
         const struct lq_live_binding *const at = lq_live_binding_at(&live, i);
 
-        (void)lq_map_keep(&bindings, lq_live_binding_id(at, arena), at);
+        lq_map_keep(&bindings, lq_live_binding_id(at, arena), at);
     }
     *missing = 0;
     for (size_t i = 0; status == LQ_OK && i < batch->count; ++i) {

@@ -27,8 +27,8 @@ static void fail(struct lq_policy_job *job, size_t index,
                          text);
     }
     job->outcomes[index].text = text;
-    (void)lq_error(diags, NULL, "policy '%s': %s",
-                   job->policies->list[index].name, text);
+    lq_error(diags, NULL, "policy '%s': %s", job->policies->list[index].name,
+             text);
 }
 
 /* A policy that the API did not refuse may have been accepted. */

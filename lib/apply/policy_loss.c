@@ -99,7 +99,7 @@ static void keep_worst(struct lq_queue_loss found, struct lq_map *places,
     if (slot) {
         *slot = found;
         *place = out->count - 1;
-        (void)lq_map_keep(places, name, place);
+        lq_map_keep(places, name, place);
     }
 }
 

@@ -198,7 +198,7 @@ static void reach(struct needed_route_search *search, const char *name,
     if (name && *name && !lq_map_get(reached, name)) {
         lq_array_add(&search->hops, &(struct route_hop){name, is_exchange},
                      search->arena);
-        (void)lq_map_keep(reached, name, search->routes);
+        lq_map_keep(reached, name, search->routes);
     }
 }
 

@@ -51,7 +51,7 @@ static void warn_displaced(const struct lq_policy_job *job,
         }
     }
     for (size_t i = 0; i < job->policies->count; ++i) {
-        (void)lq_map_keep(&wanted, job->policies->list[i].name, &job->steps[i]);
+        lq_map_keep(&wanted, job->policies->list[i].name, &job->steps[i]);
     }
     for (size_t i = 0; i < meetings.count; ++i) {
         const struct lq_meeting *const met = lq_array_at(&meetings, i);

@@ -404,7 +404,7 @@ void lq_diags_sort(struct lq_diags *diags)
     ranked = lq_alloc_array(diags->arena, count, sizeof(*ranked));
     struct lq_map files = {.arena = diags->arena};
     for (size_t i = 0; i < diags->files.count; ++i) {
-        (void)rank_file(&files, lq_array_pointer(&diags->files, i));
+        rank_file(&files, lq_array_pointer(&diags->files, i));
     }
     for (size_t i = 0; ranked && i < count; ++i) {
         ranked[i] = (struct ranked){items[i],

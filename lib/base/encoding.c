@@ -145,7 +145,7 @@ const char *lq_decode_text(struct lq_arena *arena, const char *bytes,
         return encoding.mark_bytes ? bytes + encoding.mark_bytes : bytes;
     }
     if (lq_decoder_write(&decoder, bytes, *length)) {
-        (void)lq_decoder_finish(&decoder); /* the arena records a failure */
+        lq_decoder_finish(&decoder); /* the arena records a failure */
     }
     *length = text.length;
     return lq_buffer_text(&text);

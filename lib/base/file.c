@@ -55,11 +55,10 @@ enum lq_status lq_pass_file(const char *path, size_t limit,
         (void)close(file);
     }
     if (status == LQ_INVALID) {
-        (void)lq_error(diags, NULL, "'%s' must be at most %zu MiB", path,
-                       limit / 1024 / 1024);
+        lq_error(diags, NULL, "'%s' must be at most %zu MiB", path,
+                 limit / 1024 / 1024);
     } else if (status == LQ_IO) {
-        (void)lq_error(diags, NULL, "cannot read '%s': %s", path,
-                       strerror(reason));
+        lq_error(diags, NULL, "cannot read '%s': %s", path, strerror(reason));
     }
     return status;
 }

@@ -73,9 +73,9 @@ void lq_identity_begin(struct lq_identity_check *check,
     lq_map_init(&check->arrived, arena);
     json_t *const list = list_connections(check);
     for (size_t i = 0; i < json_array_size(list); ++i) {
-        (void)lq_map_keep(&check->earlier,
-                          lq_json_get_text(json_array_get(list, i), "name", ""),
-                          check);
+        lq_map_keep(&check->earlier,
+                    lq_json_get_text(json_array_get(list, i), "name", ""),
+                    check);
     }
     if (!list) {
         check->management = NULL;
@@ -96,7 +96,7 @@ static enum connection_evidence find_connection(struct lq_identity_check *check,
 
         if (lq_json_text_is(item, "vhost", check->connection->vhost) &&
             !lq_map_get(&check->earlier, name)) {
-            (void)lq_map_keep(&check->arrived, name, check);
+            lq_map_keep(&check->arrived, name, check);
             found = lq_str_equal(name, wanted) ? CONNECTION_LISTED
                                                : CONNECTION_POSSIBLE;
         }
@@ -109,7 +109,7 @@ static enum lq_status report_mismatch(const struct lq_management *management,
                                       const char *missing,
                                       struct lq_diags *diags)
 {
-    (void)lq_error(
+    lq_error(
         diags, NULL,
         "%s and the management API %s are not the same broker: the API does "
         "not show this run's %s; correct one of the two URLs, or reconnect a "

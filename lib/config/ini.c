@@ -291,7 +291,7 @@ static void ignore(struct document *document, const char *name)
     line = lq_alloc(arena, sizeof(*line));
     if (line) {
         *line = document->line.number;
-        (void)lq_map_keep(&document->ignored, lq_strdup(arena, name), line);
+        lq_map_keep(&document->ignored, lq_strdup(arena, name), line);
     }
 }
 

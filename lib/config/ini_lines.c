@@ -23,7 +23,7 @@ void lq_lines_init(struct lq_lines *lines, const char *text, size_t length)
 {
     struct lq_slice rest = {text, length};
 
-    (void)lq_cut_prefix(&rest, byte_order_mark);
+    lq_cut_prefix(&rest, byte_order_mark);
     *lines = (struct lq_lines){.at = rest.text, .end = text + length};
 }
 

@@ -46,7 +46,7 @@ static void take_place(void *data, unsigned line, const char *path)
 
     if (slot) {
         *slot = line;
-        (void)lq_map_keep(&reader->lines, lq_shown(arena, path), slot);
+        lq_map_keep(&reader->lines, lq_shown(arena, path), slot);
     }
 }
 

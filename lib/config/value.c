@@ -343,7 +343,7 @@ void lq_fill_defaults(struct lq_entry *out, struct lq_arena *arena)
         const char *const text = key->default_text;
 
         if (text) {
-            (void)lq_value_store(
+            lq_value_store(
                 key, &(struct lq_value){LQ_VALUE_PLAIN, text, strlen(text)},
                 arena, out);
         }

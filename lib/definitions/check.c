@@ -288,8 +288,8 @@ void lq_objects_check(const struct lq_objects *objects, struct lq_diags *diags)
     lq_map_init(&check.exchanges, diags->arena);
     for (struct lq_object *at = objects->first; at; at = at->next) {
         if (at->kind == LQ_OBJECT_EXCHANGE) {
-            (void)lq_map_keep(&check.exchanges, at->as.exchange.name,
-                              &at->as.exchange);
+            lq_map_keep(&check.exchanges, at->as.exchange.name,
+                        &at->as.exchange);
         }
     }
     for (; check.object && !diags->arena->failed;

@@ -44,7 +44,7 @@ void lq_objects_set_types(const struct lq_objects *objects,
         if (at->vhost && !lq_str_equal(at->vhost, vhost)) {
             continue;
         }
-        (void)lq_map_keep(&by_file, at->place.file, at);
+        lq_map_keep(&by_file, at->place.file, at);
         first = first ? first : at;
         if (!lq_str_equal(at->type, first->type)) {
             lq_warning(diags, &at->place,

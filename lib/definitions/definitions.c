@@ -135,7 +135,7 @@ static void deploy_vhost(const struct lq_definitions_input *input,
         objects->incomplete = true;
     }
     objects->end = rename_vhost(input, &objects->first);
-    (void)rename_vhost(input, &objects->operator_policies);
+    rename_vhost(input, &objects->operator_policies);
     for (struct lq_default_type **at = &objects->default_types; *at;) {
         if ((*at)->vhost && !lq_str_equal((*at)->vhost, input->from_vhost)) {
             *at = (*at)->next;
@@ -257,7 +257,7 @@ static struct vhost_part *part_of(struct vhost_parts *parts, const char *vhost,
         part->objects.end = &part->objects.first;
         *parts->end = part;
         parts->end = &part->next;
-        (void)lq_map_keep(&parts->by_name, name, part);
+        lq_map_keep(&parts->by_name, name, part);
     }
     return part;
 }
@@ -318,7 +318,7 @@ static struct lq_topology *plan_each(const struct lq_definitions_input *input,
 
     lq_map_init(&parts.by_name, diags->arena);
     if (!objects->first || (entries && entries->logical_count > 0)) {
-        (void)part_of(&parts, NULL, entries);
+        part_of(&parts, NULL, entries);
     }
     distribute(objects, &parts);
     for (struct vhost_part *at = parts.first; at; at = at->next) {

@@ -41,7 +41,7 @@ static void *add(struct object_merge *merge, enum lq_object_kind kind,
 
     if (position && lq_array_add(&list->items, item, merge->arena)) {
         *position = list->items.count - 1;
-        (void)lq_map_keep(&list->positions, id, position);
+        lq_map_keep(&list->positions, id, position);
     }
     return earlier;
 }

@@ -138,7 +138,7 @@ static void read_binding(struct file_reader *reader, json_t *value,
 {
     struct lq_live_binding found = {0};
 
-    (void)fill_in(reader, value, "destination_type", "queue");
+    fill_in(reader, value, "destination_type", "queue");
     lq_read_binding(&reader->intake, value, &found);
     const struct lq_binding *const planned =
         lq_planned_binding_of(&found, reader->arena);

@@ -72,7 +72,7 @@ static struct adviser begin(const struct lq_advice *advice,
         const struct lq_finding *const at = lq_diff_at(diff, i);
 
         if (blocks(at)) {
-            (void)lq_map_keep(&it.left_out, chosen_as(at, it.arena), at);
+            lq_map_keep(&it.left_out, chosen_as(at, it.arena), at);
         }
     }
     for (size_t i = 0; i < diff->findings.count; ++i) {
@@ -416,10 +416,10 @@ static void account(struct adviser *it)
         it->work.queues += step->kind == LQ_STEP_DELETE_QUEUE;
         it->work.deletions +=
             step->kind != LQ_STEP_DRAIN && step->kind != LQ_STEP_MOVE;
-        (void)lq_map_keep(&deleted, deletion_id(*step, it->arena), it);
+        lq_map_keep(&deleted, deletion_id(*step, it->arena), it);
     }
     for (size_t i = 0; i < it->renames.count; ++i) {
-        (void)lq_map_keep(&renamed, renames[i].old_name, it);
+        lq_map_keep(&renamed, renames[i].old_name, it);
     }
     for (size_t i = 0; i < it->diff->findings.count; ++i) {
         struct lq_finding *const at = &findings[i];

@@ -482,7 +482,7 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
             lq_advise_diff(&advice, &job.drift);
         }
         if (status == LQ_OK && request->survey) {
-            (void)lq_suggest_renames(&job.drift, &job.live, diags->arena);
+            lq_suggest_renames(&job.drift, &job.live, diags->arena);
         }
         if (pair->now.name) {
             join(&job, out);

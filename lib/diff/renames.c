@@ -64,7 +64,7 @@ static void add_queue(struct groups *groups, const struct lq_live *live,
         group->name[state] = name;
         group->may_be_foreign |= may_be_foreign;
         ++group->count[state];
-        (void)lq_map_keep(&groups->by_queue, name, group);
+        lq_map_keep(&groups->by_queue, name, group);
     }
 }
 
@@ -126,8 +126,8 @@ struct lq_array lq_suggest_renames(struct lq_diff_document *drift,
 
         if (pair.old_name && lq_live_queue(live, pair.old_name)) {
             lq_array_add(&renames, &pair, arena);
-            (void)lq_map_keep(&groups.by_queue, pair.old_name, &settled);
-            (void)lq_map_keep(&groups.by_queue, pair.new_name, &settled);
+            lq_map_keep(&groups.by_queue, pair.old_name, &settled);
+            lq_map_keep(&groups.by_queue, pair.new_name, &settled);
         }
     }
     add_leftovers(&groups, live, &drift->diff, false);

@@ -181,7 +181,7 @@ static void add_line(struct lq_audit *audit, struct lq_buffer *lines,
     const json_int_t first = (json_int_t)note->first;
     char time[LQ_TIME_TEXT] = "";
 
-    (void)lq_time_text(note->unix_millis, time);
+    lq_time_text(note->unix_millis, time);
     json_t *own =
         json_pack("{s:s, s:s, s:I, s:I}", "time", time, "result", note->result,
                   "first", first + 1, "last", first + (json_int_t)note->count);
@@ -266,9 +266,9 @@ static enum lq_status take_lock(const struct lq_audit *audit)
         if (set_lock(audit, F_GETLK, &lock) || lock.l_type == F_UNLCK) {
             return lq_log_fail(&audit->log, "lock");
         }
-        (void)lq_error(audit->log.diags, NULL,
-                       "cannot write '%s': process %ld has locked it",
-                       audit->log.shown, (long)lock.l_pid);
+        lq_error(audit->log.diags, NULL,
+                 "cannot write '%s': process %ld has locked it",
+                 audit->log.shown, (long)lock.l_pid);
         return LQ_IO;
     }
     return LQ_OK;

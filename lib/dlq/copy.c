@@ -108,7 +108,7 @@ enum lq_status lq_copy_write(struct lq_dlq_job *job, const char *path)
     } else if (start == 0) {
         (void)unlink(path);
     } else if (ftruncate(copy.file, start) != 0) {
-        (void)lq_log_fail(&copy, "truncate");
+        lq_log_fail(&copy, "truncate");
     }
     lq_log_close(&copy);
     return status;

@@ -18,10 +18,10 @@ static struct lq_map known_names(const struct lq_topology *plan,
     struct lq_map names = {.arena = arena};
 
     for (size_t i = 0; i < plan->queue_count; ++i) {
-        (void)lq_map_keep(&names, plan->queues[i].name, rows);
+        lq_map_keep(&names, plan->queues[i].name, rows);
     }
     for (size_t i = 0; i < rows->count; ++i) {
-        (void)lq_map_keep(&names, lq_stock_queue(&items[i]), rows);
+        lq_map_keep(&names, lq_stock_queue(&items[i]), rows);
     }
     return names;
 }
@@ -32,10 +32,9 @@ static void add_former(struct lq_map *known, const char *name,
     if (!lq_map_get(known, name)) {
         const char *const copy = lq_strdup(known->arena, name);
 
-        (void)lq_map_keep(known, copy, rows);
-        (void)lq_array_add(rows,
-                           &(struct lq_stock){.queue = copy, .former = true},
-                           known->arena);
+        lq_map_keep(known, copy, rows);
+        lq_array_add(rows, &(struct lq_stock){.queue = copy, .former = true},
+                     known->arena);
     }
 }
 
@@ -49,11 +48,11 @@ void lq_discover_planned(const struct lq_topology *plan,
     struct lq_map left_out = {.arena = arena};
 
     for (size_t i = 0; i < plan->logical_count; ++i) {
-        (void)lq_array_add(
-            rows, &(struct lq_stock){.logical = &plan->logicals[i]}, arena);
+        lq_array_add(rows, &(struct lq_stock){.logical = &plan->logicals[i]},
+                     arena);
     }
     for (size_t i = plan->logical_count; i < whole->logical_count; ++i) {
-        (void)lq_map_keep(&left_out, whole->logicals[i].entry->name, rows);
+        lq_map_keep(&left_out, whole->logicals[i].entry->name, rows);
     }
     for (size_t i = 0; i < former->count; ++i) {
         if (!lq_name_origin(&left_out, names[i])) {
@@ -103,15 +102,15 @@ static void add_node(const struct lq_queue_node *node, struct lq_arena *arena,
     for (const struct lq_queue_edge *edge = node->in; edge;
          edge = edge->next_in) {
         if (edge->from != node && edge->from != last) {
-            (void)lq_array_add(&row.fed_by, &edge->from->queue->name, arena);
+            lq_array_add(&row.fed_by, &edge->from->queue->name, arena);
         }
         last = edge->from;
     }
     row.by_name = row.fed_by.count == 0;
     if (row.by_name && node->named_after) {
-        (void)lq_array_add(&row.fed_by, &node->named_after->queue->name, arena);
+        lq_array_add(&row.fed_by, &node->named_after->queue->name, arena);
     }
-    (void)lq_array_add(rows, &row, arena);
+    lq_array_add(rows, &row, arena);
 }
 
 /* The temporary queue of a migration is counted with the queue it replaces. */

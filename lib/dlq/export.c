@@ -90,7 +90,7 @@ static enum lq_status write_lines(struct lq_look *look,
     struct lq_writer writer;
 
     lq_arena_init(&scratch);
-    (void)lq_alloc(&scratch, 1); /* keeps one block between messages */
+    lq_alloc(&scratch, 1); /* keeps one block between messages */
     lq_writer_init(&writer, sink);
     for (size_t i = 0; i < lq_look_count(look) && status == LQ_OK; ++i) {
         const struct lq_arena_mark mark = lq_arena_mark(&scratch);
@@ -138,11 +138,11 @@ static enum lq_status check_complete(const struct lq_look *look,
     if (!look->incomplete || look->browse.enough) {
         return LQ_OK;
     }
-    (void)lq_error(diags, NULL,
-                   "the export has %s, and may be incomplete: others hold "
-                   "messages of queue '%s'; run it again when they are done",
-                   lq_counted(diags->arena, lq_look_count(look), "message"),
-                   look->queue.name);
+    lq_error(diags, NULL,
+             "the export has %s, and may be incomplete: others hold "
+             "messages of queue '%s'; run it again when they are done",
+             lq_counted(diags->arena, lq_look_count(look), "message"),
+             look->queue.name);
     return LQ_REFUSED;
 }
 

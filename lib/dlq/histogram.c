@@ -20,8 +20,8 @@ void *lq_histogram_add(struct lq_histogram *histogram, const char *text,
             return NULL;
         }
         row->text = lq_strdup(arena, text);
-        (void)lq_map_keep(&histogram->by_text, row->text, row);
-        (void)lq_array_add(&histogram->rows, &row, arena);
+        lq_map_keep(&histogram->by_text, row->text, row);
+        lq_array_add(&histogram->rows, &row, arena);
     }
     ++row->count;
     return arena->failed ? NULL : row;

@@ -833,7 +833,7 @@ enum lq_status lq_dlq_job_run(struct lq_client *client, struct lq_dlq_job *job)
         return status;
     }
     lq_arena_init(&job->scratch);
-    (void)lq_alloc(&job->scratch, 1); /* keeps one block between messages */
+    lq_alloc(&job->scratch, 1); /* keeps one block between messages */
     lq_array_init(&job->noted, sizeof(size_t));
     job->run = lq_run_new(job->verb, job->logical, diags->arena);
     job->report = &result->report;

@@ -70,7 +70,7 @@ static json_t *pack_now(void)
 {
     char time[LQ_TIME_TEXT] = "";
 
-    (void)lq_time_text(lq_unix_millis(), time);
+    lq_time_text(lq_unix_millis(), time);
     return json_string(time);
 }
 

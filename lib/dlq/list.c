@@ -144,9 +144,9 @@ enum lq_status lq_dlq_list(struct lq_client *client,
         return LQ_OK;
     }
     if (list->incomplete > 0) {
-        (void)lq_error(
-            client->diags, NULL, "the scan could not see all messages of %s",
-            lq_counted(arena, list->incomplete, "dead-letter queue"));
+        lq_error(client->diags, NULL,
+                 "the scan could not see all messages of %s",
+                 lq_counted(arena, list->incomplete, "dead-letter queue"));
     }
     out->declined = list->unscanned > 0;
     return LQ_REFUSED;

@@ -21,8 +21,7 @@ static enum lq_status fail(struct lq_diags *diags, const char *what,
     if (reason == ENOMEM) {
         return LQ_NOMEM;
     }
-    (void)lq_error(diags, NULL, "cannot %s '%s': %s", what, shown,
-                   strerror(reason));
+    lq_error(diags, NULL, "cannot %s '%s': %s", what, shown, strerror(reason));
     return lq_arena_status(diags->arena, LQ_IO);
 }
 
@@ -145,7 +144,7 @@ enum lq_status lq_log_accept(struct lq_log *log, size_t start)
     if (log->pending.length > start + LQ_LINE_MAX_BYTES) {
         /* it could not be read again, so the message must not be deleted */
         log->pending.length = start;
-        (void)lq_error(
+        lq_error(
             log->diags, NULL,
             "cannot write '%s': a message needs a line of more than %zu MiB",
             log->shown, LQ_LINE_MAX_BYTES >> 20);

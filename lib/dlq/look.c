@@ -189,7 +189,7 @@ enum lq_status lq_look_at(struct lq_look *look)
 
     lq_arena_init(&look->scratch);
     /* a block that stays when a letter is done with */
-    (void)lq_alloc(&look->scratch, 1);
+    lq_alloc(&look->scratch, 1);
     look->queue = (struct lq_queue_info){0};
     look->browse = (struct lq_browse){0};
     look->incomplete = false;

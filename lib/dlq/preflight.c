@@ -14,8 +14,7 @@
 #define ADDED_HEADER_BYTES 128 /* by a replay, rounded up */
 
 /* The session counts refusals, so that the checks can go on. */
-#define REFUSE(job, ...)                                                       \
-    (void)lq_session_refuse_unless(&(job)->session, __VA_ARGS__)
+#define REFUSE(job, ...) lq_session_refuse_unless(&(job)->session, __VA_ARGS__)
 
 static struct lq_arena *arena_of(const struct lq_dlq_job *job)
 {

@@ -123,13 +123,13 @@ static void check_limit(struct lq_session *session,
         return;
     }
     if (queue->rules.delivery_limit == 0) {
-        (void)lq_session_refuse_unless(
+        lq_session_refuse_unless(
             session, ACCEPT_RISK,
             "queue '%s' deletes a message at its first requeue, so a read that "
             "fails would lose messages; %s",
             queue->name, lq_dlq_explain_limit(session, queue));
     } else if (!queue->rules.limit_known) {
-        (void)lq_session_refuse_unless(
+        lq_session_refuse_unless(
             session, ACCEPT_RISK,
             "reading queue '%s' has a cost: on this broker, a quorum queue "
             "counts each read as a delivery, and deletes a message at its "
@@ -178,7 +178,7 @@ static void check_marker(struct lq_session *session,
                                    : NULL;
 
     if (marker && access(marker, F_OK) == 0) {
-        (void)lq_session_refuse(
+        lq_session_refuse(
             session,
             "more reads of queue '%s' would delete a message that is too large "
             "to be republished; %s; if the message is gone, delete '%s'",
@@ -201,7 +201,7 @@ static void check_rescue_file(struct lq_session *session,
     lq_rescue_file_add(&file, &empty);
     lq_rescue_file_close(&file, false);
     if (file.failed) {
-        (void)lq_session_refuse_unless(
+        lq_session_refuse_unless(
             session, ACCEPT_RISK,
             "cannot write a rescue file for queue '%s' in '%s': set "
             "LILYQ_RESCUE_DIR to a writable directory with room",
@@ -213,7 +213,7 @@ static void check_auto_delete(struct lq_session *session,
                               const struct lq_queue_info *queue)
 {
     if (queue->auto_delete == LQ_LIVE_UNKNOWN && queue->stats.ready > 0) {
-        (void)lq_session_refuse(
+        lq_session_refuse(
             session,
             "reading deletes an auto-delete queue, and this user lacks the "
             "configure permission to check queue '%s' over AMQP; "

@@ -209,10 +209,9 @@ enum lq_status lq_record_begin(struct lq_dlq_job *job)
         tasks->count > 0) {
         status = lq_copy_write(job, copy_path(job));
         if (status == LQ_IO) {
-            (void)lq_error(
-                diags, NULL,
-                "the copy goes beside the journal: name another place "
-                "with '--journal', or use '--no-copy'");
+            lq_error(diags, NULL,
+                     "the copy goes beside the journal: name another place "
+                     "with '--journal', or use '--no-copy'");
         }
         if (status != LQ_OK && !is_continued(job)) {
             /* it lists nothing, and would be in the way of the next attempt */

@@ -180,7 +180,7 @@ static enum lq_status keep(struct source_reading *reading,
             lq_resume_is_moved(reading->resume, noted)) {
             return LQ_OK;
         }
-        (void)lq_array_add(reading->noted, &noted, arena);
+        lq_array_add(reading->noted, &noted, arena);
     }
     struct lq_held *const held = lq_array_push(&browse->chosen, arena);
     return held ? lq_spill_add(&browse->spill, &line->message, &held->at)

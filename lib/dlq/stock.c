@@ -48,7 +48,7 @@ static enum lq_status read_page(const struct reading *reading,
         return status;
     }
     *items = lq_check_typed(&check, check.document, "items", JSON_ARRAY);
-    (void)lq_check_expect(
+    lq_check_expect(
         &check,
         lq_json_as_count(json_object_get(check.document, "page_count"), pages),
         check.document, "page_count", "a count");
@@ -214,7 +214,7 @@ static enum lq_status read_rows(void *data)
     for (size_t i = 0; i < reading->rows->count; ++i) {
         rows[i].missing =
             !lq_totals_of(&totals, lq_stock_queue(&rows[i])).listed;
-        (void)lq_map_keep(&by_name, lq_stock_queue(&rows[i]), &rows[i]);
+        lq_map_keep(&by_name, lq_stock_queue(&rows[i]), &rows[i]);
     }
     status = read_statistics(reading, &by_name);
     for (size_t i = 0; i < reading->rows->count; ++i) {

@@ -64,8 +64,7 @@ static void add_flaw(struct audit_reading *reading, enum lq_flaw_kind kind,
 {
     const struct lq_flaw flaw = {kind, first, last, reading->lines.number};
 
-    (void)lq_array_add(&reading->verdict->flaws, &flaw,
-                       reading->lines.diags->arena);
+    lq_array_add(&reading->verdict->flaws, &flaw, reading->lines.diags->arena);
 }
 
 static bool is_hash(const char *digits, const char *hash)

@@ -28,13 +28,13 @@ static bool skip_one(const char **at, const char *end, const char *set)
 
 static bool is_well_formed(const char *at, const char *end)
 {
-    (void)skip_one(&at, end, "-");
+    skip_one(&at, end, "-");
     if ((!skip_one(&at, end, "0") && !skip_digits(&at, end)) ||
         (skip_one(&at, end, ".") && !skip_digits(&at, end))) {
         return false;
     }
     if (skip_one(&at, end, "eE")) {
-        (void)skip_one(&at, end, "+-");
+        skip_one(&at, end, "+-");
         return skip_digits(&at, end) && at == end;
     }
     return at == end;

@@ -122,7 +122,7 @@ static json_t *predecessor(const struct lq_json *json)
 void lq_json_value(struct lq_json *json, const char *key, json_t *value)
 {
     if (json->depth > 0) {
-        (void)insert(json, key, value);
+        insert(json, key, value);
     } else {
         begin_line(json, key);
         write_value(json, value);

@@ -249,8 +249,8 @@ static bool take_table(struct building *building, json_t *node,
             const size_t start = building->levels[--building->depth].start;
 
             if (!building->bytes.failed) {
-                (void)lq_put_u32((uint8_t *)building->bytes.bytes + start - 4,
-                                 (uint32_t)(building->bytes.length - start));
+                lq_put_u32((uint8_t *)building->bytes.bytes + start - 4,
+                           (uint32_t)(building->bytes.length - start));
             }
             continue;
         }

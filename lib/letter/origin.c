@@ -509,7 +509,7 @@ static uint8_t *copy_table(const struct framework *row,
             end = lq_put_bytes(end, field.whole);
         }
     }
-    (void)lq_close_table(table, end);
+    lq_close_table(table, end);
     return end;
 }
 

@@ -46,11 +46,11 @@ static void read_words(struct condition_reading *reading, const char *what,
             return;
         }
         const char *word = lq_strndup(arena, from, length);
-        (void)lq_array_add(out, &word, arena);
+        lq_array_add(out, &word, arena);
         from = from[length] ? from + length + 1 : NULL;
     }
     if (out->count > 1) {
-        (void)lq_array_add(out, &list, arena);
+        lq_array_add(out, &list, arena);
     }
 }
 
@@ -62,7 +62,7 @@ static void read_set(struct condition_reading *reading, const char *what,
     read_words(reading, what, list, &words);
     lq_map_init(out, reading->diags->arena);
     for (size_t i = 0; i < words.count; ++i) {
-        (void)lq_map_keep(out, lq_array_pointer(&words, i), out);
+        lq_map_keep(out, lq_array_pointer(&words, i), out);
     }
 }
 
@@ -86,7 +86,7 @@ static void read_digests(struct condition_reading *reading, const char *list,
         for (size_t i = 0; i < length; ++i) {
             digest[i] = (char)tolower((unsigned char)digest[i]);
         }
-        (void)lq_map_keep(out, digest, out);
+        lq_map_keep(out, digest, out);
         list = list[length] ? list + length + 1 : NULL;
     }
 }

@@ -68,7 +68,7 @@ static enum lq_status read_nodes(struct cluster_reader *reader)
         if (stopped || json_is_true(json_object_get(node, "being_drained"))) {
             cluster->down = lq_shown(reader->diags->arena, name);
             cluster->drained = stopped ? cluster->drained : cluster->down;
-            (void)lq_map_keep(&reader->down, name, reader);
+            lq_map_keep(&reader->down, name, reader);
         } else {
             ++cluster->running;
         }
@@ -115,8 +115,8 @@ static void take_members(struct cluster_reader *reader, const json_t *queue,
                            !reader->cluster->down;
     } else if (json_is_array(mirrors)) {
         members->count = json_array_size(mirrors) + 1;
-        (void)lq_map_keep(&reader->mirrors, lq_json_get_text(queue, "name", ""),
-                          mirrors);
+        lq_map_keep(&reader->mirrors, lq_json_get_text(queue, "name", ""),
+                    mirrors);
         /* until the statistics tell whether that node had a mirror */
         members->offline = reader->cluster->down;
     }
@@ -176,7 +176,7 @@ static void visit_queue(struct cluster_reader *reader, const json_t *queue,
         members = lq_alloc(reader->diags->arena, sizeof(*members));
     }
     if (members) {
-        (void)lq_map_keep(&reader->cluster->queues, name, members);
+        lq_map_keep(&reader->cluster->queues, name, members);
         take(reader, queue, members);
         /* a queue's only member can fail on a node that runs */
         if (members->offline && members->count > 1) {
@@ -498,11 +498,11 @@ enum lq_status lq_cluster_check(struct lq_client *client,
         read_quietly(client, nodes ? nodes->current : 0, vhost, &cluster);
 
     if (status != LQ_NOMEM && cluster.partition.state == LQ_CLUSTER_MINORITY) {
-        (void)lq_error(diags, NULL,
-                       "%s, and what it holds may be outdated: use a node of "
-                       "the majority, or %s",
-                       lq_partition_text(&cluster.partition, diags->arena),
-                       lq_partition_advice(&cluster.partition, diags->arena));
+        lq_error(diags, NULL,
+                 "%s, and what it holds may be outdated: use a node of "
+                 "the majority, or %s",
+                 lq_partition_text(&cluster.partition, diags->arena),
+                 lq_partition_advice(&cluster.partition, diags->arena));
         return LQ_REFUSED;
     }
     if (status == LQ_OK) {

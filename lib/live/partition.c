@@ -23,7 +23,7 @@ static void add_node(struct sides *sides, struct lq_array *side,
 {
     if (node && *node && !lq_map_get(&sides->known, node)) {
         lq_array_add(side, &node, sides->arena);
-        (void)lq_map_keep(&sides->known, node, side);
+        lq_map_keep(&sides->known, node, side);
     }
 }
 

@@ -385,8 +385,8 @@ enum lq_live_flag lq_binding_index_has(struct lq_binding_index *index,
     }
     if (index->ids.count == 0 && !arena->failed) {
         for (size_t i = 0; i < index->live->bindings.count; ++i) {
-            (void)lq_map_keep(&index->ids, lq_live_binding_id(items[i], arena),
-                              items[i]);
+            lq_map_keep(&index->ids, lq_live_binding_id(items[i], arena),
+                        items[i]);
         }
     }
     found = lq_map_get(&index->ids, lq_planned_binding_id(planned, arena));
@@ -401,7 +401,7 @@ struct lq_map lq_policy_index(const struct lq_live *live,
     struct lq_map index = {.arena = arena};
 
     for (size_t i = 0; i < live->policies.count; ++i) {
-        (void)lq_map_keep(&index, items[i]->name, items[i]);
+        lq_map_keep(&index, items[i]->name, items[i]);
     }
     return index;
 }

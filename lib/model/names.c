@@ -45,8 +45,8 @@ static bool is_padded(const char *text, size_t length)
     while (last > 0 && ((unsigned char)text[last] & 0xc0) == 0x80) {
         --last;
     }
-    (void)lq_utf8_decode(text, length, &first_code);
-    (void)lq_utf8_decode(text + last, length - last, &last_code);
+    lq_utf8_decode(text, length, &first_code);
+    lq_utf8_decode(text + last, length - last, &last_code);
     return is_white_space(first_code) || is_white_space(last_code);
 }
 

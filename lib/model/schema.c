@@ -90,12 +90,12 @@ static void add_name(struct lq_keys *keys, const char *name,
                              ? lq_alloc(arena, strlen(name) + 1)
                              : NULL;
 
-    (void)lq_map_keep(&keys->rows, name, key);
+    lq_map_keep(&keys->rows, name, key);
     if (dashed) {
         for (size_t i = 0; name[i]; ++i) {
             dashed[i] = (char)(name[i] == '_' ? '-' : name[i]);
         }
-        (void)lq_map_keep(&keys->rows, dashed, key);
+        lq_map_keep(&keys->rows, dashed, key);
     }
 }
 

@@ -283,6 +283,6 @@ uint8_t *lq_put_int32(uint8_t *to, const char *name, int32_t value)
 
 struct lq_bytes lq_close_table(uint8_t *start, const uint8_t *end)
 {
-    (void)lq_put_u32(start, (uint32_t)(end - start) - 4);
+    lq_put_u32(start, (uint32_t)(end - start) - 4);
     return (struct lq_bytes){start, (size_t)(end - start)};
 }

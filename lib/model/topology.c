@@ -168,8 +168,8 @@ void lq_refuse_former_name(const struct lq_queue *queue, const char *reason,
     struct lq_place place = *queue->place;
 
     place.line = queue->renamed_line;
-    (void)lq_error(diags, &place, "queue '%s': 'renamed_from' is '%s', %s",
-                   queue->name, queue->renamed_from, reason);
+    lq_error(diags, &place, "queue '%s': 'renamed_from' is '%s', %s",
+             queue->name, queue->renamed_from, reason);
 }
 
 void lq_check_former_names(const struct lq_topology *plan,

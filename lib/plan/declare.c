@@ -62,7 +62,7 @@ static void declare_exchanges(struct lq_topology *plan, struct lq_diags *diags)
                 lq_map_keep(&by_name, next->name, next);
             plan->exchange_count += first == next;
             if (first && first->ownership != next->ownership) {
-                (void)lq_entry_error(
+                lq_entry_error(
                     diags, entry, source_field(next),
                     "%s '%s' cannot be %s: it is %s as the %s of %s%s",
                     exchange_roles[role], next->name,
@@ -125,12 +125,12 @@ static bool add_queue(struct declared_queues *list, struct lq_queue queue,
         queue.name ? lq_map_keep(&list->by_name, queue.name, next) : NULL;
 
     if (first && first != next) {
-        (void)lq_entry_error(list->diags, entry, LQ_NAME,
-                             "%s '%s' has the name of the %s of %s%s",
-                             queue_roles[queue.role], queue.name,
-                             queue_roles[first->role],
-                             lq_entry_label(arena, first->logical->entry),
-                             at_field(first->logical->entry, LQ_NAME, arena));
+        lq_entry_error(list->diags, entry, LQ_NAME,
+                       "%s '%s' has the name of the %s of %s%s",
+                       queue_roles[queue.role], queue.name,
+                       queue_roles[first->role],
+                       lq_entry_label(arena, first->logical->entry),
+                       at_field(first->logical->entry, LQ_NAME, arena));
     }
     *next = queue;
     list->next_argument = lq_alloc_array(arena, most_arguments[queue.role],
@@ -186,12 +186,11 @@ static void add_queues(struct declared_queues *list,
             add_number(list, "x-message-ttl", LQ_INT64, bucket->delay_millis);
         }
     }
-    (void)add_queue(
-        list,
-        lq_entry_queue(logical, LQ_ROLE_DEAD_LETTER,
-                       logical->dead_letter_queue),
-        logical->dead_letter_exchange, logical->dead_letter_routing_key,
-        entry->dead_letter_max_messages, entry->dead_letter_max_bytes);
+    add_queue(list,
+              lq_entry_queue(logical, LQ_ROLE_DEAD_LETTER,
+                             logical->dead_letter_queue),
+              logical->dead_letter_exchange, logical->dead_letter_routing_key,
+              entry->dead_letter_max_messages, entry->dead_letter_max_bytes);
 }
 
 void lq_plan_declare(struct lq_topology *plan, struct lq_diags *diags)
@@ -217,8 +216,8 @@ void lq_plan_declare(struct lq_topology *plan, struct lq_diags *diags)
         if (first == entry) {
             add_queues(&list, &plan->logicals[i]);
         } else if (first) {
-            (void)lq_entry_error(diags, entry, LQ_NAME, "is already defined%s",
-                                 at_field(first, LQ_NAME, arena));
+            lq_entry_error(diags, entry, LQ_NAME, "is already defined%s",
+                           at_field(first, LQ_NAME, arena));
         }
     }
     plan->queues = list.queues;

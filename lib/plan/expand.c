@@ -45,13 +45,13 @@ static bool check_fits(const struct lq_entry *entry, enum lq_entry_field field,
         strlen(suffix);
 
     if (length > LQ_IDENTITY_MAX_BYTES) {
-        (void)lq_entry_error(diags, entry, field,
-                             "'%s' is too long: with '%s' the name of the %s "
-                             "has %zu bytes, over "
-                             "the limit of %d; shorten '%s' to %zu bytes",
-                             lq_field_name(field), suffix, what, length,
-                             LQ_IDENTITY_MAX_BYTES, lq_field_name(field),
-                             LQ_IDENTITY_MAX_BYTES - strlen(suffix));
+        lq_entry_error(diags, entry, field,
+                       "'%s' is too long: with '%s' the name of the %s "
+                       "has %zu bytes, over "
+                       "the limit of %d; shorten '%s' to %zu bytes",
+                       lq_field_name(field), suffix, what, length,
+                       LQ_IDENTITY_MAX_BYTES, lq_field_name(field),
+                       LQ_IDENTITY_MAX_BYTES - strlen(suffix));
     }
     return length <= LQ_IDENTITY_MAX_BYTES;
 }
@@ -83,7 +83,7 @@ static void expand_retries(const struct lq_entry *entry, struct lq_diags *diags,
     out->attempts = attempts;
     out->attempt_count = count;
     if (delays.count > LQ_MAX_BUCKETS_PER_QUEUE) {
-        (void)lq_entry_error(
+        lq_entry_error(
             diags, entry, LQ_RETRY_ATTEMPTS,
             "needs %zu retry buckets, over the limit of %d: lower "
             "retry_attempts, retry_jitter_ratio or max_retry_backoff_millis",

@@ -19,7 +19,7 @@ static void add(struct collector *collector, enum lq_access access,
                 const char *name)
 {
     lq_array_add(&collector->grants->names[access], &name, collector->arena);
-    (void)lq_map_keep(&collector->names, name, collector->grants);
+    lq_map_keep(&collector->names, name, collector->grants);
 }
 
 static void add_declarations(struct collector *collector,

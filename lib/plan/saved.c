@@ -439,7 +439,7 @@ static void read_document(struct plan_reader *reader, const json_t *document)
         read_list(reader, document, "queues", &elements[2], &plan->queue_count);
     plan->bindings = read_list(reader, document, "bindings", &elements[3],
                                &plan->binding_count);
-    (void)read_list(reader, document, "warnings", &elements[4], &warnings);
+    read_list(reader, document, "warnings", &elements[4], &warnings);
 }
 
 /* Fails unless something that a logical queue is made of is in the plan. */

@@ -274,9 +274,9 @@ static void judge_extras(const struct lq_records_job *job,
         const struct lq_record *const record = lq_record_at(job->live, i);
 
         if (record->kind == LQ_RECORD_PERMISSION) {
-            (void)lq_map_keep(lq_is_kept_access(job, record) ? &places.kept
-                                                             : &places.further,
-                              lq_record_user(record), record);
+            lq_map_keep(lq_is_kept_access(job, record) ? &places.kept
+                                                       : &places.further,
+                        lq_record_user(record), record);
         }
     }
     for (size_t i = 0; i < job->live->items.count; ++i) {

@@ -94,10 +94,10 @@ json_t *lq_records_document(const struct lq_records *records,
                                                                 record, arena),
                                                     "value", arena));
         } else if (record->kind == LQ_RECORD_USER) {
-            (void)lq_map_keep(&users, lq_record_text(record, "name"),
-                              add_element(document, record, arena));
+            lq_map_keep(&users, lq_record_text(record, "name"),
+                        add_element(document, record, arena));
         } else {
-            (void)add_element(document, record, arena);
+            add_element(document, record, arena);
         }
         if (values) {
             lq_set_member(values, lq_record_text(record, "name"),

@@ -289,7 +289,7 @@ static void read_file(struct record_reader *reader,
             struct lq_json_scan scan =
                 lq_json_scan_of(file->text, file->length);
 
-            (void)lq_json_scan_next(&scan);
+            lq_json_scan_next(&scan);
             reader->place.line = lq_json_scan_line(scan, key);
             lq_error(reader->diags, &reader->place, "'%s' must be an array",
                      key);

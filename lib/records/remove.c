@@ -29,7 +29,7 @@ enum lq_status lq_records_left_over(struct lq_records_job *job,
             lq_map_get(&job->live->by_id, finding->record->id);
 
         if (finding->kind == LILYQ_UNEXPECTED && record) {
-            (void)lq_map_keep(out, record->id, record);
+            lq_map_keep(out, record->id, record);
         }
     }
     for (size_t i = 0; out->count > 0 && i < job->wanted->items.count; ++i) {
@@ -37,10 +37,10 @@ enum lq_status lq_records_left_over(struct lq_records_job *job,
 
         if (!lq_map_get(&job->live->by_id, wanted->id) &&
             !lq_record_runs_once(wanted)) {
-            (void)lq_error(job->diags, NULL,
-                           "the broker is not as planned yet: %s is missing; "
-                           "run 'lilyq apply --whole-file' first",
-                           lq_record_label(wanted, out->arena));
+            lq_error(job->diags, NULL,
+                     "the broker is not as planned yet: %s is missing; "
+                     "run 'lilyq apply --whole-file' first",
+                     lq_record_label(wanted, out->arena));
             return LQ_REFUSED;
         }
     }

@@ -192,9 +192,9 @@ static void consume(struct lq_player *player, uint64_t until)
             take_delivery(player, &delivery);
             lq_player_hear(player, 0);
         } else if (delivery.kind == LQ_CONSUMER_CLOSED) {
-            (void)lq_error(player->diags, NULL,
-                           "the broker delivers no more messages: %s",
-                           delivery.shown);
+            lq_error(player->diags, NULL,
+                     "the broker delivers no more messages: %s",
+                     delivery.shown);
             lq_player_fail(player, LQ_REFUSED);
         }
         lq_arena_free(&player->scratch);

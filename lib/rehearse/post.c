@@ -351,8 +351,8 @@ void lq_player_hear(struct lq_player *player, uint64_t until)
         lq_player_fail(player, lq_mover_step(mover, until));
     }
     if (player->status == LQ_OK && mover->reason) {
-        (void)lq_error(player->diags, NULL,
-                       "the broker takes no more messages: %s", mover->reason);
+        lq_error(player->diags, NULL, "the broker takes no more messages: %s",
+                 mover->reason);
     }
     if (mover->stop != LILYQ_DLQ_NO_STOP) {
         lq_player_fail(player, LQ_REFUSED);

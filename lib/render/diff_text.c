@@ -81,7 +81,7 @@ static void lines_add(struct lines *lines, const char *key,
     if (!line && (line = lq_alloc(lines->index.arena, sizeof(*line)))) {
         lines->list.item_size = sizeof(void *);
         lq_array_add(&lines->list, &line, lines->index.arena);
-        (void)lq_map_keep(&lines->index, key, line);
+        lq_map_keep(&lines->index, key, line);
     }
     if (!line) {
         return;

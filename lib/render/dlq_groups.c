@@ -235,7 +235,7 @@ enum lq_status lq_groups_render(const struct lq_letters *letters, bool as_json,
     struct lq_arena scratch;
 
     lq_arena_init(&scratch);
-    (void)lq_alloc(&scratch, 1); /* keeps one block between messages */
+    lq_alloc(&scratch, 1); /* keeps one block between messages */
     lq_histogram_init(&groups.histogram, arena);
     for (size_t i = 0; i < lq_look_count(letters->look) && status == LQ_OK;
          ++i) {

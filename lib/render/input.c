@@ -87,7 +87,7 @@ static void write_value(struct lq_json *json, const char *member,
     case LQ_KEY_INTEGER:
         /* the table may write it with a unit, which only INI has */
         if (lq_parse_u64(text, &number) != LQ_NUMBER_OK) {
-            (void)lq_unit_read(key->unit, text, &number);
+            lq_unit_read(key->unit, text, &number);
         }
         lq_json_count(json, member, number);
         break;

@@ -68,7 +68,7 @@ static struct finding_group *group_of(struct lint_printer *printer,
         lq_in_vhost(printer->arena, finding->vhost, finding->text);
     struct finding_group *group = lq_map_get(&printer->groups, key);
     if (!group && (group = lq_alloc(printer->arena, sizeof(*group)))) {
-        (void)lq_map_keep(&printer->groups, key, group);
+        lq_map_keep(&printer->groups, key, group);
     }
     return group;
 }

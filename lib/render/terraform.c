@@ -182,7 +182,7 @@ static void check_entry(const struct lq_entry *entry, struct lq_diags *diags)
         const char *const name = parts[i].name;
 
         if (name && strpbrk(name, "@/")) {
-            (void)lq_entry_error(
+            lq_entry_error(
                 diags, entry, parts[i].field,
                 "'%s' must not contain '@' or '/' for Terraform, whose "
                 "provider cannot manage such a name, but is '%s'",

@@ -68,7 +68,7 @@ static enum lq_status offer(struct lq_browse *browse,
 
     lq_arena_init(&scratch);
     if (browse->marks) {
-        (void)lq_copy_unmark(browse->queue->name, &original.message, &scratch);
+        lq_copy_unmark(browse->queue->name, &original.message, &scratch);
     }
     enum lq_status status =
         scratch.failed
@@ -118,12 +118,12 @@ static enum lq_status receive(struct lq_browse *browse, uint64_t until)
         return LQ_OK;
     }
     if (!browse->revoked) {
-        (void)lq_error(browse->session->diags, NULL,
-                       "the broker took back the messages of queue '%s': %s",
-                       browse->queue->name,
-                       delivery.shown ? delivery.shown
-                                      : "the queue was deleted, or the "
-                                        "consumer timeout has passed");
+        lq_error(browse->session->diags, NULL,
+                 "the broker took back the messages of queue '%s': %s",
+                 browse->queue->name,
+                 delivery.shown ? delivery.shown
+                                : "the queue was deleted, or the "
+                                  "consumer timeout has passed");
     }
     browse->revoked = true;
     return LQ_REFUSED;
@@ -306,10 +306,10 @@ static enum lq_status confirm_empty(struct lq_browse *browse)
         }
         check_time(browse);
         if (status == LQ_OK && silence_of(browse) > TIMEOUT_MILLIS) {
-            (void)lq_error(browse->session->diags, NULL,
-                           "cannot count the messages of queue '%s': it has no "
-                           "leader that answers",
-                           browse->queue->name);
+            lq_error(browse->session->diags, NULL,
+                     "cannot count the messages of queue '%s': it has no "
+                     "leader that answers",
+                     browse->queue->name);
             status = LQ_REFUSED;
         }
     }

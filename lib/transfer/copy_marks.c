@@ -110,7 +110,7 @@ static struct lq_bytes short_string(struct lq_bytes text,
         return (struct lq_bytes){NULL, 0};
     }
     bytes[0] = (uint8_t)text.length;
-    (void)lq_put_bytes(bytes + 1, text);
+    lq_put_bytes(bytes + 1, text);
     return (struct lq_bytes){bytes, text.length + 1};
 }
 
@@ -135,7 +135,7 @@ static uint8_t *put_marks(uint8_t *to, const struct lq_copy_marks *marks,
                            digits_of(marks->expires_at, arena));
         to = lq_put_string(to, "expiration", expiration);
     }
-    (void)lq_close_table(table, to);
+    lq_close_table(table, to);
     return to;
 }
 

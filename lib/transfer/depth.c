@@ -105,8 +105,7 @@ void lq_totals_add(struct lq_map *totals, const json_t *queues)
 
         if (item) {
             *item = totals_in(queue);
-            (void)lq_map_keep(totals, lq_json_get_text(queue, "name", ""),
-                              item);
+            lq_map_keep(totals, lq_json_get_text(queue, "name", ""), item);
         }
     }
 }
@@ -234,7 +233,7 @@ static enum lq_status read_totals(struct lq_session *session,
         session->management, session->connection.vhost, &own, totals);
     lq_management_tell(session->management, session->diags);
     for (size_t i = 0; i < own.items.count; ++i) {
-        (void)lq_error(session->diags, NULL, "%s", lq_diags_at(&own, i)->text);
+        lq_error(session->diags, NULL, "%s", lq_diags_at(&own, i)->text);
     }
     return status;
 }

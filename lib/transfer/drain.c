@@ -300,23 +300,21 @@ static void explain(const struct drain_round *round)
     } else if (stop == LILYQ_DLQ_FULL) {
         drain->end = LQ_DRAIN_FULL;
         if (!drain->may_fill) {
-            (void)lq_session_refuse(drain->session, "queue '%s' is full",
-                                    drain->to);
+            lq_session_refuse(drain->session, "queue '%s' is full", drain->to);
         }
     } else if (stop == LILYQ_DLQ_UNROUTED) {
         drain->end = LQ_DRAIN_UNROUTABLE;
-        (void)lq_session_refuse(drain->session,
-                                "messages do not reach queue '%s': %s",
-                                drain->to, reason);
+        lq_session_refuse(drain->session,
+                          "messages do not reach queue '%s': %s", drain->to,
+                          reason);
     } else if (stop == LILYQ_DLQ_UNFIT) {
         drain->end = LQ_DRAIN_TOO_LARGE; /* the publisher has said why */
     } else if (stop == LILYQ_DLQ_CLOSED) {
         drain->end = lq_size_limit_in(reason) == UINT64_MAX
                          ? LQ_DRAIN_FAILED
                          : LQ_DRAIN_TOO_LARGE;
-        (void)lq_session_refuse(drain->session,
-                                "cannot publish to queue '%s': %s", drain->to,
-                                reason);
+        lq_session_refuse(drain->session, "cannot publish to queue '%s': %s",
+                          drain->to, reason);
     }
 }
 

@@ -222,7 +222,7 @@ static void report(struct lq_session *session, const char *source, bool refuses,
                    const char *what)
 {
     if (refuses) {
-        (void)lq_session_refuse(session, "'%s' has %s", source, what);
+        lq_session_refuse(session, "'%s' has %s", source, what);
     } else {
         lq_warning(session->diags, NULL, "'%s' has %s", source, what);
     }

@@ -106,7 +106,7 @@ static enum lq_status read_cluster(struct lq_session *session,
     const enum lq_status status =
         lq_cluster_read(session->management, &query, &own, out);
     if (own.error_count > 0 && status != LQ_NOMEM) {
-        (void)lq_error(session->diags, NULL, "%s", lq_diags_at(&own, 0)->text);
+        lq_error(session->diags, NULL, "%s", lq_diags_at(&own, 0)->text);
     }
     return status;
 }
@@ -136,10 +136,10 @@ static enum lq_status replace_member(struct lq_session *session,
         status = lq_management_accept(session->management, &response);
     }
     if (status != LQ_OK) {
-        (void)lq_session_refuse(session,
-                                "queue '%s' has no member on node '%s': add "
-                                "one with 'rabbitmq-queues add_member'",
-                                queue, node);
+        lq_session_refuse(session,
+                          "queue '%s' has no member on node '%s': add "
+                          "one with 'rabbitmq-queues add_member'",
+                          queue, node);
     }
     return status;
 }
@@ -208,7 +208,7 @@ enum lq_status lq_members_require(struct lq_session *session,
     }
     /* with pause_minority, such a node stops during the wait */
     if (status == LQ_LOST && wait.minority) {
-        (void)lq_session_refuse(session, "just before, %s", wait.minority);
+        lq_session_refuse(session, "just before, %s", wait.minority);
     }
     return status;
 }

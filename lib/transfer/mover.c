@@ -339,7 +339,7 @@ static void handle_close(struct lq_mover *mover,
                                             .last = mover->counts.published};
 
     if (mover->state->alone && lq_size_limit_in(event->text) != UINT64_MAX) {
-        (void)set_outcome(mover, &last, LQ_OUTCOME_UNPUBLISHED);
+        set_outcome(mover, &last, LQ_OUTCOME_UNPUBLISHED);
     }
     mover->state->closed = true;
     lq_mover_stop(mover, LILYQ_DLQ_CLOSED, event->shown);

@@ -43,7 +43,7 @@ static bool rewrite_headers(const struct lq_republish *how,
         at = lq_put_bytes(at, cc.value);
     }
     *headers = (struct lq_bytes){table, (size_t)(at - table)};
-    (void)lq_put_u32(table, (uint32_t)(headers->length - sizeof(uint32_t)));
+    lq_put_u32(table, (uint32_t)(headers->length - sizeof(uint32_t)));
     return !fields.bad;
 }
 

@@ -110,8 +110,8 @@ static bool is_copy_of(struct lq_rescue *rescue,
         return false;
     }
     lq_arena_init(&scratch);
-    (void)lq_copy_unmark(rescue->queue->name, &delivered, &scratch);
-    (void)lq_copy_unmark(rescue->queue->name, &copy, &scratch);
+    lq_copy_unmark(rescue->queue->name, &delivered, &scratch);
+    lq_copy_unmark(rescue->queue->name, &copy, &scratch);
     (void)lq_republish(&how, &copy, &scratch);
     const bool same = lq_digest(&copy, &scratch, digests[0]) == LQ_OK &&
                       lq_digest(&delivered, &scratch, digests[1]) == LQ_OK &&
@@ -540,8 +540,7 @@ static enum lq_status ack(void *data, size_t first, size_t count)
         struct lq_rescue_item *const item = run->items[i];
         const size_t index = (size_t)(item - lq_rescue_item(rescue, 0));
 
-        (void)lq_array_add(&rescue->copies, &index,
-                           rescue->session->diags->arena);
+        lq_array_add(&rescue->copies, &index, rescue->session->diags->arena);
         item->settled = true;
         item->replaced = true;
         rescue->growth_due -= item->growth;
@@ -745,7 +744,7 @@ static void cut_at_new_resource(struct rescue_run *run, struct lq_map *used,
          i < run->mover.count && read_route(run, i, &scratch, &message); ++i) {
         name_resource(run, &message, by_topic, name);
         if (i == 0) {
-            (void)lq_map_keep(used, lq_strdup(used->arena, name), used);
+            lq_map_keep(used, lq_strdup(used->arena, name), used);
         } else if (!lq_map_get(used, name)) {
             run->mover.count = i;
         }
@@ -790,7 +789,7 @@ static bool declare_exchange(struct rescue_run *run, const char *name)
                                               {.exchange = &exchange}})) {
         return false;
     }
-    (void)lq_array_add(&run->declared, &name, run->mover.arena);
+    lq_array_add(&run->declared, &name, run->mover.arena);
     if (!request(session,
                  (struct lq_request){LQ_BIND_QUEUE, {.binding = &binding}})) {
         return false;
@@ -1089,15 +1088,14 @@ static void report_deleted(struct lq_rescue *rescue, enum lq_requeue_end end)
         ((end != LQ_REQUEUE_SHORT && end != LQ_REQUEUE_DISPLACED) ||
          rescue->missing == rescue->deleted);
 
-    (void)lq_error(session->diags, NULL, "%s%s", loss_text(rescue, end),
-                   file->failed ? "; no file could be written to save them all"
-                                : "");
+    lq_error(session->diags, NULL, "%s%s", loss_text(rescue, end),
+             file->failed ? "; no file could be written to save them all" : "");
     if (file->count > 0) {
-        (void)lq_error(
-            session->diags, NULL, "'%s' has %s for 'lilyq dlq restore'%s",
-            file->path, lq_counted(arena, file->count, "message"),
-            exact ? ""
-                  : ", which duplicates those that are still in the queue");
+        lq_error(session->diags, NULL, "'%s' has %s for 'lilyq dlq restore'%s",
+                 file->path, lq_counted(arena, file->count, "message"),
+                 exact
+                     ? ""
+                     : ", which duplicates those that are still in the queue");
         if (end == LQ_REQUEUE_SHORT && rescue->by_zero) {
             lq_warning(
                 session->diags, NULL,
@@ -1105,9 +1103,9 @@ static void report_deleted(struct lq_rescue *rescue, enum lq_requeue_end end)
                 "node has failed, count the queue before you restore");
         }
         if (end == LQ_REQUEUE_DISPLACED) {
-            (void)lq_error(session->diags, NULL,
-                           "raise the byte limit first, or restoring them "
-                           "pushes out others");
+            lq_error(session->diags, NULL,
+                     "raise the byte limit first, or restoring them "
+                     "pushes out others");
             return;
         }
         session->remedy.rescue_file = file->path;

@@ -62,7 +62,7 @@ void lq_rescue_file_add(struct lq_rescue_file *file,
         lq_rescue_file_create(file);
     }
     lq_arena_init(&scratch);
-    (void)lq_copy_unmark(file->queue, &original, &scratch);
+    lq_copy_unmark(file->queue, &original, &scratch);
     file->failed =
         file->failed || !file->stream || !write_line(file, &original, &scratch);
     file->count += !file->failed;

@@ -63,7 +63,7 @@ enum lq_status lq_session_refuse(struct lq_session *session, const char *format,
     va_start(args, format);
     const char *const text = lq_vformat(session->diags->arena, format, args);
     va_end(args);
-    (void)lq_error(session->diags, NULL, "%s", text);
+    lq_error(session->diags, NULL, "%s", text);
     ++session->refused;
     return LQ_REFUSED;
 }
@@ -170,8 +170,8 @@ enum lq_status lq_session_connect(struct lq_session *session)
                                   &session->consumer);
     }
     if (status == LQ_OK) {
-        (void)lq_version_read(lq_consumer_version(session->consumer),
-                              &session->version);
+        lq_version_read(lq_consumer_version(session->consumer),
+                        &session->version);
     }
     return status;
 }

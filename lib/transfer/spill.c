@@ -41,9 +41,8 @@ static void add(struct lq_heap *heap, const void *bytes, size_t length)
 
 static enum lq_status fail(const struct lq_spill *spill)
 {
-    (void)lq_error(spill->diags, NULL,
-                   "cannot keep messages in a temporary file: %s",
-                   strerror(errno));
+    lq_error(spill->diags, NULL, "cannot keep messages in a temporary file: %s",
+             strerror(errno));
     return LQ_IO;
 }
 

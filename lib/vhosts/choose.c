@@ -29,7 +29,7 @@ struct lq_map lq_topology_names(const struct lq_topology *plan,
     struct lq_map names = {.arena = arena};
 
     for (size_t i = 0; i < list.count; ++i) {
-        (void)lq_map_keep(&names, lq_array_pointer(&list, i), plan);
+        lq_map_keep(&names, lq_array_pointer(&list, i), plan);
     }
     return names;
 }
@@ -117,7 +117,7 @@ static void copy_exchange(struct chosen_first *copy,
 
         *slot = exchange;
         slot->logical = copy_of(copy, exchange.logical);
-        (void)lq_map_keep(&copy->copied, exchange.name, slot);
+        lq_map_keep(&copy->copied, exchange.name, slot);
     }
 }
 
@@ -252,7 +252,7 @@ const struct lq_topology *lq_part_of(const struct lq_topology *all,
         lq_arena_note(arena, lq_part_find(all, names, arena, &copy.set));
     }
     for (; !all->entries && *names; ++names) {
-        (void)lq_map_keep(&copy.set.queues, *names, &copy);
+        lq_map_keep(&copy.set.queues, *names, &copy);
     }
     copy_logicals(&copy, all, true);
     const size_t entry_count = copy.logicals.count;
@@ -260,7 +260,7 @@ const struct lq_topology *lq_part_of(const struct lq_topology *all,
     for (size_t i = 0; i < copy.logicals.count; ++i) {
         struct lq_logical *const at = lq_array_at(&copy.logicals, i);
 
-        (void)lq_map_keep(&copy.entries, at->entry->name, at);
+        lq_map_keep(&copy.entries, at->entry->name, at);
     }
     struct lq_topology *const part = cut(copy, all, entry_count, &whole);
     if (part && all->entries) {

@@ -175,7 +175,7 @@ struct lq_array lq_vhost_pairs(const struct lq_wanted *wanted,
             &((struct lq_vhost_pair *)pairs.items)[i].now;
 
         now->name = now->plan->vhost ? now->plan->vhost : home;
-        (void)lq_map_keep(&index, now->name, lq_array_at(&pairs, i));
+        lq_map_keep(&index, now->name, lq_array_at(&pairs, i));
     }
     for (const struct lq_topology *at = before; at; at = at->next) {
         struct lq_vhost_pair *const pair =

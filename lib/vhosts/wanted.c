@@ -40,7 +40,7 @@ static void list_once(struct lq_topology plan, struct lq_map *names,
                       struct lq_array *plans)
 {
     if (!lq_map_get(names, plan.vhost)) {
-        (void)lq_map_keep(names, plan.vhost, plans);
+        lq_map_keep(names, plan.vhost, plans);
         lq_array_add(plans, &plan, names->arena);
     }
 }

@@ -132,7 +132,7 @@ static enum lq_status take_close(struct lq_flight *flight,
         return LQ_LOST;
     }
     link->unspeakable = find_unspeakable(flight);
-    (void)lq_amqp_closed(link, close);
+    lq_amqp_closed(link, close);
     if (link->broker.refused && !strstr(text, CHANNELS)) {
         lq_flight_blame(flight, text, denial);
     }

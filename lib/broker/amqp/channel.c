@@ -369,7 +369,7 @@ enum lq_status lq_channel_take(struct lq_flight *flight,
     if (method->id == AMQP_BASIC_QOS_OK_METHOD &&
         channel->head < channel->asked) {
         while (channel->head < channel->asked) {
-            (void)answer(flight, channel, LQ_DONE);
+            answer(flight, channel, LQ_DONE);
         }
         widen(channel);
         return LQ_OK;

@@ -163,7 +163,7 @@ static enum lq_status greet(struct lq_link *link)
     link->greeted = true;
     link->product = property(link, &greeting, "product");
     link->version = property(link, &greeting, "version");
-    (void)lq_table_text(greeting.properties, "cluster_name", &name);
+    lq_table_text(greeting.properties, "cluster_name", &name);
     link->cluster_name =
         lq_strndup(link->diags->arena, (const char *)name.at, name.length);
     lq_amqp_recognise(link, property(link, &greeting, "platform"));

@@ -40,8 +40,7 @@ int lq_amqp_put(struct lq_link *link, amqp_channel_t channel,
     if (length < 0) {
         return length;
     }
-    (void)lq_frame_put(frame, LQ_FRAME_METHOD, channel,
-                       (size_t)length + METHOD_SIZE);
+    lq_frame_put(frame, LQ_FRAME_METHOD, channel, (size_t)length + METHOD_SIZE);
     link->output.end += (size_t)length + METHOD_SIZE + LQ_FRAME_OVERHEAD;
     return AMQP_STATUS_OK;
 }
@@ -98,7 +97,7 @@ void lq_amqp_keep_alive(struct lq_link *const *links)
             continue;
         }
         if (output->end == 0) { /* the login has left room for a frame */
-            (void)lq_frame_put(output->bytes, LQ_FRAME_HEARTBEAT, 0, 0);
+            lq_frame_put(output->bytes, LQ_FRAME_HEARTBEAT, 0, 0);
             output->end = LQ_FRAME_OVERHEAD;
         }
         (void)lq_amqp_flush(link);

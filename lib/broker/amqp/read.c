@@ -33,7 +33,7 @@ enum lq_status lq_amqp_fail(struct lq_link *link, enum lq_status status,
     va_start(args, format);
     const char *const text = lq_vformat(link->diags->arena, format, args);
     va_end(args);
-    (void)lq_error(link->diags, NULL, "%s: %s", link->name, text);
+    lq_error(link->diags, NULL, "%s: %s", link->name, text);
     return status;
 }
 

@@ -267,7 +267,7 @@ void lq_publish_write(const struct lq_message *message, uint16_t channel,
     while (rest.length > 0) {
         const size_t most = frame_max - OVERHEAD;
 
-        (void)take(&rest, lq_min_size(rest.length, most), &part);
+        take(&rest, lq_min_size(rest.length, most), &part);
         at = lq_frame_put(at + 1, LQ_FRAME_BODY, channel, part.length);
         at = lq_put_bytes(at, part);
     }

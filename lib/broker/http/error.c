@@ -17,8 +17,7 @@ enum lq_status lq_management_fail(const struct lq_management *management,
     va_start(args, format);
     const char *const text = lq_vformat(management->diags->arena, format, args);
     va_end(args);
-    (void)lq_error(management->diags, NULL, "%s: %s", management->target->name,
-                   text);
+    lq_error(management->diags, NULL, "%s: %s", management->target->name, text);
     return status;
 }
 
