@@ -189,24 +189,6 @@ static void write_terms(struct lq_writer *writer,
     }
 }
 
-/* Writes the definition as JSON, in a single-quoted word. */
-static void write_definition(struct lq_writer *writer,
-                             const struct lq_policy *policy)
-{
-    json_t *const definition =
-        lq_arguments_json(policy->keys, policy->key_count);
-    struct lq_arena arena;
-
-    lq_arena_init(&arena);
-    lq_write_text(writer, "'");
-    lq_shell_inner(writer, lq_json_print(definition, 0, &arena));
-    lq_write_text(writer, "'\n");
-    if (arena.failed) {
-        lq_writer_fail(writer, LQ_NOMEM);
-    }
-    lq_arena_free(&arena);
-}
-
 static void shell_policy(struct lq_writer *writer,
                          const struct lq_policy *policy, const char *vhost)
 {
@@ -219,7 +201,19 @@ static void shell_policy(struct lq_writer *writer,
     lq_write_text(writer, " \\\n    ");
     lq_shell_word(writer, policy->pattern);
     lq_write_text(writer, " \\\n    ");
-    write_definition(writer, policy);
+    /* Writes the definition as JSON, in a single-quoted word. */
+    json_t *const definition =
+        lq_arguments_json(policy->keys, policy->key_count);
+    struct lq_arena arena;
+
+    lq_arena_init(&arena);
+    lq_write_text(writer, "'");
+    lq_shell_inner(writer, lq_json_print(definition, 0, &arena));
+    lq_write_text(writer, "'\n");
+    if (arena.failed) {
+        lq_writer_fail(writer, LQ_NOMEM);
+    }
+    lq_arena_free(&arena);
 }
 
 enum lq_status lq_policies_shell_render(const struct lq_policy_set *set,

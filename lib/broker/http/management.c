@@ -749,17 +749,6 @@ void lq_management_close(struct lq_management *management)
     }
 }
 
-static enum lq_status redirected(const struct lq_management *management,
-                                 const struct lq_response *response)
-{
-    return lq_management_fail(
-        management, LQ_REFUSED,
-        "the server redirects%s%s%s, which is not followed (%d)",
-        response->location ? " to '" : "",
-        response->location ? response->location : "",
-        response->location ? "'" : "", response->status);
-}
-
 /* What a status means; the reason follows it. */
 static const char *status_words(int status, const char *reason)
 {
@@ -835,7 +824,12 @@ static enum lq_status refused(struct lq_management *management,
     const int status = response->status;
 
     if (status >= 300 && status < 400) {
-        return redirected(management, response);
+        return lq_management_fail(
+            management, LQ_REFUSED,
+            "the server redirects%s%s%s, which is not followed (%d)",
+            response->location ? " to '" : "",
+            response->location ? response->location : "",
+            response->location ? "'" : "", response->status);
     }
     const char *const reason = error_member(management, response, "reason");
     if (may_be_wrong_path(status) && is_wrong_prefix(management)) {
