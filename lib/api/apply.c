@@ -65,7 +65,7 @@ enum lilyq_status lilyq_apply(struct lilyq *run,
     const enum lq_status status =
         lq_session_plan(run)
             ? lq_apply(&request, &run->diags, &run->report)
-            : lq_error(&run->diags, NULL, "there is no plan to apply");
+            : lq_session_misuse(run, "there is no plan to apply");
 
     *out = (struct lilyq_report){.ending = LILYQ_ENDED_UNTOUCHED};
     run->commands.count = 0;
@@ -113,7 +113,7 @@ enum lilyq_status lilyq_render_report(struct lilyq *run,
     enum lq_status status = LQ_OK;
 
     if (run->stage != LQ_STAGE_APPLIED) {
-        status = lq_error(&run->diags, NULL, "nothing was applied yet");
+        status = lq_session_misuse(run, "nothing was applied yet");
     } else if (format == LILYQ_REPORT_JSON) {
         status = lq_apply_json_render(lq_session_plan(run), &run->report,
                                       &run->arena, lq_session_sink(run, sink));

@@ -60,12 +60,11 @@ enum lilyq_status lilyq_diff(struct lilyq *run,
     run->commands.count = 0;
     run->compared = false;
     if (!lq_session_plan(run)) {
-        status = lq_error(&run->diags, NULL, "there is no plan to compare");
+        status = lq_session_misuse(run, "there is no plan to compare");
     } else if (!source->connection + !source->definitions + !source->earlier !=
                2) {
-        status = lq_error(
-            &run->diags, NULL,
-            "a diff needs a connection, definitions or an earlier plan");
+        status = lq_session_misuse(
+            run, "a diff needs a connection, definitions or an earlier plan");
     } else if (source->earlier) {
         status = lq_session_earlier(run, source->earlier, &earlier);
     }
@@ -96,8 +95,7 @@ static enum lq_status render(struct lilyq *run, enum lilyq_diff_format format,
         return lq_diff_suite_render(&run->drift, style, &run->arena, sink,
                                     lq_github_render);
     }
-    return lq_error(&run->diags, NULL, "no format of a diff has number %d",
-                    (int)format);
+    return lq_session_no_format(run, "a diff", format);
 }
 
 enum lilyq_status lilyq_render_diff(struct lilyq *run,
@@ -115,7 +113,7 @@ enum lilyq_status lilyq_render_diff(struct lilyq *run,
     };
     const enum lq_status status =
         run->compared ? render(run, format, &wanted, lq_session_sink(run, sink))
-                      : lq_error(&run->diags, NULL, "nothing was compared yet");
+                      : lq_session_misuse(run, "nothing was compared yet");
 
     return lq_session_end(run, status);
 }

@@ -42,12 +42,11 @@ enum lilyq_status lilyq_render_dlq_list(struct lilyq *run,
                                         const struct lilyq_sink *sink)
 {
     const enum lq_status status =
-        run->dlq.list
-            ? lq_stock_render(
-                  run->dlq.list, format,
-                  (size_t)lq_option_number(run, LILYQ_OPTION_COLUMNS),
-                  &run->diags, lq_session_sink(run, sink))
-            : lq_error(&run->diags, NULL, "there is no list to render");
+        run->dlq.list ? lq_stock_render(
+                            run->dlq.list, format,
+                            (size_t)lq_option_number(run, LILYQ_OPTION_COLUMNS),
+                            &run->diags, lq_session_sink(run, sink))
+                      : lq_session_misuse(run, "there is no list to render");
 
     return lq_session_end(run, status);
 }
@@ -62,13 +61,13 @@ static enum lq_status find_queue(struct lilyq *run, const char *dlq,
         return *out ? lq_queue_name_check(dlq, &run->diags) : LQ_NOMEM;
     }
     if (!lq_session_entries(run)) {
-        return lq_error(&run->diags, NULL, "there is no plan to work with");
+        return lq_session_misuse(run, "there is no plan to work with");
     }
     return lq_find_entry(lq_session_entries(run), entry, &run->diags, out) ==
                    LQ_OK
                ? LQ_OK
-               : lq_error(&run->diags, NULL,
-                          "for a dead-letter queue without an entry, use "
+               : lq_session_misuse(
+                     run, "for a dead-letter queue without an entry, use "
                           "'--dlq NAME'");
 }
 
@@ -247,7 +246,7 @@ enum lilyq_status lilyq_render_dlq_report(struct lilyq *run,
     const enum lq_status status =
         run->dlq.job.report.run
             ? lq_dlq_report_render(&run->dlq.job, lq_session_sink(run, sink))
-            : lq_error(&run->diags, NULL, "there was no run on dead letters");
+            : lq_session_misuse(run, "there was no run on dead letters");
 
     return lq_session_end(run, status);
 }
@@ -271,7 +270,7 @@ enum lilyq_status lilyq_render_dlq_verify(struct lilyq *run,
         run->dlq.verdict.audit.file
             ? lq_verdict_render(&run->dlq.verdict, format,
                                 lq_session_sink(run, sink))
-            : lq_error(&run->diags, NULL, "there is no verdict to render");
+            : lq_session_misuse(run, "there is no verdict to render");
 
     return lq_session_end(run, status);
 }

@@ -56,10 +56,10 @@ static enum lq_status explain(struct lilyq *run, const char *queue,
         return status;
     }
     if (!is_load_sound(options)) {
-        return lq_error(&run->diags, NULL,
-                        "a load must be up to 1000000 messages a second, with "
-                        "a failure ratio from 0 to 1 and an outage of up to "
-                        "365 days");
+        return lq_session_misuse(
+            run, "a load must be up to 1000000 messages a second, with "
+                 "a failure ratio from 0 to 1 and an outage of up to "
+                 "365 days");
     }
     if (given.message_bytes > logical->entry->max_message_size_bytes) {
         return lq_error(&run->diags, NULL,
@@ -82,13 +82,11 @@ static enum lq_status explain(struct lilyq *run, const char *queue,
         return lq_explain_json_render(&explanation, sink);
     case LILYQ_EXPLAIN_SVG:
         if (!explanation.load || !explanation.load->given.outage_millis) {
-            return lq_error(&run->diags, NULL,
-                            "a chart needs a rate and an outage");
+            return lq_session_misuse(run, "a chart needs a rate and an outage");
         }
         return lq_explain_svg_render(&explanation, sink);
     }
-    return lq_error(&run->diags, NULL,
-                    "no format of an explanation has number %d", (int)format);
+    return lq_session_no_format(run, "an explanation", format);
 }
 
 enum lilyq_status lilyq_explain(struct lilyq *run, const char *queue,
@@ -101,7 +99,7 @@ enum lilyq_status lilyq_explain(struct lilyq *run, const char *queue,
         lq_session_entries(run)
             ? explain(run, queue, options ? options : &no_options, format,
                       lq_session_sink(run, sink))
-            : lq_error(&run->diags, NULL, "there is no plan to explain");
+            : lq_session_misuse(run, "there is no plan to explain");
 
     return lq_session_end(run, status);
 }

@@ -42,7 +42,7 @@ enum lilyq_status lilyq_import(struct lilyq *run,
 
     *out = (struct lilyq_imported){0};
     if (run->stage != LQ_STAGE_LOADING || run->config.entries.count > 0) {
-        status = lq_error(&run->diags, NULL, "an import needs a new run");
+        status = lq_session_misuse(run, "an import needs a new run");
     } else if (source->definitions) {
         status =
             lq_live_from_definitions(source->definitions, &run->diags, &live);
@@ -50,10 +50,10 @@ enum lilyq_status lilyq_import(struct lilyq *run,
         status = lq_live_from_connection(source->connection, &wants, hooks,
                                          &run->diags, &live);
     } else {
-        status = lq_error(&run->diags, NULL,
-                          "the management API is needed to list the queues: "
-                          "give its URL with '--management-url', or exported "
-                          "definitions with '--definitions'");
+        status = lq_session_misuse(
+            run, "the management API is needed to list the queues: "
+                 "give its URL with '--management-url', or exported "
+                 "definitions with '--definitions'");
     }
     if (status == LQ_OK) {
         status = lq_import_read(&live, queues, &run->diags, &import);
@@ -94,7 +94,7 @@ enum lilyq_status lilyq_render_import(struct lilyq *run,
     enum lq_status status = LQ_OK;
 
     if (!run->imported) {
-        status = lq_error(&run->diags, NULL, "nothing was imported yet");
+        status = lq_session_misuse(run, "nothing was imported yet");
     } else if (sink->write(sink->data, run->imported, strlen(run->imported))) {
         status = LQ_IO;
     }

@@ -47,7 +47,7 @@ enum lilyq_status lilyq_check_names(struct lilyq *run)
 
     if (!lq_session_chosen(run)) {
         return lq_session_end(
-            run, lq_error(&run->diags, NULL, "there is no plan to check"));
+            run, lq_session_misuse(run, "there is no plan to check"));
     }
     struct lq_ignores *const ignores =
         lq_ignores_read(remarks->items, remarks->count, &run->arena);

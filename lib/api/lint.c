@@ -53,8 +53,7 @@ static enum lq_status render(struct lilyq *run, enum lilyq_lint_format format,
         return (format == LILYQ_LINT_JUNIT ? lq_junit_render
                                            : lq_github_render)(&suite, sink);
     }
-    return lq_error(&run->diags, NULL, "no format of findings has number %d",
-                    (int)format);
+    return lq_session_no_format(run, "findings", format);
 }
 
 #undef lilyq_render_lint
@@ -67,7 +66,7 @@ enum lilyq_status lilyq_render_lint(struct lilyq *run,
     const enum lq_status status =
         run->linted ? render(run, format, style ? style : &usual,
                              lq_session_sink(run, sink))
-                    : lq_error(&run->diags, NULL, "nothing was judged yet");
+                    : lq_session_misuse(run, "nothing was judged yet");
 
     return lq_session_end(run, status);
 }

@@ -63,8 +63,7 @@ static enum lq_status render(struct lilyq *run,
     case LILYQ_PERMISSIONS_RABBITMQCTL:
         return lq_permissions_shell_render(&found, sink);
     }
-    return lq_error(&run->diags, NULL, "no format of permissions has number %d",
-                    (int)format);
+    return lq_session_no_format(run, "permissions", format);
 }
 
 enum lilyq_status lilyq_render_permissions(
@@ -76,7 +75,7 @@ enum lilyq_status lilyq_render_permissions(
         lq_session_entries(run)
             ? render(run, format, accounts ? accounts : &no_accounts,
                      lq_session_sink(run, sink))
-            : lq_error(&run->diags, NULL, "there is no plan to render");
+            : lq_session_misuse(run, "there is no plan to render");
 
     return lq_session_end(run, status);
 }

@@ -25,8 +25,8 @@ static enum lq_status may_load(struct lilyq *run)
     }
     return run->outcome == LQ_NOMEM
                ? LQ_NOMEM
-               : lq_error(&run->diags, NULL,
-                          "nothing can be added once the topology is planned");
+               : lq_session_misuse(
+                     run, "nothing can be added once the topology is planned");
 }
 
 enum lilyq_status lilyq_load_file(struct lilyq *run, const char *path,
@@ -85,9 +85,8 @@ enum lilyq_status lilyq_choose(struct lilyq *run, const char *const *queues)
 {
     struct lq_vhost *const vhost = &run->wanted.first;
     const enum lq_status status =
-        vhost->all
-            ? lq_choose(vhost->all, queues, &run->diags, &vhost->plan)
-            : lq_error(&run->diags, NULL, "there is no plan to choose from");
+        vhost->all ? lq_choose(vhost->all, queues, &run->diags, &vhost->plan)
+                   : lq_session_misuse(run, "there is no plan to choose from");
 
     if (status == LQ_OK && vhost->all->logical_count > 0) {
         run->chosen_warnings = run->diags;

@@ -33,8 +33,7 @@ static enum lq_status render(struct lilyq *run,
     case LILYQ_POLICIES_TEXT:
         return lq_policies_text_render(&set, sink);
     }
-    return lq_error(&run->diags, NULL, "no format of policies has number %d",
-                    (int)format);
+    return lq_session_no_format(run, "policies", format);
 }
 
 enum lilyq_status lilyq_render_policies(
@@ -46,7 +45,7 @@ enum lilyq_status lilyq_render_policies(
         lq_session_entries(run)
             ? render(run, format, vhost, options ? options : &no_options,
                      lq_session_sink(run, sink))
-            : lq_error(&run->diags, NULL, "there is no plan to render");
+            : lq_session_misuse(run, "there is no plan to render");
 
     return lq_session_end(run, status);
 }

@@ -53,10 +53,10 @@ static enum lq_status rehearse(struct lilyq *run,
     const struct lq_own_policies *own = NULL;
 
     if (!lq_has_management(connection)) {
-        return lq_error(&run->diags, NULL,
-                        "the management API is needed to make a virtual host: "
-                        "give its URL with '--management-url', or as "
-                        "'management_url' in [broker]");
+        return lq_session_misuse(
+            run, "the management API is needed to make a virtual host: "
+                 "give its URL with '--management-url', or as "
+                 "'management_url' in [broker]");
     }
     enum lq_status status =
         live
@@ -114,7 +114,7 @@ enum lilyq_status lilyq_rehearse(struct lilyq *run,
     const enum lq_status status =
         lq_session_entries(run)
             ? rehearse(run, connection, options ? options : &no_options, hooks)
-            : lq_error(&run->diags, NULL, "there is no plan to rehearse");
+            : lq_session_misuse(run, "there is no plan to rehearse");
     lq_client_close(rehearsal->client);
     *out = (struct lilyq_rehearsal){.cases = rehearsal->count,
                                     .failed = rehearsal->failed,
@@ -136,8 +136,7 @@ static enum lq_status render(struct lilyq *run,
     case LILYQ_REHEARSAL_JUNIT:
         return lq_rehearsal_junit_render(&run->rehearsal, &run->arena, sink);
     }
-    return lq_error(&run->diags, NULL, "no format of a rehearsal has number %d",
-                    (int)format);
+    return lq_session_no_format(run, "a rehearsal", format);
 }
 
 enum lilyq_status lilyq_render_rehearsal(struct lilyq *run,
@@ -145,9 +144,8 @@ enum lilyq_status lilyq_render_rehearsal(struct lilyq *run,
                                          const struct lilyq_sink *sink)
 {
     const enum lq_status status =
-        run->rehearsed
-            ? render(run, format, lq_session_sink(run, sink))
-            : lq_error(&run->diags, NULL, "nothing was rehearsed yet");
+        run->rehearsed ? render(run, format, lq_session_sink(run, sink))
+                       : lq_session_misuse(run, "nothing was rehearsed yet");
 
     return lq_session_end(run, status);
 }

@@ -24,9 +24,8 @@ render_declarations(struct lilyq *run, enum lilyq_format format,
 
     if (status == LQ_OK && options->policies) {
         if (options->policies->native_retry) {
-            return lq_error(
-                &run->diags, NULL,
-                "native retry cannot be combined with v2 definitions");
+            return lq_session_misuse(
+                run, "native retry cannot be combined with v2 definitions");
         }
         status = lq_policy_wants_read(options->policies, &run->diags, &wants);
         if (status == LQ_OK) {
@@ -115,7 +114,7 @@ enum lilyq_status lilyq_render(struct lilyq *run, enum lilyq_format format,
         lq_session_entries(run)
             ? render(run, format, options ? options : &defaults,
                      lq_session_sink(run, sink))
-            : lq_error(&run->diags, NULL, "there is no plan to render");
+            : lq_session_misuse(run, "there is no plan to render");
 
     return lq_session_end(run, status);
 }

@@ -78,6 +78,18 @@ enum lilyq_status lq_session_end(struct lilyq *run, enum lq_status status)
     return lq_session_end_from(run, run->problems.count, status);
 }
 
+enum lq_status lq_session_misuse(struct lilyq *run, const char *text)
+{
+    return lq_error(&run->diags, NULL, "%s", text);
+}
+
+enum lq_status lq_session_no_format(struct lilyq *run, const char *subject,
+                                    unsigned format)
+{
+    return lq_error(&run->diags, NULL, "no format of %s has number %d", subject,
+                    (int)format);
+}
+
 static int write_guarded(void *data, const char *bytes, size_t length)
 {
     const struct lilyq *const run = data;

@@ -89,6 +89,13 @@ enum lilyq_status lq_session_end(struct lilyq *run,
 enum lilyq_status lq_session_end_from(struct lilyq *run, size_t first,
                                       enum lq_status status) LQ_CHECK;
 
+/* Reports a call that cannot be served as it was made. Returns LQ_INVALID. */
+enum lq_status lq_session_misuse(struct lilyq *run, const char *text) LQ_CHECK;
+
+/* The same for a `format` that is none of those of `subject`, as "a diff". */
+enum lq_status lq_session_no_format(struct lilyq *run, const char *subject,
+                                    unsigned format) LQ_CHECK;
+
 /*
  * The sink to render into: once memory has run out, nothing more reaches the
  * caller's. Valid until the next call.
