@@ -264,10 +264,10 @@ static enum exit_code run_command(struct invocation *invocation)
     }
     if (code == EXIT_DONE) {
         code = output_rendered(
-            invocation, lilyq_render_diff(invocation->run,
-                                          (enum lilyq_diff_format)option_number(
-                                              invocation, &format_option),
-                                          &style, &invocation->sink));
+            invocation,
+            lilyq_render_diff(invocation->run,
+                              option_number(invocation, &format_option), &style,
+                              &invocation->sink));
     }
     if (code != EXIT_DONE) {
         return code;

@@ -160,8 +160,7 @@ static enum exit_code run_command(struct invocation *invocation)
     }
     if (code == EXIT_DONE) {
         const enum lilyq_dlq_list_format format =
-            (enum lilyq_dlq_list_format)option_number(invocation,
-                                                      &format_option);
+            option_number(invocation, &format_option);
 
         code = output_rendered(
             invocation,

@@ -37,10 +37,9 @@ static enum exit_code run_command(struct invocation *invocation)
     if (status != LILYQ_OK) {
         return input_outcome(invocation, status);
     }
-    status = lilyq_render_dlq_verify(
-        invocation->run,
-        (enum lilyq_dlq_verify_format)option_number(invocation, &format_option),
-        &invocation->sink);
+    status = lilyq_render_dlq_verify(invocation->run,
+                                     option_number(invocation, &format_option),
+                                     &invocation->sink);
     const enum exit_code code = output_rendered(invocation, status);
     if (code != EXIT_DONE) {
         return code;

@@ -73,7 +73,7 @@ static enum exit_code run_command(struct invocation *invocation)
     struct lilyq_explain_options asked = {
         .event_id = option_text(invocation, &event_id_option)};
     const enum lilyq_explain_format format =
-        (enum lilyq_explain_format)option_number(invocation, &format_option);
+        option_number(invocation, &format_option);
 
     if (queue && format == LILYQ_EXPLAIN_SVG &&
         !(option_text(invocation, &rate_option) &&

@@ -119,10 +119,10 @@ static enum exit_code lint(struct invocation *invocation,
     }
     if (code == EXIT_DONE) {
         code = output_rendered(
-            invocation, lilyq_render_lint(invocation->run,
-                                          (enum lilyq_lint_format)option_number(
-                                              invocation, &format_option),
-                                          &style, &invocation->sink));
+            invocation,
+            lilyq_render_lint(invocation->run,
+                              option_number(invocation, &format_option), &style,
+                              &invocation->sink));
     }
     if (code != EXIT_DONE) {
         return code;

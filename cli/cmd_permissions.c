@@ -40,7 +40,7 @@ static const struct option_row *const options[] = {
 static enum exit_code run_command(struct invocation *invocation)
 {
     const struct lilyq_account account = {
-        (enum lilyq_role)option_number(invocation, &role_option),
+        option_number(invocation, &role_option),
         option_text(invocation, &user_option)};
     struct lilyq_accounts accounts = {
         NULL, &account, option_text(invocation, &role_option) ? 1 : 0};
@@ -59,8 +59,7 @@ static enum exit_code run_command(struct invocation *invocation)
     return output_rendered(
         invocation,
         lilyq_render_permissions(invocation->run,
-                                 (enum lilyq_permissions_format)option_number(
-                                     invocation, &format_option),
+                                 option_number(invocation, &format_option),
                                  &accounts, &invocation->sink));
 }
 

@@ -64,7 +64,7 @@ static const struct option_row *const options[] = {&format_option,
 
 static enum lilyq_format format_of(const struct invocation *invocation)
 {
-    return (enum lilyq_format)option_number(invocation, &format_option);
+    return option_number(invocation, &format_option);
 }
 
 /* Some options are for some formats only, and one format needs an option. */

@@ -46,8 +46,7 @@ static enum exit_code run_command(struct invocation *invocation)
         code = output_rendered(
             invocation,
             lilyq_render_policies(invocation->run,
-                                  (enum lilyq_policies_format)option_number(
-                                      invocation, &format_option),
+                                  option_number(invocation, &format_option),
                                   vhost, &wanted, &invocation->sink));
     }
     if (code == EXIT_DONE && wanted.native_retry) {

@@ -89,8 +89,7 @@ static enum exit_code run_command(struct invocation *invocation)
         code = output_rendered(
             invocation,
             lilyq_render_rehearsal(invocation->run,
-                                   (enum lilyq_rehearsal_format)option_number(
-                                       invocation, &format_option),
+                                   option_number(invocation, &format_option),
                                    &invocation->sink));
     }
     if (code != EXIT_DONE) {

@@ -30,8 +30,7 @@ static enum exit_code read_options(struct invocation *invocation, int argc,
     reporter->verbose = option_text(invocation, &option_verbose) != NULL;
     report_init(reporter, option_text(invocation, &option_no_color)
                               ? COLOUR_NEVER
-                              : (enum colour_choice)option_number(
-                                    invocation, &option_color));
+                              : option_number(invocation, &option_color));
     return options_agree(invocation, &option_quiet, &option_verbose) &&
                    options_agree(invocation, &option_color, &option_no_color)
                ? EXIT_DONE

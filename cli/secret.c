@@ -149,9 +149,9 @@ static ssize_t read_hidden(const char *question, char *bytes, size_t size)
     const int keyboard = fileno(report_keyboard());
     ssize_t length = 0;
 
-    (void)sigemptyset(&held);
+    sigemptyset(&held);
     for (size_t i = 0; i < SIGNAL_COUNT; ++i) {
-        (void)sigaddset(&held, signals[i]);
+        sigaddset(&held, signals[i]);
     }
     (void)sigprocmask(SIG_BLOCK, &held, &before);
     if (tcgetattr(keyboard, &shown) == 0) {

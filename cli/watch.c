@@ -52,10 +52,10 @@ static void show_progress(void *data, size_t done, size_t total)
     memset(bar, '-', BAR_WIDTH);
     memset(bar, '#', (size_t)percent * BAR_WIDTH / 100);
     if (rate > 0) {
-        (void)snprintf(pace, sizeof(pace), ", %" PRIu64 "/s", rate);
+        snprintf(pace, sizeof(pace), ", %" PRIu64 "/s", rate);
     }
-    (void)snprintf(line, sizeof(line), "[%s] %3u %% of %zu%s", bar, percent,
-                   total, pace);
+    snprintf(line, sizeof(line), "[%s] %3u %% of %zu%s", bar, percent, total,
+             pace);
     report_transient(invocation, line);
     watch->percent = percent;
 }
@@ -155,7 +155,7 @@ static void catch_by(int number, int flags, void (*handler)(int))
         return; /* whoever started the program wants it so */
     }
     action = (struct sigaction){.sa_handler = handler, .sa_flags = flags};
-    (void)sigemptyset(&action.sa_mask);
+    sigemptyset(&action.sa_mask);
     (void)sigaction(number, &action, NULL);
 }
 

@@ -66,7 +66,7 @@ static void add_rows(const struct tool_result *out, const char *key,
                      json_t *rows, size_t most)
 {
     while (json_array_size(rows) > most) {
-        (void)json_array_remove(rows, json_array_size(rows) - 1);
+        json_array_remove(rows, json_array_size(rows) - 1);
         mark_truncated(out, key);
     }
     quote(out, key, rows, ROW_TEXT_BYTES);
@@ -122,9 +122,9 @@ static void add_message(const struct tool_result *out)
           HEADER_TEXT_BYTES);
     quote(out, "body", plain ? plain : json_object_get(message, "body"),
           SIZE_MAX);
-    (void)json_object_del(properties, "headers");
-    (void)json_object_del(message, "body");
-    (void)json_object_del(row, "decompressed_body");
+    json_object_del(properties, "headers");
+    json_object_del(message, "body");
+    json_object_del(row, "decompressed_body");
     quote(out, "summary", row, ROW_TEXT_BYTES);
 }
 
@@ -143,7 +143,7 @@ static void add_reading(const struct tool_result *out)
         json_t *const rows = member(out, "letters");
 
         for (size_t i = 0; i < json_array_size(rows); ++i) {
-            (void)json_object_del(json_array_get(rows, i), "message");
+            json_object_del(json_array_get(rows, i), "message");
         }
         add_rows(out, "messages", rows, mcp_call_limit(out->call));
     }

@@ -77,7 +77,7 @@ static json_t *shorter(json_t *value)
                              json_string_length(value) * 3 / 4);
     }
     for (size_t i = count; i > count * 3 / 4; --i) {
-        (void)json_array_remove(value, i - 1);
+        json_array_remove(value, i - 1);
     }
     return count > 0 ? json_incref(value) : json_null();
 }

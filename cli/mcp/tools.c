@@ -261,7 +261,7 @@ const char *mcp_arguments_check(const struct mcp_tool *tool, json_t *given,
             lq_buffer_add(&problems,
                           lq_format(arena, "\nunknown argument '%s'", name));
         } else if (json_is_null(value)) {
-            (void)json_object_del(given, name);
+            json_object_del(given, name);
         } else if (wanted) {
             lq_buffer_add(&problems,
                           lq_format(arena, "\n'%s' must be %s", name, wanted));

@@ -203,7 +203,7 @@ const char *lq_vformat(struct lq_arena *arena, const char *format, va_list args)
     if ((size_t)length < sizeof(first)) {
         return memcpy(text, first, (size_t)length + 1);
     }
-    (void)vsnprintf(text, (size_t)length + 1, format, args);
+    vsnprintf(text, (size_t)length + 1, format, args);
     return text;
 }
 

@@ -62,7 +62,7 @@ bool lq_time_text(int64_t unix_millis, char out[LQ_TIME_TEXT])
         length += snprintf(out + length, LQ_TIME_TEXT - (size_t)length, ".%03d",
                            millis);
     }
-    (void)snprintf(out + length, LQ_TIME_TEXT - (size_t)length, "Z");
+    snprintf(out + length, LQ_TIME_TEXT - (size_t)length, "Z");
     return true;
 }
 

@@ -51,7 +51,7 @@ static size_t escape_at(const struct secret *search, size_t at, char byte)
     if (!begins) {
         return 0;
     }
-    (void)snprintf(digits, sizeof(digits), "%02x", (unsigned char)byte);
+    snprintf(digits, sizeof(digits), "%02x", (unsigned char)byte);
     return lq_ascii_is_word(text + at + lead, 2, digits) ? lead + 2 : 0;
 }
 

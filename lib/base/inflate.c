@@ -51,7 +51,6 @@ enum lq_inflate_result lq_inflate(struct lq_bytes data, size_t limit,
     const int window =
         lq_inflate_has_header(data) ? MAX_WBITS + DETECT_HEADER : -MAX_WBITS;
     z_stream stream = {.next_in = data.at, .avail_in = (uInt)data.length};
-    enum lq_inflate_result result = LQ_INFLATE_OK;
 
     if (data.length >= UINT_MAX) {
         return LQ_INFLATE_TOO_LARGE;
@@ -62,7 +61,7 @@ enum lq_inflate_result lq_inflate(struct lq_bytes data, size_t limit,
     }
     struct lq_buffer buffer = {.arena = arena};
     buffer.unmarked = true;
-    result = read_stream(&stream, limit, &buffer);
+    const enum lq_inflate_result result = read_stream(&stream, limit, &buffer);
     (void)inflateEnd(&stream);
     if (result == LQ_INFLATE_OK) {
         *out = (struct lq_bytes){(const uint8_t *)lq_buffer_text(&buffer),

@@ -155,7 +155,7 @@ struct builder {
 
 static struct fork *innermost(const struct builder *builder)
 {
-    return (struct fork *)builder->forks.items + builder->forks.count - 1;
+    return lq_array_at(&builder->forks, builder->forks.count - 1);
 }
 
 static struct fork *open_fork(struct builder *builder, size_t at)

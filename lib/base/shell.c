@@ -21,8 +21,8 @@ static void write_octal(struct lq_writer *writer, const char *bytes,
     for (size_t i = 0; i < length; ++i) {
         char escape[8];
 
-        (void)snprintf(escape, sizeof(escape), "\\%03o",
-                       (unsigned)(unsigned char)bytes[i]);
+        snprintf(escape, sizeof(escape), "\\%03o",
+                 (unsigned)(unsigned char)bytes[i]);
         lq_write_text(writer, escape);
     }
     lq_write_text(writer, "')\"'");

@@ -53,7 +53,7 @@ static struct lq_entry *current_entry(struct document *document)
     struct lq_array *const entries = &document->config->entries;
 
     if (document->section == QUEUE) {
-        return (struct lq_entry *)entries->items + entries->count - 1;
+        return lq_array_at(entries, entries->count - 1);
     }
     return document->section == DEFAULTS ? &document->defaults : NULL;
 }
@@ -479,7 +479,7 @@ static void take_remark(struct document *document)
     }
     for (; document->open_remarks < remarks->count; ++document->open_remarks) {
         struct lq_remark *const remark =
-            (struct lq_remark *)remarks->items + document->open_remarks;
+            lq_array_at(remarks, document->open_remarks);
 
         remark->line = line->number;
         remark->for_file = lq_header_kind_of(line) == LQ_HEADER_DEFAULTS;

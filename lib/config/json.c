@@ -394,7 +394,7 @@ void lq_json_load(struct lq_config *config, const char *file, const char *text,
             lq_arena_note(diags->arena, LQ_NOMEM);
         }
         load_tree(config, file, document, diags);
-        (void)json_object_clear(document); /* frees it before the arena would */
+        json_object_clear(document); /* frees it before the arena would */
     }
     json_decref(list.items);
 }

@@ -69,9 +69,8 @@ void lq_discover_former(const struct lq_topology *plan,
 
     for (size_t i = 0; i < plan->logical_count; ++i) {
         for (size_t j = 0; lq_former_suffixes[j]; ++j) {
-            (void)snprintf(name, sizeof(name), "%s%s",
-                           plan->logicals[i].entry->name,
-                           lq_former_suffixes[j]);
+            snprintf(name, sizeof(name), "%s%s", plan->logicals[i].entry->name,
+                     lq_former_suffixes[j]);
             const struct lq_queue_totals found = lq_totals_of(totals, name);
             if (found.listed &&
                 (!found.messages.known || found.messages.value > 0)) {

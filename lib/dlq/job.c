@@ -739,7 +739,7 @@ static enum lq_status decide(struct lq_dlq_job *job)
     struct lilyq_dlq_report *const report = job->report;
 
     if (job->browse.ready > report->waiting) {
-        report->waiting = (size_t)job->browse.ready; /* its leader is back */
+        report->waiting = job->browse.ready; /* its leader is back */
     }
     report->chosen = job->browse.chosen.count;
     report->refused = job->options.skip_refused ? job->refused : 0;

@@ -240,7 +240,7 @@ static enum lq_status load_options(struct lq_dlq_job *job,
         status = lq_worse(
             status,
             load_option(job, row, lq_json_optional(saved, row->key), place));
-        (void)json_object_del(unknown, row->key);
+        json_object_del(unknown, row->key);
     }
     for (void *at = json_object_iter(unknown); at;
          at = json_object_iter_next(unknown, at)) {

@@ -134,8 +134,8 @@ static enum lq_status find_conflict(struct lq_targets *targets,
         intern(targets, named ? origin->candidates[1] : origin->exchange);
     char text[3 * UINT8_MAX];
 
-    (void)snprintf(text, sizeof(text), "queue '%s', by x-death, or %s '%s'",
-                   first, named ? "queue" : "a queue of exchange", second);
+    snprintf(text, sizeof(text), "queue '%s', by x-death, or %s '%s'", first,
+             named ? "queue" : "a queue of exchange", second);
     *out = lq_map_get(&targets->conflicts, text);
     if (*out) {
         return LQ_OK;

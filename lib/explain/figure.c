@@ -19,8 +19,8 @@ static void append(struct lq_duration *duration, uint64_t count,
     const size_t length = strlen(duration->text);
 
     if (count > 0) {
-        (void)snprintf(duration->text + length, sizeof(duration->text) - length,
-                       "%s%" PRIu64 " %s", length ? " " : "", count, unit);
+        snprintf(duration->text + length, sizeof(duration->text) - length,
+                 "%s%" PRIu64 " %s", length ? " " : "", count, unit);
     }
 }
 
@@ -41,10 +41,9 @@ struct lq_duration lq_duration_of(uint64_t millis)
     if (millis % MINUTE > 0) {
         const size_t length = strlen(duration.text);
 
-        (void)snprintf(
-            duration.text + length, sizeof(duration.text) - length, "%s%s s",
-            length ? " " : "",
-            lq_decimal_of((double)(millis % MINUTE) / SECOND, 3).text);
+        snprintf(duration.text + length, sizeof(duration.text) - length,
+                 "%s%s s", length ? " " : "",
+                 lq_decimal_of((double)(millis % MINUTE) / SECOND, 3).text);
     }
     return duration;
 }
@@ -83,7 +82,7 @@ struct lq_decimal lq_decimal_of(double number, unsigned decimals)
     struct lq_decimal decimal;
 
     if (scaled >= 9e18) {
-        (void)snprintf(decimal.text, sizeof(decimal.text), "%.0f", number);
+        snprintf(decimal.text, sizeof(decimal.text), "%.0f", number);
         return decimal;
     }
     const uint64_t whole = (uint64_t)round(scaled);
@@ -121,8 +120,8 @@ struct lq_size lq_size_about(double bytes)
     const struct lq_scale scale = lq_scale_of_bytes(bytes);
     struct lq_size size;
 
-    (void)snprintf(size.text, sizeof(size.text), "%s %s",
-                   lq_decimal_about(bytes / scale.size).text, scale.name);
+    snprintf(size.text, sizeof(size.text), "%s %s",
+             lq_decimal_about(bytes / scale.size).text, scale.name);
     return size;
 }
 

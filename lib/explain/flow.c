@@ -106,7 +106,7 @@ static void enter(const struct lq_flow_class *events, size_t n,
 {
     const double rate = given->rate * events->share;
     const size_t count = n + 1;
-    struct window window = {0, 0, 0, 0};
+    struct window window = {0};
     double value = rate * events->powers[count];
 
     out->start = value;

@@ -52,8 +52,7 @@ void lq_numbers_replace(const char *text, const char *end,
         if (!lq_number_needs_placeholder(at, next)) {
             continue;
         }
-        (void)snprintf(digits, sizeof(digits), "%lld",
-                       LQ_PLACEHOLDER + (at - text));
+        snprintf(digits, sizeof(digits), "%lld", LQ_PLACEHOLDER + (at - text));
         if (!is_well_formed(at, next)) {
             digits[0] = '?';
         }

@@ -52,7 +52,7 @@ static void drain(struct lq_json_stream *stream, json_t *array, const char *key,
         stream->member = member;
         stream->index = element.index;
     }
-    (void)json_array_clear(array);
+    json_array_clear(array);
 }
 
 static struct lq_json_fragment fragment_of(const struct lq_json_stream *stream)

@@ -81,7 +81,7 @@ static void drop_stale(struct lq_json_level *level)
         const char *const key = json_object_iter_key(level->stale);
 
         level->stale = json_object_iter_next(level->value, level->stale);
-        (void)json_object_del(level->value, key);
+        json_object_del(level->value, key);
     }
 }
 

@@ -70,7 +70,7 @@ static struct lq_bytes settle_headers(struct lq_bytes table, size_t count,
     const size_t kept = headers && bytes ? sort_headers(table, headers) : 0;
 
     if (kept == 0) {
-        return (struct lq_bytes){NULL, 0};
+        return (struct lq_bytes){0};
     }
     uint8_t *end = bytes + 4;
     for (size_t i = 0; i < kept; ++i) {

@@ -121,7 +121,6 @@ void lq_letter_read(const struct lq_message *message, const char *main_queue,
                     struct lq_letter *out)
 {
     const struct lq_bytes *const stamp = &out->properties.parts[LQ_TIMESTAMP];
-    struct lq_bytes headers = {NULL, 0};
     struct lq_extent extent;
 
     *out = (struct lq_letter){.message = *message};
@@ -129,7 +128,7 @@ void lq_letter_read(const struct lq_message *message, const char *main_queue,
         out->malformed = true;
         return;
     }
-    headers = out->properties.parts[LQ_HEADERS];
+    const struct lq_bytes headers = out->properties.parts[LQ_HEADERS];
     if (headers.length > 0 && !lq_table_measure(headers, &extent)) {
         out->malformed = true;
         return;

@@ -98,8 +98,7 @@ static json_t *pack_real(struct lq_bytes bytes)
     if (!isfinite(value)) {
         return pack_base64(bytes);
     }
-    (void)snprintf(text, sizeof(text), "%.*g", bytes.length == 4 ? 9 : 17,
-                   value);
+    snprintf(text, sizeof(text), "%.*g", bytes.length == 4 ? 9 : 17, value);
     for (const char *from = text; *from; ++from) {
         if (strchr("+-0123456789e", *from)) {
             *to++ = *from;
@@ -116,8 +115,8 @@ static json_t *pack_decimal(struct lq_bytes bytes)
     const struct lq_bytes digits = {bytes.at + 1, 4};
     char text[24];
 
-    (void)snprintf(text, sizeof(text), "%" PRIu64 "e-%u", lq_big_endian(digits),
-                   (unsigned)bytes.at[0]);
+    snprintf(text, sizeof(text), "%" PRIu64 "e-%u", lq_big_endian(digits),
+             (unsigned)bytes.at[0]);
     return lq_json_literal(text, strlen(text));
 }
 

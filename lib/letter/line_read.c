@@ -299,7 +299,7 @@ static size_t property_named(const char *name)
 static bool take_properties(struct building *building, json_t *node,
                             struct lq_bytes *out)
 {
-    struct lq_properties properties = {.parts = {{NULL, 0}}};
+    struct lq_properties properties = {0};
 
     if (!json_is_object(node)) {
         return false;

@@ -81,7 +81,7 @@ static const struct framework frameworks[] = {
 
 #define FRAMEWORK_COUNT LQ_COUNT_OF(frameworks)
 
-static const struct lq_bytes absent = {NULL, 0};
+static const struct lq_bytes absent = {0};
 
 /* `text` is NULL or not empty. */
 static bool equals(struct lq_bytes bytes, const char *text)

@@ -62,7 +62,7 @@ static size_t length_of(enum kind kind, struct lq_bytes rest)
 
 bool lq_properties_read(struct lq_bytes from, struct lq_properties *out)
 {
-    *out = (struct lq_properties){.parts = {{NULL, 0}}};
+    *out = (struct lq_properties){0};
     if (from.length < 2) {
         return false;
     }
@@ -94,7 +94,7 @@ struct lq_bytes lq_properties_write(const struct lq_properties *properties,
     }
     uint8_t *const bytes = lq_alloc(arena, length);
     if (!bytes) {
-        return (struct lq_bytes){NULL, 0};
+        return (struct lq_bytes){0};
     }
     bytes[0] = (uint8_t)(flags >> 8);
     bytes[1] = (uint8_t)flags;
@@ -128,7 +128,7 @@ struct lq_bytes lq_header_text(struct lq_bytes headers, const char *name)
     struct lq_field field;
 
     return lq_fields_find(headers, name, &field) ? lq_field_text(&field)
-                                                 : (struct lq_bytes){NULL, 0};
+                                                 : (struct lq_bytes){0};
 }
 
 double lq_big_endian_real(struct lq_bytes bytes)

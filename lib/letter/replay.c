@@ -145,7 +145,7 @@ static struct lq_bytes make_headers(const struct lq_replay_how *how,
     int64_t replays = 0;
 
     if (!bytes || !copy_headers(how, headers, &to, &replays)) {
-        return (struct lq_bytes){NULL, 0};
+        return (struct lq_bytes){0};
     }
     for (size_t i = 0; i < how->mend_count; ++i) {
         if (needs(headers, &how->mends[i])) {
@@ -163,7 +163,6 @@ static const struct lq_bucket *find_bucket(const struct lq_logical *logical,
                                            struct lq_arena *arena)
 {
     struct lq_field field;
-    struct lq_bytes event_id = {NULL, 0};
     int64_t count = 0;
 
     if (!lq_fields_find(headers, LQ_RETRY_COUNT, &field) ||
@@ -172,7 +171,7 @@ static const struct lq_bucket *find_bucket(const struct lq_logical *logical,
         !lq_fields_find(headers, LQ_EVENT_ID, &field)) {
         return NULL;
     }
-    event_id = lq_field_text(&field);
+    const struct lq_bytes event_id = lq_field_text(&field);
     const uint64_t delay = lq_backoff_select(
         logical->entry,
         lq_strndup(arena, event_id.at ? (const char *)event_id.at : "",
@@ -200,10 +199,10 @@ bool lq_replay_message(const struct lq_replay_how *how,
     properties.parts[LQ_HEADERS] =
         make_headers(how, properties.parts[LQ_HEADERS], arena);
     properties.parts[LQ_DELIVERY_MODE] = (struct lq_bytes){&persistent, 1};
-    properties.parts[LQ_EXPIRATION] = (struct lq_bytes){NULL, 0};
+    properties.parts[LQ_EXPIRATION] = (struct lq_bytes){0};
     if (!how->user ||
         !lq_bytes_are(lq_property_text(&properties, LQ_USER_ID), how->user)) {
-        properties.parts[LQ_USER_ID] = (struct lq_bytes){NULL, 0};
+        properties.parts[LQ_USER_ID] = (struct lq_bytes){0};
     }
     if (how->continues) {
         bucket =

@@ -294,7 +294,7 @@ static bool is_meant(struct lq_select *select, const struct lq_letter *letter,
                      struct lq_arena *arena)
 {
     const struct lq_bytes headers = letter->malformed
-                                        ? (struct lq_bytes){NULL, 0}
+                                        ? (struct lq_bytes){0}
                                         : letter->properties.parts[LQ_HEADERS];
 
     return is_in(&select->event_ids, letter->event_id, arena) &&

@@ -160,8 +160,7 @@ static const char *bucket_name(struct lq_arena *arena, const char *name,
     if (!text) {
         return "";
     }
-    (void)stpcpy(stpcpy(stpcpy(stpcpy(text, name), infix), digits),
-                 BUCKET_UNIT);
+    stpcpy(stpcpy(stpcpy(stpcpy(text, name), infix), digits), BUCKET_UNIT);
     return text;
 }
 
@@ -255,7 +254,7 @@ static bool read_delay(const char *digits, size_t count, uint64_t *out)
     if (count >= sizeof(text) || *digits == '0') {
         return false;
     }
-    (void)memcpy(text, digits, count);
+    memcpy(text, digits, count);
     text[count] = '\0';
     return lq_parse_u64(text, out) == LQ_NUMBER_OK;
 }

@@ -131,7 +131,7 @@ struct lq_bytes lq_field_text(const struct lq_field *field)
 {
     return field->type == LQ_FIELD_LONG_STRING
                ? (struct lq_bytes){field->value.at + 4, field->value.length - 4}
-               : (struct lq_bytes){NULL, 0};
+               : (struct lq_bytes){0};
 }
 
 bool lq_field_integer(const struct lq_field *field, int64_t *out)

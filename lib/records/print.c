@@ -31,12 +31,12 @@ static json_t *object_at(json_t *object, const char *key,
 /* Leaves out what is the default, on which versions differ. */
 static void tidy_settings(json_t *settings)
 {
-    (void)json_object_del(settings, "tracing");
+    json_object_del(settings, "tracing");
     if (!json_is_true(json_object_get(settings, "protected_from_deletion"))) {
-        (void)json_object_del(settings, "protected_from_deletion");
+        json_object_del(settings, "protected_from_deletion");
     }
     if (lq_json_text_is(settings, "default_queue_type", "undefined")) {
-        (void)json_object_del(settings, "default_queue_type");
+        json_object_del(settings, "default_queue_type");
     }
 }
 

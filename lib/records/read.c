@@ -144,7 +144,7 @@ static void add_vhost(struct record_reader *reader, json_t *value)
         fill_in(value, type, json_string("undefined"), reader->arena);
     }
     if (is_wanted(reader) && lq_json_text_is(value, type, "undefined")) {
-        (void)json_object_del(value, type);
+        json_object_del(value, type);
     }
     add(reader, LQ_RECORD_VHOST, value);
 }

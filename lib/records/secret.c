@@ -194,7 +194,7 @@ static void strip(const char *key, json_t *value, struct lq_arena *arena)
     json_object_foreach_safe(value, next, name, member)
     {
         if (is_password(name, member)) {
-            (void)json_object_del(value, name);
+            json_object_del(value, name);
         } else {
             strip(name, member, arena);
         }
@@ -510,7 +510,7 @@ static void set_secret(struct secret_merge *merge,
     const char *const *const keys = lq_record_kinds[LQ_RECORD_USER].secrets;
 
     for (size_t i = 0; i < LQ_COUNT_OF(texts); ++i) {
-        (void)json_object_del(merge->match.fields, keys[i]);
+        json_object_del(merge->match.fields, keys[i]);
         if (texts[i]) {
             lq_set_member(merge->match.fields, keys[i],
                           lq_json_string(texts[i]), merge->arena);

@@ -19,9 +19,8 @@ void lq_probe_event_id(const struct lq_logical *logical,
                        size_t number, char out[LQ_EVENT_ID_TEXT])
 {
     for (unsigned i = 0; i < TRIES_MOST; ++i) {
-        (void)snprintf(out, LQ_EVENT_ID_TEXT,
-                       "%08" PRIx32 "-0000-4000-8000-%012x", (uint32_t)number,
-                       i + 1);
+        snprintf(out, LQ_EVENT_ID_TEXT, "%08" PRIx32 "-0000-4000-8000-%012x",
+                 (uint32_t)number, i + 1);
         if (!bucket || lq_backoff_select(logical->entry, out, attempt) ==
                            bucket->delay_millis) {
             return;
@@ -58,7 +57,7 @@ struct lq_message lq_probe_message(const struct lq_probe *probe,
                                    struct lq_arena *arena)
 {
     static const uint8_t persistent = 2;
-    struct lq_properties properties = {{{NULL, 0}}};
+    struct lq_properties properties = {0};
     uint8_t *const table = lq_alloc(arena, ADDED_MOST);
 
     if (!table) {

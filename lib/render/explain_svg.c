@@ -347,9 +347,9 @@ static void draw_head(const struct lq_chart *chart, const char *name)
     lq_svg_text(writer, name);
     lq_write_text(writer, "</text>\n");
     if (bytes > 0) {
-        (void)snprintf(size, sizeof(size), " with messages of %.0f byte%s%s",
-                       bytes, bytes == 1 ? "" : "s",
-                       given->message_bytes > 0 ? "" : " (the largest)");
+        snprintf(size, sizeof(size), " with messages of %.0f byte%s%s", bytes,
+                 bytes == 1 ? "" : "s",
+                 given->message_bytes > 0 ? "" : " (the largest)");
     }
     lq_svg_label(writer, "given", (struct lq_point){32, 60},
                  "queue depth at %s/s%s; failure rate %s %%, and 100 %% "

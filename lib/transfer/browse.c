@@ -48,7 +48,7 @@ static enum lq_status keep(struct lq_browse *browse,
     held->tag = delivery->tag;
     held->body = message.body.length;
     if (browse->bodiless) {
-        message.body = (struct lq_bytes){NULL, 0};
+        message.body = (struct lq_bytes){0};
     }
     return lq_spill_add(&browse->spill, &message, &held->at);
 }

@@ -107,7 +107,7 @@ static struct lq_bytes short_string(struct lq_bytes text,
         text.length > 0 ? lq_alloc(arena, text.length + 1) : NULL;
 
     if (!bytes) {
-        return (struct lq_bytes){NULL, 0};
+        return (struct lq_bytes){0};
     }
     bytes[0] = (uint8_t)text.length;
     lq_put_bytes(bytes + 1, text);

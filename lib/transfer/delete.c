@@ -20,7 +20,6 @@ static enum lq_status refresh(struct lq_session *session,
 {
     struct lq_depth *const depths =
         lq_alloc_array(session->diags->arena, count, sizeof(*depths));
-    enum lq_status status = LQ_OK;
 
     if (!depths) {
         return LQ_NOMEM;
@@ -28,8 +27,8 @@ static enum lq_status refresh(struct lq_session *session,
     for (size_t i = 0; i < count; ++i) {
         depths[i] = *deletions[i].depth;
     }
-    status = lq_depth_wait(session, depths, count, LQ_DEPTH_DECIDED,
-                           LQ_DEPTH_TIMEOUT_MILLIS);
+    const enum lq_status status = lq_depth_wait(
+        session, depths, count, LQ_DEPTH_DECIDED, LQ_DEPTH_TIMEOUT_MILLIS);
     for (size_t i = 0; i < count; ++i) {
         *deletions[i].depth = depths[i];
     }
@@ -185,8 +184,7 @@ enum lq_status lq_deletions_prepare(struct lq_session *session,
                                     struct lq_deletion *deletions, size_t count)
 {
     struct lq_arena *const arena = session->diags->arena;
-    const char **const queues =
-        (const char **)lq_alloc_array(arena, count, sizeof(*queues));
+    const char **const queues = lq_alloc_array(arena, count, sizeof(*queues));
     bool *const replicated = lq_alloc_array(arena, count, sizeof(bool));
     enum lq_status status = lq_stages_reserve(&session->stages, count + 1);
 

@@ -58,11 +58,11 @@ bool lq_republish(const struct lq_republish *how, struct lq_message *message,
         return false;
     }
     if (how->drop_expiration) {
-        properties.parts[LQ_EXPIRATION] = (struct lq_bytes){NULL, 0};
+        properties.parts[LQ_EXPIRATION] = (struct lq_bytes){0};
     }
     if (!how->user ||
         !lq_bytes_are(lq_property_text(&properties, LQ_USER_ID), how->user)) {
-        properties.parts[LQ_USER_ID] = (struct lq_bytes){NULL, 0};
+        properties.parts[LQ_USER_ID] = (struct lq_bytes){0};
     }
     message->properties = lq_properties_write(&properties, arena);
     return !arena->failed;

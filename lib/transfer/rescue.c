@@ -634,10 +634,9 @@ static bool is_denied(const struct rescue_run *run)
 /* Names a route as the broker does when a topic permission denies it. */
 static void name_topic(const struct lq_message *message, char out[ROUTE_TEXT])
 {
-    (void)snprintf(out, ROUTE_TEXT, "topic '%.*s' in exchange '%.*s'",
-                   (int)message->routing_key.length,
-                   text_of(message->routing_key), (int)message->exchange.length,
-                   text_of(message->exchange));
+    snprintf(out, ROUTE_TEXT, "topic '%.*s' in exchange '%.*s'",
+             (int)message->routing_key.length, text_of(message->routing_key),
+             (int)message->exchange.length, text_of(message->exchange));
 }
 
 /*
@@ -719,8 +718,8 @@ static void name_resource(const struct rescue_run *run,
                           const struct lq_message *message, bool by_topic,
                           char out[ROUTE_TEXT])
 {
-    (void)snprintf(out, ROUTE_TEXT, "%.*s", (int)message->exchange.length,
-                   text_of(message->exchange));
+    snprintf(out, ROUTE_TEXT, "%.*s", (int)message->exchange.length,
+             text_of(message->exchange));
     const struct lq_live_exchange *const exchange =
         lq_live_exchange(&run->rescue->session->live, out);
     if (by_topic && exchange && lq_str_equal_or_null(exchange->type, "topic")) {

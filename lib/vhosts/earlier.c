@@ -129,7 +129,7 @@ enum lq_status lq_earlier_read(struct lq_earlier *earlier,
     struct lq_diags *const diags = earlier->diags;
     struct lq_document document = {source->name, source->text, source->length,
                                    LILYQ_INPUT_AUTO};
-    struct lq_file_text text = {NULL, 0};
+    struct lq_file_text text = {0};
     enum lq_status status = LQ_OK;
 
     earlier->name = lq_shown(diags->arena, source->name);

@@ -58,10 +58,9 @@ static enum lq_status hand_out(struct lq_carrier *carrier,
     const struct lq_parcel *const parcel = &carrier->parcel;
     const amqp_bytes_t arguments = {.len = parcel->arguments_length,
                                     .bytes = parcel->bytes};
-    int result = AMQP_STATUS_OK;
 
     out->method.id = parcel->method;
-    result = lq_amqp_decode(carrier->link, arguments, &out->method);
+    const int result = lq_amqp_decode(carrier->link, arguments, &out->method);
     if (result != AMQP_STATUS_OK) {
         return carrier_status(carrier, result);
     }

@@ -182,13 +182,12 @@ static void say_goodbye(struct lq_link *link)
         lq_min(lq_now_millis() + GOODBYE_MILLIS, link->deadline);
     amqp_connection_close_t method = {.reply_code = AMQP_REPLY_SUCCESS};
     struct lq_incoming in = {0};
-    int result = AMQP_STATUS_OK;
 
     link->open = false; /* no heartbeat follows the goodbye */
     if (lq_amqp_flush(link) && link->carries) {
         return; /* the peer is blocked, and would not read it */
     }
-    result = lq_amqp_send(link, 0, AMQP_CONNECTION_CLOSE_METHOD, &method);
+    int result = lq_amqp_send(link, 0, AMQP_CONNECTION_CLOSE_METHOD, &method);
     while (result == AMQP_STATUS_OK &&
            in.method.id != AMQP_CONNECTION_CLOSE_OK_METHOD &&
            lq_millis_until(until) > 0) {

@@ -205,7 +205,6 @@ static int fill(struct lq_link *link, short *events)
 {
     const struct lq_bytes rest = lq_amqp_input(link);
     size_t count = 0;
-    int result = AMQP_STATUS_OK;
 
     lq_amqp_keep_alive(link->connection.links);
     if (link->input_start > 0) {
@@ -215,8 +214,9 @@ static int fill(struct lq_link *link, short *events)
     }
     link->input_start = 0;
     link->input_end = rest.length;
-    result = read_some(link, link->input + rest.length,
-                       link->input_room - rest.length, &count, events);
+    const int result =
+        read_some(link, link->input + rest.length,
+                  link->input_room - rest.length, &count, events);
     link->input_end += count;
     if (count > 0) {
         link->heard = lq_now_millis();

@@ -99,7 +99,7 @@ enum lq_status lq_amqp_open_socket(struct lq_link *link)
     struct addrinfo *list = NULL;
     char port[16];
 
-    (void)snprintf(port, sizeof(port), "%u", link->connection.port);
+    snprintf(port, sizeof(port), "%u", link->connection.port);
     int error = getaddrinfo(link->connection.host, port, &hints, &list);
     if (error) {
         return error == EAI_MEMORY
