@@ -77,30 +77,6 @@ static void close_conflict(struct taking *taking)
              taking->object->outcome->text, lq_finding_advice(conflict));
 }
 
-/* What is external must be there before anything is declared. */
-static void add_absence(struct taking *taking, const char *subject,
-                        const struct lq_place *place)
-{
-    struct lq_diags *const diags = taking->job->stages.diags;
-
-    *taking->object->outcome = (struct lq_outcome){
-        .result = LQ_FAILED, .text = "external, and missing"};
-    taking->job->conflict = true;
-    lq_error(diags, place, "%s: %s", subject,
-             lq_absence_text(&taking->object->request));
-}
-
-/* The broker would accept the binding, and ignore its weight. */
-static void add_reweighting(struct taking *taking, const char *subject,
-                            const struct lq_finding *finding)
-{
-    *taking->object->outcome = (struct lq_outcome){
-        .result = LQ_CONFLICT, .text = "its ends have another binding"};
-    taking->job->conflict = true;
-    lq_error(taking->job->stages.diags, finding->place, "%s: %s; %s", subject,
-             taking->object->outcome->text, lq_finding_advice(finding));
-}
-
 /* What does not stand in the way is worth a warning. */
 static void warn(const struct taking *taking, const char *subject,
                  const struct lq_finding *finding)
@@ -170,12 +146,23 @@ static void add(struct taking *taking, const struct lq_finding *finding)
     switch (lq_finding_kind(finding->code)) {
     case LILYQ_MISSING:
         if (finding->reweights) {
-            add_reweighting(taking, subject, finding);
+            /* The broker would accept the binding, and ignore its weight. */
+            *taking->object->outcome = (struct lq_outcome){
+                .result = LQ_CONFLICT, .text = "its ends have another binding"};
+            taking->job->conflict = true;
+            lq_error(taking->job->stages.diags, finding->place, "%s: %s; %s",
+                     subject, taking->object->outcome->text,
+                     lq_finding_advice(finding));
         } else if (remedy == LQ_REMEDY_APPLY) {
             taking->object->outcome->result = LQ_NOT_DONE;
             ++taking->job->stages.total;
         } else if (remedy == LQ_REMEDY_NONE) {
-            add_absence(taking, subject, finding->place);
+            /* What is external must be there before anything is declared. */
+            *taking->object->outcome = (struct lq_outcome){
+                .result = LQ_FAILED, .text = "external, and missing"};
+            taking->job->conflict = true;
+            lq_error(taking->job->stages.diags, finding->place, "%s: %s",
+                     subject, lq_absence_text(&taking->object->request));
         } else {
             taking->object->outcome->result = LQ_UNVERIFIED;
             warn(taking, subject, finding);

@@ -2,6 +2,7 @@
 
 #include "base/ascii.h"
 #include "base/map.h"
+#include "base/quantity.h"
 #include "base/text.h"
 
 #include <stdbool.h>
@@ -70,7 +71,7 @@ static int compare(const char *a, const char *b, enum lq_grain grain)
     const size_t common = lq_token_common(a, b, grain);
     const size_t a_length = lq_token_length(a + common, grain);
     const size_t b_length = lq_token_length(b + common, grain);
-    const size_t least = a_length < b_length ? a_length : b_length;
+    const size_t least = lq_min_size(a_length, b_length);
     const int longer = (a_length > b_length) - (a_length < b_length);
     const int order = memcmp(a + common, b + common, least);
 

@@ -272,9 +272,19 @@ static const char *find_excess(const struct lq_dlq_job *job,
                : NULL;
 }
 
-static void check_room(struct lq_dlq_job *job,
-                       const struct lq_target_queue *target)
+static void check_target(struct lq_dlq_job *job,
+                         const struct lq_target_queue *target)
 {
+    if (!target->info.stats.exists) {
+        REFUSE(job, NULL, "the broker has no queue '%s': run 'lilyq apply'",
+               target->queue);
+        return;
+    }
+    if (target == job->targets->planned && job->targets->graph) {
+        check_bindings(job, target);
+    }
+    check_consumers(job, target);
+    check_second_failure(job, target);
     const struct lq_queue_limits *const limits = &target->info.limits;
     const bool replays = job->verb == LQ_VERB_REPLAY;
     uint64_t fit = 0;
@@ -303,22 +313,6 @@ static void check_room(struct lq_dlq_job *job,
                "'--limit' replays fewer",
                target->queue, excess);
     }
-}
-
-static void check_target(struct lq_dlq_job *job,
-                         const struct lq_target_queue *target)
-{
-    if (!target->info.stats.exists) {
-        REFUSE(job, NULL, "the broker has no queue '%s': run 'lilyq apply'",
-               target->queue);
-        return;
-    }
-    if (target == job->targets->planned && job->targets->graph) {
-        check_bindings(job, target);
-    }
-    check_consumers(job, target);
-    check_second_failure(job, target);
-    check_room(job, target);
 }
 
 /*

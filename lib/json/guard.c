@@ -9,6 +9,8 @@
  */
 #include "json/guard.h"
 
+#include "base/quantity.h"
+
 #include <errno.h>
 #include <string.h>
 
@@ -35,7 +37,7 @@ static size_t supply(void *buffer, size_t size, void *data)
         return 0;
     }
     const size_t left = input->parts[input->part].length - input->offset;
-    size = size < left ? size : left;
+    size = lq_min_size(size, left);
     if (input->part == PADDING) {
         memset(buffer, ' ', size);
     } else {

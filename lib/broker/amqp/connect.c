@@ -23,7 +23,7 @@ static enum lq_status connect_link(struct lq_link *link)
 
     link->connect_millis =
         given < left ? given : link->connection.timeout_millis;
-    link->connect_deadline = lq_now_millis() + (given < left ? given : left);
+    link->connect_deadline = lq_now_millis() + lq_min(given, left);
     link->greeted = false;
     if (!lq_amqp_reader_init(link)) {
         return LQ_NOMEM;

@@ -1,4 +1,5 @@
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "broker/amqp/link.h"
 
@@ -87,7 +88,7 @@ static enum lq_status expect(struct lq_link *link, amqp_method_number_t id,
            !lq_amqp_is_stopped(link)) {
         const uint64_t slice = lq_now_millis() + SLICE_MILLIS;
 
-        result = lq_amqp_read(link, slice < limit ? slice : limit, out);
+        result = lq_amqp_read(link, lq_min(slice, limit), out);
     }
     const uint64_t took = lq_now_millis() - began;
     if (id == AMQP_CONNECTION_START_METHOD ||
