@@ -98,7 +98,7 @@ static bool agree(struct invocation *invocation,
     size_t expected = 0;
     size_t max_steps = SIZE_MAX;
 
-    acting_count(invocation, &max_steps_option, 0, &max_steps);
+    (void)acting_count(invocation, &max_steps_option, 0, &max_steps);
     if (found->steps > max_steps) {
         report_error(invocation,
                      "found %s instead of at most %zu, which '--dry-run' "
@@ -110,7 +110,7 @@ static bool agree(struct invocation *invocation,
     if (!option_text(invocation, &expect_option)) {
         return steps_reviewed(invocation) || ask(invocation, found->queues);
     }
-    acting_count(invocation, &expect_option, 0, &expected);
+    (void)acting_count(invocation, &expect_option, 0, &expected);
     if (expected == found->queues) {
         return true;
     }

@@ -93,7 +93,7 @@ enum lq_status lq_dlq_list(struct lq_client *client,
 {
     struct lq_arena *const arena = client->diags->arena;
     struct lq_stock_list *const list = lq_alloc(arena, sizeof(*list));
-    struct lq_array rows = {.item_size = sizeof(struct lq_stock)};
+    struct lq_array rows;
     enum lq_status status = LQ_OK;
 
     if (!list) {
@@ -101,6 +101,7 @@ enum lq_status lq_dlq_list(struct lq_client *client,
     }
     list->vhost = client->vhost;
     list->now_millis = lq_unix_millis();
+    lq_array_init(&rows, sizeof(struct lq_stock));
     if (job->all_queues) {
         status = discover(client, &rows);
     } else if (job->plan) {

@@ -136,7 +136,7 @@ enum lq_status lq_steps_markdown_render(const struct lq_change_plan *about,
 
         for (size_t k = 0; k < details.count; ++k) {
             lines = lq_format(arena, "%s    %s\n", lines,
-                              lq_array_pointer(&details, k));
+                              ((const char **)details.items)[k]);
         }
         add_item(&page, lines, 0);
     }
