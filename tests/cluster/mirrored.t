@@ -94,4 +94,20 @@ for name in orders audit; do
 done
 isnt "$(<confirmed)" '' 'of which there were some'
 
+# Prints the node of each queue, which for a quorum queue is that of its leader.
+homes() {
+    api GET "queues/$vhost?disable_stats=true" | jq -c 'sort_by(.name) | map([.name, .node])'
+}
+
+new_vhost
+for member in $(api GET nodes | jq -r '.[].name'); do
+    api PUT "queues/$vhost/on-${member%@*}" "{\"durable\": true, \"node\": \"$member\"}"
+done
+before=$(homes)
+is "$(jq 'map(.[1]) | unique | length' <<<"$before")" 3 'three queues are on three nodes'
+contents | jq '.queues[].arguments = {"x-queue-type": "quorum"}' >spread.json
+LILYQ_URL=$url run "$lilyq" migrate --publishers-stopped spread.json
+exits 0 'they become quorum queues'
+is "$(homes)" "$before" 'whose leaders are where the old queues were'
+
 done_testing
