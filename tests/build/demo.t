@@ -13,9 +13,9 @@ run env TMPDIR="$tmp/scratch" LILYQ_ENV=production \
 exits 0 "the demo succeeds, whatever the user's settings are"
 like "$out" 'lilyq plan.*lilyq apply.*lilyq diff.*in sync.*lilyq sync' \
     'it plans, applies and compares'
-like "$out" 'lilyq sync.*replace queue.*3 messages moved.*in sync.*holds order-1 order-2 order-3' \
-    'sync replaces the queue, which keeps its messages'
-ok 'in two screens' test "$(wc -l <"$out_file")" -le 48
+like "$out" 'lilyq sync --live.*-> .quorum.*closing connection .shop.*in sync.*handled all' \
+    'sync replaces the queue under a consumer, which handles every message'
+ok 'in two screens' test "$(wc -l <"$out_file")" -le 54
 is "$(ls -A scratch)" '' 'it leaves no file'
 port=$(grep -m 1 -oE '127\.0\.0\.1:[0-9]+' "$out_file" | head -n 1)
 not_ok 'and no broker' node_listening "${port#*:}"
