@@ -145,7 +145,7 @@ static enum lq_status replace(struct lq_session *session,
         status = judge(session, declaration_of(at), &at->answer, status);
     }
     if (status == LQ_OK && last->unverified) {
-        status = check_members(session, last->replacement->name, true);
+        status = check_members(session, last->depth->queue, true);
         last->unverified = status != LQ_OK;
     }
     return status;

@@ -202,6 +202,7 @@ static inline void world_do(struct world *world, const struct lq_step *step)
     case LQ_STEP_DELETE_QUEUE:
         world_delete(world, step->name);
         return;
+    case LQ_STEP_ATTACH:
     case LQ_STEP_SET_POLICY:
     case LQ_STEP_DELETE_POLICY:
     case LQ_STEP_SET_RECORD:
