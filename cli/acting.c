@@ -460,8 +460,10 @@ enum exit_code acting_run(struct invocation *invocation,
 {
     struct lilyq_letters meant = {0};
     size_t expected = 0;
+    enum exit_code code = EXIT_DONE;
     struct lilyq_dlq_report report;
     struct target target;
+    enum lilyq_status status = LILYQ_OK;
     enum exit_code printed = EXIT_DONE;
 
     /* a run that goes on has its messages and its journal */
@@ -475,10 +477,10 @@ enum exit_code acting_run(struct invocation *invocation,
         return EXIT_INVALID;
     }
     /* a file to restore may name its queue */
-    enum exit_code code = options->source && !options->queue &&
-                                  !option_text(invocation, &option_dlq)
-                              ? input_optional(invocation)
-                              : input_dlq(invocation);
+    code = options->source && !options->queue &&
+                   !option_text(invocation, &option_dlq)
+               ? input_optional(invocation)
+               : input_dlq(invocation);
     if (code == EXIT_DONE && acting->configure) {
         code = acting->configure(invocation);
     }
@@ -498,9 +500,8 @@ enum exit_code acting_run(struct invocation *invocation,
         interrupt_catch(invocation);
     }
     invocation->watch.rated = true;
-    const enum lilyq_status status =
-        acting->act(invocation->run, &target.connection, options,
-                    watch_begin(invocation), &report);
+    status = acting->act(invocation->run, &target.connection, options,
+                         watch_begin(invocation), &report);
     watch_end(invocation);
     if (status == LILYQ_NOMEM || status == LILYQ_INVALID) {
         return input_outcome(invocation, status);

@@ -27,10 +27,10 @@ static enum exit_code run_command(struct invocation *invocation)
         return code;
     }
     return output_rendered(
-        invocation,
-        lilyq_render_alerts(invocation->run,
-                            option_number(invocation, &format_option), vhost,
-                            &invocation->sink));
+        invocation, lilyq_render_alerts(invocation->run,
+                                        (enum lilyq_alerts_format)option_number(
+                                            invocation, &format_option),
+                                        vhost, &invocation->sink));
 }
 
 const struct command cmd_alerts = {

@@ -323,6 +323,7 @@ static enum exit_code finish(struct invocation *invocation,
 {
     const struct lilyq_counts *const set = &report->policies;
     enum exit_code printed = EXIT_DONE;
+    enum exit_code code = EXIT_DONE;
 
     if (option_number(invocation, &format_option) == LILYQ_REPORT_JSON ||
         report->ending != LILYQ_ENDED_UNTOUCHED ||
@@ -330,7 +331,7 @@ static enum exit_code finish(struct invocation *invocation,
         !is_untouched(&report->policies)) {
         printed = print_report(invocation);
     }
-    const enum exit_code code = conclude(invocation, report, mode, target);
+    code = conclude(invocation, report, mode, target);
     input_tell_left_out(invocation, "applied");
     remedy_report_commands(invocation, false);
     /* what to know about the policies, if any were set or would be */
@@ -355,6 +356,7 @@ static enum exit_code apply_plan(struct invocation *invocation,
         .fail_when_blocked = option_text(invocation, &fail_option) != NULL,
     };
     struct target target;
+    const char *name = NULL;
     /* a dry run of definitions may count messages over AMQP */
     enum exit_code code =
         mode_of(invocation) == LILYQ_DRY_RUN && !definitions_file(invocation)
@@ -368,17 +370,17 @@ static enum exit_code apply_plan(struct invocation *invocation,
     interrupt_catch(invocation);
     for (;; asks = false) {
         struct lilyq_report report;
+        enum lilyq_status status = LILYQ_OK;
 
         wanted.mode = asks ? LILYQ_DRY_RUN : mode_of(invocation);
-        const enum lilyq_status status =
-            lilyq_apply(invocation->run, &target.connection, &wanted,
-                        watch_begin(invocation), &report);
+        status = lilyq_apply(invocation->run, &target.connection, &wanted,
+                             watch_begin(invocation), &report);
         watch_end(invocation);
         if (status == LILYQ_NOMEM || status == LILYQ_INVALID) {
             return input_outcome(invocation, status);
         }
         input_show_problems(invocation);
-        const char *const name = where(invocation, &target, &report);
+        name = where(invocation, &target, &report);
         if (!asks || report.ending != LILYQ_ENDED_DRY ||
             all_fresh(invocation, &report) + report.bindings.unverified == 0) {
             return finish(invocation, policies, wanted.mode, name, &report);
@@ -421,12 +423,13 @@ static enum exit_code check_saved_plan(struct invocation *invocation)
     const struct lilyq_earlier earlier = {invocation->saved_plan, NULL, 0};
     const struct lilyq_source source = {.earlier = &earlier};
     struct lilyq_drift drift;
+    enum exit_code code = EXIT_DONE;
     size_t changes = 0;
 
     if (!earlier.name) {
         return EXIT_DONE;
     }
-    const enum exit_code code = watch_outcome(
+    code = watch_outcome(
         invocation,
         lilyq_diff(invocation->run, &source, watch_begin(invocation), &drift),
         "written");
@@ -470,12 +473,13 @@ static enum exit_code run_command(struct invocation *invocation)
     const struct lilyq_policy_options *policies = NULL;
     struct lilyq_policy_options read;
     bool asks = false;
+    enum exit_code code = EXIT_DONE;
 
     if (!is_consistent(invocation) ||
         policy_options_read(invocation, &read) != EXIT_DONE) {
         return EXIT_INVALID;
     }
-    enum exit_code code = input_plan(invocation);
+    code = input_plan(invocation);
     if (code != EXIT_DONE) {
         return code;
     }

@@ -29,7 +29,8 @@ static const struct option_row *const own_options[] = {&option_list, NULL};
 /* Omits names with control or invisible characters: no prompt shows them. */
 static enum exit_code list_names(struct invocation *invocation)
 {
-    const enum lilyq_name_kind kind = option_number(invocation, &option_list);
+    const enum lilyq_name_kind kind =
+        (enum lilyq_name_kind)option_number(invocation, &option_list);
 
     const char *name = NULL;
 

@@ -226,6 +226,7 @@ static bool is_consistent(const struct invocation *invocation)
 static enum exit_code run_command(struct invocation *invocation)
 {
     struct lilyq_policy_options policies;
+    enum exit_code code = EXIT_DONE;
     const struct lilyq_policy_options *wanted = NULL;
     const unsigned chosen = option_number(invocation, &fail_on_option);
     const struct lilyq_diff_style style = {
@@ -241,7 +242,7 @@ static enum exit_code run_command(struct invocation *invocation)
         policy_options_read(invocation, &policies) != EXIT_DONE) {
         return EXIT_INVALID;
     }
-    enum exit_code code = input_plan(invocation);
+    code = input_plan(invocation);
     if (code == EXIT_DONE && !definitions_file(invocation) &&
         !options_agree(invocation, &against_option, &option_vhost)) {
         return EXIT_INVALID;
@@ -264,10 +265,10 @@ static enum exit_code run_command(struct invocation *invocation)
     }
     if (code == EXIT_DONE) {
         code = output_rendered(
-            invocation,
-            lilyq_render_diff(invocation->run,
-                              option_number(invocation, &format_option), &style,
-                              &invocation->sink));
+            invocation, lilyq_render_diff(invocation->run,
+                                          (enum lilyq_diff_format)option_number(
+                                              invocation, &format_option),
+                                          &style, &invocation->sink));
     }
     if (code != EXIT_DONE) {
         return code;

@@ -21,6 +21,7 @@ static enum exit_code run_command(struct invocation *invocation)
         .queue = input_queue(invocation, "exports its dead letters")};
     struct lilyq_look look;
     struct lilyq_exported exported;
+    enum lilyq_status status = LILYQ_OK;
     enum exit_code code =
         asked.queue ? letters_look(invocation, &asked, "exported", &look)
                     : EXIT_INVALID;
@@ -30,8 +31,8 @@ static enum exit_code run_command(struct invocation *invocation)
     }
     letters_conclude(invocation, &look);
     if (!path) {
-        const enum lilyq_status status = lilyq_render_letters(
-            invocation->run, LILYQ_LETTERS_LINES, true, &invocation->sink);
+        status = lilyq_render_letters(invocation->run, LILYQ_LETTERS_LINES,
+                                      true, &invocation->sink);
         code = output_rendered(invocation, status);
         return code == EXIT_DONE && status != LILYQ_OK ? EXIT_FAILED : code;
     }

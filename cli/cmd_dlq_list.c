@@ -61,6 +61,7 @@ static enum exit_code count(struct invocation *invocation,
         .spend_delivery =
             option_text(invocation, &option_spend_delivery) != NULL};
     struct target target;
+    enum lilyq_status status = LILYQ_OK;
     enum exit_code code = asked.scan > 0
                               ? connection_find(invocation, &target)
                               : connection_find_view(invocation, &target);
@@ -84,9 +85,8 @@ static enum exit_code count(struct invocation *invocation,
     } else {
         interrupt_catch(invocation);
     }
-    const enum lilyq_status status =
-        lilyq_dlq_list(invocation->run, &target.connection, &asked,
-                       watch_begin(invocation), out);
+    status = lilyq_dlq_list(invocation->run, &target.connection, &asked,
+                            watch_begin(invocation), out);
     code = letters_outcome(invocation, status, out->declined, "listed");
     if (code != EXIT_DONE) {
         remedy_report(invocation, NULL);
@@ -160,7 +160,8 @@ static enum exit_code run_command(struct invocation *invocation)
     }
     if (code == EXIT_DONE) {
         const enum lilyq_dlq_list_format format =
-            option_number(invocation, &format_option);
+            (enum lilyq_dlq_list_format)option_number(invocation,
+                                                      &format_option);
 
         code = output_rendered(
             invocation,

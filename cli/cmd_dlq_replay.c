@@ -119,8 +119,8 @@ static enum exit_code run_command(struct invocation *invocation)
 
     if (wanted.queue && rate && !wanted.unpaced &&
         !lq_parse_rate(rate, &wanted.per_second)) {
-        option_refuse(invocation, &rate_option,
-                      "messages in a time, such as 50/s or 30/m, or max");
+        (void)option_refuse(invocation, &rate_option,
+                            "messages in a time, such as 50/s or 30/m, or max");
         return EXIT_INVALID;
     }
     if (!wanted.queue ||

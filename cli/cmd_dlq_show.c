@@ -22,7 +22,7 @@ static const struct option_row *const options[] = {
 static enum exit_code run_command(struct invocation *invocation)
 {
     const enum lilyq_letters_format format =
-        option_number(invocation, &format_option);
+        (enum lilyq_letters_format)option_number(invocation, &format_option);
     const bool grouped = option_text(invocation, &option_group_by) != NULL;
     const bool bodies = option_text(invocation, &body_option) ||
                         option_text(invocation, &option_max_body);

@@ -25,27 +25,30 @@ static enum exit_code run_command(struct invocation *invocation)
     const char *const file =
         given->operand_count > 0 ? given->operands[0] : AUDIT;
     struct lilyq_dlq_audit audit;
+    enum lilyq_status status = LILYQ_OK;
+    enum exit_code code = EXIT_DONE;
+    const char *lines = NULL;
 
     if (given->operand_count > 1) {
         return command_refuse(invocation,
                               "'dlq verify' takes one file, not '%s' as well",
                               given->operands[1]);
     }
-    enum lilyq_status status = lilyq_dlq_verify(
+    status = lilyq_dlq_verify(
         invocation->run, lq_str_equal(file, "-") ? "/dev/stdin" : file,
         option_text(invocation, &known_hash_option), &audit);
     if (status != LILYQ_OK) {
         return input_outcome(invocation, status);
     }
-    status = lilyq_render_dlq_verify(invocation->run,
-                                     option_number(invocation, &format_option),
-                                     &invocation->sink);
-    const enum exit_code code = output_rendered(invocation, status);
+    status = lilyq_render_dlq_verify(
+        invocation->run,
+        (enum lilyq_dlq_verify_format)option_number(invocation, &format_option),
+        &invocation->sink);
+    code = output_rendered(invocation, status);
     if (code != EXIT_DONE) {
         return code;
     }
-    const char *const lines =
-        lq_counted(invocation->arena, (size_t)audit.lines, "line");
+    lines = lq_counted(invocation->arena, (size_t)audit.lines, "line");
     if (option_text(invocation, &known_hash_option) && audit.known_line == 0) {
         report_error(invocation,
                      "no line of '%s' has the known hash: the line was changed "

@@ -73,7 +73,8 @@ static enum exit_code run_command(struct invocation *invocation)
     struct lilyq_explain_options asked = {
         .event_id = option_text(invocation, &event_id_option)};
     const enum lilyq_explain_format format =
-        option_number(invocation, &format_option);
+        (enum lilyq_explain_format)option_number(invocation, &format_option);
+    enum exit_code code = EXIT_DONE;
 
     if (queue && format == LILYQ_EXPLAIN_SVG &&
         !(option_text(invocation, &rate_option) &&
@@ -81,9 +82,8 @@ static enum exit_code run_command(struct invocation *invocation)
         return command_refuse(invocation,
                               "'--output svg' needs '--rate' and '--outage'");
     }
-    const enum exit_code code = queue && read_load(invocation, &asked)
-                                    ? input_plan(invocation)
-                                    : EXIT_INVALID;
+    code = queue && read_load(invocation, &asked) ? input_plan(invocation)
+                                                  : EXIT_INVALID;
     return code == EXIT_DONE
                ? output_rendered(invocation,
                                  lilyq_explain(invocation->run, queue, &asked,

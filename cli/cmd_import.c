@@ -20,11 +20,13 @@ static const struct option_row *const options[] = {&option_definitions,
 
 static enum exit_code run_command(struct invocation *invocation)
 {
-    struct lilyq_import_options wanted = {0};
+    struct lilyq_import_options wanted = {.queues = NULL};
     struct lilyq_imported imported;
     struct input_source live;
+    enum exit_code code = EXIT_DONE;
     struct lq_arena *const arena = invocation->arena;
     const char *const file = option_text(invocation, &option_definitions);
+    const char *source = NULL;
 
     if (!options_agree(invocation, &option_definitions,
                        &option_management_url) ||
@@ -35,7 +37,7 @@ static enum exit_code run_command(struct invocation *invocation)
     if (!option_names(invocation, &queue_option, &wanted.queues)) {
         return command_out_of_memory(invocation);
     }
-    enum exit_code code = input_source(invocation, &live);
+    code = input_source(invocation, &live);
     if (code != EXIT_DONE) {
         return code;
     }
@@ -51,8 +53,8 @@ static enum exit_code run_command(struct invocation *invocation)
     if (code != EXIT_DONE) {
         return code;
     }
-    const char *const source = lq_format(
-        arena, "%s vhost '%s'", imported.drift.source, imported.drift.vhost);
+    source = lq_format(arena, "%s vhost '%s'", imported.drift.source,
+                       imported.drift.vhost);
     if (imported.adopted == imported.entries && imported.impossible == 0) {
         report_note(
             invocation, "adopted: %s holds what %s", source,

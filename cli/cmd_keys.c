@@ -131,7 +131,7 @@ static enum exit_code run_command(struct invocation *invocation)
 
     if (option_number(invocation, &form_option) == FORM_SCHEMA) {
         /* output_finish() says why a sink refuses */
-        lilyq_render_input_schema(&invocation->sink);
+        (void)lilyq_render_input_schema(&invocation->sink);
         return output_finish(invocation);
     }
     output_text(output, "[broker]\n");

@@ -119,10 +119,10 @@ static enum exit_code lint(struct invocation *invocation,
     }
     if (code == EXIT_DONE) {
         code = output_rendered(
-            invocation,
-            lilyq_render_lint(invocation->run,
-                              option_number(invocation, &format_option), &style,
-                              &invocation->sink));
+            invocation, lilyq_render_lint(invocation->run,
+                                          (enum lilyq_lint_format)option_number(
+                                              invocation, &format_option),
+                                          &style, &invocation->sink));
     }
     if (code != EXIT_DONE) {
         return code;
@@ -192,6 +192,7 @@ static enum exit_code run_command(struct invocation *invocation)
 {
     struct lilyq_lint_options wanted = {0};
     struct lilyq_policy_options policies;
+    enum exit_code code = EXIT_DONE;
 
     if (!names_source(invocation)) {
         input_default_to_definitions(invocation);
@@ -217,7 +218,7 @@ static enum exit_code run_command(struct invocation *invocation)
                        "no lilyq.ini here: assuming '--all-queues'");
         return lint_all_queues(invocation, &wanted);
     }
-    enum exit_code code = input_plan(invocation);
+    code = input_plan(invocation);
     if (code == EXIT_DONE && !definitions_file(invocation) &&
         !fits_entries(invocation)) {
         return EXIT_INVALID;

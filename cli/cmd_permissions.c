@@ -40,16 +40,17 @@ static const struct option_row *const options[] = {
 static enum exit_code run_command(struct invocation *invocation)
 {
     const struct lilyq_account account = {
-        option_number(invocation, &role_option),
+        (enum lilyq_role)option_number(invocation, &role_option),
         option_text(invocation, &user_option)};
     struct lilyq_accounts accounts = {
         NULL, &account, option_text(invocation, &role_option) ? 1 : 0};
+    enum exit_code code = EXIT_DONE;
 
     if (!option_text(invocation, &role_option) &&
         !option_absent(invocation, &user_option, "needs '--role'")) {
         return EXIT_INVALID;
     }
-    enum exit_code code = input_plan(invocation);
+    code = input_plan(invocation);
     if (code == EXIT_DONE) {
         code = connection_vhost(invocation, &accounts.vhost);
     }
@@ -59,7 +60,8 @@ static enum exit_code run_command(struct invocation *invocation)
     return output_rendered(
         invocation,
         lilyq_render_permissions(invocation->run,
-                                 option_number(invocation, &format_option),
+                                 (enum lilyq_permissions_format)option_number(
+                                     invocation, &format_option),
                                  &accounts, &invocation->sink));
 }
 

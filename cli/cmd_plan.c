@@ -64,7 +64,7 @@ static const struct option_row *const options[] = {&format_option,
 
 static enum lilyq_format format_of(const struct invocation *invocation)
 {
-    return option_number(invocation, &format_option);
+    return (enum lilyq_format)option_number(invocation, &format_option);
 }
 
 /* Some options are for some formats only, and one format needs an option. */
@@ -97,6 +97,7 @@ static bool is_consistent(const struct invocation *invocation)
 static enum exit_code run_command(struct invocation *invocation)
 {
     struct lilyq_policy_options policies;
+    enum exit_code code = EXIT_DONE;
     const char *const declares = declarations[format_of(invocation)];
     struct lilyq_render_options wanted = {
         .cluster = option_text(invocation, &cluster_option),
@@ -109,7 +110,7 @@ static enum exit_code run_command(struct invocation *invocation)
         policy_options_read(invocation, &policies) != EXIT_DONE) {
         return EXIT_INVALID;
     }
-    enum exit_code code = input_plan(invocation);
+    code = input_plan(invocation);
     /* entries are the same in every virtual host */
     if (code == EXIT_DONE && !declares && !definitions_file(invocation) &&
         !option_absent(invocation, &vhost_option, NEEDS_DECLARATIONS)) {

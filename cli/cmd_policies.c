@@ -46,7 +46,8 @@ static enum exit_code run_command(struct invocation *invocation)
         code = output_rendered(
             invocation,
             lilyq_render_policies(invocation->run,
-                                  option_number(invocation, &format_option),
+                                  (enum lilyq_policies_format)option_number(
+                                      invocation, &format_option),
                                   vhost, &wanted, &invocation->sink));
     }
     if (code == EXIT_DONE && wanted.native_retry) {

@@ -52,10 +52,12 @@ static enum exit_code run_command(struct invocation *invocation)
     enum exit_code code = EXIT_DONE;
     struct lilyq_rehearsal rehearsal;
     struct target target;
+    const char *cases = NULL;
+    const char *time = NULL;
 
     if (scale && (!lq_parse_ratio(scale, &wanted.scale) || wanted.scale <= 0)) {
-        option_refuse(invocation, &scale_option,
-                      "a number over 0 and up to 1, such as 0.01");
+        (void)option_refuse(invocation, &scale_option,
+                            "a number over 0 and up to 1, such as 0.01");
         return EXIT_INVALID;
     }
     if (!option_duration(invocation, &tolerance_option, MOST_DAYS,
@@ -89,15 +91,15 @@ static enum exit_code run_command(struct invocation *invocation)
         code = output_rendered(
             invocation,
             lilyq_render_rehearsal(invocation->run,
-                                   option_number(invocation, &format_option),
+                                   (enum lilyq_rehearsal_format)option_number(
+                                       invocation, &format_option),
                                    &invocation->sink));
     }
     if (code != EXIT_DONE) {
         return code;
     }
-    const char *const cases =
-        lq_counted(invocation->arena, rehearsal.cases, "case");
-    const char *const time = words_time(invocation->arena, rehearsal.millis);
+    cases = lq_counted(invocation->arena, rehearsal.cases, "case");
+    time = words_time(invocation->arena, rehearsal.millis);
     if (rehearsal.failed == 0) {
         report_note(invocation, "%s passed on %s in %s", cases,
                     rehearsal.broker, time);

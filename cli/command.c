@@ -68,18 +68,20 @@ const struct command *command_find(const struct invocation *invocation,
                                    const struct command *group,
                                    const char *name)
 {
+    const char *near = NULL;
+    const char *problem = NULL;
+
     for (size_t i = 0; i < COMMAND_COUNT; ++i) {
         if (lq_str_equal_or_null(command_verb(commands[i], group), name)) {
             return commands[i];
         }
     }
-    const char *const near = lq_str_equal(name, option_version.name)
-                                 ? "--version"
-                                 : guess(group, name);
-    const char *const problem =
-        group ? lq_format(invocation->arena, "'%s' has no command '%s'",
-                          group->name, name)
-              : lq_format(invocation->arena, "unknown command '%s'", name);
+    near = lq_str_equal(name, option_version.name) ? "--version"
+                                                   : guess(group, name);
+    problem = group
+                  ? lq_format(invocation->arena, "'%s' has no command '%s'",
+                              group->name, name)
+                  : lq_format(invocation->arena, "unknown command '%s'", name);
     if (near) {
         command_refuse(invocation, "%s; did you mean '%s'?", problem, near);
     } else {
@@ -109,10 +111,11 @@ enum exit_code command_refuse(const struct invocation *invocation,
                               const char *format, ...)
 {
     struct lq_arena *const arena = invocation->arena;
+    const char *text = NULL;
     va_list args;
 
     va_start(args, format);
-    const char *const text = lq_shown(arena, lq_vformat(arena, format, args));
+    text = lq_shown(arena, lq_vformat(arena, format, args));
     va_end(args);
     if (!arena->failed) { /* or command_line_run() reports that */
         report_error(invocation, "%s", text);
@@ -130,7 +133,7 @@ size_t info_count(const struct invocation *invocation, enum lilyq_info info)
 {
     int64_t count = 0;
 
-    lilyq_get_info_number(invocation->run, info, &count);
+    (void)lilyq_get_info_number(invocation->run, info, &count);
     return count > 0 ? (size_t)count : 0;
 }
 
@@ -138,6 +141,6 @@ const char *info_text(const struct invocation *invocation, enum lilyq_info info)
 {
     const char *text = NULL;
 
-    lilyq_get_info_text(invocation->run, info, &text);
+    (void)lilyq_get_info_text(invocation->run, info, &text);
     return text;
 }

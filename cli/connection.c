@@ -393,14 +393,14 @@ static enum exit_code check_shared_vhost(const struct search *search)
 {
     const char *shared = NULL;
     const char *url = NULL;
+    const char *own = NULL;
 
     if (search->choice.vhost == SOURCE_SECTION &&
         is_shared(&search->file_vhost) && !is_shared(&search->file_url)) {
         shared = peek(search, NULL, &search->file_vhost);
         url = peek(search, NULL, &search->file_url);
     }
-    const char *const own =
-        shared && url ? address_vhost(search->invocation->arena, url) : NULL;
+    own = shared && url ? address_vhost(search->invocation->arena, url) : NULL;
     if (!own || !*own || lq_str_equal(own, "/") || lq_str_equal(own, shared)) {
         return EXIT_DONE;
     }
@@ -482,12 +482,13 @@ static enum exit_code find_url(struct search *search)
 {
     struct invocation *const invocation = search->invocation;
     const enum exit_code code = find_url_text(search);
+    enum lilyq_status status = LILYQ_OK;
 
     if (code != EXIT_DONE) {
         return code;
     }
-    const enum lilyq_status status = lilyq_read_url(
-        invocation->run, search->url, search->source, &search->found->read_url);
+    status = lilyq_read_url(invocation->run, search->url, search->source,
+                            &search->found->read_url);
     if (status != LILYQ_OK) {
         return input_conclude(invocation, status);
     }
@@ -545,6 +546,7 @@ static enum exit_code find_password(struct search *search)
 {
     const enum target_source source = search->choice.password;
     const char *path = NULL;
+    enum exit_code code = EXIT_DONE;
 
     if (source != SOURCE_OPTION && search->choice.url == SOURCE_OPTION &&
         search->found->read_url->has_password) {
@@ -559,8 +561,8 @@ static enum exit_code find_password(struct search *search)
             peek(search, &password_file_option, &search->file_password))) {
         return EXIT_DONE;
     }
-    const enum exit_code code = take(search, source, &password_file_option,
-                                     &search->file_password, &path);
+    code = take(search, source, &password_file_option, &search->file_password,
+                &path);
     if (code != EXIT_DONE || !path) {
         return code;
     }
@@ -929,7 +931,7 @@ static void find_valid_application(struct search *search, bool *assumed)
             search->application = *name;
             search->sources.parts[SOURCE_APPLICATION] = PART_URL;
         } else if (url && !search->before_plan) {
-            locate(search, url, *name, &target);
+            (void)locate(search, url, *name, &target);
             note_problems(search->invocation);
             *assumed = true;
         }
@@ -1015,10 +1017,10 @@ enum exit_code connection_vhost(struct invocation *invocation, const char **out)
 {
     struct search search = {.invocation = invocation};
     bool assumed = false;
+    enum exit_code code = EXIT_DONE;
 
     *out = option_named(invocation, option_vhost.name);
-    const enum exit_code code =
-        *out ? EXIT_DONE : find_named_vhost(&search, &assumed, out);
+    code = *out ? EXIT_DONE : find_named_vhost(&search, &assumed, out);
     if (code != EXIT_DONE) {
         return code;
     }

@@ -172,12 +172,14 @@ enum exit_code input_definitions(const struct invocation *invocation,
 enum exit_code input_source(struct invocation *invocation,
                             struct input_source *out)
 {
+    enum exit_code code = EXIT_DONE;
+
     if (option_text(invocation, &option_definitions)) {
         out->source = (struct lilyq_source){.definitions = &out->definitions};
         return input_definitions(invocation, &out->definitions);
     }
     out->source = (struct lilyq_source){.connection = &out->target.connection};
-    const enum exit_code code = connection_find_view(invocation, &out->target);
+    code = connection_find_view(invocation, &out->target);
     if (code == EXIT_DONE) {
         interrupt_catch(invocation);
     }
@@ -206,10 +208,11 @@ static enum exit_code close_problems(const struct invocation *invocation,
 {
     const struct lilyq *const run = invocation->run;
     struct lq_arena *const arena = invocation->arena;
-    struct lq_map files = {.arena = arena};
+    struct lq_map files;
     const size_t errors =
         lilyq_error_count(run) + (loading->stdin_fault != NULL);
 
+    lq_map_init(&files, arena);
     for (size_t i = 0; i < lilyq_problem_count(run); ++i) {
         const struct lilyq_problem *const problem = lilyq_problem_at(run, i);
 
@@ -279,7 +282,7 @@ enum { HAS_ENTRIES = 1, HAS_DEFINITIONS = 2, HAS_MANAGEMENT_URL = 4 };
 static unsigned contents_of(const char *file, enum lilyq_input input)
 {
     struct lilyq *const run = lilyq_new();
-    struct lilyq_setting api = {0};
+    struct lilyq_setting api = {.text = NULL};
     const char *name = NULL;
     unsigned contents = 0;
 
@@ -288,8 +291,8 @@ static unsigned contents_of(const char *file, enum lilyq_input input)
     }
     toml_enable(run);
     if (lilyq_load_file(run, file, input) == LILYQ_OK) {
-        lilyq_get_info_text(run, LILYQ_INFO_DEFINITIONS_FILE, &name);
-        lilyq_broker_setting(run, "management_url", &api);
+        (void)lilyq_get_info_text(run, LILYQ_INFO_DEFINITIONS_FILE, &name);
+        (void)lilyq_broker_setting(run, "management_url", &api);
         contents = (lilyq_name_at(run, LILYQ_NAME_QUEUE, 0) ? HAS_ENTRIES : 0) |
                    (name ? HAS_DEFINITIONS : 0) |
                    (api.text ? HAS_MANAGEMENT_URL : 0);
@@ -642,6 +645,8 @@ static enum exit_code load_and_plan(struct invocation *invocation,
 {
     struct options *const given = &invocation->options;
     const char *const *only = NULL;
+    struct loading loading;
+    enum exit_code code = EXIT_DONE;
 
     if (input_stdin_count(invocation) > 1) {
         return command_refuse(invocation,
@@ -667,8 +672,8 @@ static enum exit_code load_and_plan(struct invocation *invocation,
                 ? "after the saved plan, name the file that it was made from"
                 : "name a file, or start with 'lilyq init > " DEFAULT_FILE "'");
     }
-    struct loading loading = load_all(invocation, needs_entries);
-    enum exit_code code = definitions_prepare(invocation);
+    loading = load_all(invocation, needs_entries);
+    code = definitions_prepare(invocation);
     if (code == EXIT_DONE) {
         code = plan(invocation, &loading);
     }

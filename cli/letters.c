@@ -157,12 +157,12 @@ static enum exit_code use_operand(struct invocation *invocation,
                                   const char *queue, const char *check)
 {
     const enum exit_code code = input_optional(invocation);
+    enum lilyq_status status = LILYQ_OK;
 
     if (code != EXIT_DONE) {
         return code;
     }
-    enum lilyq_status status =
-        lilyq_set_option_text(invocation->run, LILYQ_OPTION_DLQ, queue);
+    status = lilyq_set_option_text(invocation->run, LILYQ_OPTION_DLQ, queue);
     if (status == LILYQ_OK) {
         status = lilyq_set_option_text(invocation->run, LILYQ_OPTION_CHECK_DLQ,
                                        check);
@@ -254,6 +254,7 @@ enum exit_code letters_look(struct invocation *invocation,
                             struct lilyq_look *out)
 {
     struct target target;
+    enum lilyq_status status = LILYQ_OK;
     enum exit_code code = names_queue(invocation, asked->queue)
                               ? use_operand(invocation, asked->queue, "first")
                               : input_dlq(invocation);
@@ -271,9 +272,8 @@ enum exit_code letters_look(struct invocation *invocation,
     asked->spend_delivery =
         option_text(invocation, &option_spend_delivery) != NULL;
     interrupt_catch_read(invocation);
-    const enum lilyq_status status =
-        lilyq_dlq_look(invocation->run, &target.connection, asked,
-                       watch_begin(invocation), out);
+    status = lilyq_dlq_look(invocation->run, &target.connection, asked,
+                            watch_begin(invocation), out);
     code = letters_outcome(invocation, status, out->declined, done);
     remedy_report(invocation, asked->queue);
     return code;

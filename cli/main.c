@@ -30,7 +30,8 @@ static enum exit_code read_options(struct invocation *invocation, int argc,
     reporter->verbose = option_text(invocation, &option_verbose) != NULL;
     report_init(reporter, option_text(invocation, &option_no_color)
                               ? COLOUR_NEVER
-                              : option_number(invocation, &option_color));
+                              : (enum colour_choice)option_number(
+                                    invocation, &option_color));
     return options_agree(invocation, &option_quiet, &option_verbose) &&
                    options_agree(invocation, &option_color, &option_no_color)
                ? EXIT_DONE
@@ -117,13 +118,13 @@ enum exit_code command_line_run(int argc, char **argv, bool for_agent)
     struct lq_arena arena;
     struct invocation invocation = {.arena = &arena,
                                     .reporter.agent = for_agent};
+    enum exit_code code = EXIT_DONE;
 
     lq_arena_init(&arena);
     invocation.sink = output_sink(&invocation.output);
     report_init(&invocation.reporter, COLOUR_AUTO);
     /* the first block holds every message, and all of help and the tables */
-    enum exit_code code =
-        lq_alloc(&arena, 1) ? run(&invocation, argc, argv) : EXIT_DONE;
+    code = lq_alloc(&arena, 1) ? run(&invocation, argc, argv) : EXIT_DONE;
     failure_print(&invocation, code);
     if (arena.failed &&
         (code == EXIT_DONE || code == EXIT_INVALID || code == EXIT_DRIFT)) {

@@ -156,12 +156,14 @@ static bool read_choice(const struct invocation *invocation,
                         const struct option_row *row, const char *value,
                         unsigned *out)
 {
+    const char *near = NULL;
+
     for (*out = 0; row->choices[*out]; ++*out) {
         if (lq_str_equal(row->choices[*out], value)) {
             return true;
         }
     }
-    const char *const near = lq_suggest(value, row->choices, *out);
+    near = lq_suggest(value, row->choices, *out);
     command_refuse(
         invocation, "'--%s' must be %s, not '%s'%s", row->name,
         words_or(invocation->arena, row->choices), value,
@@ -287,6 +289,8 @@ static bool make_grammar(struct invocation *invocation, struct grammar *out)
     struct options *const options = &invocation->options;
     struct option_value *values = NULL;
     const struct option_row *row = NULL;
+    struct option *next = NULL;
+    char *letter = NULL;
     size_t count = 0;
     size_t longs = 1;
 
@@ -309,10 +313,9 @@ static bool make_grammar(struct invocation *invocation, struct grammar *out)
     options->values = values;
 
     /* '+' stops at a command's name; ':' reports a missing value apart */
-    char *letter =
-        stpcpy(out->letters,
-               !command || command->operands == OPERAND_VERB ? "+:" : ":");
-    struct option *next = out->longs + count;
+    letter = stpcpy(out->letters,
+                    !command || command->operands == OPERAND_VERB ? "+:" : ":");
+    next = out->longs + count;
     for (size_t i = 0; (row = option_at(command, i)); ++i) {
         const bool is_flag = !row->metavar;
 

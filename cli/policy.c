@@ -158,7 +158,9 @@ static enum exit_code take_key(struct invocation *invocation,
 {
     struct lilyq_setting setting;
     const char *text = NULL;
+    const char *wanted = NULL;
     bool in_file = false;
+    enum exit_code code = EXIT_DONE;
 
     if (option_text(invocation, key->option)) {
         /* if the file asks for policies, a plain apply sets them its way */
@@ -172,13 +174,12 @@ static enum exit_code take_key(struct invocation *invocation,
         }
         return EXIT_DONE;
     }
-    enum exit_code code = input_conclude(
+    code = input_conclude(
         invocation, lilyq_broker_setting(invocation->run, key->name, &setting));
     if (code == EXIT_DONE && option_applies(invocation->command, key->option)) {
         code = secret_resolve(invocation, &setting, &text);
     }
-    const char *const wanted =
-        text ? store_key(key->option, text, options) : NULL;
+    wanted = text ? store_key(key->option, text, options) : NULL;
     return wanted ? command_refuse(invocation, "%s must be %s", setting.place,
                                    wanted)
                   : code;

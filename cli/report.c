@@ -82,11 +82,12 @@ static void print_wrapped(const struct reporter *reporter, size_t taken,
     while (columns > 0 && (!command || text <= command)) {
         size_t length =
             lq_line_length(text, columns > taken ? columns - taken : 0);
+        const char *next = NULL;
 
         if (command && text + length > command) {
             length = (size_t)(command + 1 - text);
         }
-        const char *const next = text + length + strspn(text + length, " ");
+        next = text + length + strspn(text + length, " ");
         if (!*next) {
             break;
         }

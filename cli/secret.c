@@ -144,18 +144,19 @@ static ssize_t read_typed(char *bytes, size_t size)
 static ssize_t read_hidden(const char *question, char *bytes, size_t size)
 {
     struct termios shown;
+    struct termios hidden;
     sigset_t held;
     sigset_t before;
     const int keyboard = fileno(report_keyboard());
     ssize_t length = 0;
 
-    sigemptyset(&held);
+    (void)sigemptyset(&held);
     for (size_t i = 0; i < SIGNAL_COUNT; ++i) {
-        sigaddset(&held, signals[i]);
+        (void)sigaddset(&held, signals[i]);
     }
     (void)sigprocmask(SIG_BLOCK, &held, &before);
     if (tcgetattr(keyboard, &shown) == 0) {
-        struct termios hidden = shown;
+        hidden = shown;
         hidden.c_lflag &= ~(tcflag_t)ECHO;
         (void)tcsetattr(keyboard, TCSAFLUSH, &hidden);
         (void)fputs(question, stderr);

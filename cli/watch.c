@@ -52,10 +52,10 @@ static void show_progress(void *data, size_t done, size_t total)
     memset(bar, '-', BAR_WIDTH);
     memset(bar, '#', (size_t)percent * BAR_WIDTH / 100);
     if (rate > 0) {
-        snprintf(pace, sizeof(pace), ", %" PRIu64 "/s", rate);
+        (void)snprintf(pace, sizeof(pace), ", %" PRIu64 "/s", rate);
     }
-    snprintf(line, sizeof(line), "[%s] %3u %% of %zu%s", bar, percent, total,
-             pace);
+    (void)snprintf(line, sizeof(line), "[%s] %3u %% of %zu%s", bar, percent,
+                   total, pace);
     report_transient(invocation, line);
     watch->percent = percent;
 }
@@ -97,8 +97,10 @@ void watch_end(const struct invocation *invocation)
 enum exit_code watch_outcome(struct invocation *invocation,
                              enum lilyq_status status, const char *done)
 {
+    enum exit_code code = EXIT_DONE;
+
     watch_end(invocation);
-    const enum exit_code code = input_outcome(invocation, status);
+    code = input_outcome(invocation, status);
     if (code != EXIT_DONE && status != LILYQ_NOMEM) {
         report_error(invocation, "%snothing %s",
                      code == EXIT_FAILED && interrupt_came() ? "interrupted, "
@@ -155,7 +157,7 @@ static void catch_by(int number, int flags, void (*handler)(int))
         return; /* whoever started the program wants it so */
     }
     action = (struct sigaction){.sa_handler = handler, .sa_flags = flags};
-    sigemptyset(&action.sa_mask);
+    (void)sigemptyset(&action.sa_mask);
     (void)sigaction(number, &action, NULL);
 }
 

@@ -101,6 +101,28 @@ static void refuse(struct mcp_server *server, struct pending_call *pending,
     answer_call(server, pending, mcp_result_error(reason));
 }
 
+static void enqueue(struct mcp_server *server, struct received *line,
+                    const struct mcp_request *request,
+                    const struct mcp_tool *tool)
+{
+    struct pending_call pending = {
+        .line = line,
+        .request = request,
+        .call = {.settings = server->settings,
+                 .tool = tool,
+                 .arguments = lq_json_optional(request->params, "arguments"),
+                 .arena = &line->arena},
+        .deadline = lq_now_millis() + server->settings->call_millis};
+
+    if (server->count == PENDING_MAX) {
+        refuse(server, &pending,
+               "too many calls are waiting; nothing was done");
+    } else {
+        ++line->references;
+        server->pending[server->count++] = pending;
+    }
+}
+
 static void cancel(struct mcp_server *server, const json_t *id)
 {
     for (size_t i = 0; i < server->count; ++i) {
@@ -127,23 +149,7 @@ static void dispatch(struct mcp_server *server, struct received *line,
     const struct mcp_tool *const tool = mcp_tool_find(request->params, writes);
 
     if (request->id && tool && is_method(request, "tools/call")) {
-        struct pending_call pending = {
-            .line = line,
-            .request = request,
-            .call = {.settings = server->settings,
-                     .tool = tool,
-                     .arguments =
-                         lq_json_optional(request->params, "arguments"),
-                     .arena = &line->arena},
-            .deadline = lq_now_millis() + server->settings->call_millis};
-
-        if (server->count == PENDING_MAX) {
-            refuse(server, &pending,
-                   "too many calls are waiting; nothing was done");
-        } else {
-            ++line->references;
-            server->pending[server->count++] = pending;
-        }
+        enqueue(server, line, request, tool);
     } else if (request->id || request->error) {
         answer(server, line, mcp_answer(request, writes));
     } else {

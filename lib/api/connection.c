@@ -95,6 +95,7 @@ static enum lq_status find_setting(struct lilyq *run, const char *key,
 {
     const struct lq_key *const row = lq_key_find(LQ_SECTION_BROKER, key);
     const struct lq_broker_settings *broker = run->environment;
+    const char *value = NULL;
 
     if (!row) {
         return lq_error(&run->diags, NULL, "[broker] has no key '%s'", key);
@@ -102,7 +103,7 @@ static enum lq_status find_setting(struct lilyq *run, const char *key,
     if (!broker || !written(broker, row, &run->arena)) {
         broker = &run->config.broker;
     }
-    const char *const value = written(broker, row, &run->arena);
+    value = written(broker, row, &run->arena);
     if (!value) {
         return LQ_OK;
     }
@@ -126,13 +127,13 @@ static enum lq_status find_setting(struct lilyq *run, const char *key,
 static const char *name_environments(struct lilyq *run)
 {
     const struct lq_broker_settings *const first = run->config.broker.next;
+    const char *text = NULL;
 
     if (!first) {
         return "the input has no section such as [broker:staging]";
     }
-    const char *text =
-        lq_format(&run->arena, "there %s '%s'", first->next ? "are" : "is only",
-                  first->environment);
+    text = lq_format(&run->arena, "there %s '%s'",
+                     first->next ? "are" : "is only", first->environment);
     for (const struct lq_broker_settings *broker = first->next; broker;
          broker = broker->next) {
         if (strlen(text) > LISTED_MAX_BYTES) {
@@ -169,13 +170,13 @@ bool lilyq_consumer_setting(struct lilyq *run, size_t index, const char *key,
 {
     const struct lq_consumer_settings *const consumers =
         run->config.consumers.items;
+    const struct lq_consumer_value *given = NULL;
 
     *out = (struct lilyq_setting){.kind = LILYQ_SETTING_ABSENT};
     if (index >= run->config.consumers.count) {
         return false;
     }
-    const struct lq_consumer_value *const given =
-        lq_consumer_get(&consumers[index], key);
+    given = lq_consumer_get(&consumers[index], key);
     out->withheld = consumers[index].is_default ? NULL : consumers[index].file;
     if (given) {
         out->text = refer(given->value.text, &run->arena, &out->kind);
@@ -229,7 +230,7 @@ enum lilyq_status lilyq_resolve(struct lilyq *run,
     const enum lq_status status =
         lq_client_resolve(connection, NULL, true, &run->diags, &client);
 
-    *out = (struct lilyq_target){0};
+    *out = (struct lilyq_target){.addresses = NULL};
     if (status == LQ_OK) {
         out->addresses = "";
         for (size_t i = 0; i < client->route.count; ++i) {

@@ -56,7 +56,7 @@ enum lilyq_status lilyq_diff(struct lilyq *run,
         .partial_input = run->imports_part};
     enum lq_status status = LQ_OK;
 
-    *out = (struct lilyq_drift){0};
+    *out = (struct lilyq_drift){.source = NULL};
     run->commands.count = 0;
     run->compared = false;
     if (!lq_session_plan(run)) {

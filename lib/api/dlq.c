@@ -123,16 +123,17 @@ enum lilyq_status lilyq_render_letters(struct lilyq *run,
         .max_body = (size_t)lq_option_number(run, LILYQ_OPTION_MAX_BODY),
         .group_by = lq_option_text(run, LILYQ_OPTION_GROUP_BY),
         .columns = (size_t)lq_option_number(run, LILYQ_OPTION_COLUMNS)};
+    enum lq_status status = LQ_OK;
 
     sink = lq_session_sink(run, sink);
     if (format == LILYQ_LETTERS_LINES) {
         return lq_session_end(
             run, lq_export_print(letters.look, audit, sink, &run->diags));
     }
-    enum lq_status status = lq_look_check(
-        letters.look,
-        !letters.group_by && (bodies || format != LILYQ_LETTERS_TEXT),
-        &run->diags);
+    status = lq_look_check(letters.look,
+                           !letters.group_by &&
+                               (bodies || format != LILYQ_LETTERS_TEXT),
+                           &run->diags);
     if (status == LQ_OK && bodies && !letters.group_by) {
         status = lq_read_audit_bodies(audit, letters.look, "show");
     }

@@ -35,8 +35,9 @@ static enum lq_status explain(struct lilyq *run, const char *queue,
         .message_bytes = options->message_bytes,
     };
     const struct lq_logical *logical = NULL;
-    struct lq_explanation explanation = {0};
+    struct lq_explanation explanation = {.load = NULL};
     struct lq_load load = {0};
+    enum lq_status status = LQ_OK;
 
     if (options->event_id &&
         !lq_event_id_valid(options->event_id, strlen(options->event_id))) {
@@ -46,7 +47,7 @@ static enum lq_status explain(struct lilyq *run, const char *queue,
                         "11111111-1111-4111-8111-111111111111, not '%s'",
                         options->event_id);
     }
-    enum lq_status status =
+    status =
         lq_find_entry(lq_session_entries(run), queue, &run->diags, &logical);
     if (status == LQ_OK) {
         status = lq_life_build(logical, options->event_id, &run->arena,

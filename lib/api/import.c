@@ -37,10 +37,10 @@ enum lilyq_status lilyq_import(struct lilyq *run,
     const char *const *const queues = options ? options->queues : NULL;
     const char *text = NULL;
     struct lq_live live = {0};
-    struct lq_import import = {0};
+    struct lq_import import = {.obstacles = 0};
     enum lq_status status = LQ_OK;
 
-    *out = (struct lilyq_imported){0};
+    *out = (struct lilyq_imported){.entries = 0};
     if (run->stage != LQ_STAGE_LOADING || run->config.entries.count > 0) {
         status = lq_session_misuse(run, "an import needs a new run");
     } else if (source->definitions) {

@@ -51,6 +51,7 @@ static enum lq_status rehearse(struct lilyq *run,
     struct lq_rehearsal *const rehearsal = &run->rehearsal;
     struct lq_live *const live = lq_alloc(&run->arena, sizeof(*live));
     const struct lq_own_policies *own = NULL;
+    enum lq_status status = LQ_OK;
 
     if (!lq_has_management(connection)) {
         return lq_session_misuse(
@@ -58,10 +59,9 @@ static enum lq_status rehearse(struct lilyq *run,
                  "give its URL with '--management-url', or as "
                  "'management_url' in [broker]");
     }
-    enum lq_status status =
-        live
-            ? lq_client_open(connection, hooks, &run->diags, &rehearsal->client)
-            : LQ_NOMEM;
+    status = live ? lq_client_open(connection, hooks, &run->diags,
+                                   &rehearsal->client)
+                  : LQ_NOMEM;
     if (status == LQ_OK) {
         status = options->definitions
                      ? lq_live_from_definitions(options->definitions,
@@ -109,9 +109,10 @@ enum lilyq_status lilyq_rehearse(struct lilyq *run,
 {
     static const struct lilyq_rehearse_options no_options;
     struct lq_rehearsal *const rehearsal = &run->rehearsal;
+    enum lq_status status = LQ_OK;
 
-    *rehearsal = (struct lq_rehearsal){0};
-    const enum lq_status status =
+    *rehearsal = (struct lq_rehearsal){.count = 0};
+    status =
         lq_session_entries(run)
             ? rehearse(run, connection, options ? options : &no_options, hooks)
             : lq_session_misuse(run, "there is no plan to rehearse");

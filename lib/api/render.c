@@ -16,7 +16,7 @@ render_declarations(struct lilyq *run, enum lilyq_format format,
                     const struct lilyq_render_options *options,
                     const struct lilyq_sink *sink)
 {
-    struct lq_policy_set set = {0};
+    struct lq_policy_set set = {.vhost = NULL};
     struct lq_policy_wants wants;
     enum lq_status status = lq_session_vhost(
         options->vhost ? options->vhost : lq_session_plan(run)->vhost,

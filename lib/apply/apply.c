@@ -289,6 +289,7 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
                                             plan->policy_count > 0 || records,
                                         .limits_for = plan};
     const bool exists = lq_survey_has_vhost(run->survey);
+    enum lq_status status = LQ_OK;
 
     job->options = (struct lq_apply_options){
         .mode = options->mode,
@@ -306,10 +307,9 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
                                .client = client,
                                .consent = run->consent,
                                .updates = run->request->survey != NULL};
-    enum lq_status status =
-        client->management
-            ? lq_survey_read(run->survey, plan, &wants, &job->live)
-            : lq_lazy_connect(&client->amqp);
+    status = client->management
+                 ? lq_survey_read(run->survey, plan, &wants, &job->live)
+                 : lq_lazy_connect(&client->amqp);
     if (records) {
         job->options.durable_at = &run->durable_at;
         run->backlogs.client = client;
@@ -375,16 +375,18 @@ static bool permits_all(const json_t *permission, const char *key)
  */
 static void find_open_vhosts(struct lq_apply_run *run)
 {
+    const json_t *plain = NULL;
+    const json_t *topics = NULL;
     struct lq_map limited = {.arena = run->diags->arena};
 
     run->lacks_amqp = run->survey->client->route.is_default;
-    const json_t *const plain = ask_permissions(run, "permissions");
-    const json_t *const topics = ask_permissions(run, "topic-permissions");
+    plain = ask_permissions(run, "permissions");
+    topics = ask_permissions(run, "topic-permissions");
     lq_map_init(&run->open_vhosts, run->diags->arena);
     for (size_t i = 0; i < json_array_size(topics); ++i) {
         json_t *const item = json_array_get(topics, i);
 
-        lq_map_keep(&limited, lq_json_get_text(item, "vhost", ""), item);
+        (void)lq_map_keep(&limited, lq_json_get_text(item, "vhost", ""), item);
     }
     for (size_t i = 0; i < json_array_size(plain); ++i) {
         json_t *const item = json_array_get(plain, i);
@@ -392,7 +394,7 @@ static void find_open_vhosts(struct lq_apply_run *run)
 
         if (permits_all(item, "configure") && permits_all(item, "write") &&
             permits_all(item, "read") && !lq_map_get(&limited, vhost)) {
-            lq_map_keep(&run->open_vhosts, vhost, item);
+            (void)lq_map_keep(&run->open_vhosts, vhost, item);
         }
     }
 }
@@ -402,11 +404,12 @@ static bool can_use_amqp(struct lq_apply_run *run)
 {
     struct lq_client *const client = run->survey->client;
     const struct lq_diags before = *run->diags;
+    enum lq_status status = LQ_OK;
 
     if (run->lacks_amqp || !lq_map_get(&run->open_vhosts, client->vhost)) {
         return false;
     }
-    const enum lq_status status = lq_lazy_connect(&client->amqp);
+    status = lq_lazy_connect(&client->amqp);
     if (status != LQ_OK) {
         lq_diags_excuse(run->diags, &before);
         lq_warning(run->diags, NULL,
@@ -499,7 +502,7 @@ static enum lq_status refuse_conflicts(struct lq_apply_run *run)
 
     if (advice) {
         run->conflict = true;
-        lq_error(run->diags, NULL, "%s", advice);
+        (void)lq_error(run->diags, NULL, "%s", advice);
     }
     run->conflict |= run->survey->records.conflict;
     run->report->cause = run->conflict ? LILYQ_CAUSE_CONFLICT : LILYQ_NO_CAUSE;
@@ -571,6 +574,7 @@ enum lq_status lq_apply_check(const struct lq_apply_request *request,
         request->survey ? request->survey
                         : lq_alloc(diags->arena, sizeof(*survey));
     struct lq_apply_run *const run = lq_alloc(diags->arena, sizeof(*run));
+    enum lq_status status = LQ_OK;
 
     if (!run || !survey) {
         return LQ_NOMEM;
@@ -584,7 +588,7 @@ enum lq_status lq_apply_check(const struct lq_apply_request *request,
     if (begin(run) != LQ_OK) {
         return LQ_NOMEM;
     }
-    enum lq_status status = check_request(run, with_api);
+    status = check_request(run, with_api);
     if (status == LQ_OK && !request->survey) {
         survey->records = request->records;
         status = lq_survey_open(survey, request->wanted, request->connection,

@@ -29,7 +29,7 @@ void lq_job_deny(struct lq_job *job, const struct lq_request *request,
     } else {
         job->conflict = true;
     }
-    lq_error(diags, NULL, "%s", text);
+    (void)lq_error(diags, NULL, "%s", text);
 }
 
 /* The name of an exchange or queue; for a binding, that of its source. */
@@ -73,9 +73,9 @@ static void find_unseen_bindings(const struct lq_job *job)
                             binding->destination);
         } else if (at->outcome->result == LQ_CREATED ||
                    at->outcome->result == LQ_PENDING) {
-            lq_map_keep(at->request.kind == LQ_DECLARE_QUEUE ? &queues
-                                                             : &exchanges,
-                        name_of(&at->request), at);
+            (void)lq_map_keep(at->request.kind == LQ_DECLARE_QUEUE ? &queues
+                                                                   : &exchanges,
+                              name_of(&at->request), at);
         }
     }
 }
@@ -187,6 +187,7 @@ enum lq_status lq_job_declare(struct lq_job *job,
 {
     const struct lq_binding *const unsent = find_binding(job, routes, 0);
     enum lq_status status = lq_stages_reserve(&job->stages, job->count);
+    uint64_t declared_at = 0;
 
     if (status == LQ_OK) {
         status = declare_all(job, LQ_DECLARE_EXCHANGE, routes);
@@ -198,7 +199,7 @@ enum lq_status lq_job_declare(struct lq_job *job,
     if (status == LQ_OK) {
         status = declare_all(job, LQ_DECLARE_QUEUE, routes);
     }
-    const uint64_t declared_at = lq_now_millis();
+    declared_at = lq_now_millis();
     if (status == LQ_OK) {
         find_unseen_bindings(job);
         status = declare_all(job, LQ_BIND_QUEUE, routes);

@@ -66,15 +66,39 @@ static void close_conflict(struct taking *taking)
 {
     struct lq_diags *const diags = taking->job->stages.diags;
     const struct lq_finding *const conflict = taking->conflict;
+    const char *subject = NULL;
 
     if (!conflict) {
         return;
     }
     taking->conflict = NULL;
-    const char *const subject =
-        lq_request_subject(&taking->object->request, diags->arena);
+    subject = lq_request_subject(&taking->object->request, diags->arena);
     lq_error(diags, conflict->place, "%s: %s; %s", subject,
              taking->object->outcome->text, lq_finding_advice(conflict));
+}
+
+/* What is external must be there before anything is declared. */
+static void add_absence(struct taking *taking, const char *subject,
+                        const struct lq_place *place)
+{
+    struct lq_diags *const diags = taking->job->stages.diags;
+
+    *taking->object->outcome = (struct lq_outcome){
+        .result = LQ_FAILED, .text = "external, and missing"};
+    taking->job->conflict = true;
+    lq_error(diags, place, "%s: %s", subject,
+             lq_absence_text(&taking->object->request));
+}
+
+/* The broker would accept the binding, and ignore its weight. */
+static void add_reweighting(struct taking *taking, const char *subject,
+                            const struct lq_finding *finding)
+{
+    *taking->object->outcome = (struct lq_outcome){
+        .result = LQ_CONFLICT, .text = "its ends have another binding"};
+    taking->job->conflict = true;
+    lq_error(taking->job->stages.diags, finding->place, "%s: %s; %s", subject,
+             taking->object->outcome->text, lq_finding_advice(finding));
 }
 
 /* What does not stand in the way is worth a warning. */
@@ -146,23 +170,12 @@ static void add(struct taking *taking, const struct lq_finding *finding)
     switch (lq_finding_kind(finding->code)) {
     case LILYQ_MISSING:
         if (finding->reweights) {
-            /* The broker would accept the binding, and ignore its weight. */
-            *taking->object->outcome = (struct lq_outcome){
-                .result = LQ_CONFLICT, .text = "its ends have another binding"};
-            taking->job->conflict = true;
-            lq_error(taking->job->stages.diags, finding->place, "%s: %s; %s",
-                     subject, taking->object->outcome->text,
-                     lq_finding_advice(finding));
+            add_reweighting(taking, subject, finding);
         } else if (remedy == LQ_REMEDY_APPLY) {
             taking->object->outcome->result = LQ_NOT_DONE;
             ++taking->job->stages.total;
         } else if (remedy == LQ_REMEDY_NONE) {
-            /* What is external must be there before anything is declared. */
-            *taking->object->outcome = (struct lq_outcome){
-                .result = LQ_FAILED, .text = "external, and missing"};
-            taking->job->conflict = true;
-            lq_error(taking->job->stages.diags, finding->place, "%s: %s",
-                     subject, lq_absence_text(&taking->object->request));
+            add_absence(taking, subject, finding->place);
         } else {
             taking->object->outcome->result = LQ_UNVERIFIED;
             warn(taking, subject, finding);
@@ -201,6 +214,7 @@ static void take_all(struct lq_job *job, const struct lq_diff *diff)
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const finding = lq_diff_at(diff, i);
         const enum lilyq_finding kind = lq_finding_kind(finding->code);
+        struct lq_job_object *object = NULL;
 
         /* apply leaves alone what is not planned, and what a policy does */
         if (kind == LILYQ_UNEXPECTED || kind == LILYQ_SHADOWED ||
@@ -211,7 +225,7 @@ static void take_all(struct lq_job *job, const struct lq_diff *diff)
               lq_finding_mender(finding) == LILYQ_MENDS_MIGRATE))) {
             continue;
         }
-        struct lq_job_object *const object = find(&taking, finding);
+        object = find(&taking, finding);
         if (object != taking.object) {
             close_conflict(&taking);
         }
@@ -283,12 +297,13 @@ static void warn_default_type(const struct lq_job *job)
     const struct lq_live *const live = job->options->live;
     struct lq_diags *const diags = job->stages.diags;
     struct lq_diff diff = {.findings.item_size = sizeof(struct lq_finding)};
+    const struct lq_finding *finding = NULL;
 
     lq_diff_default_type(job->plan, live ? live : &unseen, diags->arena, &diff);
     if (diff.findings.count == 0) {
         return;
     }
-    const struct lq_finding *const finding = lq_diff_at(&diff, 0);
+    finding = lq_diff_at(&diff, 0);
     lq_warning(diags, finding->place, "the vhost's %s; %s",
                finding->actual.text
                    ? lq_finding_difference(finding, diags->arena)

@@ -160,6 +160,23 @@ static const char *source_type(const struct lq_job *job,
     return planned ? planned : lq_predeclared_type(name);
 }
 
+static void check_binding(struct lq_job *job, size_t index, const char *type,
+                          struct lq_version broker)
+{
+    struct lq_arena *const arena = job->stages.diags->arena;
+    const struct lq_binding *const binding = &job->plan->bindings[index];
+    const struct lq_request request = {LQ_BIND_QUEUE, {.binding = binding}};
+    const struct lq_array violations =
+        lq_binding_violations(broker, binding, type, arena);
+    const char *const text = lq_violations_text(&violations, arena);
+
+    if (text) {
+        refuse(job, &job->report->bindings[index], text);
+        lq_error(job->stages.diags, binding->place, "%s: %s",
+                 lq_request_subject(&request, arena), text);
+    }
+}
+
 static void check_bindings(struct lq_job *job, struct lq_version broker)
 {
     const struct lq_topology *const plan = job->plan;
@@ -174,19 +191,8 @@ static void check_bindings(struct lq_job *job, struct lq_version broker)
 
         if (lq_is_managed(binding->ownership) &&
             job->report->bindings[i].result == LQ_NOT_DONE) {
-            struct lq_arena *const arena = job->stages.diags->arena;
-            const struct lq_request request = {LQ_BIND_QUEUE,
-                                               {.binding = binding}};
-            const struct lq_array violations = lq_binding_violations(
-                broker, binding, source_type(job, &index, binding->source),
-                arena);
-            const char *const text = lq_violations_text(&violations, arena);
-
-            if (text) {
-                refuse(job, &job->report->bindings[i], text);
-                lq_error(job->stages.diags, binding->place, "%s: %s",
-                         lq_request_subject(&request, arena), text);
-            }
+            check_binding(job, i, source_type(job, &index, binding->source),
+                          broker);
         }
     }
 }

@@ -27,8 +27,8 @@ static void fail(struct lq_policy_job *job, size_t index,
                          text);
     }
     job->outcomes[index].text = text;
-    lq_error(diags, NULL, "policy '%s': %s", job->policies->list[index].name,
-             text);
+    (void)lq_error(diags, NULL, "policy '%s': %s",
+                   job->policies->list[index].name, text);
 }
 
 static const char *path_of(const struct lq_policy_job *job, const char *policy)
@@ -178,6 +178,7 @@ static enum lq_status validate(struct lq_policy_job *job, size_t index,
                       JSON_COMPACT, arena);
     const char *const path = path_of(job, policy->name);
     struct lq_response response;
+    json_t *answer = NULL;
     const enum lq_status status =
         arena->failed
             ? LQ_NOMEM
@@ -187,8 +188,7 @@ static enum lq_status validate(struct lq_policy_job *job, size_t index,
         fail(job, index, errors, false);
         return status;
     }
-    json_t *const answer =
-        lq_json_try(response.body, response.length, 0, arena);
+    answer = lq_json_try(response.body, response.length, 0, arena);
     check_validation(job, index, lq_json_get_text(answer, "reason", ""));
     for (size_t i = 0;
          i < policy->key_count && !job->steps[index].conflict && !arena->failed;
@@ -307,10 +307,11 @@ static enum lq_status write_policies(struct lq_policy_job *job,
 {
     struct lq_management *const management = job->client->management;
     struct lq_diags errors; /* without the name of the policy */
+    enum lq_status status = LQ_OK;
 
     lq_diags_init(&errors, job->diags->arena);
     lq_management_tell(management, &errors);
-    enum lq_status status = validates ? validate_all(job, &errors) : LQ_OK;
+    status = validates ? validate_all(job, &errors) : LQ_OK;
     if (status == LQ_OK) {
         status = set_all(job, range, &errors);
     }

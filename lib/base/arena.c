@@ -102,19 +102,21 @@ void *lq_alloc(struct lq_arena *arena, size_t size)
 {
     const size_t unit = alignof(max_align_t);
     struct lq_arena_block *block = arena->blocks;
+    size_t rounded = 0;
+    void *memory = NULL;
 
     if (arena->failed || size > SIZE_MAX - unit || arena->limit == 0) {
         return fail(arena);
     }
     arena->limit -= arena->limit != SIZE_MAX;
-    const size_t rounded = (size + unit - 1) / unit * unit;
+    rounded = (size + unit - 1) / unit * unit;
     if (!block || block->capacity - block->used < rounded) {
         block = add_block(arena, rounded);
     }
     if (!block) {
         return fail(arena);
     }
-    void *const memory = block->data + block->used;
+    memory = block->data + block->used;
     block->used += rounded;
     return memory;
 }
@@ -122,6 +124,7 @@ void *lq_alloc(struct lq_arena *arena, size_t size)
 void lq_arena_drop(struct lq_arena *arena, const void *memory, size_t size)
 {
     struct lq_arena_block **at = &arena->blocks;
+    struct lq_arena_block *block = NULL;
 
     if (size <= BLOCK_SIZE) {
         return; /* others may be in its block */
@@ -129,7 +132,7 @@ void lq_arena_drop(struct lq_arena *arena, const void *memory, size_t size)
     while ((const void *)(*at)->data != memory) {
         at = &(*at)->next;
     }
-    struct lq_arena_block *const block = *at;
+    block = *at;
     *at = block->next;
     free(block);
 }
@@ -191,28 +194,30 @@ const char *lq_vformat(struct lq_arena *arena, const char *format, va_list args)
 {
     char first[256]; /* holds most texts, which are then formatted once only */
     va_list again;
+    int length = 0;
+    char *text = NULL;
 
     va_copy(again, args);
-    const int length = vsnprintf(first, sizeof(first), format, again);
+    length = vsnprintf(first, sizeof(first), format, again);
     va_end(again);
-    char *const text =
-        length < 0 ? fail(arena) : lq_alloc(arena, (size_t)length + 1);
+    text = length < 0 ? fail(arena) : lq_alloc(arena, (size_t)length + 1);
     if (!text) {
         return "";
     }
     if ((size_t)length < sizeof(first)) {
         return memcpy(text, first, (size_t)length + 1);
     }
-    vsnprintf(text, (size_t)length + 1, format, args);
+    (void)vsnprintf(text, (size_t)length + 1, format, args);
     return text;
 }
 
 const char *lq_format(struct lq_arena *arena, const char *format, ...)
 {
     va_list args;
+    const char *text = NULL;
 
     va_start(args, format);
-    const char *const text = lq_vformat(arena, format, args);
+    text = lq_vformat(arena, format, args);
     va_end(args);
     return text;
 }

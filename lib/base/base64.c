@@ -18,7 +18,7 @@ const char *lq_base64(struct lq_bytes bytes, struct lq_arena *arena)
         lq_arena_note(arena, LQ_NOMEM);
         return "";
     }
-    EVP_EncodeBlock(text, bytes.at, (int)bytes.length);
+    (void)EVP_EncodeBlock(text, bytes.at, (int)bytes.length);
     return (const char *)text;
 }
 
@@ -42,6 +42,6 @@ bool lq_base64_read(const char *text, struct lq_arena *arena,
     }
     out->length = padded - padding;
     /* OpenSSL accepts stray bits and digits in the padding */
-    EVP_EncodeBlock(last, bytes + padded - 3, (int)(3 - padding));
+    (void)EVP_EncodeBlock(last, bytes + padded - 3, (int)(3 - padding));
     return memcmp(last, text + length - 4, 4) == 0;
 }

@@ -17,6 +17,7 @@ static bool reserve(struct lq_buffer *buffer, size_t length)
 {
     const size_t needed = buffer->length + length + 1;
     size_t capacity = buffer->capacity ? buffer->capacity : FIRST_CAPACITY;
+    char *bytes = NULL;
 
     if (needed <= buffer->capacity) {
         return true;
@@ -24,7 +25,7 @@ static bool reserve(struct lq_buffer *buffer, size_t length)
     while (capacity < needed) {
         capacity *= 2;
     }
-    char *const bytes = lq_alloc(buffer->arena, capacity);
+    bytes = lq_alloc(buffer->arena, capacity);
     if (!bytes) {
         return false;
     }
@@ -77,12 +78,13 @@ const char *lq_buffer_text(const struct lq_buffer *buffer)
 bool lq_grow(uint8_t **bytes, size_t *room, size_t size)
 {
     size_t larger = *room > ROOM_LEAST / 2 ? *room * 2 : ROOM_LEAST;
+    uint8_t *moved = NULL;
 
     if (size <= *room) {
         return true;
     }
     larger = larger < size ? size : larger;
-    uint8_t *const moved = realloc(*bytes, larger);
+    moved = realloc(*bytes, larger);
     if (!moved) {
         return false;
     }

@@ -50,19 +50,20 @@ bool lq_time_text(int64_t unix_millis, char out[LQ_TIME_TEXT])
     const int64_t seconds = unix_millis / 1000 - (unix_millis % 1000 < 0);
     const time_t moment = (time_t)seconds;
     struct tm utc;
+    int length = 0;
 
     if (moment != seconds || !gmtime_r(&moment, &utc) ||
         utc.tm_year < -TM_YEAR_BASE || utc.tm_year > 9999 - TM_YEAR_BASE) {
         return false;
     }
-    int length = snprintf(out, LQ_TIME_TEXT, "%04d-%02d-%02dT%02d:%02d:%02d",
-                          utc.tm_year + TM_YEAR_BASE, utc.tm_mon + 1,
-                          utc.tm_mday, utc.tm_hour, utc.tm_min, utc.tm_sec);
+    length = snprintf(out, LQ_TIME_TEXT, "%04d-%02d-%02dT%02d:%02d:%02d",
+                      utc.tm_year + TM_YEAR_BASE, utc.tm_mon + 1, utc.tm_mday,
+                      utc.tm_hour, utc.tm_min, utc.tm_sec);
     if (millis != 0) {
         length += snprintf(out + length, LQ_TIME_TEXT - (size_t)length, ".%03d",
                            millis);
     }
-    snprintf(out + length, LQ_TIME_TEXT - (size_t)length, "Z");
+    (void)snprintf(out + length, LQ_TIME_TEXT - (size_t)length, "Z");
     return true;
 }
 
@@ -117,6 +118,8 @@ static bool read_clock(const char *text, int64_t *millis)
 {
     int clock[3] = {0};  /* hours, minutes, seconds */
     int offset[2] = {0}; /* hours, minutes */
+    int64_t minutes = 0;
+    char zone = 0;
 
     /* a leap second is the first one of the next minute */
     if (!strchr("Tt ", *text++) || !take_numbers(&text, "00:00:00", clock) ||
@@ -124,14 +127,14 @@ static bool read_clock(const char *text, int64_t *millis)
         return false;
     }
     *millis = clock[2] * 1000 + take_fraction(&text);
-    const char zone = *text++;
+    zone = *text++;
     if (zone != 'Z' && zone != 'z' &&
         !((zone == '+' || zone == '-') &&
           take_numbers(&text, "00:00", offset) && offset[0] <= 23 &&
           offset[1] <= 59)) {
         return false;
     }
-    const int64_t minutes = offset[0] * 60 + offset[1];
+    minutes = offset[0] * 60 + offset[1];
     *millis +=
         (clock[0] * 60 + clock[1] + (zone == '-' ? minutes : -minutes)) * 60000;
     return !*text;

@@ -51,7 +51,7 @@ static size_t escape_at(const struct secret *search, size_t at, char byte)
     if (!begins) {
         return 0;
     }
-    snprintf(digits, sizeof(digits), "%02x", (unsigned char)byte);
+    (void)snprintf(digits, sizeof(digits), "%02x", (unsigned char)byte);
     return lq_ascii_is_word(text + at + lead, 2, digits) ? lead + 2 : 0;
 }
 
@@ -102,10 +102,12 @@ static size_t decoded_at(const struct secret *search, size_t from)
 
 static size_t password_at(const struct secret *search, size_t from)
 {
+    size_t length = 0;
+
     if (!search->password) {
         return 0;
     }
-    size_t length = decoded_at(search, from); /* the longer of the two */
+    length = decoded_at(search, from); /* the longer of the two */
     if (length == 0) {
         length = plain_at(search, search->password, from);
     }
@@ -150,6 +152,7 @@ const char *lq_redact(struct lq_arena *arena, const struct lq_login *login,
                       const char *text, size_t length)
 {
     struct secret search = {NULL, NULL, text, length};
+    struct lq_buffer buffer;
 
     if (login->password && *login->password &&
         !lq_str_equal_or_null(login->username, login->password)) {
@@ -161,7 +164,7 @@ const char *lq_redact(struct lq_arena *arena, const struct lq_login *login,
     if (arena->failed) {
         return ""; /* not all of what is secret is known */
     }
-    struct lq_buffer buffer = {.arena = arena};
+    lq_buffer_init(&buffer, arena);
     for (size_t at = 0; at < length;) {
         const size_t secret = secret_at(&search, at);
 
@@ -193,6 +196,7 @@ void lq_diags_excuse(struct lq_diags *diags, const struct lq_diags *before)
 
 void lq_diags_rewind(struct lq_diags *diags, const struct lq_diags *before)
 {
+
     diags->items.count = before->items.count;
     diags->error_count = before->error_count;
 }
@@ -397,14 +401,15 @@ void lq_diags_sort(struct lq_diags *diags)
     const size_t count = diags->items.count;
     struct lq_diag *const items = diags->items.items;
     struct ranked *ranked = NULL;
+    struct lq_map files;
 
     if (count < 2) {
         return;
     }
     ranked = lq_alloc_array(diags->arena, count, sizeof(*ranked));
-    struct lq_map files = {.arena = diags->arena};
+    lq_map_init(&files, diags->arena);
     for (size_t i = 0; i < diags->files.count; ++i) {
-        rank_file(&files, lq_array_pointer(&diags->files, i));
+        (void)rank_file(&files, lq_array_pointer(&diags->files, i));
     }
     for (size_t i = 0; ranked && i < count; ++i) {
         ranked[i] = (struct ranked){items[i],

@@ -55,10 +55,11 @@ enum lq_status lq_pass_file(const char *path, size_t limit,
         (void)close(file);
     }
     if (status == LQ_INVALID) {
-        lq_error(diags, NULL, "'%s' must be at most %zu MiB", path,
-                 limit / 1024 / 1024);
+        (void)lq_error(diags, NULL, "'%s' must be at most %zu MiB", path,
+                       limit / 1024 / 1024);
     } else if (status == LQ_IO) {
-        lq_error(diags, NULL, "cannot read '%s': %s", path, strerror(reason));
+        (void)lq_error(diags, NULL, "cannot read '%s': %s", path,
+                       strerror(reason));
     }
     return status;
 }

@@ -98,13 +98,13 @@ enum lq_status lq_map_reserve(struct lq_map *map, size_t count)
 void *lq_map_keep(struct lq_map *map, const char *key, const void *value)
 {
     const size_t hash = hash_text(key);
+    struct lq_map_slot *slot = NULL;
 
     if (map->count >= map->capacity / 2 &&
         lq_map_reserve(map, map->count + 1) != LQ_OK) {
         return NULL;
     }
-    struct lq_map_slot *const slot =
-        find_slot(map->slots, map->capacity, key, hash);
+    slot = find_slot(map->slots, map->capacity, key, hash);
     if (!slot->key) {
         *slot = (struct lq_map_slot){.key = key, .hash = hash};
         memcpy(&slot->value, &value, sizeof(value)); /* drops the const */

@@ -2,7 +2,6 @@
 
 #include "base/ascii.h"
 #include "base/map.h"
-#include "base/quantity.h"
 #include "base/text.h"
 
 #include <stdbool.h>
@@ -71,7 +70,7 @@ static int compare(const char *a, const char *b, enum lq_grain grain)
     const size_t common = lq_token_common(a, b, grain);
     const size_t a_length = lq_token_length(a + common, grain);
     const size_t b_length = lq_token_length(b + common, grain);
-    const size_t least = lq_min_size(a_length, b_length);
+    const size_t least = a_length < b_length ? a_length : b_length;
     const int longer = (a_length > b_length) - (a_length < b_length);
     const int order = memcmp(a + common, b + common, least);
 
@@ -156,7 +155,7 @@ struct builder {
 
 static struct fork *innermost(const struct builder *builder)
 {
-    return lq_array_at(&builder->forks, builder->forks.count - 1);
+    return (struct fork *)builder->forks.items + builder->forks.count - 1;
 }
 
 static struct fork *open_fork(struct builder *builder, size_t at)
@@ -199,16 +198,17 @@ static enum lq_status add_way(struct builder *builder, size_t to,
     const char *const way = builder->latest + fork->at;
     const size_t length = lq_token_length(way, builder->how->grain);
     const char *const head = lq_strndup(builder->arena, way, length);
+    struct branch *branch = NULL;
+    struct lq_buffer tail;
 
     if (length == 0) {
         fork->ends = true;
         return LQ_OK;
     }
-    struct lq_buffer tail = {.arena = builder->arena};
+    lq_buffer_init(&tail, builder->arena);
     lq_token_escape(&tail, way + length, to - fork->at - length);
     lq_buffer_add(&tail, rest);
-    struct branch *const branch =
-        branch_with(builder, fork, lq_buffer_text(&tail));
+    branch = branch_with(builder, fork, lq_buffer_text(&tail));
     return branch && lq_array_add(&branch->heads, &head, builder->arena)
                ? LQ_OK
                : LQ_NOMEM;
@@ -445,11 +445,12 @@ struct lq_pattern lq_pattern_of(const char **names, size_t count,
 {
     const struct alternation words = {
         LQ_GRAIN_WORDS, style == LQ_PATTERN_PLAIN ? add_list : add_split};
+    struct lq_buffer buffer;
 
     if (count == 0) {
         return (struct lq_pattern){"^" END_OF_NAME, 3, FRAME_BYTES};
     }
-    struct lq_buffer buffer = {.arena = arena};
+    lq_buffer_init(&buffer, arena);
     lq_buffer_add(&buffer, "^(");
     add_alternation(&buffer, names, count, &words);
     lq_buffer_add(&buffer, END);

@@ -10,6 +10,24 @@
 #define PLAIN                                                                  \
     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:@%+,"
 
+/*
+ * The shell itself makes bytes that a terminal might obey, from octal, so that
+ * its command gets them. Not every sh knows $'...'.
+ */
+static void write_octal(struct lq_writer *writer, const char *bytes,
+                        size_t length)
+{
+    lq_write_text(writer, "'\"$(printf '");
+    for (size_t i = 0; i < length; ++i) {
+        char escape[8];
+
+        snprintf(escape, sizeof(escape), "\\%03o",
+                 (unsigned)(unsigned char)bytes[i]);
+        lq_write_text(writer, escape);
+    }
+    lq_write_text(writer, "')\"'");
+}
+
 void lq_shell_inner(struct lq_writer *writer, const char *text)
 {
     while (*text) {
@@ -25,19 +43,7 @@ void lq_shell_inner(struct lq_writer *writer, const char *text)
             lq_write_text(writer, "'\"${IFS#??}\"'");
             step = 1;
         } else if (breaks > 0 || !known || !lq_is_shown(code)) {
-            /*
-             * The shell itself makes bytes that a terminal might obey, from
-             * octal, so that its command gets them. Not every sh knows $'...'.
-             */
-            lq_write_text(writer, "'\"$(printf '");
-            for (size_t i = 0; i < step; ++i) {
-                char escape[8];
-
-                snprintf(escape, sizeof(escape), "\\%03o",
-                         (unsigned)(unsigned char)text[i]);
-                lq_write_text(writer, escape);
-            }
-            lq_write_text(writer, "')\"'");
+            write_octal(writer, text, step);
         } else if (code == '\'') {
             lq_write_text(writer, "'\\''");
         } else {

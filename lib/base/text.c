@@ -20,10 +20,12 @@ enum lq_number lq_parse_u64(const char *text, uint64_t *out)
         return LQ_NUMBER_SYNTAX;
     }
     for (; *text; ++text) {
+        uint64_t digit = 0;
+
         if (*text < '0' || *text > '9') {
             return LQ_NUMBER_SYNTAX;
         }
-        const uint64_t digit = (uint64_t)(*text - '0');
+        digit = (uint64_t)(*text - '0');
         fits = fits && value <= (UINT64_MAX - digit) / 10;
         value = value * 10 + digit;
     }
@@ -70,6 +72,7 @@ enum lq_number lq_parse_double(const char *text, double *out)
 {
     locale_t plain = (locale_t)0;
     locale_t before = (locale_t)0;
+    double value = 0;
 
     if (!is_decimal(text)) {
         return LQ_NUMBER_SYNTAX;
@@ -79,7 +82,7 @@ enum lq_number lq_parse_double(const char *text, double *out)
         return LQ_NUMBER_RANGE;
     }
     before = uselocale(plain); /* of this thread only */
-    const double value = strtod(text, NULL);
+    value = strtod(text, NULL);
     (void)uselocale(before);
     freelocale(plain);
     if (!isfinite(value)) {
@@ -117,11 +120,12 @@ size_t lq_utf8_decode(const char *text, size_t length, uint32_t *out)
     static const unsigned char lead_bits[] = {0, 0x7f, 0x1f, 0x0f, 0x07};
     const unsigned char *const bytes = (const unsigned char *)text;
     const size_t need = utf8_length(bytes[0]);
+    uint32_t code = 0;
 
     if (need == 0 || need > length) {
         return 0;
     }
-    uint32_t code = bytes[0] & lead_bits[need];
+    code = bytes[0] & lead_bits[need];
     for (size_t i = 1; i < need; ++i) {
         if ((bytes[i] & 0xc0) != 0x80) {
             return 0;

@@ -52,7 +52,7 @@ bool lq_version_read(const char *text, struct lq_version *out)
         rest = read_number(rest + 1, &version.minor);
     }
     if (rest && *rest == '.') {
-        read_number(rest + 1, &version.patch);
+        (void)read_number(rest + 1, &version.patch);
     }
     if (!rest || (*rest && !strchr(".-+", *rest))) {
         return false;
@@ -65,7 +65,7 @@ struct lq_version lq_version_of(const char *text)
 {
     struct lq_version version;
 
-    lq_version_read(text ? text : "", &version);
+    (void)lq_version_read(text ? text : "", &version);
     return version;
 }
 

@@ -122,6 +122,7 @@ enum lq_status lq_stages_run(struct lq_stages *stages, bool writes)
         .data = stages,
     };
     enum lq_status status = LQ_OK;
+    bool unanswered = false;
 
     if (stages->diags->arena->failed) {
         return LQ_NOMEM; /* what is asked may lack a name */
@@ -131,7 +132,7 @@ enum lq_status lq_stages_run(struct lq_stages *stages, bool writes)
         status = stages->broker->run(stages->broker, &batch);
         stages->finished += stages->count;
     }
-    const bool unanswered = hand_out(stages);
+    unanswered = hand_out(stages);
     stages->count = 0;
     return status == LQ_OK && unanswered ? LQ_REFUSED : status;
 }

@@ -1,7 +1,6 @@
 #include "broker/identity.h"
 
 #include "base/clock.h"
-#include "base/quantity.h"
 #include "base/text.h"
 #include "base/version.h"
 #include "broker/amqp/amqp.h"
@@ -183,7 +182,7 @@ static bool is_same_host(const char *one, const char *other)
 {
     const size_t a = strlen(one);
     const size_t b = strlen(other);
-    const size_t shorter = lq_min_size(a, b);
+    const size_t shorter = a < b ? a : b;
 
     return strncasecmp(one, other, shorter) == 0 &&
            (a == b || (a < b ? other : one)[shorter] == '.');

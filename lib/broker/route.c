@@ -67,14 +67,14 @@ static void hand_on(const struct lq_diags *told, const struct lq_place *place,
 static enum lq_status read_ways(const char *url, bool is_management,
                                 struct lq_diags *diags, struct endpoint *out)
 {
-    struct lq_management_settings management = {0};
+    struct lq_management_settings management = {.prefix = NULL};
+    enum lq_status status = LQ_OK;
 
     if (!is_management) {
         return lq_url_list_parse(url ? url : "amqp://", diags, &out->ways,
                                  &out->count);
     }
-    const enum lq_status status =
-        lq_management_urls_parse(url, diags, &management);
+    status = lq_management_urls_parse(url, diags, &management);
     out->ways = lq_clone(diags->arena, &management.peer, sizeof(*out->ways));
     if (!out->ways) {
         return LQ_NOMEM;
@@ -95,6 +95,7 @@ static enum lq_status read_url(const char *url, bool is_management,
 {
     struct endpoint *const endpoint = lq_alloc(diags->arena, sizeof(*endpoint));
     struct lq_diags told;
+    enum lq_status status = LQ_NOMEM;
 
     *out = NULL;
     if (!endpoint) {
@@ -105,8 +106,7 @@ static enum lq_status read_url(const char *url, bool is_management,
         endpoint->place.file = lq_strdup(diags->arena, source);
     }
     endpoint->is_default = !url;
-    const enum lq_status status =
-        read_ways(url, is_management, &told, endpoint);
+    status = read_ways(url, is_management, &told, endpoint);
     hand_on(&told, &endpoint->place, diags);
     if (status != LQ_OK) {
         return status;
@@ -144,6 +144,7 @@ enum lq_status lq_read_proxy_url(const char *url, const char *source,
         .file = source ? lq_strdup(diags->arena, source) : NULL};
     struct endpoint *const copy = lq_alloc(diags->arena, sizeof(*copy));
     struct lq_diags told;
+    enum lq_status status = LQ_OK;
 
     if (!copy) {
         return LQ_NOMEM;
@@ -153,7 +154,7 @@ enum lq_status lq_read_proxy_url(const char *url, const char *source,
     }
     *copy = *endpoint_of(*management);
     lq_diags_init(&told, diags->arena);
-    const enum lq_status status = lq_proxy_url_parse(url, &told, &copy->proxy);
+    status = lq_proxy_url_parse(url, &told, &copy->proxy);
     hand_on(&told, &place, diags);
     if (status == LQ_OK) {
         *management = &copy->url;
@@ -394,7 +395,7 @@ enum lq_status lq_resolve_management(const struct lilyq_connection *connection,
                                      &url);
     const struct endpoint *const management = endpoint_of(url);
 
-    *out = (struct lq_management_settings){0};
+    *out = (struct lq_management_settings){.prefix = NULL};
     if (status != LQ_OK) {
         return status;
     }
@@ -560,12 +561,12 @@ static enum lq_status try_once(struct route_search *search)
 {
     struct lq_connection limited = *search->used;
     struct lq_identity_check check;
+    enum lq_status status = LQ_OK;
 
     limited.deadline = lq_route_deadline(search->route);
     lq_identity_begin(&check, search->route->management, &limited,
                       search->diags->arena);
-    enum lq_status status =
-        lq_amqp_open(&limited, search->diags, &search->broker);
+    status = lq_amqp_open(&limited, search->diags, &search->broker);
     if (status == LQ_OK) {
         status = lq_identity_verify(&check, search->broker, search->diags);
     }
@@ -604,13 +605,13 @@ enum lq_status lq_route_open(const struct lq_route *route,
                              struct lq_broker **out)
 {
     struct route_search search = {route, hooks, diags, NULL, NULL};
+    enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < route->count; ++i) {
         route->ways[i].stop = hooks->stop;
         route->ways[i].stop_data = hooks->data;
     }
-    const enum lq_status status =
-        lq_persist(route, hooks, diags, try_all, &search);
+    status = lq_persist(route, hooks, diags, try_all, &search);
     *used = search.used;
     *out = search.broker;
     return status;
@@ -665,9 +666,10 @@ static enum lq_status connect_and_run(struct lq_broker *broker,
                                       const struct lq_batch *batch)
 {
     struct lq_lazy *const lazy = (struct lq_lazy *)broker;
+    enum lq_status status = LQ_OK;
 
     lq_batch_reset(batch);
-    enum lq_status status = lq_lazy_connect(lazy);
+    status = lq_lazy_connect(lazy);
     if (status == LQ_OK) {
         lazy->wrote |= batch->writes;
         status = run_anywhere(lazy, batch);
@@ -690,12 +692,13 @@ void lq_lazy_init(struct lq_lazy *lazy, const struct lq_route *route,
 enum lq_status lq_lazy_connect(struct lq_lazy *lazy)
 {
     const struct lq_connection *used = NULL;
+    enum lq_status status = LQ_OK;
 
     if (lazy->inner) {
         return LQ_OK;
     }
-    const enum lq_status status = lq_route_open(
-        lazy->route, lazy->hooks, lazy->diags, &used, &lazy->inner);
+    status = lq_route_open(lazy->route, lazy->hooks, lazy->diags, &used,
+                           &lazy->inner);
     if (status == LQ_OK) {
         lazy->used = used;
         lazy->broker.foreign = lazy->inner->foreign;

@@ -32,15 +32,19 @@ static int escaped_byte(const char *at, const char *end)
 enum lq_status lq_url_decode(const struct lq_url *url, struct lq_url_part part,
                              const char **out)
 {
+    const char *end = NULL;
+    char *text = NULL;
+    char *to = NULL;
+
     if (!part.at) {
         return LQ_OK;
     }
-    char *const text = lq_alloc(url->diags->arena, part.length + 1);
+    text = lq_alloc(url->diags->arena, part.length + 1);
     if (!text) {
         return LQ_NOMEM;
     }
-    char *to = text;
-    const char *const end = part.at + part.length;
+    to = text;
+    end = part.at + part.length;
     for (const char *at = part.at; at < end; ++at) {
         const int byte = *at == '%' ? escaped_byte(at, end) : *at;
 
@@ -339,6 +343,7 @@ static enum lq_status read_vhost(const struct lq_url *url, const char *tail,
 {
     const char *const name = *tail == '/' ? tail + 1 : tail;
     struct lq_url_part part = {NULL, strcspn(name, "?")};
+    enum lq_status status = LQ_OK;
 
     if (strchr(tail, '#')) {
         return lq_url_fail(url, "takes no '#' fragment");
@@ -355,7 +360,7 @@ static enum lq_status read_vhost(const struct lq_url *url, const char *tail,
         return LQ_OK;
     }
     part.at = name;
-    const enum lq_status status = lq_url_decode(url, part, out);
+    status = lq_url_decode(url, part, out);
     if (status == LQ_OK && !lq_is_vhost(*out)) {
         return lq_url_fail(url, "must name a virtual host of at most 255 bytes "
                                 "of UTF-8");

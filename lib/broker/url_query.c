@@ -82,25 +82,9 @@ static enum lq_status refuse(const struct lq_url *url, const char *name,
                     problem);
 }
 
-/* Reads one "name=value" of `length` bytes. */
-static enum lq_status read_pair(struct url_query *query, const char *pair,
-                                size_t length)
+static enum lq_status apply(struct url_query *query, const char *name,
+                            const char *value)
 {
-    const size_t name_length = strcspn(pair, "=&");
-    const char *value = "";
-
-    if (name_length == length) {
-        return lq_url_fail(query->url, "must write a parameter as name=value");
-    }
-    const enum lq_status status = lq_url_decode(
-        query->url,
-        (struct lq_url_part){pair + name_length + 1, length - name_length - 1},
-        &value);
-    if (status != LQ_OK) {
-        return status;
-    }
-    const char *const name =
-        lq_strndup(query->url->diags->arena, pair, name_length);
     const char *problem = NULL;
     uint64_t millis = 0;
 
@@ -120,6 +104,27 @@ static enum lq_status read_pair(struct url_query *query, const char *pair,
         query->connection->connect_timeout_millis = (unsigned)millis;
     }
     return problem ? refuse(query->url, name, problem) : LQ_OK;
+}
+
+/* Reads one "name=value" of `length` bytes. */
+static enum lq_status read_pair(struct url_query *query, const char *pair,
+                                size_t length)
+{
+    const size_t name_length = strcspn(pair, "=&");
+    const char *value = "";
+
+    if (name_length == length) {
+        return lq_url_fail(query->url, "must write a parameter as name=value");
+    }
+    const enum lq_status status = lq_url_decode(
+        query->url,
+        (struct lq_url_part){pair + name_length + 1, length - name_length - 1},
+        &value);
+    if (status != LQ_OK) {
+        return status;
+    }
+    return apply(query, lq_strndup(query->url->diags->arena, pair, name_length),
+                 value);
 }
 
 enum lq_status lq_url_query_read(const struct lq_url *url, const char *query,

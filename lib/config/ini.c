@@ -53,7 +53,7 @@ static struct lq_entry *current_entry(struct document *document)
     struct lq_array *const entries = &document->config->entries;
 
     if (document->section == QUEUE) {
-        return lq_array_at(entries, entries->count - 1);
+        return (struct lq_entry *)entries->items + entries->count - 1;
     }
     return document->section == DEFAULTS ? &document->defaults : NULL;
 }
@@ -83,6 +83,7 @@ report(struct document *document, const char *format, ...)
         .line = document->line.number,
         .column = document->line.column,
     };
+    const char *text = NULL;
     va_list args;
 
     if (document->diags->error_count >= LQ_ERRORS_MAX) {
@@ -90,7 +91,7 @@ report(struct document *document, const char *format, ...)
         return;
     }
     va_start(args, format);
-    const char *const text = lq_vformat(document->diags->arena, format, args);
+    text = lq_vformat(document->diags->arena, format, args);
     va_end(args);
     lq_error(document->diags, &place, "%s%s", label(document), text);
 }
@@ -183,6 +184,7 @@ static void begin_queue(struct document *document, const struct lq_slice *name)
 {
     struct lq_arena *const arena = document->diags->arena;
     struct lq_array *const entries = &document->config->entries;
+    struct lq_entry *entry = NULL;
 
     document->section = SKIPPED;
     if (entries->count == LQ_ENTRIES_MAX) {
@@ -190,8 +192,7 @@ static void begin_queue(struct document *document, const struct lq_slice *name)
         document->stopped = true;
         return;
     }
-    struct lq_entry *const entry =
-        lq_array_add(entries, &document->blank, arena);
+    entry = lq_array_add(entries, &document->blank, arena);
     if (entry) {
         entry->place.file = document->file;
         entry->place.line = document->line.number;
@@ -291,7 +292,7 @@ static void ignore(struct document *document, const char *name)
     line = lq_alloc(arena, sizeof(*line));
     if (line) {
         *line = document->line.number;
-        lq_map_keep(&document->ignored, lq_strdup(arena, name), line);
+        (void)lq_map_keep(&document->ignored, lq_strdup(arena, name), line);
     }
 }
 
@@ -313,10 +314,12 @@ static const struct lq_key *find_key(const struct document *document,
 static const struct lq_key *find_meant(const struct document *document,
                                        const char *name)
 {
+    const struct lq_key *key = NULL;
+
     if (document->section == BROKER) {
         return lq_keys_suggest(&document->broker_keys, name);
     }
-    const struct lq_key *key = lq_keys_suggest(&document->queue_keys, name);
+    key = lq_keys_suggest(&document->queue_keys, name);
     if (!key) {
         key = lq_keys_suggest(&document->retention_keys, name);
     }
@@ -419,6 +422,7 @@ static void take_unreadable(struct document *document, const char *why)
 {
     struct lq_entry *const entry = current_entry(document);
     const struct lq_line *const line = &document->line;
+    const struct lq_key *key = NULL;
     size_t length = 0;
 
     if (line->length > 0 && line->text[0] == '[') {
@@ -431,10 +435,9 @@ static void take_unreadable(struct document *document, const char *why)
         ++length;
     }
     length = lq_trimmed(line->text, length).length;
-    const struct lq_key *const key =
-        entry ? find_key(document,
-                         lq_strndup(document->diags->arena, line->text, length))
-              : NULL;
+    key = entry ? find_key(document, lq_strndup(document->diags->arena,
+                                                line->text, length))
+                : NULL;
     if (key) {
         lq_fill_spoil(entry, key->field);
     }
@@ -445,6 +448,7 @@ static void take_unreadable(struct document *document, const char *why)
 static void take_former_dlq(struct document *document, struct lq_slice name)
 {
     struct lq_arena *const arena = document->diags->arena;
+    const char *kept = NULL;
 
     name = lq_trimmed(name.text, name.length);
     if (name.length == 0 || name.length > UINT8_MAX ||
@@ -452,7 +456,7 @@ static void take_former_dlq(struct document *document, struct lq_slice name)
         report(document, "'lilyq:dlq' needs a queue name of 1 to 255 bytes");
         return;
     }
-    const char *kept = lq_strndup(arena, name.text, name.length);
+    kept = lq_strndup(arena, name.text, name.length);
     lq_array_add(&document->config->former_dlqs, &kept, arena);
 }
 
@@ -479,7 +483,7 @@ static void take_remark(struct document *document)
     }
     for (; document->open_remarks < remarks->count; ++document->open_remarks) {
         struct lq_remark *const remark =
-            lq_array_at(remarks, document->open_remarks);
+            (struct lq_remark *)remarks->items + document->open_remarks;
 
         remark->line = line->number;
         remark->for_file = lq_header_kind_of(line) == LQ_HEADER_DEFAULTS;
@@ -512,6 +516,8 @@ static int hear(void *user, const char *section, const char *name,
     struct document *const document = user;
     const char *const text = document->line.text;
     char copy[LQ_LINE_MAX_BYTES + 1];
+    struct lq_slice rest;
+    size_t at = 0;
 
     (void)section;
     (void)name; /* without a byte order mark that does not belong there */
@@ -519,9 +525,9 @@ static int hear(void *user, const char *section, const char *name,
         return 1;
     }
     document->heard = true;
-    const size_t at = (size_t)(value - document->given);
-    const struct lq_slice rest = lq_trimmed(
-        text + at, at < document->content ? document->content - at : 0);
+    at = (size_t)(value - document->given);
+    rest = lq_trimmed(text + at,
+                      at < document->content ? document->content - at : 0);
     memcpy(copy, rest.text, rest.length);
     copy[rest.length] = '\0';
     take_key(document, document->given, copy);

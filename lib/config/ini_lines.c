@@ -23,7 +23,7 @@ void lq_lines_init(struct lq_lines *lines, const char *text, size_t length)
 {
     struct lq_slice rest = {text, length};
 
-    lq_cut_prefix(&rest, byte_order_mark);
+    (void)lq_cut_prefix(&rest, byte_order_mark);
     *lines = (struct lq_lines){.at = rest.text, .end = text + length};
 }
 
@@ -76,6 +76,7 @@ bool lq_lines_next(struct lq_lines *lines, struct lq_line *out)
 {
     const size_t left = (size_t)(lines->end - lines->at);
     const char *const feed = left ? memchr(lines->at, '\n', left) : NULL;
+    struct lq_slice content;
     size_t at = 0;
 
     if (left == 0) {
@@ -96,7 +97,7 @@ bool lq_lines_next(struct lq_lines *lines, struct lq_line *out)
     } else if (out->length > LQ_LINE_MAX_BYTES) {
         out->fault = LQ_LINE_LONG;
     }
-    const struct lq_slice content = lq_trimmed(out->text, out->length);
+    content = lq_trimmed(out->text, out->length);
     out->text = content.text;
     out->length = content.length;
     return true;
@@ -220,11 +221,12 @@ static struct lq_slice strip(struct lq_slice slice)
 static const char *take_word(struct lq_slice *slice, struct lq_arena *arena)
 {
     size_t length = 0;
+    char *word = NULL;
 
     while (length < slice->length && !separates(slice->text[length])) {
         ++length;
     }
-    char *const word = lq_copy(arena, slice->text, length);
+    word = lq_copy(arena, slice->text, length);
     for (size_t i = 0; word && i < length; ++i) {
         word[i] = lq_ascii_lower(word[i]);
     }

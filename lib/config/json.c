@@ -156,14 +156,15 @@ static void read_entry(const struct entry_reader *reader, const char *path,
                        json_t *node)
 {
     json_t *member = json_object_get(node, "name");
+    struct lq_entry *entry = NULL;
     const char *key = NULL;
 
     if (!json_is_object(node)) {
         report_at(reader, path, "an object", node);
         return;
     }
-    struct lq_entry *const entry = lq_array_add(
-        &reader->config->entries, &reader->blank, reader->diags->arena);
+    entry = lq_array_add(&reader->config->entries, &reader->blank,
+                         reader->diags->arena);
     if (!entry) {
         return;
     }
@@ -394,7 +395,7 @@ void lq_json_load(struct lq_config *config, const char *file, const char *text,
             lq_arena_note(diags->arena, LQ_NOMEM);
         }
         load_tree(config, file, document, diags);
-        json_object_clear(document); /* frees it before the arena would */
+        (void)json_object_clear(document); /* frees it before the arena would */
     }
     json_decref(list.items);
 }

@@ -253,11 +253,12 @@ enum lq_status lq_load_file(struct lq_config *config, const char *path,
                             enum lilyq_input input, struct lq_diags *diags)
 {
     struct lq_array files;
+    enum lq_status status = LQ_OK;
 
     if (!lq_is_directory(path)) {
         return load_file(config, path, input, diags);
     }
-    enum lq_status status = lq_list_entry_files(path, diags, &files);
+    status = lq_list_entry_files(path, diags, &files);
     for (size_t i = 0; i < files.count && status != LQ_NOMEM; ++i) {
         status = lq_worse(status, load_file(config, lq_array_pointer(&files, i),
                                             input, diags));

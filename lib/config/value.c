@@ -275,6 +275,7 @@ static const char *hint(const struct lq_key *key, const struct lq_value *value,
     static const char *const truths[] = {"true", "false", NULL};
     const char *const *const words =
         key->type == LQ_KEY_BOOL ? truths : key->choices;
+    const char *word = NULL;
     size_t count = 0;
 
     if (key->type == LQ_KEY_RATIO && strchr(value->text, '%')) {
@@ -291,7 +292,7 @@ static const char *hint(const struct lq_key *key, const struct lq_value *value,
            words[count]) {
         ++count;
     }
-    const char *const word = lq_suggest(value->text, words, count);
+    word = lq_suggest(value->text, words, count);
     if (word && (value->kind == LQ_VALUE_PLAIN || key->type == LQ_KEY_CHOICE)) {
         return lq_format(arena, "; did you mean '%s'?", word);
     }
@@ -343,7 +344,7 @@ void lq_fill_defaults(struct lq_entry *out, struct lq_arena *arena)
         const char *const text = key->default_text;
 
         if (text) {
-            lq_value_store(
+            (void)lq_value_store(
                 key, &(struct lq_value){LQ_VALUE_PLAIN, text, strlen(text)},
                 arena, out);
         }
@@ -436,6 +437,7 @@ void lq_fill_spoil_retention(struct lq_entry *entry)
 void lq_fill_require(struct lq_entry *entry, struct lq_diags *diags)
 {
     for (enum lq_entry_field field = 0; field < LQ_FIELD_COUNT; ++field) {
+
         if (field == RETENTION_FIRST && lacks_all_retention(entry)) {
             lq_fill_spoil_retention(entry);
             lq_entry_error(diags, entry, field, "'retention' is required: %s",

@@ -41,6 +41,7 @@ static const char *describe(const struct lq_run *run, struct lq_arena *arena)
     char login[256] = "";
     struct utsname host;
     json_t *who = json_object();
+    const char *text = NULL;
 
     who = with_text(who, "run", run->id);
     who = with_text(who, "verb", run->verb);
@@ -59,7 +60,7 @@ static const char *describe(const struct lq_run *run, struct lq_arena *arena)
     who = with_text(who, "broker", run->broker);
     who = with_text(who, "vhost", run->vhost);
     who = with_text(who, "broker_user", run->broker_user);
-    const char *const text = lq_json_print(who, JSON_COMPACT, arena);
+    text = lq_json_print(who, JSON_COMPACT, arena);
     return *text ? lq_strndup(arena, text + 1, strlen(text) - 2) : text;
 }
 
@@ -67,19 +68,22 @@ static const char *describe(const struct lq_run *run, struct lq_arena *arena)
 static enum lq_status check_file(const struct lq_log *log)
 {
     char begin[LQ_ENCODING_MAX_BYTES + sizeof(BEGIN)] = "";
+    const char *text = NULL;
+    size_t length = 0;
     struct stat info;
+    ssize_t count = 0;
 
     if (fstat(log->file, &info) == 0 && !S_ISREG(info.st_mode)) {
         return lq_error(log->diags, NULL,
                         "'%s' cannot be an audit: it is not a regular file",
                         log->shown);
     }
-    const ssize_t count = pread(log->file, begin, sizeof(begin), 0);
+    count = pread(log->file, begin, sizeof(begin), 0);
     if (count < 0) {
         return lq_log_fail(log, "read");
     }
-    size_t length = (size_t)count;
-    const char *const text = lq_decode_text(log->diags->arena, begin, &length);
+    length = (size_t)count;
+    text = lq_decode_text(log->diags->arena, begin, &length);
     if (memcmp(text, BEGIN, lq_min_size(length, strlen(BEGIN))) != 0) {
         return lq_error(log->diags, NULL, "'%s' is not an audit", log->shown);
     }
@@ -89,13 +93,14 @@ static enum lq_status check_file(const struct lq_log *log)
 enum lq_status lq_audit_open(struct lq_audit *audit, const char *path,
                              const struct lq_run *run, struct lq_diags *diags)
 {
+    enum lq_status status = LQ_OK;
+
     audit->length = -1;
     audit->sync_due = 0;
     lq_arena_init(&audit->arena);
     lq_array_init(&audit->notes, sizeof(struct note));
     audit->who = describe(run, diags->arena);
-    const enum lq_status status =
-        lq_log_open(&audit->log, path, LQ_LOG_ANY, diags);
+    status = lq_log_open(&audit->log, path, LQ_LOG_ANY, diags);
     return lq_arena_status(diags->arena,
                            status == LQ_OK ? check_file(&audit->log) : status);
 }
@@ -120,6 +125,7 @@ static bool hash_tail(struct lq_audit *audit, const char *tail, size_t length,
 {
     size_t end = length - (length > 0 && tail[length - 1] == '\n');
     size_t start = end;
+    struct lq_bytes line;
 
     while (start > 0 && tail[start - 1] != '\n') {
         --start;
@@ -129,8 +135,7 @@ static bool hash_tail(struct lq_audit *audit, const char *tail, size_t length,
         start = lq_encoding_detect(tail, end).mark_bytes;
     }
     end -= end > start && tail[end - 1] == '\r';
-    struct lq_bytes line =
-        (struct lq_bytes){(const uint8_t *)tail + start, end - start};
+    line = (struct lq_bytes){(const uint8_t *)tail + start, end - start};
     lq_sha256(&line, 1, audit->last);
     return start > 0 || all;
 }
@@ -143,6 +148,7 @@ static enum lq_status find_last(struct lq_audit *audit, bool *torn)
 {
     struct stat info;
     size_t length = 0;
+    char *tail = NULL;
 
     *torn = false;
     if (fstat(audit->log.file, &info)) {
@@ -156,7 +162,7 @@ static enum lq_status find_last(struct lq_audit *audit, bool *torn)
     for (bool found = info.st_size == 0; !found;) {
         length = length > 0 ? length * 2 : TAIL_BYTES;
         length = (off_t)length < info.st_size ? length : (size_t)info.st_size;
-        char *const tail = lq_alloc(&audit->arena, length);
+        tail = lq_alloc(&audit->arena, length);
         if (!tail) {
             return LQ_NOMEM;
         }
@@ -180,9 +186,11 @@ static void add_line(struct lq_audit *audit, struct lq_buffer *lines,
     const size_t start = lines->length;
     const json_int_t first = (json_int_t)note->first;
     char time[LQ_TIME_TEXT] = "";
+    json_t *own = NULL;
+    struct lq_bytes line;
 
-    lq_time_text(note->unix_millis, time);
-    json_t *own =
+    (void)lq_time_text(note->unix_millis, time);
+    own =
         json_pack("{s:s, s:s, s:I, s:I}", "time", time, "result", note->result,
                   "first", first + 1, "last", first + (json_int_t)note->count);
     own = brief ? lq_line_with_brief(own, brief) : own;
@@ -198,8 +206,8 @@ static void add_line(struct lq_audit *audit, struct lq_buffer *lines,
     lq_buffer_add(lines, audit->last);
     lq_buffer_add(lines, *audit->last ? "\"}\n" : "}\n");
     if (!lines->failed) {
-        struct lq_bytes line = (struct lq_bytes){
-            (const uint8_t *)lines->bytes + start, lines->length - start - 1};
+        line = (struct lq_bytes){(const uint8_t *)lines->bytes + start,
+                                 lines->length - start - 1};
         lq_sha256(&line, 1, audit->last);
     }
 }
@@ -209,13 +217,14 @@ static enum lq_status append(struct lq_audit *audit,
                              const struct lq_brief *briefs)
 {
     const struct note *const notes = audit->notes.items;
+    struct lq_buffer lines;
     bool torn = false;
     enum lq_status status = find_last(audit, &torn);
 
     if (status != LQ_OK) {
         return status;
     }
-    struct lq_buffer lines = {.arena = &audit->arena};
+    lq_buffer_init(&lines, &audit->arena);
     if (torn) {
         lq_buffer_add(&lines, "\n");
     }
@@ -266,9 +275,9 @@ static enum lq_status take_lock(const struct lq_audit *audit)
         if (set_lock(audit, F_GETLK, &lock) || lock.l_type == F_UNLCK) {
             return lq_log_fail(&audit->log, "lock");
         }
-        lq_error(audit->log.diags, NULL,
-                 "cannot write '%s': process %ld has locked it",
-                 audit->log.shown, (long)lock.l_pid);
+        (void)lq_error(audit->log.diags, NULL,
+                       "cannot write '%s': process %ld has locked it",
+                       audit->log.shown, (long)lock.l_pid);
         return LQ_IO;
     }
     return LQ_OK;

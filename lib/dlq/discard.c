@@ -1,7 +1,6 @@
 #include "dlq/discard.h"
 
 #include "base/hooks.h"
-#include "base/quantity.h"
 
 /*
  * Deletes one window of letters. The outcome of the previous window is written
@@ -64,7 +63,8 @@ enum lq_status lq_discard_run(struct lq_dlq_job *job)
             report->stop = LILYQ_DLQ_STOPPED;
             break;
         }
-        status = delete_window(&job->tasks, lq_min_size(rest, window), report);
+        status =
+            delete_window(&job->tasks, rest < window ? rest : window, report);
         lq_hooks_progress(hooks, report->done, count);
     }
     if (status == LQ_OK) {

@@ -88,6 +88,30 @@ static struct lq_count limit_of(const struct lq_queue_node *node,
     return (struct lq_count){limit >= 0, limit >= 0 ? (uint64_t)limit : 0};
 }
 
+static void add_node(const struct lq_queue_node *node, struct lq_arena *arena,
+                     struct lq_array *rows)
+{
+    struct lq_stock row = {.queue = node->queue->name,
+                           .type = node->type,
+                           .max_messages = limit_of(node, "x-max-length"),
+                           .max_bytes = limit_of(node, "x-max-length-bytes")};
+    const struct lq_queue_node *last = NULL;
+
+    lq_array_init(&row.fed_by, sizeof(const char *));
+    for (const struct lq_queue_edge *edge = node->in; edge;
+         edge = edge->next_in) {
+        if (edge->from != node && edge->from != last) {
+            lq_array_add(&row.fed_by, &edge->from->queue->name, arena);
+        }
+        last = edge->from;
+    }
+    row.by_name = row.fed_by.count == 0;
+    if (row.by_name && node->named_after) {
+        lq_array_add(&row.fed_by, &node->named_after->queue->name, arena);
+    }
+    lq_array_add(rows, &row, arena);
+}
+
 /* The temporary queue of a migration is counted with the queue it replaces. */
 static bool is_counted_elsewhere(const struct lq_queue_graph *graph,
                                  const char *name)
@@ -104,28 +128,7 @@ void lq_discover_all(const struct lq_queue_graph *graph, struct lq_array *rows)
 
         if (node->purpose == LQ_PURPOSE_DLQ &&
             !is_counted_elsewhere(graph, node->queue->name)) {
-            struct lq_stock row = {
-                .queue = node->queue->name,
-                .type = node->type,
-                .max_messages = limit_of(node, "x-max-length"),
-                .max_bytes = limit_of(node, "x-max-length-bytes")};
-            const struct lq_queue_node *last = NULL;
-
-            lq_array_init(&row.fed_by, sizeof(const char *));
-            for (const struct lq_queue_edge *edge = node->in; edge;
-                 edge = edge->next_in) {
-                if (edge->from != node && edge->from != last) {
-                    lq_array_add(&row.fed_by, &edge->from->queue->name,
-                                 graph->arena);
-                }
-                last = edge->from;
-            }
-            row.by_name = row.fed_by.count == 0;
-            if (row.by_name && node->named_after) {
-                lq_array_add(&row.fed_by, &node->named_after->queue->name,
-                             graph->arena);
-            }
-            lq_array_add(rows, &row, graph->arena);
+            add_node(node, graph->arena, rows);
         }
     }
 }

@@ -47,6 +47,7 @@ static enum lq_status read_known(const struct lq_log *log, const char *path,
     struct lq_log_lines lines;
     struct lq_letter_line line;
     struct stat about;
+    enum lq_status status = LQ_OK;
 
     /* a device or a pipe may have no end */
     if (fstat(log->file, &about) != 0 || !S_ISREG(about.st_mode)) {
@@ -73,7 +74,7 @@ static enum lq_status read_known(const struct lq_log *log, const char *path,
             }
         }
     }
-    const enum lq_status status = lq_log_lines_close(&lines);
+    status = lq_log_lines_close(&lines);
     return status == LQ_OK ? lq_log_end_line(log) : status;
 }
 
@@ -90,12 +91,13 @@ static enum lq_status write_lines(struct lq_look *look,
     struct lq_writer writer;
 
     lq_arena_init(&scratch);
-    lq_alloc(&scratch, 1); /* keeps one block between messages */
+    (void)lq_alloc(&scratch, 1); /* keeps one block between messages */
     lq_writer_init(&writer, sink);
     for (size_t i = 0; i < lq_look_count(look) && status == LQ_OK; ++i) {
         const struct lq_arena_mark mark = lq_arena_mark(&scratch);
         struct lq_letter letter;
         struct lq_brief brief;
+        size_t *count = NULL;
 
         status = lq_look_read(look, i, &letter);
         if (status == LQ_OK) {
@@ -104,7 +106,7 @@ static enum lq_status write_lines(struct lq_look *look,
         if (status != LQ_OK) {
             break;
         }
-        size_t *const count = lq_map_get(known, brief.digest);
+        count = lq_map_get(known, brief.digest);
         if (count && *count > 0) {
             --*count;
             ++*skipped;
@@ -138,11 +140,11 @@ static enum lq_status check_complete(const struct lq_look *look,
     if (!look->incomplete || look->browse.enough) {
         return LQ_OK;
     }
-    lq_error(diags, NULL,
-             "the export has %s, and may be incomplete: others hold "
-             "messages of queue '%s'; run it again when they are done",
-             lq_counted(diags->arena, lq_look_count(look), "message"),
-             look->queue.name);
+    (void)lq_error(diags, NULL,
+                   "the export has %s, and may be incomplete: others hold "
+                   "messages of queue '%s'; run it again when they are done",
+                   lq_counted(diags->arena, lq_look_count(look), "message"),
+                   look->queue.name);
     return LQ_REFUSED;
 }
 

@@ -95,6 +95,7 @@ static enum lq_status choose(void *data, const struct lq_message *message,
     struct lq_dlq_job *const job = data;
     const size_t limit = job->options.letters->limit;
     struct lq_letter letter;
+    enum lq_status status = LQ_OK;
     bool admitted = false;
 
     *out = LQ_CHOICE_PASS;
@@ -102,7 +103,7 @@ static enum lq_status choose(void *data, const struct lq_message *message,
     if (!lq_select_takes(&job->select, &letter, &job->scratch)) {
         return lq_arena_status(&job->scratch, LQ_OK);
     }
-    const enum lq_status status = admit(job, &letter, job->to_queue, &admitted);
+    status = admit(job, &letter, job->to_queue, &admitted);
     if (status != LQ_OK || !admitted) {
         return lq_arena_status(&job->scratch, status);
     }
@@ -180,6 +181,7 @@ static enum lq_status choose_again(void *data, const struct lq_message *message,
 {
     struct lq_dlq_job *const job = data;
     char digest[LQ_SHA256_TEXT];
+    enum lq_status status = LQ_OK;
     size_t noted = 0;
     bool admitted = false;
 
@@ -197,7 +199,7 @@ static enum lq_status choose_again(void *data, const struct lq_message *message,
     } while (lq_resume_is_gone(&job->resume, noted));
     --job->sought;
     job->unseen -= lq_resume_is_open(&job->resume, noted);
-    const enum lq_status status = admit_again(job, message, noted, &admitted);
+    status = admit_again(job, message, noted, &admitted);
     if (status != LQ_OK || !admitted) {
         return lq_arena_status(&job->scratch, status);
     }
@@ -236,15 +238,15 @@ static enum lq_status read_choice(struct lq_dlq_job *job)
 {
     struct lq_diags *const diags = job->session.diags;
     struct lq_filters saved = {0};
+    enum lq_status status = LQ_OK;
 
     if (!lq_job_has_list(job)) {
         return lq_select_read(job->options.letters, &job->filters,
                               lq_unix_millis(), diags, &job->select);
     }
-    const enum lq_status status =
-        job->selection ? lq_selection_load(job)
-                       : lq_resume_open(&job->resume, job->options.resume,
-                                        &job->run, diags);
+    status = job->selection ? lq_selection_load(job)
+                            : lq_resume_open(&job->resume, job->options.resume,
+                                             &job->run, diags);
     if (status != LQ_OK) {
         return status;
     }
@@ -325,11 +327,13 @@ static enum lq_status route_restored(struct lq_dlq_job *job, size_t index)
 
 static enum lq_status read_source(struct lq_dlq_job *job)
 {
+    enum lq_status status = LQ_OK;
+
     job->browse.session = &job->session;
     job->browse.queue = &job->queue;
     job->browse.consumer = job->session.consumer;
     job->browse.until = LQ_NEVER; /* nothing is held */
-    enum lq_status status =
+    status =
         lq_source_take(&job->source, &job->browse,
                        lq_job_has_list(job) ? &job->resume : NULL, &job->noted);
     for (size_t i = 0; i < job->browse.chosen.count && status == LQ_OK; ++i) {
@@ -404,7 +408,7 @@ static enum lq_status open_queue(struct lq_dlq_job *job)
 static enum lq_status read_remainder(struct lq_dlq_job *job, size_t open)
 {
     const struct lq_holders signs = {.queue = &job->queue};
-    struct lq_queue_stats after = {0};
+    struct lq_queue_stats after = {.ready = 0};
     bool held = false;
     enum lq_status status =
         lq_reading_find_holders(&job->session, &signs, &held);
@@ -527,7 +531,7 @@ static enum lq_status check_sizes(struct lq_dlq_job *job)
     const char *const source =
         job->verb == LQ_VERB_RESTORE ? job->source.path : job->queue.name;
     const struct lq_arena_mark mark = lq_arena_mark(&job->scratch);
-    struct lq_inspection inspection = {0};
+    struct lq_inspection inspection = {.messages = 0};
 
     for (size_t i = 0; i < job->browse.chosen.count; ++i) {
         struct lq_message message;
@@ -595,11 +599,12 @@ static enum lq_status ask(struct lq_dlq_job *job)
                         : 0,
     };
     enum lilyq_consent consent = LILYQ_UNDECIDED;
+    enum lq_status status = LQ_OK;
 
     if (job->options.expected || lq_job_has_list(job)) {
         return LQ_OK;
     }
-    enum lq_status status = job->before_consent(job->data);
+    status = job->before_consent(job->data);
     while (status == LQ_OK && consent == LILYQ_UNDECIDED) {
         consent = job->options.consent
                       ? job->options.consent(hooks->data, &intent)
@@ -709,12 +714,13 @@ static enum lq_status count_reasons(struct lq_dlq_job *job)
     lq_histogram_init(&reasons, job->session.diags->arena);
     for (size_t i = 0; i < job->browse.chosen.count; ++i) {
         struct lq_letter letter;
+        struct lq_bytes pattern;
         const enum lq_status status = lq_record_read(job, i, &letter);
 
         if (status != LQ_OK) {
             return status;
         }
-        struct lq_bytes pattern = lq_reason_pattern(&letter, scratch);
+        pattern = lq_reason_pattern(&letter, scratch);
         pattern.length = lq_min_size(pattern.length, REASON_BYTES);
         if (!lq_histogram_add(&reasons,
                               pattern.length > 0
@@ -737,14 +743,15 @@ static enum lq_status count_reasons(struct lq_dlq_job *job)
 static enum lq_status decide(struct lq_dlq_job *job)
 {
     struct lilyq_dlq_report *const report = job->report;
+    enum lq_status status = LQ_OK;
 
     if (job->browse.ready > report->waiting) {
-        report->waiting = job->browse.ready; /* its leader is back */
+        report->waiting = (size_t)job->browse.ready; /* its leader is back */
     }
     report->chosen = job->browse.chosen.count;
     report->refused = job->options.skip_refused ? job->refused : 0;
     summarize(job);
-    enum lq_status status = lq_preflight(job);
+    status = lq_preflight(job);
     if (status == LQ_OK || status == LQ_REFUSED) {
         status = lq_worse(status, check_sizes(job));
     }
@@ -816,6 +823,9 @@ enum lq_status lq_dlq_job_run(struct lq_client *client, struct lq_dlq_job *job)
     struct lq_diags *const diags = client->diags;
     struct lq_dlq_result *const result = job->result;
     const uint64_t began = lq_now_millis();
+    enum lq_status status = LQ_OK;
+    enum lq_status closed = LQ_OK;
+    enum lq_status released = LQ_OK;
 
     lq_session_use(&job->session, client);
     /* a restore reads no queue */
@@ -828,12 +838,12 @@ enum lq_status lq_dlq_job_run(struct lq_client *client, struct lq_dlq_job *job)
         job->targets = lq_alloc(diags->arena, sizeof(*job->targets));
         job->session.figures = true; /* for limits in bytes */
     }
-    enum lq_status status = lq_arena_status(diags->arena, check_options(job));
+    status = lq_arena_status(diags->arena, check_options(job));
     if (status != LQ_OK) {
         return status;
     }
     lq_arena_init(&job->scratch);
-    lq_alloc(&job->scratch, 1); /* keeps one block between messages */
+    (void)lq_alloc(&job->scratch, 1); /* keeps one block between messages */
     lq_array_init(&job->noted, sizeof(size_t));
     job->run = lq_run_new(job->verb, job->logical, diags->arena);
     job->report = &result->report;
@@ -865,9 +875,8 @@ enum lq_status lq_dlq_job_run(struct lq_client *client, struct lq_dlq_job *job)
         result->report.ending = LILYQ_DLQ_REFUSED;
     }
 
-    const enum lq_status closed = lq_ledger_close(job->tasks.ledger);
-    enum lq_status released =
-        job->browse.session ? lq_browse_requeue(&job->browse) : LQ_OK;
+    closed = lq_ledger_close(job->tasks.ledger);
+    released = job->browse.session ? lq_browse_requeue(&job->browse) : LQ_OK;
     released = lq_worse(released, save_selection(job, released));
     result->replaced = job->browse.rescue.copied;
     lq_browse_close(&job->browse);

@@ -70,7 +70,7 @@ static json_t *pack_now(void)
 {
     char time[LQ_TIME_TEXT] = "";
 
-    lq_time_text(lq_unix_millis(), time);
+    (void)lq_time_text(lq_unix_millis(), time);
     return json_string(time);
 }
 
@@ -174,13 +174,14 @@ static bool take_letter(struct lq_past *past, const json_t *line,
     const char *const reason = text_of(line, "reason");
     const char *const digest = text_of(line, "digest");
     const char *const destination = text_of(line, "destination");
+    struct lq_past_letter *letter = NULL;
 
     if (!event_id || !reason || !digest ||
         (past->is_selection && !lq_is_digest(digest)) ||
         count_of(line, "letter") != letters->count + 1) {
         return false;
     }
-    struct lq_past_letter *const letter = lq_array_push(letters, arena);
+    letter = lq_array_push(letters, arena);
     if (letter) {
         letter->brief = (struct lq_brief){
             lq_strdup(arena, event_id), lq_strdup(arena, reason),
@@ -242,6 +243,7 @@ enum lq_status lq_journal_read(const char *path, bool is_selection,
 {
     struct lq_log_lines lines;
     bool good = true;
+    enum lq_status status = LQ_OK;
 
     *out = (struct lq_past){.is_selection = is_selection};
     lq_array_init(&out->letters, sizeof(struct lq_past_letter));
@@ -259,7 +261,7 @@ enum lq_status lq_journal_read(const char *path, bool is_selection,
         }
         out->end = good ? lines.end : out->end;
     }
-    const enum lq_status status = lq_log_lines_close(&lines);
+    status = lq_log_lines_close(&lines);
     return status == LQ_OK && (!good || out->end == 0)
                ? reject_line(&lines, out)
                : status;

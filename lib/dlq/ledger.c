@@ -24,6 +24,7 @@ enum lq_status lq_ledger_open(const struct lq_run *run,
                               struct lq_diags *diags, struct lq_ledger **out)
 {
     struct lq_ledger *const ledger = lq_alloc(diags->arena, sizeof(*ledger));
+    enum lq_status status = LQ_OK;
 
     *out = NULL;
     if (!ledger) {
@@ -33,8 +34,7 @@ enum lq_status lq_ledger_open(const struct lq_run *run,
     ledger->whole = files->whole;
     lq_arena_init(&ledger->arena);
     lq_array_init(&ledger->briefs, sizeof(struct lq_brief));
-    enum lq_status status =
-        lq_audit_open(&ledger->audit, files->audit, run, diags);
+    status = lq_audit_open(&ledger->audit, files->audit, run, diags);
     if (status == LQ_OK) {
         status = past ? lq_journal_resume(&ledger->journal, files->journal,
                                           past, diags)

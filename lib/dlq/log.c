@@ -21,7 +21,8 @@ static enum lq_status fail(struct lq_diags *diags, const char *what,
     if (reason == ENOMEM) {
         return LQ_NOMEM;
     }
-    lq_error(diags, NULL, "cannot %s '%s': %s", what, shown, strerror(reason));
+    (void)lq_error(diags, NULL, "cannot %s '%s': %s", what, shown,
+                   strerror(reason));
     return lq_arena_status(diags->arena, LQ_IO);
 }
 
@@ -144,7 +145,7 @@ enum lq_status lq_log_accept(struct lq_log *log, size_t start)
     if (log->pending.length > start + LQ_LINE_MAX_BYTES) {
         /* it could not be read again, so the message must not be deleted */
         log->pending.length = start;
-        lq_error(
+        (void)lq_error(
             log->diags, NULL,
             "cannot write '%s': a message needs a line of more than %zu MiB",
             log->shown, LQ_LINE_MAX_BYTES >> 20);
@@ -208,6 +209,7 @@ static enum lq_status grow(struct lq_log_lines *lines)
 {
     const size_t doubled = lines->room > 0 ? 2 * lines->room : BUFSIZ;
     const size_t room = doubled < lines->limit ? doubled : lines->limit + 1;
+    char *text = NULL;
 
     if (lines->room > lines->limit) {
         return lq_error(lines->diags, &lines->place,
@@ -218,7 +220,7 @@ static enum lq_status grow(struct lq_log_lines *lines)
         return lq_error(lines->diags, &lines->place,
                         "file must be text, but begins with a NUL byte");
     }
-    char *const text = realloc(lines->text, room);
+    text = realloc(lines->text, room);
     if (!text) {
         return LQ_NOMEM;
     }

@@ -48,6 +48,7 @@ static enum lq_status choose(void *data, const struct lq_message *message,
                              enum lq_choice *out)
 {
     struct lq_look *const look = data;
+    struct look_result *result = NULL;
     struct lq_letter letter;
 
     ++look->examined;
@@ -56,8 +57,7 @@ static enum lq_status choose(void *data, const struct lq_message *message,
     if (!lq_select_takes(&look->select, &letter, &look->scratch)) {
         return lq_arena_status(&look->scratch, LQ_OK);
     }
-    struct look_result *const result =
-        lq_array_push(&look->results, look->session.diags->arena);
+    result = lq_array_push(&look->results, look->session.diags->arena);
     if (!result) {
         return LQ_NOMEM;
     }
@@ -130,13 +130,13 @@ static enum lq_status check_missed(struct lq_look *look)
 {
     struct lq_queue_info now = look->queue;
     const struct lq_holders others = {.queue = &now};
+    enum lq_status status = LQ_OK;
 
     if (look->incomplete || look->browse.enough ||
         look->examined >= look->queue.stats.ready) {
         return LQ_OK;
     }
-    const enum lq_status status =
-        lq_queue_stats_read(&look->session, now.name, &now.stats);
+    status = lq_queue_stats_read(&look->session, now.name, &now.stats);
     look->incomplete = now.stats.ready > look->examined;
     return status == LQ_OK && !look->incomplete
                ? lq_reading_find_holders(&look->session, &others,
@@ -147,6 +147,9 @@ static enum lq_status check_missed(struct lq_look *look)
 /* Chooses letters, and puts all of them back. */
 static enum lq_status look_into(struct lq_look *look, bool busy)
 {
+    enum lq_status collected = LQ_OK;
+    enum lq_status released = LQ_OK;
+
     lq_array_init(&look->results, sizeof(struct look_result));
     look->examined = 0;
     look->refused = 0;
@@ -159,8 +162,8 @@ static enum lq_status look_into(struct lq_look *look, bool busy)
                                       .may_rotate = true,
                                       .busy = busy,
                                       .first = look->limit};
-    const enum lq_status collected = lq_reading_collect(&look->browse);
-    const enum lq_status released = lq_browse_requeue(&look->browse);
+    collected = lq_reading_collect(&look->browse);
+    released = lq_browse_requeue(&look->browse);
     look->queue.stats.ready = look->browse.ready;
     return collected == LQ_OK ? released : collected;
 }
@@ -186,14 +189,15 @@ static enum lq_status look_at_first(struct lq_look *look, bool busy)
 enum lq_status lq_look_at(struct lq_look *look)
 {
     bool busy = false;
+    enum lq_status status = LQ_OK;
 
     lq_arena_init(&look->scratch);
     /* a block that stays when a letter is done with */
-    lq_alloc(&look->scratch, 1);
-    look->queue = (struct lq_queue_info){0};
-    look->browse = (struct lq_browse){0};
+    (void)lq_alloc(&look->scratch, 1);
+    look->queue = (struct lq_queue_info){.name = NULL};
+    look->browse = (struct lq_browse){.session = NULL};
     look->incomplete = false;
-    enum lq_status status = open_queue(look, &busy);
+    status = open_queue(look, &busy);
     if (status == LQ_OK) {
         status = look_at_first(look, busy);
         tell_of_others(look);
@@ -240,6 +244,7 @@ enum lq_status lq_dlq_look(struct lq_client *client,
 {
     struct lq_arena *const arena = client->diags->arena;
     struct lq_look *const look = lq_alloc(arena, sizeof(*look));
+    enum lq_status status = LQ_OK;
 
     if (!look || !lq_arena_defer(arena, close_browse, &look->browse)) {
         return LQ_NOMEM;
@@ -251,9 +256,8 @@ enum lq_status lq_dlq_look(struct lq_client *client,
     look->session.rescue_directory = job->rescue_directory;
     look->session.spend_delivery = job->options->spend_delivery;
     lq_session_use(&look->session, client);
-    enum lq_status status =
-        lq_select_read(&job->options->letters, &job->filters, lq_unix_millis(),
-                       client->diags, &look->select);
+    status = lq_select_read(&job->options->letters, &job->filters,
+                            lq_unix_millis(), client->diags, &look->select);
     if (status != LQ_OK) {
         return status;
     }

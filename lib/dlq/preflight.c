@@ -14,7 +14,8 @@
 #define ADDED_HEADER_BYTES 128 /* by a replay, rounded up */
 
 /* The session counts refusals, so that the checks can go on. */
-#define REFUSE(job, ...) lq_session_refuse_unless(&(job)->session, __VA_ARGS__)
+#define REFUSE(job, ...)                                                       \
+    (void)lq_session_refuse_unless(&(job)->session, __VA_ARGS__)
 
 static struct lq_arena *arena_of(const struct lq_dlq_job *job)
 {
@@ -272,19 +273,9 @@ static const char *find_excess(const struct lq_dlq_job *job,
                : NULL;
 }
 
-static void check_target(struct lq_dlq_job *job,
-                         const struct lq_target_queue *target)
+static void check_room(struct lq_dlq_job *job,
+                       const struct lq_target_queue *target)
 {
-    if (!target->info.stats.exists) {
-        REFUSE(job, NULL, "the broker has no queue '%s': run 'lilyq apply'",
-               target->queue);
-        return;
-    }
-    if (target == job->targets->planned && job->targets->graph) {
-        check_bindings(job, target);
-    }
-    check_consumers(job, target);
-    check_second_failure(job, target);
     const struct lq_queue_limits *const limits = &target->info.limits;
     const bool replays = job->verb == LQ_VERB_REPLAY;
     uint64_t fit = 0;
@@ -315,6 +306,22 @@ static void check_target(struct lq_dlq_job *job,
     }
 }
 
+static void check_target(struct lq_dlq_job *job,
+                         const struct lq_target_queue *target)
+{
+    if (!target->info.stats.exists) {
+        REFUSE(job, NULL, "the broker has no queue '%s': run 'lilyq apply'",
+               target->queue);
+        return;
+    }
+    if (target == job->targets->planned && job->targets->graph) {
+        check_bindings(job, target);
+    }
+    check_consumers(job, target);
+    check_second_failure(job, target);
+    check_room(job, target);
+}
+
 /*
  * A quorum queue without a leader answers a declare with 0. Where a wrong
  * length would push messages out, the management API must confirm it.
@@ -324,14 +331,15 @@ static enum lq_status confirm_length(struct lq_dlq_job *job,
 {
     const struct lq_queue_limits *const limits = &target->info.limits;
     struct lq_depth depth = lq_depth_of(target->queue);
+    enum lq_status status = LQ_OK;
 
     if (!target->node || lq_stats_are_proven(&target->info.stats) ||
         !limits->quorum || !limits->drops_head ||
         (limits->messages == LQ_UNLIMITED && limits->bytes == LQ_UNLIMITED)) {
         return LQ_OK;
     }
-    const enum lq_status status = lq_depth_wait(
-        &job->session, &depth, 1, LQ_DEPTH_DECIDED, LQ_DEPTH_TIMEOUT_MILLIS);
+    status = lq_depth_wait(&job->session, &depth, 1, LQ_DEPTH_DECIDED,
+                           LQ_DEPTH_TIMEOUT_MILLIS);
     target->info.stats.ready = depth.total.value;
     if (status == LQ_OK && !depth.total.known) {
         REFUSE(job, NULL,
@@ -378,6 +386,7 @@ static enum lq_status refuse_unreturned(struct lq_dlq_job *job)
         .node = lq_routing_guess(job->graph, job->queue.name),
         .messages =
             limit > 0 && limit < left->messages ? limit : left->messages};
+    enum lq_status status = LQ_OK;
 
     if (!likely.node || left->next || left->obstacle != LQ_OBSTACLE_UNKNOWN) {
         return lq_session_refuse(&job->session,
@@ -392,8 +401,8 @@ static enum lq_status refuse_unreturned(struct lq_dlq_job *job)
            likely.queue);
     check_count(job, likely.messages);
     check_pace(job, likely.messages);
-    const enum lq_status status = lq_queue_info_read(
-        &job->session, likely.queue, LQ_QUORUM, &likely.info);
+    status = lq_queue_info_read(&job->session, likely.queue, LQ_QUORUM,
+                                &likely.info);
     if (status == LQ_OK) {
         check_target(job, &likely);
     }

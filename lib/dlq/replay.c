@@ -128,7 +128,7 @@ static enum lq_status begin_watch(struct replaying *replay)
 {
     struct lq_dlq_job *const job = replay->job;
     struct lq_session *const session = &job->session;
-    struct lq_queue_stats unread = {0};
+    struct lq_queue_stats unread = {.ready = 0};
     /* earlier runs had the same id, and may have left bounces */
     enum lq_status status =
         job->resume.recorded > 0

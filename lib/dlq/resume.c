@@ -138,13 +138,14 @@ enum lq_status lq_resume_select(struct lq_resume *resume, const char *path,
                                 const struct lq_past *selected,
                                 struct lq_diags *diags)
 {
+    enum lq_status status = LQ_OK;
+
     if (!path) {
         resume->past = *selected;
         resume->past.end = 0;
         return lq_resume_index(resume, diags->arena);
     }
-    const enum lq_status status =
-        lq_resume_open(resume, path, &selected->run, diags);
+    status = lq_resume_open(resume, path, &selected->run, diags);
     if (status == LQ_OK &&
         !lq_str_equal(resume->past.run.id, selected->run.id)) {
         return lq_error(

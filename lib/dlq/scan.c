@@ -20,13 +20,13 @@ static enum lq_status sum_up(struct lq_look *look, struct lq_scan *out)
         if (status != LQ_OK) {
             return status;
         }
-        lq_histogram_add(&out->reasons,
-                         !letter.malformed && letter.reason.length > 0
-                             ? lq_printable(arena,
-                                            (const char *)letter.reason.at,
-                                            letter.reason.length)
-                             : "unknown",
-                         sizeof(struct lq_histogram_row));
+        (void)lq_histogram_add(
+            &out->reasons,
+            !letter.malformed && letter.reason.length > 0
+                ? lq_printable(arena, (const char *)letter.reason.at,
+                               letter.reason.length)
+                : "unknown",
+            sizeof(struct lq_histogram_row));
         if (letter.malformed || letter.age_source == LQ_AGE_UNKNOWN) {
             ++out->undated;
         } else if (out->source == LQ_AGE_UNKNOWN ||
@@ -60,7 +60,7 @@ static const char *keep_errors(const struct lq_diags *diags,
         const struct lq_diag *const diag = lq_diags_at(diags, i);
 
         if (diag->severity == LQ_ERROR) {
-            lq_array_add(errors, &diag->text, diags->arena);
+            (void)lq_array_add(errors, &diag->text, diags->arena);
             first = first ? first : diag->text;
         }
     }

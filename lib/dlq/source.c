@@ -47,6 +47,7 @@ static enum lq_status read_first_line(struct lq_source *source,
 {
     struct lq_log_lines lines;
     struct lq_letter_line line;
+    const char *fault = NULL;
 
     lq_log_lines_open(&lines, source->path, diags);
     /* a second reading would miss what the first has buffered */
@@ -61,7 +62,7 @@ static enum lq_status read_first_line(struct lq_source *source,
     source->is_journal = is_journal_header(&lines);
     /* an incomplete line is reported when it is skipped */
     if (!source->is_journal && lines.whole) {
-        const char *const fault = lq_log_parse(&lines, &line);
+        fault = lq_log_parse(&lines, &line);
         if (fault) {
             lines.status = lq_error(diags, &lines.place, "%s", fault);
         } else if (*line.queue) {
@@ -104,8 +105,10 @@ enum lq_status lq_source_open(struct lq_source *source, const char *path,
                               bool has_plan, const char **dlq,
                               const char **entry, struct lq_diags *diags)
 {
+    enum lq_status status = LQ_OK;
+
     *source = (struct lq_source){.path = path};
-    enum lq_status status = read_first_line(source, diags);
+    status = read_first_line(source, diags);
     if (status == LQ_OK && source->is_journal) {
         status = read_journal(source, diags);
     }
@@ -163,6 +166,7 @@ static enum lq_status keep(struct source_reading *reading,
 {
     struct lq_browse *const browse = reading->browse;
     struct lq_arena *const arena = browse->session->diags->arena;
+    struct lq_held *held = NULL;
     char computed[LQ_SHA256_TEXT];
     const char *const digest =
         *line->brief.digest ? line->brief.digest : computed;
@@ -180,9 +184,9 @@ static enum lq_status keep(struct source_reading *reading,
             lq_resume_is_moved(reading->resume, noted)) {
             return LQ_OK;
         }
-        lq_array_add(reading->noted, &noted, arena);
+        (void)lq_array_add(reading->noted, &noted, arena);
     }
-    struct lq_held *const held = lq_array_push(&browse->chosen, arena);
+    held = lq_array_push(&browse->chosen, arena);
     return held ? lq_spill_add(&browse->spill, &line->message, &held->at)
                 : LQ_NOMEM;
 }
@@ -269,6 +273,7 @@ enum lq_status lq_source_take(const struct lq_source *source,
     struct source_reading reading = {
         .source = source, .browse = browse, .resume = resume, .noted = noted};
     struct lq_log_lines *const lines = &reading.lines;
+    enum lq_status status = LQ_OK;
 
     if (source->is_journal && !lq_str_equal(source->past.run.vhost, vhost)) {
         lq_warning(diags, NULL,
@@ -297,7 +302,7 @@ enum lq_status lq_source_take(const struct lq_source *source,
                        "the line is incomplete, and is left out");
         }
     }
-    enum lq_status status = lq_log_lines_close(lines);
+    status = lq_log_lines_close(lines);
     if (status == LQ_OK && source->copy) {
         status = check_copy(&reading, diags);
     } else if (status == LQ_OK && source->is_journal) {

@@ -48,7 +48,7 @@ static enum lq_status read_page(const struct reading *reading,
         return status;
     }
     *items = lq_check_typed(&check, check.document, "items", JSON_ARRAY);
-    lq_check_expect(
+    (void)lq_check_expect(
         &check,
         lq_json_as_count(json_object_get(check.document, "page_count"), pages),
         check.document, "page_count", "a count");
@@ -185,7 +185,9 @@ static enum lq_status read_rows(void *data)
 {
     struct reading *const reading = data;
     struct lq_diags *const diags = reading->client->diags;
+    struct lq_stock *rows = NULL;
     struct lq_map totals;
+    struct lq_map by_name;
     enum lq_status status = read_totals(reading, &totals);
 
     if (status != LQ_OK) {
@@ -203,12 +205,12 @@ static enum lq_status read_rows(void *data)
             }
         }
     }
-    struct lq_stock *const rows = reading->rows->items;
-    struct lq_map by_name = {.arena = diags->arena};
+    rows = reading->rows->items;
+    lq_map_init(&by_name, diags->arena);
     for (size_t i = 0; i < reading->rows->count; ++i) {
         rows[i].missing =
             !lq_totals_of(&totals, lq_stock_queue(&rows[i])).listed;
-        lq_map_keep(&by_name, lq_stock_queue(&rows[i]), &rows[i]);
+        (void)lq_map_keep(&by_name, lq_stock_queue(&rows[i]), &rows[i]);
     }
     status = read_statistics(reading, &by_name);
     for (size_t i = 0; i < reading->rows->count; ++i) {

@@ -64,7 +64,8 @@ static void add_flaw(struct audit_reading *reading, enum lq_flaw_kind kind,
 {
     const struct lq_flaw flaw = {kind, first, last, reading->lines.number};
 
-    lq_array_add(&reading->verdict->flaws, &flaw, reading->lines.diags->arena);
+    (void)lq_array_add(&reading->verdict->flaws, &flaw,
+                       reading->lines.diags->arena);
 }
 
 static bool is_hash(const char *digits, const char *hash)
@@ -136,7 +137,9 @@ enum lq_status lq_verify(const char *path, const char *known,
 {
     struct audit_reading *const reading =
         lq_alloc(diags->arena, sizeof(*reading));
+    struct lq_log_lines *lines = NULL;
     struct lilyq_dlq_audit audit = {0};
+    enum lq_status status = LQ_OK;
 
     *out = (struct lq_verdict){0};
     if (known && !lq_is_digest(known)) {
@@ -150,7 +153,7 @@ enum lq_status lq_verify(const char *path, const char *known,
     }
     lq_array_init(&out->flaws, sizeof(struct lq_flaw));
     reading->verdict = out;
-    struct lq_log_lines *const lines = &reading->lines;
+    lines = &reading->lines;
     lq_log_lines_open(lines, path, diags);
     lines->limit = LQ_AUDIT_LINE_MAX_BYTES;
     while (out->flaws.count <= FLAWS_MAX && lq_log_lines_next(lines)) {
@@ -167,7 +170,7 @@ enum lq_status lq_verify(const char *path, const char *known,
     }
     audit.file = lines->place.file;
     audit.lines = lines->number;
-    const enum lq_status status = lq_log_lines_close(lines);
+    status = lq_log_lines_close(lines);
     if (status != LQ_OK) {
         return status;
     }

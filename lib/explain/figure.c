@@ -19,8 +19,8 @@ static void append(struct lq_duration *duration, uint64_t count,
     const size_t length = strlen(duration->text);
 
     if (count > 0) {
-        snprintf(duration->text + length, sizeof(duration->text) - length,
-                 "%s%" PRIu64 " %s", length ? " " : "", count, unit);
+        (void)snprintf(duration->text + length, sizeof(duration->text) - length,
+                       "%s%" PRIu64 " %s", length ? " " : "", count, unit);
     }
 }
 
@@ -41,9 +41,10 @@ struct lq_duration lq_duration_of(uint64_t millis)
     if (millis % MINUTE > 0) {
         const size_t length = strlen(duration.text);
 
-        snprintf(duration.text + length, sizeof(duration.text) - length,
-                 "%s%s s", length ? " " : "",
-                 lq_decimal_of((double)(millis % MINUTE) / SECOND, 3).text);
+        (void)snprintf(
+            duration.text + length, sizeof(duration.text) - length, "%s%s s",
+            length ? " " : "",
+            lq_decimal_of((double)(millis % MINUTE) / SECOND, 3).text);
     }
     return duration;
 }
@@ -80,15 +81,16 @@ struct lq_decimal lq_decimal_of(double number, unsigned decimals)
     const uint64_t scale = scales[decimals];
     const double scaled = fmax(number, 0) * (double)scale;
     struct lq_decimal decimal;
+    uint64_t whole = 0;
+    int end = 0;
 
     if (scaled >= 9e18) {
-        snprintf(decimal.text, sizeof(decimal.text), "%.0f", number);
+        (void)snprintf(decimal.text, sizeof(decimal.text), "%.0f", number);
         return decimal;
     }
-    const uint64_t whole = (uint64_t)round(scaled);
-    int end =
-        snprintf(decimal.text, sizeof(decimal.text), "%" PRIu64 ".%0*" PRIu64,
-                 whole / scale, (int)decimals, whole % scale);
+    whole = (uint64_t)round(scaled);
+    end = snprintf(decimal.text, sizeof(decimal.text), "%" PRIu64 ".%0*" PRIu64,
+                   whole / scale, (int)decimals, whole % scale);
     while (decimal.text[end - 1] == '0') {
         --end;
     }
@@ -120,8 +122,8 @@ struct lq_size lq_size_about(double bytes)
     const struct lq_scale scale = lq_scale_of_bytes(bytes);
     struct lq_size size;
 
-    snprintf(size.text, sizeof(size.text), "%s %s",
-             lq_decimal_about(bytes / scale.size).text, scale.name);
+    (void)snprintf(size.text, sizeof(size.text), "%s %s",
+                   lq_decimal_about(bytes / scale.size).text, scale.name);
     return size;
 }
 

@@ -106,7 +106,7 @@ static void enter(const struct lq_flow_class *events, size_t n,
 {
     const double rate = given->rate * events->share;
     const size_t count = n + 1;
-    struct window window = {0};
+    struct window window = {0, 0, 0, 0};
     double value = rate * events->powers[count];
 
     out->start = value;
@@ -114,10 +114,10 @@ static void enter(const struct lq_flow_class *events, size_t n,
     while (window.entered < count ||
            (!isinf(given->outage_millis) && window.left < count)) {
         struct lq_stream_jump jump;
+        double next = 0;
 
         pass(events, n, given, &window, &jump);
-        const double next =
-            rate * events->powers[count - window.entered + window.left];
+        next = rate * events->powers[count - window.entered + window.left];
         jump.by = next - value;
         push(out, &jump);
         value = next;
@@ -196,7 +196,7 @@ void lq_flow_run(struct lq_flow *flow, const struct lq_flow_plan *plan,
                  const struct lq_flow_case *given)
 {
     const unsigned count = lq_flow_class_count(plan);
-    struct lq_flow_class events = {0};
+    struct lq_flow_class events = {.share = 0};
     const double span = longest_wait(plan);
     const double origins[] = {0, given->outage_millis,
                               given->halts ? given->stop_millis : INFINITY};

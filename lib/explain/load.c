@@ -45,13 +45,13 @@ static void find_full(const struct lq_load_job *job,
 
 /*
  * What fills the main queue while nothing is consumed: the arrivals, and what
- * the buckets held, the flow's wave.
+ * the buckets held, `wave`.
  */
-static void fill_main(struct lq_load_job *job, double shift,
-                      struct lq_level *level)
+static void fill_main(struct lq_load_job *job, const struct lq_curve *wave,
+                      double shift, struct lq_level *level)
 {
-    lq_curve_raise(&job->flow.wave, job->load->given.rate_per_second / MILLIS,
-                   -shift, &job->slope);
+    lq_curve_raise(wave, job->load->given.rate_per_second / MILLIS, -shift,
+                   &job->slope);
     find_full(job, &job->slope, level);
 }
 
@@ -72,7 +72,7 @@ static void run_endless(struct lq_load_job *job)
     }
     dead->growth = job->flow.dead.start * MILLIS;
     find_full(job, &job->flow.dead, dead);
-    fill_main(job, 0, &levels[0]);
+    fill_main(job, &job->flow.wave, 0, &levels[0]);
 }
 
 static void find_first(struct lq_load_job *job)
@@ -108,7 +108,7 @@ static void find_main_full(struct lq_load_job *job)
     given.stop_millis = first->millis;
     given.rate *= job->share;
     lq_flow_run(&job->flow, &job->plan, &given);
-    fill_main(job, first->millis, &main_level);
+    fill_main(job, &job->flow.wave, first->millis, &main_level);
     first->main_millis =
         first->millis + main_level.full_millis[main_level.bound];
 }

@@ -158,9 +158,10 @@ static void fill_main(struct lq_load_job *job)
     struct lq_level *const level = &job->levels[0];
     const struct lq_curve *const wave = &job->flow.wave;
     const double rate = job->load->given.rate_per_second / MILLIS;
+    double full = 0;
 
     lq_curve_cut(wave, course->stop_millis, rate, &job->slope);
-    const double full = lq_ramp_reach(&job->slope, 0, level->capacity);
+    full = lq_ramp_reach(&job->slope, 0, level->capacity);
     course->drained_millis = last_time(wave, course->stop_millis);
     if (full < course->start_millis) {
         const double until =
@@ -296,6 +297,7 @@ enum lq_status lq_load_run_outage(struct lq_load_job *job,
     struct lq_load *const load = job->load;
     const double own = job->logical->entry->retry_jitter_ratio;
     const double other = own > 0 ? 0 : OTHER_JITTER;
+    enum lq_status status = LQ_OK;
 
     find_stop(job);
     run_halting(job);
@@ -308,7 +310,7 @@ enum lq_status lq_load_run_outage(struct lq_load_job *job,
     if (load->course.level) {
         fill_main(job);
     }
-    const enum lq_status status = run_timeline(job, arena);
+    status = run_timeline(job, arena);
     lq_load_jitter(job, other);
     run_halting(job);
     find_wave(job, other, &load->waves[1]);

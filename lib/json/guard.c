@@ -9,8 +9,6 @@
  */
 #include "json/guard.h"
 
-#include "base/quantity.h"
-
 #include <errno.h>
 #include <string.h>
 
@@ -37,7 +35,7 @@ static size_t supply(void *buffer, size_t size, void *data)
         return 0;
     }
     const size_t left = input->parts[input->part].length - input->offset;
-    size = lq_min_size(size, left);
+    size = size < left ? size : left;
     if (input->part == PADDING) {
         memset(buffer, ' ', size);
     } else {

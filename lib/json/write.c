@@ -81,7 +81,7 @@ static void drop_stale(struct lq_json_level *level)
         const char *const key = json_object_iter_key(level->stale);
 
         level->stale = json_object_iter_next(level->value, level->stale);
-        json_object_del(level->value, key);
+        (void)json_object_del(level->value, key);
     }
 }
 
@@ -122,7 +122,7 @@ static json_t *predecessor(const struct lq_json *json)
 void lq_json_value(struct lq_json *json, const char *key, json_t *value)
 {
     if (json->depth > 0) {
-        insert(json, key, value);
+        (void)insert(json, key, value);
     } else {
         begin_line(json, key);
         write_value(json, value);

@@ -191,6 +191,7 @@ enum lq_admission lq_admission_judge(const struct lq_message *message,
                                      uint64_t max_body)
 {
     struct lq_properties properties;
+    enum lq_admission admission = LQ_ADMITTED;
 
     if (!lq_properties_read(message->properties, &properties)) {
         return LQ_REFUSED_MALFORMED;
@@ -198,8 +199,7 @@ enum lq_admission lq_admission_judge(const struct lq_message *message,
     if (!is_route(message->exchange) || !is_route(message->routing_key)) {
         return LQ_REFUSED_ROUTE;
     }
-    enum lq_admission admission =
-        judge_bounds(message, properties.parts[LQ_HEADERS]);
+    admission = judge_bounds(message, properties.parts[LQ_HEADERS]);
     if (admission == LQ_ADMITTED) {
         admission = judge_identity(properties.parts[LQ_HEADERS]);
     }

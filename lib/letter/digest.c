@@ -68,11 +68,12 @@ static struct lq_bytes settle_headers(struct lq_bytes table, size_t count,
         lq_alloc_array(arena, count + 1, sizeof(*headers));
     uint8_t *const bytes = lq_alloc(arena, table.length);
     const size_t kept = headers && bytes ? sort_headers(table, headers) : 0;
+    uint8_t *end = NULL;
 
     if (kept == 0) {
-        return (struct lq_bytes){0};
+        return (struct lq_bytes){NULL, 0};
     }
-    uint8_t *end = bytes + 4;
+    end = bytes + 4;
     for (size_t i = 0; i < kept; ++i) {
         end = lq_put_bytes(end, headers[i].field.whole);
     }
@@ -112,7 +113,7 @@ static struct lq_bytes settle_expiration(struct lq_bytes given,
 static struct lq_bytes settle(struct lq_bytes given, struct lq_arena *arena)
 {
     struct lq_properties properties;
-    struct lq_extent extent = {0};
+    struct lq_extent extent = {.fields = 0};
     struct lq_bytes *const headers = &properties.parts[LQ_HEADERS];
     struct lq_bytes *const expiration = &properties.parts[LQ_EXPIRATION];
 

@@ -48,12 +48,13 @@ static void take_deaths(struct lq_letter *letter, struct lq_bytes headers,
 {
     struct lq_field deaths;
     struct lq_field entry;
+    struct lq_fields list;
 
     if (!lq_fields_find(headers, "x-death", &deaths) ||
         deaths.type != LQ_FIELD_ARRAY) {
         return;
     }
-    struct lq_fields list = lq_fields_of(deaths.value, false);
+    list = lq_fields_of(deaths.value, false);
     for (bool newest = true; lq_fields_next(&list, &entry); newest = false) {
         struct lq_field time;
         int64_t millis = 0;
@@ -121,6 +122,7 @@ void lq_letter_read(const struct lq_message *message, const char *main_queue,
                     struct lq_letter *out)
 {
     const struct lq_bytes *const stamp = &out->properties.parts[LQ_TIMESTAMP];
+    struct lq_bytes headers = {NULL, 0};
     struct lq_extent extent;
 
     *out = (struct lq_letter){.message = *message};
@@ -128,7 +130,7 @@ void lq_letter_read(const struct lq_message *message, const char *main_queue,
         out->malformed = true;
         return;
     }
-    const struct lq_bytes headers = out->properties.parts[LQ_HEADERS];
+    headers = out->properties.parts[LQ_HEADERS];
     if (headers.length > 0 && !lq_table_measure(headers, &extent)) {
         out->malformed = true;
         return;

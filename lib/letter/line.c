@@ -62,12 +62,14 @@ json_t *lq_line_with_brief(json_t *object, const struct lq_brief *brief)
 static json_t *pack_base64(struct lq_bytes bytes)
 {
     struct lq_arena scratch;
+    const char *text = NULL;
+    json_t *value = NULL;
 
     lq_arena_init(&scratch);
-    const char *const text = lq_base64(bytes, &scratch);
-    json_t *const value = scratch.failed ? NULL
-                                         : json_pack("{s:o}", "base64",
-                                                     json_string_nocheck(text));
+    text = lq_base64(bytes, &scratch);
+    value = scratch.failed
+                ? NULL
+                : json_pack("{s:o}", "base64", json_string_nocheck(text));
     lq_arena_free(&scratch);
     return value;
 }
@@ -98,7 +100,8 @@ static json_t *pack_real(struct lq_bytes bytes)
     if (!isfinite(value)) {
         return pack_base64(bytes);
     }
-    snprintf(text, sizeof(text), "%.*g", bytes.length == 4 ? 9 : 17, value);
+    (void)snprintf(text, sizeof(text), "%.*g", bytes.length == 4 ? 9 : 17,
+                   value);
     for (const char *from = text; *from; ++from) {
         if (strchr("+-0123456789e", *from)) {
             *to++ = *from;
@@ -115,8 +118,8 @@ static json_t *pack_decimal(struct lq_bytes bytes)
     const struct lq_bytes digits = {bytes.at + 1, 4};
     char text[24];
 
-    snprintf(text, sizeof(text), "%" PRIu64 "e-%u", lq_big_endian(digits),
-             (unsigned)bytes.at[0]);
+    (void)snprintf(text, sizeof(text), "%" PRIu64 "e-%u", lq_big_endian(digits),
+                   (unsigned)bytes.at[0]);
     return lq_json_literal(text, strlen(text));
 }
 
@@ -170,6 +173,7 @@ static json_t *pack_table(struct lq_bytes table)
         const size_t level = nest.depth - 1;
         const bool named = nest.levels[level].named;
         const enum lq_nest_step step = lq_nest_next(&nest, &field);
+        json_t *item = NULL;
 
         if (step == LQ_NEST_OVER) {
             return lists[0];
@@ -177,7 +181,7 @@ static json_t *pack_table(struct lq_bytes table)
         if (step == LQ_NEST_END) {
             continue;
         }
-        json_t *const item = pack_field(&field, named);
+        item = pack_field(&field, named);
         if (json_array_append_new(lists[level], item)) {
             json_decref(lists[0]);
             return NULL;
@@ -203,11 +207,12 @@ static json_t *pack_property(size_t property, struct lq_bytes part)
 static json_t *pack_properties(struct lq_bytes from)
 {
     struct lq_properties properties;
+    json_t *object = NULL;
 
     if (!lq_properties_read(from, &properties)) {
         return pack_base64(from);
     }
-    json_t *object = json_object();
+    object = json_object();
     for (size_t i = 0; i < LQ_PROPERTY_COUNT; ++i) {
         if (properties.parts[i].length > 0) {
             object = lq_json_with(object, lq_property_name((enum lq_property)i),
@@ -237,12 +242,13 @@ const char *lq_line_exported(const char *entry, const char *dlq,
                              struct lq_arena *arena)
 {
     json_t *line = json_pack("{s:o}", "queue", lq_json_string(entry));
+    struct lq_buffer text;
 
     if (!*entry) {
         line = lq_json_with(line, "dead_letter_queue", lq_json_string(dlq));
     }
     line = lq_line_with_brief(line, brief);
-    struct lq_buffer text = {.arena = arena};
+    lq_buffer_init(&text, arena);
     lq_json_dump_line(&text,
                       lq_json_with(line, "message", lq_line_message(message)));
     return lq_buffer_text(&text);

@@ -207,6 +207,7 @@ static bool put_field(struct building *building, json_t *field, bool named)
 {
     json_t *const type = json_object_get(field, "type");
     json_t *const value = json_object_get(field, "value");
+    const struct lq_field_row *row = NULL;
     struct lq_bytes name;
 
     if (!lq_json_as_text(type) ||
@@ -214,8 +215,7 @@ static bool put_field(struct building *building, json_t *field, bool named)
                     put_short_string(building, name)))) {
         return false;
     }
-    const struct lq_field_row *const row =
-        lq_field_row_named(lq_json_as_text(type));
+    row = lq_field_row_named(lq_json_as_text(type));
     if (!row || (!value && row->kind != LQ_KIND_NOTHING)) {
         return false;
     }
@@ -244,8 +244,8 @@ static bool take_table(struct building *building, json_t *node,
             const size_t start = building->levels[--building->depth].start;
 
             if (!building->bytes.failed) {
-                lq_put_u32((uint8_t *)building->bytes.bytes + start - 4,
-                           (uint32_t)(building->bytes.length - start));
+                (void)lq_put_u32((uint8_t *)building->bytes.bytes + start - 4,
+                                 (uint32_t)(building->bytes.length - start));
             }
             continue;
         }
@@ -299,7 +299,7 @@ static size_t property_named(const char *name)
 static bool take_properties(struct building *building, json_t *node,
                             struct lq_bytes *out)
 {
-    struct lq_properties properties = {0};
+    struct lq_properties properties = {.parts = {{NULL, 0}}};
 
     if (!json_is_object(node)) {
         return false;
@@ -361,6 +361,7 @@ enum lq_status lq_line_read(struct lq_bytes text, const struct lq_place *place,
     struct building building = {.arena = diags->arena,
                                 .check = {.diags = diags, .document = line}};
     char digest[LQ_SHA256_TEXT];
+    enum lq_status status = LQ_OK;
 
     *out = (struct lq_letter_line){.has_message = message != NULL};
     if (!json_is_object(line)) {
@@ -376,11 +377,10 @@ enum lq_status lq_line_read(struct lq_bytes text, const struct lq_place *place,
     if (!message) {
         return LQ_OK;
     }
-    enum lq_status status =
-        take_message(&building, message, &out->message)
-            ? lq_digest(&out->message, diags->arena, digest)
-            : lq_error(diags, place, "'%s' is not as lilyq writes it",
-                       building.fault ? building.fault : "message");
+    status = take_message(&building, message, &out->message)
+                 ? lq_digest(&out->message, diags->arena, digest)
+                 : lq_error(diags, place, "'%s' is not as lilyq writes it",
+                            building.fault ? building.fault : "message");
     if (status == LQ_OK && *out->brief.digest &&
         !lq_str_equal(out->brief.digest, digest)) {
         status =

@@ -62,11 +62,13 @@ static size_t length_of(enum kind kind, struct lq_bytes rest)
 
 bool lq_properties_read(struct lq_bytes from, struct lq_properties *out)
 {
-    *out = (struct lq_properties){0};
+    unsigned flags = 0;
+
+    *out = (struct lq_properties){.parts = {{NULL, 0}}};
     if (from.length < 2) {
         return false;
     }
-    const unsigned flags = (unsigned)from.at[0] << 8 | from.at[1];
+    flags = (unsigned)from.at[0] << 8 | from.at[1];
     from = (struct lq_bytes){from.at + 2, from.length - 2};
     for (size_t i = 0; i < LQ_PROPERTY_COUNT; ++i) {
         if ((flags & flag_of(i)) != 0) {
@@ -87,18 +89,20 @@ struct lq_bytes lq_properties_write(const struct lq_properties *properties,
 {
     size_t length = 2;
     unsigned flags = 0;
+    uint8_t *bytes = NULL;
+    uint8_t *to = NULL;
 
     for (size_t i = 0; i < LQ_PROPERTY_COUNT; ++i) {
         length += properties->parts[i].length;
         flags |= properties->parts[i].length > 0 ? flag_of(i) : 0;
     }
-    uint8_t *const bytes = lq_alloc(arena, length);
+    bytes = lq_alloc(arena, length);
     if (!bytes) {
-        return (struct lq_bytes){0};
+        return (struct lq_bytes){NULL, 0};
     }
     bytes[0] = (uint8_t)(flags >> 8);
     bytes[1] = (uint8_t)flags;
-    uint8_t *to = bytes + 2;
+    to = bytes + 2;
     for (size_t i = 0; i < LQ_PROPERTY_COUNT; ++i) {
         to = lq_put_bytes(to, properties->parts[i]);
     }
@@ -128,7 +132,7 @@ struct lq_bytes lq_header_text(struct lq_bytes headers, const char *name)
     struct lq_field field;
 
     return lq_fields_find(headers, name, &field) ? lq_field_text(&field)
-                                                 : (struct lq_bytes){0};
+                                                 : (struct lq_bytes){NULL, 0};
 }
 
 double lq_big_endian_real(struct lq_bytes bytes)

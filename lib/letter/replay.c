@@ -85,7 +85,7 @@ static bool copy_headers(const struct lq_replay_how *how,
                          int64_t *replays)
 {
     struct lq_fields fields = lq_fields_of(headers, true);
-    struct lq_origin origin = {0};
+    struct lq_origin origin = {.frameworks = 0};
     struct lq_extent extent;
     struct lq_field field;
 
@@ -145,7 +145,7 @@ static struct lq_bytes make_headers(const struct lq_replay_how *how,
     int64_t replays = 0;
 
     if (!bytes || !copy_headers(how, headers, &to, &replays)) {
-        return (struct lq_bytes){0};
+        return (struct lq_bytes){NULL, 0};
     }
     for (size_t i = 0; i < how->mend_count; ++i) {
         if (needs(headers, &how->mends[i])) {
@@ -163,7 +163,9 @@ static const struct lq_bucket *find_bucket(const struct lq_logical *logical,
                                            struct lq_arena *arena)
 {
     struct lq_field field;
+    struct lq_bytes event_id = {NULL, 0};
     int64_t count = 0;
+    uint64_t delay = 0;
 
     if (!lq_fields_find(headers, LQ_RETRY_COUNT, &field) ||
         !lq_field_integer(&field, &count) || count < 1 ||
@@ -171,8 +173,8 @@ static const struct lq_bucket *find_bucket(const struct lq_logical *logical,
         !lq_fields_find(headers, LQ_EVENT_ID, &field)) {
         return NULL;
     }
-    const struct lq_bytes event_id = lq_field_text(&field);
-    const uint64_t delay = lq_backoff_select(
+    event_id = lq_field_text(&field);
+    delay = lq_backoff_select(
         logical->entry,
         lq_strndup(arena, event_id.at ? (const char *)event_id.at : "",
                    event_id.length),
@@ -199,10 +201,10 @@ bool lq_replay_message(const struct lq_replay_how *how,
     properties.parts[LQ_HEADERS] =
         make_headers(how, properties.parts[LQ_HEADERS], arena);
     properties.parts[LQ_DELIVERY_MODE] = (struct lq_bytes){&persistent, 1};
-    properties.parts[LQ_EXPIRATION] = (struct lq_bytes){0};
+    properties.parts[LQ_EXPIRATION] = (struct lq_bytes){NULL, 0};
     if (!how->user ||
         !lq_bytes_are(lq_property_text(&properties, LQ_USER_ID), how->user)) {
-        properties.parts[LQ_USER_ID] = (struct lq_bytes){0};
+        properties.parts[LQ_USER_ID] = (struct lq_bytes){NULL, 0};
     }
     if (how->continues) {
         bucket =

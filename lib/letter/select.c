@@ -37,6 +37,7 @@ static void read_words(struct condition_reading *reading, const char *what,
     lq_array_init(out, sizeof(const char *));
     for (const char *from = list; from;) {
         size_t length = strcspn(from, ",");
+        const char *word = NULL;
 
         while (reading->prose && from[length] && from[length + 1] == ' ') {
             length += 1 + strcspn(from + length + 1, ",");
@@ -45,12 +46,12 @@ static void read_words(struct condition_reading *reading, const char *what,
             refuse(reading, what, "texts with commas between them", list);
             return;
         }
-        const char *word = lq_strndup(arena, from, length);
-        lq_array_add(out, &word, arena);
+        word = lq_strndup(arena, from, length);
+        (void)lq_array_add(out, &word, arena);
         from = from[length] ? from + length + 1 : NULL;
     }
     if (out->count > 1) {
-        lq_array_add(out, &list, arena);
+        (void)lq_array_add(out, &list, arena);
     }
 }
 
@@ -62,7 +63,7 @@ static void read_set(struct condition_reading *reading, const char *what,
     read_words(reading, what, list, &words);
     lq_map_init(out, reading->diags->arena);
     for (size_t i = 0; i < words.count; ++i) {
-        lq_map_keep(out, lq_array_pointer(&words, i), out);
+        (void)lq_map_keep(out, lq_array_pointer(&words, i), out);
     }
 }
 
@@ -86,7 +87,7 @@ static void read_digests(struct condition_reading *reading, const char *list,
         for (size_t i = 0; i < length; ++i) {
             digest[i] = (char)tolower((unsigned char)digest[i]);
         }
-        lq_map_keep(out, digest, out);
+        (void)lq_map_keep(out, digest, out);
         list = list[length] ? list + length + 1 : NULL;
     }
 }
@@ -195,13 +196,14 @@ static bool is_in(const struct lq_map *set, struct lq_bytes id,
                   struct lq_arena *arena)
 {
     const struct lq_arena_mark mark = lq_arena_mark(arena);
+    const char *text = NULL;
+    bool found = false;
 
     if (set->count == 0 || id.length == 0) {
         return set->count == 0;
     }
-    const char *const text = lq_strndup(arena, (const char *)id.at, id.length);
-    const bool found =
-        text && strlen(text) == id.length && lq_map_get(set, text);
+    text = lq_strndup(arena, (const char *)id.at, id.length);
+    found = text && strlen(text) == id.length && lq_map_get(set, text);
     lq_arena_release(arena, &mark);
     return found;
 }
@@ -273,6 +275,7 @@ static bool has_match(struct lq_select *select, const struct lq_letter *letter,
     struct lq_bytes body;
     enum lq_body_state state = lq_body_read(letter, arena, &body);
     json_t *node = NULL;
+    bool found = false;
 
     if (state < LQ_BODY_CORRUPT) {
         node = lq_json_try((const char *)body.at, body.length, LQ_JSON_EXACT,
@@ -281,11 +284,10 @@ static bool has_match(struct lq_select *select, const struct lq_letter *letter,
     }
     ++select->bodies.counts[state];
     node = follow(node, select->pointer, arena);
-    const bool found =
-        node &&
-        lq_str_equal(lq_json_as_text(node) ? lq_json_as_text(node)
-                                           : lq_json_canonical(node, arena),
-                     select->value);
+    found = node &&
+            lq_str_equal(lq_json_as_text(node) ? lq_json_as_text(node)
+                                               : lq_json_canonical(node, arena),
+                         select->value);
     lq_arena_release(arena, &mark);
     return found && !arena->failed;
 }
@@ -294,7 +296,7 @@ static bool is_meant(struct lq_select *select, const struct lq_letter *letter,
                      struct lq_arena *arena)
 {
     const struct lq_bytes headers = letter->malformed
-                                        ? (struct lq_bytes){0}
+                                        ? (struct lq_bytes){NULL, 0}
                                         : letter->properties.parts[LQ_HEADERS];
 
     return is_in(&select->event_ids, letter->event_id, arena) &&

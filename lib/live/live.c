@@ -99,7 +99,7 @@ enum lq_status lq_live_add_binding(struct lq_live *live,
         item->next = first->next;
         first->next = item;
     }
-    lq_map_keep(&live->source_index, item->source, item);
+    (void)lq_map_keep(&live->source_index, item->source, item);
     return lq_arena_status(live->arena, add(live, &live->bindings, item));
 }
 

@@ -81,13 +81,14 @@ static bool send(struct api *api, const struct question *question,
                  struct lq_diags *diags, struct lq_response *out)
 {
     const char *const path = path_of(api, question);
+    struct lilyq_sink sink;
 
     if (api->status != LQ_OK) {
         return false;
     }
     api->reader = lq_live_open(api->live, question->document,
                                lq_management_url(api->management, path), diags);
-    struct lilyq_sink sink = lq_live_sink(api->reader);
+    sink = lq_live_sink(api->reader);
     api->status = api->reader
                       ? lq_management_pass(api->management, path, &sink, out)
                       : LQ_NOMEM;
@@ -301,6 +302,9 @@ static void warn_other_product(struct api *api)
 
 static void ask_all(struct api *api, const struct lq_live_wants *wants)
 {
+    bool whole = false;
+    bool limits = false;
+
     /* definitions leave out amq.…, and from 4.3 on what is internal */
     ask(api, &exchanges);
     if (api->status == LQ_OK && wants->expected_queues >= MANY_QUEUES) {
@@ -309,7 +313,7 @@ static void ask_all(struct api *api, const struct lq_live_wants *wants)
     if (wants->exclusive && wants->expected_queues >= MANY_QUEUES) {
         count_queues_early(api);
     }
-    const bool whole = !wants->lists && ask_definitions(api);
+    whole = !wants->lists && ask_definitions(api);
     if (!whole) {
         ask(api, &queues);
         ask(api, &bindings);
@@ -323,8 +327,7 @@ static void ask_all(struct api *api, const struct lq_live_wants *wants)
         !lq_live_has(api->live, LQ_LIVE_HAS_OPERATOR_POLICIES)) {
         try(api, &operator_policies);
     }
-    const bool limits =
-        wants->limits || lacks_queue(api->live, wants->limits_for);
+    limits = wants->limits || lacks_queue(api->live, wants->limits_for);
     if (limits && api->status == LQ_OK) {
         api->status = lq_live_ask_limits(api->management, api->live);
     }

@@ -144,12 +144,13 @@ take_arguments(struct lq_intake *intake, const json_t *object, const char *key)
     struct lq_arena *const arena = intake->live->arena;
     json_t *const table = lq_json_optional(object, key);
     struct lq_live_arguments out = {.known = table != NULL};
+    struct lq_arena_mark mark;
 
     if (!table || !lq_check_expect(&intake->check, is_table(table), object, key,
                                    "an object")) {
         return out;
     }
-    struct lq_arena_mark mark = lq_arena_mark(arena);
+    mark = lq_arena_mark(arena);
     if (!read_like(table, &intake->last, arena, &out)) {
         lq_arena_release(arena, &mark);
         out = arguments_of(table, arena);
@@ -256,10 +257,11 @@ void lq_read_binding(struct lq_intake *intake, const json_t *object,
                      struct lq_live_binding *out)
 {
     struct lq_json_check *const check = &intake->check;
+    const char *kind = NULL;
 
     out->source = take_name(intake, object, "source");
     out->destination = take_name(intake, object, "destination");
-    const char *const kind = lq_check_text(check, object, "destination_type");
+    kind = lq_check_text(check, object, "destination_type");
     out->routing_key = take_text(intake, object, "routing_key", "");
     out->keyless = lq_str_equal(
         lq_json_get_text(object, "routing_key", "undefined"), "undefined");

@@ -206,8 +206,8 @@ static void end_definitions(struct lq_live_reader *reader,
             parts[i].key ? lq_json_optional(document, parts[i].key) : NULL;
 
         if (list && !(reader->seen & parts[i].bit)) {
-            lq_check_typed(&reader->intake.check, document, parts[i].key,
-                           JSON_ARRAY);
+            (void)lq_check_typed(&reader->intake.check, document, parts[i].key,
+                                 JSON_ARRAY);
             end_list(reader, &parts[i]);
         }
     }

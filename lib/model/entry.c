@@ -44,10 +44,11 @@ enum lq_status lq_entry_error(struct lq_diags *diags,
                               ...)
 {
     const struct lq_place place = lq_field_place(entry, field, diags->arena);
+    const char *text = NULL;
     va_list args;
 
     va_start(args, format);
-    const char *const text = lq_vformat(diags->arena, format, args);
+    text = lq_vformat(diags->arena, format, args);
     va_end(args);
     return lq_error(diags, &place, "%s %s", lq_entry_label(diags->arena, entry),
                     text);

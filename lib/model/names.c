@@ -45,8 +45,8 @@ static bool is_padded(const char *text, size_t length)
     while (last > 0 && ((unsigned char)text[last] & 0xc0) == 0x80) {
         --last;
     }
-    lq_utf8_decode(text, length, &first_code);
-    lq_utf8_decode(text + last, length - last, &last_code);
+    (void)lq_utf8_decode(text, length, &first_code);
+    (void)lq_utf8_decode(text + last, length - last, &last_code);
     return is_white_space(first_code) || is_white_space(last_code);
 }
 
@@ -160,7 +160,8 @@ static const char *bucket_name(struct lq_arena *arena, const char *name,
     if (!text) {
         return "";
     }
-    stpcpy(stpcpy(stpcpy(stpcpy(text, name), infix), digits), BUCKET_UNIT);
+    (void)stpcpy(stpcpy(stpcpy(stpcpy(text, name), infix), digits),
+                 BUCKET_UNIT);
     return text;
 }
 
@@ -254,7 +255,7 @@ static bool read_delay(const char *digits, size_t count, uint64_t *out)
     if (count >= sizeof(text) || *digits == '0') {
         return false;
     }
-    memcpy(text, digits, count);
+    (void)memcpy(text, digits, count);
     text[count] = '\0';
     return lq_parse_u64(text, out) == LQ_NUMBER_OK;
 }

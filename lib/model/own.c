@@ -70,7 +70,7 @@ static struct lq_own_exchange *take(struct lq_own *own, const char *name)
     if (!item && (item = lq_alloc(own->arena, sizeof(*item)))) {
         item->name = name;
         lq_array_add(&own->exchanges, &item, own->arena);
-        lq_map_keep(&own->exchange_index, name, item);
+        (void)lq_map_keep(&own->exchange_index, name, item);
     }
     return item;
 }
@@ -156,17 +156,17 @@ enum lq_status lq_own_init(struct lq_own *own, const struct lq_topology *plan,
     lq_map_init(&own->entries, arena);
     add_exchanges(own);
     for (size_t i = 0; i < plan->logical_count; ++i) {
-        lq_map_keep(&own->entries, plan->logicals[i].entry->name,
-                    &plan->logicals[i]);
+        (void)lq_map_keep(&own->entries, plan->logicals[i].entry->name,
+                          &plan->logicals[i]);
     }
     for (size_t i = 0; i < plan->binding_count; ++i) {
         const struct lq_binding *const binding = &plan->bindings[i];
 
-        lq_map_keep(&own->bindings, binding->destination, binding);
+        (void)lq_map_keep(&own->bindings, binding->destination, binding);
         if (binding->ownership != LQ_EXTERNAL) {
-            lq_map_keep(&own->keys,
-                        pair(own, binding->source, binding->routing_key),
-                        binding);
+            (void)lq_map_keep(&own->keys,
+                              pair(own, binding->source, binding->routing_key),
+                              binding);
         }
     }
     return lq_arena_status(arena, LQ_OK);

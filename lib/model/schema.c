@@ -90,12 +90,12 @@ static void add_name(struct lq_keys *keys, const char *name,
                              ? lq_alloc(arena, strlen(name) + 1)
                              : NULL;
 
-    lq_map_keep(&keys->rows, name, key);
+    (void)lq_map_keep(&keys->rows, name, key);
     if (dashed) {
         for (size_t i = 0; name[i]; ++i) {
             dashed[i] = (char)(name[i] == '_' ? '-' : name[i]);
         }
-        lq_map_keep(&keys->rows, dashed, key);
+        (void)lq_map_keep(&keys->rows, dashed, key);
     }
 }
 
@@ -129,6 +129,7 @@ const struct lq_key *lq_keys_suggest(const struct lq_keys *keys,
 {
     const char *words[WORDS_MAX];
     size_t count = 0;
+    const char *word = NULL;
 
     for (size_t i = 0; i < lq_key_count && count + 1 < WORDS_MAX; ++i) {
         const char *const known = short_name(keys, &lq_keys[i]);
@@ -137,6 +138,6 @@ const struct lq_key *lq_keys_suggest(const struct lq_keys *keys,
             words[count++] = known;
         }
     }
-    const char *const word = lq_suggest(name, words, count);
+    word = lq_suggest(name, words, count);
     return word ? lq_keys_get(keys, word) : NULL;
 }

@@ -100,9 +100,10 @@ bool lq_queue_is_quorum(const struct lq_queue *queue)
 static json_t *parse_value(const char *text)
 {
     struct lq_arena scratch;
+    json_t *value = NULL;
 
     lq_arena_init(&scratch);
-    json_t *const value =
+    value =
         json_incref(lq_json_try(text, strlen(text), LQ_JSON_EXACT, &scratch));
     lq_arena_free(&scratch);
     return value;
@@ -168,8 +169,8 @@ void lq_refuse_former_name(const struct lq_queue *queue, const char *reason,
     struct lq_place place = *queue->place;
 
     place.line = queue->renamed_line;
-    lq_error(diags, &place, "queue '%s': 'renamed_from' is '%s', %s",
-             queue->name, queue->renamed_from, reason);
+    (void)lq_error(diags, &place, "queue '%s': 'renamed_from' is '%s', %s",
+                   queue->name, queue->renamed_from, reason);
 }
 
 void lq_check_former_names(const struct lq_topology *plan,

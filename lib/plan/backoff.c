@@ -41,7 +41,7 @@ void lq_backoff_attempt(const struct lq_entry *entry, uint64_t attempt,
     const double product = (double)nominal * entry->retry_jitter_ratio;
     const uint64_t spread = (uint64_t)round(product);
 
-    *out = (struct lq_attempt){0};
+    *out = (struct lq_attempt){.count = 0};
     add_distinct(out, clamp(nominal - spread, entry));
     add_distinct(out, clamp(nominal, entry));
     add_distinct(out, clamp(nominal + spread, entry));

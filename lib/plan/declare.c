@@ -53,16 +53,16 @@ static void declare_exchanges(struct lq_topology *plan, struct lq_diags *diags)
         for (enum lq_role role = LQ_ROLE_MAIN; role <= LQ_ROLE_DEAD_LETTER;
              ++role) {
             struct lq_exchange *const next = &exchanges[plan->exchange_count];
+            const struct lq_exchange *first = NULL;
 
             if (!names[role] || !lq_field_sound(entry, LQ_TOPOLOGY_OWNERSHIP)) {
                 continue;
             }
             *next = lq_entry_exchange(logical, role, names[role]);
-            const struct lq_exchange *const first =
-                lq_map_keep(&by_name, next->name, next);
+            first = lq_map_keep(&by_name, next->name, next);
             plan->exchange_count += first == next;
             if (first && first->ownership != next->ownership) {
-                lq_entry_error(
+                (void)lq_entry_error(
                     diags, entry, source_field(next),
                     "%s '%s' cannot be %s: it is %s as the %s of %s%s",
                     exchange_roles[role], next->name,
@@ -125,12 +125,12 @@ static bool add_queue(struct declared_queues *list, struct lq_queue queue,
         queue.name ? lq_map_keep(&list->by_name, queue.name, next) : NULL;
 
     if (first && first != next) {
-        lq_entry_error(list->diags, entry, LQ_NAME,
-                       "%s '%s' has the name of the %s of %s%s",
-                       queue_roles[queue.role], queue.name,
-                       queue_roles[first->role],
-                       lq_entry_label(arena, first->logical->entry),
-                       at_field(first->logical->entry, LQ_NAME, arena));
+        (void)lq_entry_error(list->diags, entry, LQ_NAME,
+                             "%s '%s' has the name of the %s of %s%s",
+                             queue_roles[queue.role], queue.name,
+                             queue_roles[first->role],
+                             lq_entry_label(arena, first->logical->entry),
+                             at_field(first->logical->entry, LQ_NAME, arena));
     }
     *next = queue;
     list->next_argument = lq_alloc_array(arena, most_arguments[queue.role],
@@ -186,11 +186,12 @@ static void add_queues(struct declared_queues *list,
             add_number(list, "x-message-ttl", LQ_INT64, bucket->delay_millis);
         }
     }
-    add_queue(list,
-              lq_entry_queue(logical, LQ_ROLE_DEAD_LETTER,
-                             logical->dead_letter_queue),
-              logical->dead_letter_exchange, logical->dead_letter_routing_key,
-              entry->dead_letter_max_messages, entry->dead_letter_max_bytes);
+    (void)add_queue(
+        list,
+        lq_entry_queue(logical, LQ_ROLE_DEAD_LETTER,
+                       logical->dead_letter_queue),
+        logical->dead_letter_exchange, logical->dead_letter_routing_key,
+        entry->dead_letter_max_messages, entry->dead_letter_max_bytes);
 }
 
 void lq_plan_declare(struct lq_topology *plan, struct lq_diags *diags)
@@ -201,9 +202,10 @@ void lq_plan_declare(struct lq_topology *plan, struct lq_diags *diags)
         .diags = diags,
         .queues = lq_alloc_array(arena, count, sizeof(*list.queues)),
         .bindings = lq_alloc_array(arena, count, sizeof(*list.bindings))};
+    struct lq_map entries;
 
     declare_exchanges(plan, diags);
-    struct lq_map entries = {.arena = arena};
+    lq_map_init(&entries, arena);
     lq_map_init(&list.by_name, arena);
     lq_arena_note(arena, lq_map_reserve(&list.by_name, count));
     for (size_t i = 0; i < plan->logical_count && !arena->failed; ++i) {
@@ -216,8 +218,8 @@ void lq_plan_declare(struct lq_topology *plan, struct lq_diags *diags)
         if (first == entry) {
             add_queues(&list, &plan->logicals[i]);
         } else if (first) {
-            lq_entry_error(diags, entry, LQ_NAME, "is already defined%s",
-                           at_field(first, LQ_NAME, arena));
+            (void)lq_entry_error(diags, entry, LQ_NAME, "is already defined%s",
+                                 at_field(first, LQ_NAME, arena));
         }
     }
     plan->queues = list.queues;

@@ -45,13 +45,13 @@ static bool check_fits(const struct lq_entry *entry, enum lq_entry_field field,
         strlen(suffix);
 
     if (length > LQ_IDENTITY_MAX_BYTES) {
-        lq_entry_error(diags, entry, field,
-                       "'%s' is too long: with '%s' the name of the %s "
-                       "has %zu bytes, over "
-                       "the limit of %d; shorten '%s' to %zu bytes",
-                       lq_field_name(field), suffix, what, length,
-                       LQ_IDENTITY_MAX_BYTES, lq_field_name(field),
-                       LQ_IDENTITY_MAX_BYTES - strlen(suffix));
+        (void)lq_entry_error(diags, entry, field,
+                             "'%s' is too long: with '%s' the name of the %s "
+                             "has %zu bytes, over "
+                             "the limit of %d; shorten '%s' to %zu bytes",
+                             lq_field_name(field), suffix, what, length,
+                             LQ_IDENTITY_MAX_BYTES, lq_field_name(field),
+                             LQ_IDENTITY_MAX_BYTES - strlen(suffix));
     }
     return length <= LQ_IDENTITY_MAX_BYTES;
 }
@@ -65,7 +65,7 @@ static void expand_retries(const struct lq_entry *entry, struct lq_diags *diags,
     struct lq_attempt *const attempts =
         lq_alloc_array(arena, count, sizeof(*attempts));
     struct lq_bucket *buckets = NULL;
-    struct delays delays = {0};
+    struct delays delays = {.count = 0};
 
     if (!attempts) {
         return;
@@ -83,7 +83,7 @@ static void expand_retries(const struct lq_entry *entry, struct lq_diags *diags,
     out->attempts = attempts;
     out->attempt_count = count;
     if (delays.count > LQ_MAX_BUCKETS_PER_QUEUE) {
-        lq_entry_error(
+        (void)lq_entry_error(
             diags, entry, LQ_RETRY_ATTEMPTS,
             "needs %zu retry buckets, over the limit of %d: lower "
             "retry_attempts, retry_jitter_ratio or max_retry_backoff_millis",

@@ -19,7 +19,7 @@ static void add(struct collector *collector, enum lq_access access,
                 const char *name)
 {
     lq_array_add(&collector->grants->names[access], &name, collector->arena);
-    lq_map_keep(&collector->names, name, collector->grants);
+    (void)lq_map_keep(&collector->names, name, collector->grants);
 }
 
 static void add_declarations(struct collector *collector,
@@ -200,11 +200,11 @@ static struct lq_pattern write_pattern(const struct lq_array *names,
                                        enum lq_pattern_style style,
                                        struct lq_arena *arena)
 {
+    struct lq_pattern pattern;
     struct lq_arena scratch;
 
     lq_arena_init(&scratch);
-    struct lq_pattern pattern =
-        lq_pattern_of(names->items, names->count, style, &scratch);
+    pattern = lq_pattern_of(names->items, names->count, style, &scratch);
     pattern.text = lq_strndup(arena, pattern.text, pattern.length);
     lq_arena_note(arena, lq_arena_status(&scratch, LQ_OK));
     lq_arena_free(&scratch);
@@ -258,11 +258,13 @@ static enum lq_status build_migrator(const struct lq_topology *topology,
     struct lq_arena *const arena = diags->arena;
     struct lq_pattern pattern = {.text = "^lilyq\\.(lock|migrate)\\."};
     struct lq_grants declared;
-    struct lq_array queues = {.item_size = sizeof(const char *)};
-    struct lq_array exchanges = {.item_size = sizeof(const char *)};
+    struct lq_array queues;
+    struct lq_array exchanges;
     enum lq_status status =
         lq_grants_collect(topology, LILYQ_DEPLOYER, arena, &declared);
 
+    lq_array_init(&queues, sizeof(const char *));
+    lq_array_init(&exchanges, sizeof(const char *));
     for (size_t i = 0; i < topology->logical_count; ++i) {
         const struct lq_entry *const entry = topology->logicals[i].entry;
 

@@ -101,13 +101,13 @@ enum lq_status lq_plan_build(const struct lq_entry *entries, size_t count,
         }
     }
     if (excess) {
-        lq_entry_error(diags, excess, LQ_RETRY_ATTEMPTS,
-                       "brings the topology to %zu retry buckets (of %zu "
-                       "in all), over the "
-                       "limit of %d: lower retry_attempts or "
-                       "retry_jitter_ratio, or split the "
-                       "topology",
-                       up_to_excess, plan->bucket_count, LQ_MAX_BUCKETS);
+        (void)lq_entry_error(diags, excess, LQ_RETRY_ATTEMPTS,
+                             "brings the topology to %zu retry buckets (of %zu "
+                             "in all), over the "
+                             "limit of %d: lower retry_attempts or "
+                             "retry_jitter_ratio, or split the "
+                             "topology",
+                             up_to_excess, plan->bucket_count, LQ_MAX_BUCKETS);
     }
     lq_plan_declare(plan, diags);
     lq_check_former_names(plan, diags);

@@ -15,9 +15,10 @@ static void require_external(const struct lq_entry *entry,
                              struct lq_diags *diags)
 {
     if (lq_field_sound(entry, field) && !value) {
-        lq_entry_error(diags, entry, field,
-                       "'%s' is required when topology_ownership is external",
-                       lq_field_name(field));
+        (void)lq_entry_error(
+            diags, entry, field,
+            "'%s' is required when topology_ownership is external",
+            lq_field_name(field));
     }
 }
 
@@ -25,14 +26,14 @@ static void require_external(const struct lq_entry *entry,
 static void report_backoff(const struct lq_entry *entry, struct lq_diags *diags)
 {
     if (!is_given(entry, LQ_MAX_RETRY_BACKOFF_MILLIS)) {
-        lq_entry_error(
+        (void)lq_entry_error(
             diags, entry, LQ_RETRY_BACKOFF_MILLIS,
             "'retry_backoff_millis' must not exceed max_retry_backoff_millis "
             "(%" PRIu64 " by default), not '%" PRIu64 "'",
             entry->max_retry_backoff_millis, entry->retry_backoff_millis);
         return;
     }
-    lq_entry_error(
+    (void)lq_entry_error(
         diags, entry, LQ_MAX_RETRY_BACKOFF_MILLIS,
         "'max_retry_backoff_millis' must be at least retry_backoff_millis "
         "(%" PRIu64 "%s), not '%" PRIu64 "'",
@@ -44,21 +45,22 @@ static void report_backoff(const struct lq_entry *entry, struct lq_diags *diags)
 static void check_quorum(const struct lq_entry *entry, struct lq_diags *diags)
 {
     if (lq_field_sound(entry, LQ_DURABLE) && !entry->durable) {
-        lq_entry_error(diags, entry, LQ_DURABLE,
-                       "'durable' must be true on a quorum queue, not "
-                       "'false'");
+        (void)lq_entry_error(diags, entry, LQ_DURABLE,
+                             "'durable' must be true on a quorum queue, not "
+                             "'false'");
     }
     if (lq_field_sound(entry, LQ_AUTO_DELETE) && entry->auto_delete) {
-        lq_entry_error(diags, entry, LQ_AUTO_DELETE,
-                       "'auto_delete' must be false on a quorum queue, not "
-                       "'true'");
+        (void)lq_entry_error(
+            diags, entry, LQ_AUTO_DELETE,
+            "'auto_delete' must be false on a quorum queue, not "
+            "'true'");
     }
     /* a value out of range counts too: it must go, not be corrected */
     if (lq_field_sound(entry, LQ_MAX_PRIORITY)
             ? entry->max_priority != 0
             : is_given(entry, LQ_MAX_PRIORITY)) {
-        lq_entry_error(diags, entry, LQ_MAX_PRIORITY,
-                       "'max_priority' must be absent on a quorum queue");
+        (void)lq_entry_error(diags, entry, LQ_MAX_PRIORITY,
+                             "'max_priority' must be absent on a quorum queue");
     }
 }
 
@@ -68,9 +70,10 @@ enum lq_status lq_rules_check(const struct lq_entry *entry,
     const size_t errors = diags->error_count;
 
     if (lq_field_sound(entry, LQ_EXCLUSIVE) && entry->exclusive) {
-        lq_entry_error(diags, entry, LQ_EXCLUSIVE,
-                       "'exclusive' must be false, not 'true': an exclusive "
-                       "queue cannot outlive the connection declaring it");
+        (void)lq_entry_error(
+            diags, entry, LQ_EXCLUSIVE,
+            "'exclusive' must be false, not 'true': an exclusive "
+            "queue cannot outlive the connection declaring it");
     }
     if (lq_field_sound(entry, LQ_TOPOLOGY_OWNERSHIP) &&
         entry->topology_ownership == LQ_EXTERNAL) {
@@ -82,12 +85,13 @@ enum lq_status lq_rules_check(const struct lq_entry *entry,
     if (lq_field_sound(entry, LQ_DELIVERY_BUFFER_CAPACITY) &&
         lq_field_sound(entry, LQ_PREFETCH_COUNT) &&
         entry->delivery_buffer_capacity > entry->prefetch_count) {
-        lq_entry_error(diags, entry, LQ_DELIVERY_BUFFER_CAPACITY,
-                       "'delivery_buffer_capacity' must not exceed "
-                       "prefetch_count (%" PRIu64 "%s), not '%" PRIu64 "'",
-                       entry->prefetch_count,
-                       is_given(entry, LQ_PREFETCH_COUNT) ? "" : " by default",
-                       entry->delivery_buffer_capacity);
+        (void)lq_entry_error(
+            diags, entry, LQ_DELIVERY_BUFFER_CAPACITY,
+            "'delivery_buffer_capacity' must not exceed "
+            "prefetch_count (%" PRIu64 "%s), not '%" PRIu64 "'",
+            entry->prefetch_count,
+            is_given(entry, LQ_PREFETCH_COUNT) ? "" : " by default",
+            entry->delivery_buffer_capacity);
     }
     if (lq_field_sound(entry, LQ_RETRY_BACKOFF_MILLIS) &&
         lq_field_sound(entry, LQ_MAX_RETRY_BACKOFF_MILLIS) &&

@@ -11,11 +11,11 @@
 
 void lq_part_fault(struct lq_part *part, const char *format, ...)
 {
+    const char *text = NULL;
     va_list args;
 
     va_start(args, format);
-    const char *text =
-        lq_shown(part->arena, lq_vformat(part->arena, format, args));
+    text = lq_shown(part->arena, lq_vformat(part->arena, format, args));
     va_end(args);
     lq_array_add(&part->proof->faults, &text, part->arena);
 }
@@ -33,13 +33,14 @@ static const char *reason_of(const struct lq_letter *letter,
     struct lq_field deaths;
     struct lq_field newest;
     struct lq_field reason;
+    struct lq_fields list;
 
     if (!lq_fields_find(letter->properties.parts[LQ_HEADERS], "x-death",
                         &deaths) ||
         deaths.type != LQ_FIELD_ARRAY) {
         return "";
     }
-    struct lq_fields list = lq_fields_of(deaths.value, false);
+    list = lq_fields_of(deaths.value, false);
     return lq_fields_next(&list, &newest) && newest.type == LQ_FIELD_TABLE &&
                    lq_fields_find(newest.value, "reason", &reason)
                ? text_of(lq_field_text(&reason), arena)

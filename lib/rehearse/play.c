@@ -192,9 +192,9 @@ static void consume(struct lq_player *player, uint64_t until)
             take_delivery(player, &delivery);
             lq_player_hear(player, 0);
         } else if (delivery.kind == LQ_CONSUMER_CLOSED) {
-            lq_error(player->diags, NULL,
-                     "the broker delivers no more messages: %s",
-                     delivery.shown);
+            (void)lq_error(player->diags, NULL,
+                           "the broker delivers no more messages: %s",
+                           delivery.shown);
             lq_player_fail(player, LQ_REFUSED);
         }
         lq_arena_free(&player->scratch);
@@ -421,9 +421,10 @@ enum lq_status lq_request_each(const struct lq_connection *connection,
                                struct lq_diags *diags, struct lq_answer **out)
 {
     struct lq_stages stages = {.diags = diags};
+    enum lq_status status = LQ_OK;
 
     *out = lq_alloc_array(diags->arena, count, sizeof(**out));
-    enum lq_status status = lq_stages_reserve(&stages, count);
+    status = lq_stages_reserve(&stages, count);
     if (status == LQ_OK) {
         status = lq_amqp_open(connection, diags, &stages.broker);
     }

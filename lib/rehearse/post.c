@@ -316,6 +316,7 @@ enum lq_status lq_player_connect(struct lq_player *player)
 {
     static const struct lq_mover_callbacks callbacks = {.prepare = prepare,
                                                         .record = record};
+    enum lq_status status = LQ_OK;
 
     lq_arena_init(&player->outbox);
     lq_array_init(&player->messages, sizeof(struct lq_message));
@@ -326,8 +327,8 @@ enum lq_status lq_player_connect(struct lq_player *player)
         .arena = player->diags->arena,
         .pace = {.window = WINDOW, .flight = WINDOW, .until = LQ_NEVER},
         .keep_going = true};
-    const enum lq_status status = lq_publisher_open(
-        player->connection, player->diags, &player->mover.publisher);
+    status = lq_publisher_open(player->connection, player->diags,
+                               &player->mover.publisher);
     return status == LQ_OK ? lq_mover_start(&player->mover) : status;
 }
 
@@ -351,8 +352,8 @@ void lq_player_hear(struct lq_player *player, uint64_t until)
         lq_player_fail(player, lq_mover_step(mover, until));
     }
     if (player->status == LQ_OK && mover->reason) {
-        lq_error(player->diags, NULL, "the broker takes no more messages: %s",
-                 mover->reason);
+        (void)lq_error(player->diags, NULL,
+                       "the broker takes no more messages: %s", mover->reason);
     }
     if (mover->stop != LILYQ_DLQ_NO_STOP) {
         lq_player_fail(player, LQ_REFUSED);

@@ -19,8 +19,9 @@ void lq_probe_event_id(const struct lq_logical *logical,
                        size_t number, char out[LQ_EVENT_ID_TEXT])
 {
     for (unsigned i = 0; i < TRIES_MOST; ++i) {
-        snprintf(out, LQ_EVENT_ID_TEXT, "%08" PRIx32 "-0000-4000-8000-%012x",
-                 (uint32_t)number, i + 1);
+        (void)snprintf(out, LQ_EVENT_ID_TEXT,
+                       "%08" PRIx32 "-0000-4000-8000-%012x", (uint32_t)number,
+                       i + 1);
         if (!bucket || lq_backoff_select(logical->entry, out, attempt) ==
                            bucket->delay_millis) {
             return;
@@ -57,13 +58,14 @@ struct lq_message lq_probe_message(const struct lq_probe *probe,
                                    struct lq_arena *arena)
 {
     static const uint8_t persistent = 2;
-    struct lq_properties properties = {0};
+    struct lq_properties properties = {{{NULL, 0}}};
     uint8_t *const table = lq_alloc(arena, ADDED_MOST);
+    uint8_t *end = NULL;
 
     if (!table) {
         return (struct lq_message){0};
     }
-    uint8_t *end = lq_put_text(table + 4, LQ_EVENT_ID, probe->event_id);
+    end = lq_put_text(table + 4, LQ_EVENT_ID, probe->event_id);
     end = lq_put_text(end, LQ_SCHEMA_VERSION, "1");
     end = lq_put_text(end, LQ_CONTENT_KIND, "lilyq-rehearsal");
     end = lq_put_text(end, IDENTITY,
@@ -91,7 +93,7 @@ bool lq_probe_read(const struct lq_letter *letter, struct lq_probe *out)
     struct lq_field field;
     int64_t retries = 0;
 
-    *out = (struct lq_probe){0};
+    *out = (struct lq_probe){.event_id = NULL};
     if (letter->malformed || !lq_fields_find(headers, IDENTITY, &field) ||
         !read_identity(lq_field_text(&field), out)) {
         return false;
@@ -115,13 +117,14 @@ struct lq_message lq_probe_hand_off(const struct lq_letter *letter,
     struct lq_fields fields = lq_fields_of(headers, true);
     struct lq_properties properties = letter->properties;
     uint8_t *const table = lq_alloc(arena, headers.length + ADDED_MOST);
+    uint8_t *end = NULL;
     struct lq_probe before;
     struct lq_field field;
 
     if (!table || !lq_probe_read(letter, &before)) {
         return (struct lq_message){0};
     }
-    uint8_t *end = table + 4;
+    end = table + 4;
     while (lq_fields_next(&fields, &field)) {
         end = lq_bytes_among(field.name, replaced)
                   ? end

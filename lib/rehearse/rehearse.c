@@ -61,10 +61,11 @@ static enum lq_status declare(struct lq_rehearsal *rehearsal,
                                              }};
     struct lq_apply_report report = {.ending = LILYQ_ENDED_UNTOUCHED};
     struct lq_diags *const diags = scratch->diags;
+    enum lq_status status = LQ_OK;
 
     lq_apply_report_init(&report, &rehearsal->scenery.set, options.mode,
                          diags->arena);
-    enum lq_status status = lq_arena_status(diags->arena, LQ_OK);
+    status = lq_arena_status(diags->arena, LQ_OK);
     if (status == LQ_OK) {
         status = lq_declare(broker, &rehearsal->scenery.set, &options, diags,
                             &report);
@@ -214,6 +215,7 @@ enum lq_status lq_rehearse(struct lq_rehearsal *rehearsal,
                                  .given = rehearsal->given,
                                  .user = route->ways[0].username};
     enum lq_status status = begin_proofs(rehearsal, diags->arena);
+    enum lq_status closed = LQ_OK;
 
     for (size_t i = 0; i < plan->logical_count; ++i) {
         scratch.has_quorum |= plan->logicals[i].entry->queue_type == LQ_QUORUM;
@@ -231,7 +233,7 @@ enum lq_status lq_rehearse(struct lq_rehearsal *rehearsal,
     if (status == LQ_OK) {
         status = perform(rehearsal, &scratch, route);
     }
-    const enum lq_status closed = lq_scratch_close(&scratch);
+    closed = lq_scratch_close(&scratch);
     status = status == LQ_OK ? closed : status;
     if (status == LQ_OK) {
         status = explain(rehearsal, diags->arena);

@@ -127,7 +127,7 @@ static bool note(struct lq_map *map, const char *name)
 {
     const size_t before = map->count;
 
-    lq_map_keep(map, name, map);
+    (void)lq_map_keep(map, name, map);
     return map->count > before;
 }
 
@@ -193,19 +193,19 @@ static void begin_reach(struct reach *reach)
     const struct lq_topology *const plan = reach->scenery->plan;
 
     for (size_t i = 0; i < plan->queue_count; ++i) {
-        note(&reach->queues, plan->queues[i].name);
+        (void)note(&reach->queues, plan->queues[i].name);
     }
     for (size_t i = 0; i < plan->binding_count; ++i) {
         const struct lq_binding *const binding = &plan->bindings[i];
         const char *const route = lq_format(
             reach->arena, "%s\n%s", binding->source, binding->routing_key);
 
-        note(&reach->planned, route);
-        note(&reach->planned,
-             lq_format(reach->arena, "%s\n%s", route, binding->destination));
+        (void)note(&reach->planned, route);
+        (void)note(&reach->planned, lq_format(reach->arena, "%s\n%s", route,
+                                              binding->destination));
     }
     for (size_t i = 0; i < plan->exchange_count; ++i) {
-        note(&reach->planned, plan->exchanges[i].name);
+        (void)note(&reach->planned, plan->exchanges[i].name);
         reach_exchange(reach, plan->exchanges[i].name);
     }
     reach_alternates(reach, &reach->scenery->live->policies);

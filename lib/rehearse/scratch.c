@@ -62,10 +62,10 @@ static enum lq_status check_empty(struct lq_scratch *scratch)
                                         &wants, scratch->diags, &live);
 
     if (status == LQ_OK && !is_empty(&live)) {
-        lq_error(scratch->diags, NULL,
-                 "virtual host '%s' must be empty, but has queues, "
-                 "exchanges or policies",
-                 scratch->name);
+        (void)lq_error(scratch->diags, NULL,
+                       "virtual host '%s' must be empty, but has queues, "
+                       "exchanges or policies",
+                       scratch->name);
         status = LQ_REFUSED;
     }
     scratch->used = status == LQ_OK;
@@ -123,10 +123,10 @@ enum lq_status lq_scratch_make(struct lq_scratch *scratch)
         return status;
     }
     if (scratch->has_quorum && lq_cluster_lacks(&cluster)) {
-        lq_error(scratch->diags, NULL,
-                 "node '%s' is offline, so the rehearsal's quorum queues "
-                 "could not be deleted safely: %s",
-                 cluster.down, lq_node_advice(&cluster, cluster.down));
+        (void)lq_error(scratch->diags, NULL,
+                       "node '%s' is offline, so the rehearsal's quorum queues "
+                       "could not be deleted safely: %s",
+                       cluster.down, lq_node_advice(&cluster, cluster.down));
         return LQ_REFUSED;
     }
     return scratch->given ? check_empty(scratch) : make(scratch);
@@ -197,7 +197,7 @@ static void empty(struct farewell *farewell)
 static void begin_cleanup(struct farewell *farewell)
 {
     const struct lq_cluster_query query = {.vhost = farewell->scratch->name};
-    struct lq_cluster cluster = {0};
+    struct lq_cluster cluster = {.offline = NULL};
 
     farewell->settings = *farewell->scratch->settings;
     farewell->settings.stop = NULL;
@@ -212,10 +212,10 @@ static void begin_cleanup(struct farewell *farewell)
     if (farewell->status == LQ_OK && cluster.offline &&
         !(lq_str_equal_or_null(farewell->scratch->down, cluster.offline) &&
           cluster.running >= farewell->scratch->running)) {
-        lq_error(farewell->diags, NULL,
-                 "its queues have an offline member, on node '%s'; "
-                 "delete them once that node runs",
-                 cluster.offline);
+        (void)lq_error(farewell->diags, NULL,
+                       "its queues have an offline member, on node '%s'; "
+                       "delete them once that node runs",
+                       cluster.offline);
         farewell->status = LQ_REFUSED;
     }
 }
@@ -254,10 +254,11 @@ enum lq_status lq_scratch_close(struct lq_scratch *scratch)
         lq_management_close(farewell.management);
         status = lq_arena_status(&arena, farewell.status);
         if (status != LQ_OK && i + 1 == TRIES) {
-            lq_error(scratch->diags, NULL, "virtual host '%s' is left %s: %s",
-                     scratch->name, scratch->given ? "in use" : "behind",
-                     diags.items.count > 0 ? lq_diags_at(&diags, 0)->text
-                                           : "out of memory");
+            (void)lq_error(scratch->diags, NULL,
+                           "virtual host '%s' is left %s: %s", scratch->name,
+                           scratch->given ? "in use" : "behind",
+                           diags.items.count > 0 ? lq_diags_at(&diags, 0)->text
+                                                 : "out of memory");
         }
         lq_arena_free(&arena);
     }

@@ -81,7 +81,7 @@ static void lines_add(struct lines *lines, const char *key,
     if (!line && (line = lq_alloc(lines->index.arena, sizeof(*line)))) {
         lines->list.item_size = sizeof(void *);
         lq_array_add(&lines->list, &line, lines->index.arena);
-        lq_map_keep(&lines->index, key, line);
+        (void)lq_map_keep(&lines->index, key, line);
     }
     if (!line) {
         return;
@@ -396,7 +396,7 @@ enum lq_status lq_diff_text_render(const struct lq_diff_document *about,
     if (about->kind == LILYQ_SOURCE_AMQP && !style->whole &&
         !(style->fail_on & 1U << LILYQ_UNVERIFIED)) {
         /* leave out the findings that every diff over AMQP has */
-        shown.diff = (struct lq_diff){0};
+        shown.diff = (struct lq_diff){.counts = {0}};
         for (size_t i = 0; i < about->diff.findings.count; ++i) {
             const struct lq_finding *const at = lq_diff_at(&about->diff, i);
 

@@ -26,13 +26,13 @@ const char *lq_finding_subject(const struct lq_finding *finding,
 {
     const struct lq_binding *const binding = finding->binding;
     const char *const name = lq_shown(arena, finding->name);
+    const char *arguments = NULL;
 
     if (!binding) {
         return lq_format(arena, "%s '%s'", lq_resource_word(finding->resource),
                          name);
     }
-    const char *const arguments =
-        finding->field ? "" : lq_binding_arguments_text(binding, arena);
+    arguments = finding->field ? "" : lq_binding_arguments_text(binding, arena);
     return lq_format(arena,
                      "binding from exchange '%s' to %s '%s' with key '%s'%s%s",
                      lq_shown(arena, binding->source),

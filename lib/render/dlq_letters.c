@@ -257,6 +257,7 @@ static enum lq_status write_table(const struct lq_letters *letters,
 {
     const struct lq_arena_mark mark = lq_arena_mark(arena);
     struct lq_column own[COLUMNS];
+    struct lq_grid grid;
     const char *cells[COLUMNS];
     struct lq_letter letter;
     enum lq_status status = LQ_OK;
@@ -268,7 +269,7 @@ static enum lq_status write_table(const struct lq_letters *letters,
         own[ID] = (struct lq_column){"EVENT ID", .stays = true};
         own[VERDICT].stays = true;
     }
-    struct lq_grid grid = lq_grid_of(own, COLUMNS);
+    grid = lq_grid_of(own, COLUMNS);
     for (size_t i = 0; i < lq_look_count(letters->look) && status == LQ_OK;
          ++i) {
         status = fill_row(letters, i, arena, &letter, cells);
@@ -347,6 +348,7 @@ static enum lq_status write_letter(struct lq_json *json,
     struct lq_look *const look = letters->look;
     struct lq_letter letter;
     const struct lq_origin *const origin = &letter.origin;
+    struct lq_message message;
     char digest[LQ_SHA256_TEXT];
     enum lq_status status = lq_look_read(look, index, &letter);
 
@@ -382,7 +384,7 @@ static enum lq_status write_letter(struct lq_json *json,
     write_text(json, "error_type", origin->type, arena);
     lq_json_object_end(json);
 
-    struct lq_message message = letter.message;
+    message = letter.message;
     message.body.length = head_of(message.body, letters->max_body);
     lq_json_text(json, "digest", digest);
     lq_json_value(json, "message",

@@ -231,6 +231,7 @@ static enum lq_status write_table(const struct lq_stock_list *list,
         lq_alloc_array(arena, list->count + 1, sizeof(*cells));
     struct lq_grid grid = lq_grid_of(columns, COLUMNS);
     struct lq_writer writer;
+    size_t hidden = 0;
 
     if (!cells) {
         return LQ_NOMEM;
@@ -239,7 +240,7 @@ static enum lq_status write_table(const struct lq_stock_list *list,
         fill_row(arena, list, &list->rows[i], cells[i]);
         lq_grid_measure(&grid, cells[i]);
     }
-    const size_t hidden = fit_columns(&grid, width);
+    hidden = fit_columns(&grid, width);
     lq_writer_init(&writer, sink);
     lq_grid_begin(&grid, &writer);
     for (size_t i = 0; i < list->count; ++i) {

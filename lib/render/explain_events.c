@@ -68,7 +68,7 @@ static void draw_event(const struct lq_chart *chart,
 void lq_chart_draw_events(const struct lq_chart *chart)
 {
     const struct lq_course *const course = &chart->load->course;
-    struct event_count listing = {0};
+    struct event_count listing = {0, 0};
     const struct lq_bucket *const bucket =
         course->level ? course->level->bucket : NULL;
     char text[256];
@@ -80,7 +80,7 @@ void lq_chart_draw_events(const struct lq_chart *chart)
         return;
     }
 
-    snprintf(
+    (void)snprintf(
         text, sizeof(text),
         "%s%s %s full, in %s: a hand-off is refused, and the consumer stops "
         "(grey)",
@@ -93,11 +93,11 @@ void lq_chart_draw_events(const struct lq_chart *chart)
         char more[128] = "";
 
         if (course->surplus >= LQ_CHART_LEAST) {
-            snprintf(more, sizeof(more), "; %s that come back are %s",
-                     lq_decimal_about(course->surplus).text,
-                     quorum ? "taken above its bound" : "lost");
+            (void)snprintf(more, sizeof(more), "; %s that come back are %s",
+                           lq_decimal_about(course->surplus).text,
+                           quorum ? "taken above its bound" : "lost");
         }
-        snprintf(
+        (void)snprintf(
             text, sizeof(text),
             "the main queue is full, in %s: publishers are refused, %s/s%s",
             lq_bound_word(chart->load->levels[0].bound),
@@ -105,10 +105,10 @@ void lq_chart_draw_events(const struct lq_chart *chart)
         draw_event(chart, &listing, course->main_millis, text);
     }
     if (!isinf(course->start_millis)) {
-        snprintf(text, sizeof(text),
-                 "the outage ends, and the consumer is started again: %s "
-                 "messages wait in the main queue",
-                 lq_decimal_about(course->backlog).text);
+        (void)snprintf(text, sizeof(text),
+                       "the outage ends, and the consumer is started again: %s "
+                       "messages wait in the main queue",
+                       lq_decimal_about(course->backlog).text);
         draw_event(chart, &listing, course->start_millis, text);
     }
 }

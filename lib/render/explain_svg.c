@@ -92,6 +92,7 @@ static const struct lq_panel *panel_of(const struct lq_chart *chart,
 static void fit(struct lq_chart *chart, struct lq_panel *panel)
 {
     double most = LQ_CHART_LEAST;
+    struct lq_scale unit;
 
     for (size_t i = 0; i < chart->load->level_count; ++i) {
         for (size_t k = 0;
@@ -108,7 +109,7 @@ static void fit(struct lq_chart *chart, struct lq_panel *panel)
         }
     }
     most *= chart->size;
-    const struct lq_scale unit = scale_of(most, chart->bytes);
+    unit = scale_of(most, chart->bytes);
     panel->unit = unit.size;
     panel->unit_name = unit.name;
     panel->step = lq_scale_step(most / unit.size, ROWS);
@@ -347,9 +348,9 @@ static void draw_head(const struct lq_chart *chart, const char *name)
     lq_svg_text(writer, name);
     lq_write_text(writer, "</text>\n");
     if (bytes > 0) {
-        snprintf(size, sizeof(size), " with messages of %.0f byte%s%s", bytes,
-                 bytes == 1 ? "" : "s",
-                 given->message_bytes > 0 ? "" : " (the largest)");
+        (void)snprintf(size, sizeof(size), " with messages of %.0f byte%s%s",
+                       bytes, bytes == 1 ? "" : "s",
+                       given->message_bytes > 0 ? "" : " (the largest)");
     }
     lq_svg_label(writer, "given", (struct lq_point){32, 60},
                  "queue depth at %s/s%s; failure rate %s %%, and 100 %% "

@@ -185,8 +185,8 @@ static void write_table(struct lq_writer *writer, const struct lq_load *load,
     char head[96] = "messages";
 
     if (bound != LQ_BOUND_MESSAGES) {
-        snprintf(head, sizeof(head), "%.0f byte%s each", size,
-                 size == 1 ? "" : "s");
+        (void)snprintf(head, sizeof(head), "%.0f byte%s each", size,
+                       size == 1 ? "" : "s");
     }
     lq_write_format(
         writer, "\n  %s%*s        peak       needs       bound  full after\n",

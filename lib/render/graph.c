@@ -35,7 +35,7 @@ static void add_exchanges(struct graph_builder *builder)
             node->label = label_of(builder, node->name,
                                    node->external ? NULL : exchange->type);
         }
-        lq_map_keep(&builder->exchanges, node->name, node);
+        (void)lq_map_keep(&builder->exchanges, node->name, node);
     }
 }
 
@@ -169,7 +169,8 @@ static void add_defined_queues(struct graph_builder *builder)
     for (size_t i = 0; i < plan->entries->queue_count; ++i) {
         next += queues[i].role != LQ_ROLE_RETRY ||
                 queues[i - 1].role != LQ_ROLE_RETRY;
-        lq_map_keep(&builder->queues, queues[i].name, &graph->nodes[next - 1]);
+        (void)lq_map_keep(&builder->queues, queues[i].name,
+                          &graph->nodes[next - 1]);
     }
     for (size_t i = plan->entries->queue_count; i < plan->queue_count; ++i) {
         const struct lq_queue *const queue = &plan->queues[i];
@@ -180,7 +181,7 @@ static void add_defined_queues(struct graph_builder *builder)
             .is_queue = true,
             .external = queue->ownership == LQ_EXTERNAL,
             .label = label_of(builder, queue->name, lq_queue_type_name(queue))};
-        lq_map_keep(&builder->queues, node->name, node);
+        (void)lq_map_keep(&builder->queues, node->name, node);
     }
 }
 

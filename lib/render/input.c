@@ -37,38 +37,8 @@ static void write_type_name(struct lq_json *json, const struct lq_key *key,
                                 : json_pack("[s, s]", name, "null"));
 }
 
-/* A value of the key as the table has it. */
-static void write_value(struct lq_json *json, const char *member,
-                        const struct lq_key *key, const char *text)
+static void write_type(struct lq_json *json, const struct lq_key *key)
 {
-    uint64_t number = 0;
-
-    switch (key->type) {
-    case LQ_KEY_INTEGER:
-        /* the table may write it with a unit, which only INI has */
-        if (lq_parse_u64(text, &number) != LQ_NUMBER_OK) {
-            lq_unit_read(key->unit, text, &number);
-        }
-        lq_json_count(json, member, number);
-        break;
-    case LQ_KEY_RATIO:
-        lq_json_number(json, member, text);
-        break;
-    case LQ_KEY_BOOL:
-        lq_json_bool(json, member, lq_str_equal(text, "true"));
-        break;
-    case LQ_KEY_IDENTITY:
-    case LQ_KEY_CHOICE:
-    case LQ_KEY_TEXT:
-        lq_json_text(json, member, text);
-        break;
-    }
-}
-
-static void write_key(struct lq_json *json, const struct lq_key *key)
-{
-    lq_json_object_begin(json, key->name);
-    lq_json_text(json, "description", key->help);
     switch (key->type) {
     case LQ_KEY_IDENTITY:
         write_type_name(json, key, "string");
@@ -105,6 +75,41 @@ static void write_key(struct lq_json *json, const struct lq_key *key)
         write_type_name(json, key, "string");
         break;
     }
+}
+
+/* A value of the key as the table has it. */
+static void write_value(struct lq_json *json, const char *member,
+                        const struct lq_key *key, const char *text)
+{
+    uint64_t number = 0;
+
+    switch (key->type) {
+    case LQ_KEY_INTEGER:
+        /* the table may write it with a unit, which only INI has */
+        if (lq_parse_u64(text, &number) != LQ_NUMBER_OK) {
+            (void)lq_unit_read(key->unit, text, &number);
+        }
+        lq_json_count(json, member, number);
+        break;
+    case LQ_KEY_RATIO:
+        lq_json_number(json, member, text);
+        break;
+    case LQ_KEY_BOOL:
+        lq_json_bool(json, member, lq_str_equal(text, "true"));
+        break;
+    case LQ_KEY_IDENTITY:
+    case LQ_KEY_CHOICE:
+    case LQ_KEY_TEXT:
+        lq_json_text(json, member, text);
+        break;
+    }
+}
+
+static void write_key(struct lq_json *json, const struct lq_key *key)
+{
+    lq_json_object_begin(json, key->name);
+    lq_json_text(json, "description", key->help);
+    write_type(json, key);
     if (key->default_text) {
         write_value(json, "default", key, key->default_text);
     }

@@ -88,13 +88,14 @@ static json_t *pack_locations(const char *group, const struct lq_place *place,
 {
     json_t *physical = json_pack("{s{ss}}", "artifactLocation", "uri",
                                  uri_of(place->file, arena));
+    json_t *location = NULL;
 
     if (place->line > 0) {
         physical = lq_json_with(
             physical, "region",
             json_pack("{sI}", "startLine", (json_int_t)place->line));
     }
-    json_t *location = json_pack("{so}", "physicalLocation", physical);
+    location = json_pack("{so}", "physicalLocation", physical);
     if (group) {
         json_t *logical = json_pack("{so}", "name", lq_json_string(group));
 

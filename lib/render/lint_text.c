@@ -61,14 +61,16 @@ struct finding_group {
 static struct finding_group *group_of(struct lint_printer *printer,
                                       const struct lq_lint_finding *finding)
 {
+    struct finding_group *group = NULL;
+    const char *key = NULL;
+
     if (!finding->queue || finding->reason) {
         return NULL;
     }
-    const char *const key =
-        lq_in_vhost(printer->arena, finding->vhost, finding->text);
-    struct finding_group *group = lq_map_get(&printer->groups, key);
+    key = lq_in_vhost(printer->arena, finding->vhost, finding->text);
+    group = lq_map_get(&printer->groups, key);
     if (!group && (group = lq_alloc(printer->arena, sizeof(*group)))) {
-        lq_map_keep(&printer->groups, key, group);
+        (void)lq_map_keep(&printer->groups, key, group);
     }
     return group;
 }

@@ -107,9 +107,9 @@ static void write_row(struct lq_writer *writer, const char *margin,
 {
     char range[2 * LQ_DIGITS_BYTES + 4];
 
-    snprintf(range, sizeof(range),
-             least == most ? "%" PRIu64 : "%" PRIu64 " to %" PRIu64, least,
-             most);
+    (void)snprintf(range, sizeof(range),
+                   least == most ? "%" PRIu64 : "%" PRIu64 " to %" PRIu64,
+                   least, most);
     lq_write_format(writer, "%s%-9s %-20s %" PRIu64 "\n", margin, label, range,
                     native);
 }

@@ -41,7 +41,7 @@ void lq_svg_label(struct lq_writer *writer, const char *class_name,
     va_list args;
 
     va_start(args, format);
-    vsnprintf(text, sizeof(text), format, args);
+    (void)vsnprintf(text, sizeof(text), format, args);
     va_end(args);
     lq_write_format(writer, "<text class=\"%s\"", class_name);
     write_attribute(writer, "x", at.x);

@@ -31,11 +31,12 @@ static const char *find_template(const char *text)
 static const char *literal(struct lq_arena *arena, const char *text)
 {
     const char *template = find_template(text);
+    struct lq_buffer buffer;
 
     if (!template) {
         return text;
     }
-    struct lq_buffer buffer = {.arena = arena};
+    lq_buffer_init(&buffer, arena);
     for (; template; template = find_template(text)) {
         lq_buffer_add_bytes(&buffer, text, (size_t)(template - text) + 1);
         lq_buffer_add_bytes(&buffer, template, 2);
@@ -182,7 +183,7 @@ static void check_entry(const struct lq_entry *entry, struct lq_diags *diags)
         const char *const name = parts[i].name;
 
         if (name && strpbrk(name, "@/")) {
-            lq_entry_error(
+            (void)lq_entry_error(
                 diags, entry, parts[i].field,
                 "'%s' must not contain '@' or '/' for Terraform, whose "
                 "provider cannot manage such a name, but is '%s'",
@@ -199,6 +200,7 @@ enum lq_status lq_terraform_render(const struct lq_topology *topology,
     struct configuration configuration = {.arena = diags->arena,
                                           .vhost = set->vhost};
     const size_t errors = diags->error_count;
+    enum lq_status status = LQ_OK;
 
     if (!*set->vhost || strchr(set->vhost, '@')) {
         return lq_error(diags, NULL,
@@ -212,7 +214,7 @@ enum lq_status lq_terraform_render(const struct lq_topology *topology,
         }
     }
     lq_tool_check(topology, "Terraform", diags);
-    const enum lq_status status = lq_diags_status(diags, errors);
+    status = lq_diags_status(diags, errors);
     if (status != LQ_OK) {
         return status;
     }

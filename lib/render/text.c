@@ -137,11 +137,11 @@ struct lq_aside lq_aside_of(const char *key, uint64_t number)
     struct lq_aside aside = {""};
 
     if (is_time && number >= 60000) {
-        snprintf(aside.text, sizeof(aside.text), " (%s)",
-                 lq_duration_of(number).text);
+        (void)snprintf(aside.text, sizeof(aside.text), " (%s)",
+                       lq_duration_of(number).text);
     } else if (lq_str_equal(name, "max-length-bytes") && number >= 1024) {
-        snprintf(aside.text, sizeof(aside.text), " (%s)",
-                 lq_size_about((double)number).text);
+        (void)snprintf(aside.text, sizeof(aside.text), " (%s)",
+                       lq_size_about((double)number).text);
     }
     return aside;
 }

@@ -132,12 +132,12 @@ static void check_entry(const struct lq_logical *logical, const char *tool,
 
     for (size_t i = 0; i < LQ_COUNT_OF(bounds); ++i) {
         if (bounds[i].value > EXACT_MAX) {
-            lq_entry_error(diags, entry, bounds[i].field,
-                           "'%s' must be at most %" PRIu64
-                           " for %s, which rounds larger "
-                           "numbers, not %" PRIu64,
-                           lq_field_name(bounds[i].field), EXACT_MAX, tool,
-                           bounds[i].value);
+            (void)lq_entry_error(diags, entry, bounds[i].field,
+                                 "'%s' must be at most %" PRIu64
+                                 " for %s, which rounds larger "
+                                 "numbers, not %" PRIu64,
+                                 lq_field_name(bounds[i].field), EXACT_MAX,
+                                 tool, bounds[i].value);
         }
     }
 }

@@ -132,7 +132,7 @@ static enum lq_status take_close(struct lq_flight *flight,
         return LQ_LOST;
     }
     link->unspeakable = find_unspeakable(flight);
-    lq_amqp_closed(link, close);
+    (void)lq_amqp_closed(link, close);
     if (link->broker.refused && !strstr(text, CHANNELS)) {
         lq_flight_blame(flight, text, denial);
     }
@@ -203,6 +203,7 @@ static enum lq_status share_out(struct lq_flight *flight)
     const size_t most =
         batch->max_in_flight ? batch->max_in_flight : LQ_IN_FLIGHT;
     size_t wanted = careful ? (batch->count + 1) / 2 : link->channel_count;
+    size_t window = 0;
 
     if (batch->writes) {
         wanted = (batch->count + 15) / 16;
@@ -210,7 +211,7 @@ static enum lq_status share_out(struct lq_flight *flight)
     flight->max_in_flight = most;
     flight->channel_count =
         lq_min_size(lq_min_size(wanted, most), link->channel_count);
-    size_t window = (most - 1) / flight->channel_count + 1;
+    window = (most - 1) / flight->channel_count + 1;
     if (!batch->writes && window < READ_WINDOW) {
         window = lq_min_size(most, READ_WINDOW);
     }
@@ -269,13 +270,13 @@ static enum lq_status receive(struct lq_flight *flight, uint64_t wait,
     for (size_t i = 0; i < BURST; ++i) {
         const size_t answered = flight->answered;
         struct lq_incoming in;
+        enum lq_status status = LQ_OK;
         const int result = lq_amqp_read(link, until, &in);
 
         if (result == AMQP_STATUS_TIMEOUT) {
             return LQ_OK;
         }
-        const enum lq_status status = result == AMQP_STATUS_OK
-                                          ? take_method(flight, &in)
+        status = result == AMQP_STATUS_OK ? take_method(flight, &in)
                                           : lq_amqp_status(link, result);
         if (flight->answered > answered) {
             timing->heard = lq_now_millis();
@@ -325,11 +326,12 @@ static enum lq_status run_flight(struct lq_flight *flight)
     const uint64_t start = lq_now_millis();
     struct timing timing = {
         .heard = start, .stopped = LQ_NEVER, .looked = start};
+    enum lq_status status = LQ_OK;
 
     flight->in_flight = 0;
     flight->doubts = 0;
     flight->next = lq_flight_unanswered(flight, 0);
-    enum lq_status status = share_out(flight);
+    status = share_out(flight);
     while (status == LQ_OK && !is_over(flight)) {
         const uint64_t now = lq_now_millis();
         size_t sent = 0;
@@ -378,6 +380,7 @@ enum lq_status lq_amqp_run(struct lq_broker *broker,
 {
     struct lq_link *const link = (struct lq_link *)broker;
     struct lq_flight flight = {.link = link, .batch = batch, .sending = true};
+    enum lq_status status = LQ_OK;
 
     lq_batch_reset(batch);
     if (!link->open) {
@@ -391,7 +394,7 @@ enum lq_status lq_amqp_run(struct lq_broker *broker,
                             "comparing arguments over AMQP is not safe on %s",
                             broker->foreign);
     }
-    enum lq_status status = run_flight(&flight);
+    status = run_flight(&flight);
     while (status == LQ_LOST && link->overloaded) {
         /* declaring something twice does no harm */
         status = lq_amqp_reopen(link);

@@ -58,9 +58,10 @@ static enum lq_status hand_out(struct lq_carrier *carrier,
     const struct lq_parcel *const parcel = &carrier->parcel;
     const amqp_bytes_t arguments = {.len = parcel->arguments_length,
                                     .bytes = parcel->bytes};
+    int result = AMQP_STATUS_OK;
 
     out->method.id = parcel->method;
-    const int result = lq_amqp_decode(carrier->link, arguments, &out->method);
+    result = lq_amqp_decode(carrier->link, arguments, &out->method);
     if (result != AMQP_STATUS_OK) {
         return carrier_status(carrier, result);
     }
@@ -226,13 +227,14 @@ static enum lq_status advance(struct lq_carrier *carrier, uint64_t until,
     *out = (struct lq_carried){.kind = LQ_CARRIED_NOTHING};
     while (status == LQ_OK) {
         short events = 0;
+        uint64_t left = 0;
 
         status = exchange(carrier, out, &events);
         if (status != LQ_OK || out->kind != LQ_CARRIED_NOTHING) {
             break;
         }
         status = check_time(carrier);
-        const uint64_t left = lq_millis_until(until);
+        left = lq_millis_until(until);
         if (status != LQ_OK || left == 0) {
             break;
         }
@@ -270,6 +272,7 @@ static enum lq_status ask(struct lq_carrier *carrier, amqp_method_number_t id,
     answer->kind = LQ_UNKNOWN;
     while (status == LQ_OK) {
         struct lq_carried in;
+        uint64_t now = 0;
 
         status = advance(carrier, lq_now_millis() + SLICE_MILLIS, false, &in);
         if (status != LQ_OK) {
@@ -290,7 +293,7 @@ static enum lq_status ask(struct lq_carrier *carrier, amqp_method_number_t id,
             return lq_carrier_confused(carrier);
         }
         carrier->surplus += in.kind == LQ_CARRIED_DELIVERY;
-        const uint64_t now = lq_now_millis();
+        now = lq_now_millis();
         if (stopped == LQ_NEVER && lq_amqp_is_stopped(link)) {
             stopped = now;
         }

@@ -230,6 +230,7 @@ enum lq_status lq_channel_send(struct lq_flight *flight,
 {
     struct lq_link *const link = flight->link;
     int result = AMQP_STATUS_OK;
+    size_t index = 0;
 
     if (channel->state == LQ_CHANNEL_CLOSED) {
         amqp_channel_open_t method = {0};
@@ -242,7 +243,7 @@ enum lq_status lq_channel_send(struct lq_flight *flight,
         *slot(channel, channel->tail++) = flight->next;
         flight->next = lq_flight_unanswered(flight, flight->next + 1);
     }
-    const size_t index = *slot(channel, channel->sent++);
+    index = *slot(channel, channel->sent++);
     flight->batch->answers[index].sent_at = lq_now_millis();
     ++flight->in_flight;
     if (result == AMQP_STATUS_OK) {
@@ -369,7 +370,7 @@ enum lq_status lq_channel_take(struct lq_flight *flight,
     if (method->id == AMQP_BASIC_QOS_OK_METHOD &&
         channel->head < channel->asked) {
         while (channel->head < channel->asked) {
-            answer(flight, channel, LQ_DONE);
+            (void)answer(flight, channel, LQ_DONE);
         }
         widen(channel);
         return LQ_OK;

@@ -20,18 +20,18 @@ static enum lq_status connect_link(struct lq_link *link)
     /* connecting may take no longer than what is left of the whole run */
     const uint64_t left = lq_millis_until(link->deadline);
     const uint64_t given = link->connection.connect_timeout_millis;
+    enum lq_status status = LQ_OK;
 
     link->connect_millis =
         given < left ? given : link->connection.timeout_millis;
-    link->connect_deadline = lq_now_millis() + lq_min(given, left);
+    link->connect_deadline = lq_now_millis() + (given < left ? given : left);
     link->greeted = false;
     if (!lq_amqp_reader_init(link)) {
         return LQ_NOMEM;
     }
     link->next = *link->connection.links;
     *link->connection.links = link;
-    enum lq_status status =
-        link->connection.tls ? lq_amqp_tls_open(link) : LQ_OK;
+    status = link->connection.tls ? lq_amqp_tls_open(link) : LQ_OK;
     if (status == LQ_OK) {
         status = lq_amqp_open_socket(link);
     }
@@ -52,6 +52,9 @@ static enum lq_status open_link(const struct lq_connection *given,
                                 enum link_purpose purpose, struct lq_link **out)
 {
     struct lq_link *const link = lq_alloc(diags->arena, sizeof(*link));
+    struct lq_connection *connection = NULL;
+    const char *quote = NULL;
+    enum lq_status status = LQ_OK;
 
     if (!link) {
         return LQ_NOMEM;
@@ -61,7 +64,7 @@ static enum lq_status open_link(const struct lq_connection *given,
     link->carries = purpose == LINK_MESSAGES;
     link->only_greets = purpose == LINK_GREETING;
     link->connection = *given;
-    struct lq_connection *const connection = &link->connection;
+    connection = &link->connection;
     lq_connection_settle(connection);
     if (!connection->links) {
         connection->links = &link->alone;
@@ -73,7 +76,7 @@ static enum lq_status open_link(const struct lq_connection *given,
     }
     lq_diags_hide(
         diags, &(struct lq_login){connection->username, connection->password});
-    const char *const quote = connection->username ? "'" : "";
+    quote = connection->username ? "'" : "";
     link->name = lq_format(diags->arena, "broker %s (vhost '%s', user %s%s%s)",
                            lq_connection_address(diags->arena, connection),
                            connection->vhost, quote,
@@ -96,7 +99,7 @@ static enum lq_status open_link(const struct lq_connection *given,
         return lq_amqp_fail(link, LQ_INVALID,
                             "certificates need an amqps:// URL");
     }
-    const enum lq_status status = connect_link(link);
+    status = connect_link(link);
     if (status == LQ_OK) {
         *out = link;
     } else {
@@ -125,15 +128,19 @@ static enum lq_status open_current(const struct lq_connection *connection,
     for (unsigned attempt = 1;; ++attempt) {
         const bool is_last = attempt == BARRIER_ATTEMPTS;
         enum lq_status status = open_link(connection, diags, purpose, out);
+        struct lq_link *link = NULL;
+        unsigned answer_millis = 0;
+        unsigned millis = 0;
+        uint64_t until = 0;
 
         if (status != LQ_OK || !connection->barrier) {
             return status;
         }
-        struct lq_link *const link = *out;
-        const unsigned answer_millis = link->connection.answer_timeout_millis;
-        const unsigned millis =
+        link = *out;
+        answer_millis = link->connection.answer_timeout_millis;
+        millis =
             is_last ? link->connection.connect_timeout_millis : BARRIER_MILLIS;
-        const uint64_t until = lq_now_millis() + millis;
+        until = lq_now_millis() + millis;
         link->connection.answer_timeout_millis = millis;
         status =
             lq_barrier_run(&link->broker, connection->barrier,
@@ -182,12 +189,13 @@ static void say_goodbye(struct lq_link *link)
         lq_min(lq_now_millis() + GOODBYE_MILLIS, link->deadline);
     amqp_connection_close_t method = {.reply_code = AMQP_REPLY_SUCCESS};
     struct lq_incoming in = {0};
+    int result = AMQP_STATUS_OK;
 
     link->open = false; /* no heartbeat follows the goodbye */
     if (lq_amqp_flush(link) && link->carries) {
         return; /* the peer is blocked, and would not read it */
     }
-    int result = lq_amqp_send(link, 0, AMQP_CONNECTION_CLOSE_METHOD, &method);
+    result = lq_amqp_send(link, 0, AMQP_CONNECTION_CLOSE_METHOD, &method);
     while (result == AMQP_STATUS_OK &&
            in.method.id != AMQP_CONNECTION_CLOSE_OK_METHOD &&
            lq_millis_until(until) > 0) {
@@ -209,7 +217,7 @@ static void hang_up(struct lq_link *link)
         (void)close(link->fd);
     }
     free(link->output.bytes);
-    link->output = (struct lq_output){0};
+    link->output = (struct lq_output){.bytes = NULL};
     link->fd = -1;
     link->open = false;
 }
@@ -245,6 +253,7 @@ void lq_amqp_close(struct lq_broker *broker)
 enum lq_status lq_amqp_reopen(struct lq_link *link)
 {
     size_t count = link->channel_count > 1 ? link->channel_count / 2 : 1;
+    enum lq_status status = LQ_OK;
 
     if (link->channel_limit > 0 && link->channel_limit < link->channel_count) {
         count = link->channel_limit;
@@ -258,7 +267,7 @@ enum lq_status lq_amqp_reopen(struct lq_link *link)
     for (size_t i = 0; i < LQ_CHANNELS; ++i) {
         link->channels[i].state = LQ_CHANNEL_CLOSED;
     }
-    const enum lq_status status = connect_link(link);
+    status = connect_link(link);
     if (link->channel_count > count) {
         link->channel_count = count;
     }

@@ -129,6 +129,8 @@ static enum lq_status start(struct lq_consumer *consumer, const char *queue,
     struct lq_arena *const arena = link->diags->arena;
     amqp_basic_consume_t method = {.queue = amqp_cstring_bytes(queue),
                                    .exclusive = alone};
+    const amqp_basic_consume_ok_t *consumed = NULL;
+    enum lq_status status = LQ_OK;
 
     if (prefetch < 1 || prefetch > LQ_PREFETCH_MAX) {
         return lq_amqp_fail(link, LQ_INVALID,
@@ -140,7 +142,7 @@ static enum lq_status start(struct lq_consumer *consumer, const char *queue,
     if (arena->failed) {
         return LQ_NOMEM;
     }
-    enum lq_status status =
+    status =
         ask(consumer, queue, AMQP_BASIC_QOS_METHOD,
             &(amqp_basic_qos_t){.prefetch_count = (uint16_t)prefetch}, answer);
     if (status == LQ_OK && answer->kind == LQ_DONE) {
@@ -153,7 +155,7 @@ static enum lq_status start(struct lq_consumer *consumer, const char *queue,
     if (status != LQ_OK || answer->kind != LQ_DONE) {
         return status;
     }
-    const amqp_basic_consume_ok_t *const consumed = consumer->carrier.reply;
+    consumed = consumer->carrier.reply;
     if (consumed->consumer_tag.len == 0) {
         return lq_carrier_confused(&consumer->carrier);
     }
@@ -308,6 +310,7 @@ static enum lq_status tell(struct lq_consumer *consumer,
                            amqp_method_number_t id, void *method)
 {
     struct lq_carrier *const carrier = &consumer->carrier;
+    enum lq_status status = LQ_OK;
 
     if (!carrier->link->open) {
         return LQ_LOST;
@@ -315,7 +318,7 @@ static enum lq_status tell(struct lq_consumer *consumer,
     if (!carrier->channel_open) {
         return LQ_REFUSED;
     }
-    const enum lq_status status = lq_carrier_put(carrier, id, method);
+    status = lq_carrier_put(carrier, id, method);
     (void)lq_amqp_flush(carrier->link);
     return status;
 }

@@ -1,5 +1,4 @@
 #include "base/clock.h"
-#include "base/quantity.h"
 #include "base/text.h"
 #include "broker/amqp/link.h"
 
@@ -83,14 +82,15 @@ static enum lq_status expect(struct lq_link *link, amqp_method_number_t id,
     const uint64_t began = lq_now_millis();
     const uint64_t limit = link->connect_deadline;
     int result = AMQP_STATUS_TIMEOUT;
+    uint64_t took = 0;
 
     while (result == AMQP_STATUS_TIMEOUT && lq_millis_until(limit) > 0 &&
            !lq_amqp_is_stopped(link)) {
         const uint64_t slice = lq_now_millis() + SLICE_MILLIS;
 
-        result = lq_amqp_read(link, lq_min(slice, limit), out);
+        result = lq_amqp_read(link, slice < limit ? slice : limit, out);
     }
-    const uint64_t took = lq_now_millis() - began;
+    took = lq_now_millis() - began;
     if (id == AMQP_CONNECTION_START_METHOD ||
         took < broker->round_trip_millis) {
         broker->round_trip_millis = took;
@@ -164,7 +164,7 @@ static enum lq_status greet(struct lq_link *link)
     link->greeted = true;
     link->product = property(link, &greeting, "product");
     link->version = property(link, &greeting, "version");
-    lq_table_text(greeting.properties, "cluster_name", &name);
+    (void)lq_table_text(greeting.properties, "cluster_name", &name);
     link->cluster_name =
         lq_strndup(link->diags->arena, (const char *)name.at, name.length);
     lq_amqp_recognise(link, property(link, &greeting, "platform"));
@@ -224,6 +224,7 @@ static unsigned lesser(unsigned theirs, unsigned ours)
 
 static enum lq_status tune(struct lq_link *link)
 {
+
     struct lq_incoming in = {0};
     amqp_connection_tune_ok_t answer = {0};
     const unsigned seconds = link->connection.heartbeat_seconds;

@@ -152,6 +152,7 @@ static enum lq_status take_message(struct lq_publisher *publisher,
 {
     struct lq_output *const output = &publisher->carrier.link->output;
     const size_t most = publisher->carrier.link->frame_max;
+    uint8_t *at = NULL;
 
     if (!lq_publish_fits(message, most)) {
         return lq_amqp_fail(
@@ -162,8 +163,7 @@ static enum lq_status take_message(struct lq_publisher *publisher,
             message->properties.length, message->body.length,
             message->exchange.length, message->routing_key.length, most);
     }
-    uint8_t *const at =
-        lq_output_reserve(output, lq_publish_size(message, most));
+    at = lq_output_reserve(output, lq_publish_size(message, most));
     if (!at || !grow_slots(publisher)) {
         return LQ_NOMEM;
     }
@@ -291,12 +291,15 @@ static enum lq_status take_settlement(struct lq_publisher *publisher,
                                       uint64_t tag, bool multiple,
                                       enum fate fate)
 {
+    uint64_t first = 0;
+    uint64_t last = 0;
+
     if (tag >= publisher->next || (tag == 0 && !multiple)) {
         return lq_carrier_confused(&publisher->carrier);
     }
     publisher->active_at = publisher->carrier.link->heard;
-    const uint64_t last = tag > 0 ? tag : publisher->next - 1;
-    const uint64_t first = multiple ? publisher->oldest : last;
+    last = tag > 0 ? tag : publisher->next - 1;
+    first = multiple ? publisher->oldest : last;
     for (uint64_t n = first; n <= last; ++n) {
         if (n >= publisher->oldest && slot(publisher, n)->fate == IN_FLIGHT) {
             slot(publisher, n)->fate = fate;
@@ -377,13 +380,14 @@ static void tell_outcome(struct lq_publisher *publisher,
                          struct lq_publisher_event *out)
 {
     uint64_t n = publisher->oldest;
+    const struct lq_answer *why = NULL;
 
     while (!is_unreported(slot(publisher, n))) {
         ++n;
     }
     out->kind = outcome(slot(publisher, n));
     out->first = n;
-    const struct lq_answer *const why = slot(publisher, n)->returned;
+    why = slot(publisher, n)->returned;
     if (out->kind == LQ_RETURNED || out->kind == LQ_DOUBTFUL) {
         tell_reason(why ? why : publisher->reason, out);
     }

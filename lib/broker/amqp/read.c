@@ -29,11 +29,12 @@ enum lq_status lq_amqp_fail(struct lq_link *link, enum lq_status status,
                             const char *format, ...)
 {
     va_list args;
+    const char *text = NULL;
 
     va_start(args, format);
-    const char *const text = lq_vformat(link->diags->arena, format, args);
+    text = lq_vformat(link->diags->arena, format, args);
     va_end(args);
-    lq_error(link->diags, NULL, "%s: %s", link->name, text);
+    (void)lq_error(link->diags, NULL, "%s: %s", link->name, text);
     return status;
 }
 
@@ -205,6 +206,7 @@ static int fill(struct lq_link *link, short *events)
 {
     const struct lq_bytes rest = lq_amqp_input(link);
     size_t count = 0;
+    int result = AMQP_STATUS_OK;
 
     lq_amqp_keep_alive(link->connection.links);
     if (link->input_start > 0) {
@@ -214,9 +216,8 @@ static int fill(struct lq_link *link, short *events)
     }
     link->input_start = 0;
     link->input_end = rest.length;
-    const int result =
-        read_some(link, link->input + rest.length,
-                  link->input_room - rest.length, &count, events);
+    result = read_some(link, link->input + rest.length,
+                       link->input_room - rest.length, &count, events);
     link->input_end += count;
     if (count > 0) {
         link->heard = lq_now_millis();
@@ -305,6 +306,7 @@ static bool is_latin_1(const amqp_bytes_t *text)
 static int read_reason(struct lq_link *link, amqp_bytes_t *text)
 {
     const unsigned char *const from = text->bytes;
+    char *to = NULL;
     amqp_bytes_t out;
 
     if (!is_latin_1(text)) {
@@ -314,7 +316,7 @@ static int read_reason(struct lq_link *link, amqp_bytes_t *text)
     if (!out.bytes) {
         return AMQP_STATUS_NO_MEMORY;
     }
-    char *to = out.bytes;
+    to = out.bytes;
     for (size_t i = 0; i < text->len; ++i) {
         to += lq_utf8_encode(from[i], to);
     }
@@ -326,8 +328,11 @@ static int read_reason(struct lq_link *link, amqp_bytes_t *text)
 int lq_amqp_decode(struct lq_link *link, amqp_bytes_t encoded,
                    amqp_method_t *method)
 {
+
+    int result = 0;
+
     recycle_amqp_pool(&link->pool);
-    const int result =
+    result =
         amqp_decode_method(method->id, &link->pool, encoded, &method->decoded);
     if (result == AMQP_STATUS_OK && method->id == AMQP_CHANNEL_CLOSE_METHOD) {
         return read_reason(

@@ -1,5 +1,4 @@
 #include "base/clock.h"
-#include "base/quantity.h"
 #include "base/text.h"
 #include "broker/amqp/amqp.h"
 #include "broker/amqp/link.h"
@@ -272,7 +271,8 @@ enum lq_status lq_amqp_tls_connect(struct lq_link *link)
                                 "");
         }
         lq_amqp_keep_alive(link->connection.links);
-        (void)lq_amqp_await(link, events, lq_min(left, SLICE_MILLIS));
+        (void)lq_amqp_await(link, events,
+                            left < SLICE_MILLIS ? left : SLICE_MILLIS);
         ERR_clear_error();
     }
     /* a cipher suite without authentication passes the handshake */

@@ -267,7 +267,7 @@ void lq_publish_write(const struct lq_message *message, uint16_t channel,
     while (rest.length > 0) {
         const size_t most = frame_max - OVERHEAD;
 
-        take(&rest, lq_min_size(rest.length, most), &part);
+        (void)take(&rest, lq_min_size(rest.length, most), &part);
         at = lq_frame_put(at + 1, LQ_FRAME_BODY, channel, part.length);
         at = lq_put_bytes(at, part);
     }
@@ -314,17 +314,19 @@ static uint64_t mix_properties(struct lq_bytes properties)
     struct lq_bytes flags = {0};
     struct lq_bytes word = {0};
     struct lq_bytes headers = {0};
+    uint64_t number = 0;
+    uint64_t set = 0;
 
     if (!take(&rest, 2, &flags)) {
         return 0;
     }
-    const uint64_t set = read_number(flags.at, 2);
+    set = read_number(flags.at, 2);
     if ((set & HAS_TYPE && !take_short(&rest, &word)) ||
         (set & HAS_ENCODING && !take_short(&rest, &headers)) ||
         !(set & HAS_HEADERS)) {
         return mix(0, properties);
     }
-    const uint64_t number = mix(mix(set, word), headers);
+    number = mix(mix(set, word), headers);
     return take_long(&rest, &headers) ? mix(number, rest) + mix_headers(headers)
                                       : mix(0, properties);
 }

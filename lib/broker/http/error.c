@@ -13,11 +13,13 @@ enum lq_status lq_management_fail(const struct lq_management *management,
                                   ...)
 {
     va_list args;
+    const char *text = NULL;
 
     va_start(args, format);
-    const char *const text = lq_vformat(management->diags->arena, format, args);
+    text = lq_vformat(management->diags->arena, format, args);
     va_end(args);
-    lq_error(management->diags, NULL, "%s: %s", management->target->name, text);
+    (void)lq_error(management->diags, NULL, "%s: %s", management->target->name,
+                   text);
     return status;
 }
 

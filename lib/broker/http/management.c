@@ -299,6 +299,7 @@ static enum lq_status check_slashes(struct lq_management *management,
     const struct lilyq_sink *const sink = management->sink;
     const char *const end = path + strcspn(path, "?");
     const char *const slash = strstr(path, "%2F");
+    enum lq_status status = LQ_OK;
 
     if (!slash || slash > end ||
         management->keeps_slashes == management->target ||
@@ -307,7 +308,7 @@ static enum lq_status check_slashes(struct lq_management *management,
     }
     management->method = NULL;
     management->sink = NULL;
-    const enum lq_status status = ask_logged_in(management, "whoami%2F", out);
+    status = ask_logged_in(management, "whoami%2F", out);
     management->method = method;
     management->sink = sink;
     if (status == LQ_OK && out->status == 200 &&
@@ -347,7 +348,7 @@ static enum lq_status ask_any_node(struct lq_management *management,
     const struct lq_diags before = *management->diags;
     const size_t first = nodes ? nodes->current : 0;
     const struct lq_api_target *gateway = NULL; /* the first with an answer */
-    struct lq_response page = {0};
+    struct lq_response page = {.status = 0};
     enum lq_status status = LQ_LOST;
 
     for (size_t i = 0; i < management->target_count && status == LQ_LOST &&
@@ -408,6 +409,7 @@ enum lq_status lq_management_tune(struct lq_management *management)
 {
     CURL *const easy = management->easy;
     struct lq_response response;
+    enum lq_status status = LQ_OK;
     char *peer = NULL;
     char *own = NULL;
     curl_off_t micros = 0;
@@ -418,8 +420,7 @@ enum lq_status lq_management_tune(struct lq_management *management)
         !lq_str_equal_or_null(own, peer)) {
         return LQ_OK;
     }
-    const enum lq_status status =
-        lq_management_get(management, "whoami", &response);
+    status = lq_management_get(management, "whoami", &response);
     if (status == LQ_OK && !response.is_foreign &&
         !curl_easy_getinfo(easy, CURLINFO_TOTAL_TIME_T, &micros) &&
         micros < LOCAL_ROUND_TRIP_MICROS) {
@@ -433,9 +434,11 @@ static enum lq_status submit(struct lq_management *management,
                              const char *method, const char *path,
                              const char *body, struct lq_response *out)
 {
+    enum lq_status status = LQ_OK;
+
     management->method = method;
     management->content = body;
-    enum lq_status status = lq_management_get(management, path, out);
+    status = lq_management_get(management, path, out);
     management->method = NULL;
     /* callers take a 404 for "already gone", and a 405 for "not needed" */
     if (status == LQ_OK && out->is_foreign &&
@@ -607,13 +610,14 @@ static enum lq_status start(struct lq_management *management)
     const struct lq_connection *const proxy = &management->settings->proxy;
     const struct lq_login login = {management->peer.username,
                                    management->peer.password};
+    enum lq_status status = LQ_OK;
 
     lq_diags_hide(management->diags, &login);
     if (proxy->password) {
         lq_diags_hide(management->diags,
                       &(struct lq_login){proxy->username, proxy->password});
     }
-    const enum lq_status status = find_targets(management);
+    status = find_targets(management);
     return status == LQ_OK ? lq_management_set_up(management) : status;
 }
 
@@ -657,6 +661,7 @@ enum lq_status lq_management_open(const struct lq_management_settings *settings,
     struct lq_management *const management =
         lq_alloc(diags->arena, sizeof(*management));
     struct lq_management_settings settled = *settings;
+    enum lq_status status = LQ_OK;
 
     if (!management) {
         return LQ_NOMEM;
@@ -668,7 +673,7 @@ enum lq_status lq_management_open(const struct lq_management_settings *settings,
     management->has_token = is_token(settled.peer.password);
     management->run_deadline = lq_connection_deadline(&settings->peer);
     management->deadline = management->run_deadline;
-    const enum lq_status status = start(management);
+    status = start(management);
     if (status != LQ_OK) {
         lq_management_close(management);
         return status;
@@ -789,7 +794,7 @@ static bool may_be_wrong_path(int status)
  */
 static bool is_wrong_prefix(struct lq_management *management)
 {
-    struct lq_response response = {0};
+    struct lq_response response = {.status = 0};
 
     management->sink = NULL;
     return !management->answered &&
@@ -822,6 +827,7 @@ static enum lq_status refused(struct lq_management *management,
                               const struct lq_response *response)
 {
     const int status = response->status;
+    const char *reason = NULL;
 
     if (status >= 300 && status < 400) {
         return lq_management_fail(
@@ -831,7 +837,7 @@ static enum lq_status refused(struct lq_management *management,
             response->location ? response->location : "",
             response->location ? "'" : "", response->status);
     }
-    const char *const reason = error_member(management, response, "reason");
+    reason = error_member(management, response, "reason");
     if (may_be_wrong_path(status) && is_wrong_prefix(management)) {
         return lq_management_fail(
             management, LQ_REFUSED,

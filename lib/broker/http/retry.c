@@ -1,6 +1,5 @@
 /* When a request that a proxy turned away is sent again. */
 #include "base/clock.h"
-#include "base/quantity.h"
 #include "broker/http/link.h"
 
 #define FIRST_PAUSE_MILLIS 100U
@@ -25,7 +24,7 @@ static uint64_t pause_millis(const struct lq_management *management,
         seconds > 0) {
         asked = (uint64_t)(seconds < INT32_MAX ? seconds : INT32_MAX) * 1000;
     }
-    return lq_max(asked, least);
+    return asked > least ? asked : least;
 }
 
 /*
