@@ -63,33 +63,38 @@ static void begin(struct output *output, const char *command)
                   command);
 }
 
+static void print_option(struct output *output, const char *command,
+                         const struct option_row *row)
+{
+    begin(output, command);
+    if (row->letter) {
+        output_format(output, " -s %c", row->letter);
+    }
+    output_format(output, " -l %s", row->name);
+    if (option_is_file(row)) {
+        output_text(output, " -r -F");
+    } else if (row->metavar) {
+        output_text(output, " -x");
+    }
+    if (row->kind == OPTION_QUEUES) {
+        output_text(output, " -a '(__lilyq_names queues)'");
+    } else if (row->kind == OPTION_ENVIRONMENT) {
+        output_text(output, " -a '(__lilyq_names environments)'");
+    }
+    if (row->kind == OPTION_CHOICES) {
+        completion_words(output, " -a '(__lilyq_several ", row->choices, ")'");
+    } else if (row->choices) {
+        completion_words(output, " -a '", row->choices, "'");
+    }
+    end_line(output, row->help);
+}
+
 static void print_options(struct output *output, const struct command *command)
 {
     const struct option_row *row = NULL;
 
     for (size_t i = 0; (row = option_at(command, i)); ++i) {
-        begin(output, command ? command->name : "");
-        if (row->letter) {
-            output_format(output, " -s %c", row->letter);
-        }
-        output_format(output, " -l %s", row->name);
-        if (option_is_file(row)) {
-            output_text(output, " -r -F");
-        } else if (row->metavar) {
-            output_text(output, " -x");
-        }
-        if (row->kind == OPTION_QUEUES) {
-            output_text(output, " -a '(__lilyq_names queues)'");
-        } else if (row->kind == OPTION_ENVIRONMENT) {
-            output_text(output, " -a '(__lilyq_names environments)'");
-        }
-        if (row->kind == OPTION_CHOICES) {
-            completion_words(output, " -a '(__lilyq_several ", row->choices,
-                             ")'");
-        } else if (row->choices) {
-            completion_words(output, " -a '", row->choices, "'");
-        }
-        end_line(output, row->help);
+        print_option(output, command ? command->name : "", row);
     }
 }
 

@@ -51,22 +51,28 @@ struct mcp_server {
     bool out_of_memory;
 };
 
+static void send_line(struct mcp_server *server, json_t *value,
+                      struct lq_arena *arena)
+{
+    const char *const text =
+        lq_json_print(json_incref(value), JSON_COMPACT, arena);
+
+    if (!arena->failed) {
+        output_format(server->output, "%s\n", text);
+    }
+    if (fflush(stdout)) {
+        server->output->error = errno;
+    }
+}
+
 /* Ends a request. Sends the line's answers, if any, after its last request. */
 static void settle(struct mcp_server *server, struct received *line)
 {
     if (--line->unanswered == 0 && json_array_size(line->answers) > 0) {
-        const char *const text =
-            lq_json_print(json_incref(line->requests.batch
-                                          ? line->answers
-                                          : json_array_get(line->answers, 0)),
-                          JSON_COMPACT, &line->arena);
-
-        if (!line->arena.failed) {
-            output_format(server->output, "%s\n", text);
-        }
-        if (fflush(stdout)) {
-            server->output->error = errno;
-        }
+        send_line(server,
+                  line->requests.batch ? line->answers
+                                       : json_array_get(line->answers, 0),
+                  &line->arena);
     }
 }
 

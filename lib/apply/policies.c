@@ -31,6 +31,26 @@ static void fail(struct lq_policy_job *job, size_t index,
                    job->policies->list[index].name, text);
 }
 
+/* A policy that the API did not refuse may have been accepted. */
+static enum lq_status take(struct lq_policy_job *job, size_t index,
+                           enum lq_status status,
+                           const struct lq_response *response)
+{
+    struct lq_outcome *const outcome = &job->outcomes[index];
+
+    outcome->code = status == LQ_OK ? 0 : response->status;
+    if (status == LQ_OK) {
+        outcome->result = job->steps[index].need == LQ_POLICY_CREATE
+                              ? LQ_CREATED
+                              : LQ_UPDATED;
+    } else if (status == LQ_REFUSED && response->status != 0) {
+        outcome->result = LQ_FAILED;
+    } else {
+        outcome->result = LQ_UNCERTAIN;
+    }
+    return status;
+}
+
 static const char *path_of(const struct lq_policy_job *job, const char *policy)
 {
     struct lq_arena *const arena = job->diags->arena;
@@ -67,20 +87,7 @@ static enum lq_status put(struct lq_policy_job *job, size_t index,
     if (status != LQ_OK) {
         fail(job, index, errors, lq_management_denies(&response));
     }
-    /* A policy that the API did not refuse may have been accepted. */
-    struct lq_outcome *const outcome = &job->outcomes[index];
-
-    outcome->code = status == LQ_OK ? 0 : response.status;
-    if (status == LQ_OK) {
-        outcome->result = job->steps[index].need == LQ_POLICY_CREATE
-                              ? LQ_CREATED
-                              : LQ_UPDATED;
-    } else if (status == LQ_REFUSED && response.status != 0) {
-        outcome->result = LQ_FAILED;
-    } else {
-        outcome->result = LQ_UNCERTAIN;
-    }
-    return status;
+    return take(job, index, status, &response);
 }
 
 /*

@@ -106,6 +106,20 @@ static json_t *fetch_nodes(struct broker_check *check)
     return json_object_get(json_array_get(vhosts, 0), "cluster_state");
 }
 
+static void compare_names(struct broker_check *check, const char *name)
+{
+    const json_t *const answer = fetch(check, "cluster-name");
+    const char *const api_name = lq_json_get_text(answer, "name", "");
+
+    if (answer) {
+        check->evidence =
+            lq_str_equal(api_name, name) ||
+                    lq_are_names_of_nodes(name, api_name, fetch_nodes(check))
+                ? EVIDENCE_SAME_NAME
+                : EVIDENCE_OTHER_NAME;
+    }
+}
+
 /* A run that only reads needs no login: the greeting has the cluster's name. */
 static enum lq_status examine_way(struct broker_check *check)
 {
@@ -117,16 +131,7 @@ static enum lq_status examine_way(struct broker_check *check)
         status = lq_amqp_ask_cluster_name(&check->way, &check->causes, &name);
     }
     if (check->evidence == EVIDENCE_NONE && *name) {
-        const json_t *const answer = fetch(check, "cluster-name");
-        const char *const api_name = lq_json_get_text(answer, "name", "");
-
-        if (answer) {
-            check->evidence = lq_str_equal(api_name, name) ||
-                                      lq_are_names_of_nodes(name, api_name,
-                                                            fetch_nodes(check))
-                                  ? EVIDENCE_SAME_NAME
-                                  : EVIDENCE_OTHER_NAME;
-        }
+        compare_names(check, name);
     }
     return status;
 }

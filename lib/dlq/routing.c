@@ -334,29 +334,20 @@ static bool has_lily_headers(const struct lq_letter *letter)
            letter->attempt > 0;
 }
 
-void lq_routing_read(const struct lq_queue_graph *graph,
-                     const struct lq_logical *logical,
-                     const char *origin_header,
-                     const struct lq_message *message, struct lq_letter *out)
+static void complete_origin(const struct lq_queue_graph *graph, const char *dlq,
+                            struct lq_letter *letter)
 {
-    lq_letter_read(message, logical->entry->name, out);
-    if (!out->malformed) {
-        lq_origin_use_header(&out->origin, out->properties.parts[LQ_HEADERS],
-                             origin_header);
-    }
-    struct lq_origin *const origin = &out->origin;
+    struct lq_origin *const origin = &letter->origin;
     const struct origin_search search = {
-        graph, graph ? lq_graph_node(graph, logical->dead_letter_queue) : NULL,
-        &out->message, origin};
+        graph, graph ? lq_graph_node(graph, dlq) : NULL, &letter->message,
+        origin};
     const bool unknown =
         origin->queue.length == 0 && origin->candidates[1].length == 0;
     size_t length = 0;
 
-    if (unknown && !origin->has_route && has_lily_headers(out) &&
-        lq_name_ends(logical->dead_letter_queue, LQ_DEAD_LETTER_QUEUE_SUFFIX,
-                     &length)) {
-        origin->queue = (struct lq_bytes){
-            (const uint8_t *)logical->dead_letter_queue, length};
+    if (unknown && !origin->has_route && has_lily_headers(letter) &&
+        lq_name_ends(dlq, LQ_DEAD_LETTER_QUEUE_SUFFIX, &length)) {
+        origin->queue = (struct lq_bytes){(const uint8_t *)dlq, length};
     } else if (search.dlq) {
         const struct lq_origin read = *origin;
 
@@ -371,6 +362,19 @@ void lq_routing_read(const struct lq_queue_graph *graph,
             lq_origin_use_queue(origin, origin->routing_key);
         }
     }
+}
+
+void lq_routing_read(const struct lq_queue_graph *graph,
+                     const struct lq_logical *logical,
+                     const char *origin_header,
+                     const struct lq_message *message, struct lq_letter *out)
+{
+    lq_letter_read(message, logical->entry->name, out);
+    if (!out->malformed) {
+        lq_origin_use_header(&out->origin, out->properties.parts[LQ_HEADERS],
+                             origin_header);
+    }
+    complete_origin(graph, logical->dead_letter_queue, out);
 }
 
 const struct lq_queue_node *lq_routing_guess(const struct lq_queue_graph *graph,

@@ -180,6 +180,20 @@ static void take_totals(const struct lq_map *all, struct lq_stock *row)
     }
 }
 
+static void warn_of_migration(const struct lq_topology *plan,
+                              const struct lq_map *totals,
+                              struct lq_diags *diags)
+{
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        const char *const name = lq_name_join(
+            diags->arena, plan->queues[i].name, LQ_TEMPORARY_SUFFIX);
+
+        if (lq_totals_of(totals, name).listed) {
+            lq_warn_temporary(plan->queues[i].name, diags);
+        }
+    }
+}
+
 /* One attempt of lq_stock_manage(). */
 static enum lq_status read_rows(void *data)
 {
@@ -195,15 +209,7 @@ static enum lq_status read_rows(void *data)
     }
     if (reading->plan) {
         lq_discover_former(reading->plan, &totals, reading->rows);
-        for (size_t i = 0; i < reading->plan->queue_count; ++i) {
-            const char *const name =
-                lq_name_join(diags->arena, reading->plan->queues[i].name,
-                             LQ_TEMPORARY_SUFFIX);
-
-            if (lq_totals_of(&totals, name).listed) {
-                lq_warn_temporary(reading->plan->queues[i].name, diags);
-            }
-        }
+        warn_of_migration(reading->plan, &totals, diags);
     }
     rows = reading->rows->items;
     lq_map_init(&by_name, diags->arena);

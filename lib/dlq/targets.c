@@ -372,6 +372,25 @@ static enum lq_status find_route(struct lq_targets *targets,
                : status;
 }
 
+static void count_key(const struct lq_targets *targets,
+                      struct lq_target_queue *target,
+                      const struct lq_letter *letter, const char *key)
+{
+    const char *const unroutable = find_unroutable(targets, target, key);
+
+    target->rekeyed +=
+        !lq_bytes_equal(lq_bytes_of(key), letter->origin.has_route
+                                              ? letter->origin.routing_key
+                                              : letter->message.routing_key);
+    if (unroutable) {
+        ++target->unroutable;
+        target->unroutable_key = unroutable;
+        target->relies_on_dlx |=
+            letter->origin.newest.rejected ||
+            (letter->origin.frameworks == 0 && letter->event_id.length == 0);
+    }
+}
+
 /* Lists a message as not returned. */
 static enum lq_status leave(struct lq_targets *targets,
                             const struct lq_target_queue *target,
@@ -421,19 +440,7 @@ enum lq_status lq_targets_add(struct lq_targets *targets,
         return LQ_NOMEM;
     }
     status = find_route(targets, target, letter, route);
-    const char *const unroutable = find_unroutable(targets, target, route->key);
-
-    target->rekeyed +=
-        !lq_bytes_equal(lq_bytes_of(route->key),
-                        letter->origin.has_route ? letter->origin.routing_key
-                                                 : letter->message.routing_key);
-    if (unroutable) {
-        ++target->unroutable;
-        target->unroutable_key = unroutable;
-        target->relies_on_dlx |=
-            letter->origin.newest.rejected ||
-            (letter->origin.frameworks == 0 && letter->event_id.length == 0);
-    }
+    count_key(targets, target, letter, route->key);
     *routed = status == LQ_OK;
     return lq_arena_status(arena_of(targets), status);
 }

@@ -141,6 +141,22 @@ static enum lq_status ask_signs(struct lq_session *session,
     return status;
 }
 
+static void warn_unknown(struct lq_session *session,
+                         const struct lq_queue_node *node, const char *name)
+{
+    const unsigned hints = lq_name_hints(name);
+
+    if (node && node->purpose == LQ_PURPOSE_WAITING) {
+        lq_warning(session->diags, NULL, WAITING_TEXT, name);
+    } else if (node || !(hints & LQ_HINT_FAILURE)) {
+        lq_warning(session->diags, NULL,
+                   "'%s' may be a work queue, not a dead-letter queue: %s",
+                   name,
+                   node ? "no queue is known to dead-letter into it"
+                        : "AMQP does not show what dead-letters into it");
+    }
+}
+
 enum lq_status lq_work_queue_refuse(struct lq_session *session,
                                     const struct lq_queue_graph *graph,
                                     const char *name, bool changes)
@@ -172,17 +188,7 @@ enum lq_status lq_work_queue_refuse(struct lq_session *session,
     }
     const char *const sign = describe(&signs, session->diags->arena);
     if (status == LQ_OK && !sign) {
-        const unsigned hints = lq_name_hints(name);
-
-        if (node && node->purpose == LQ_PURPOSE_WAITING) {
-            lq_warning(session->diags, NULL, WAITING_TEXT, name);
-        } else if (node || !(hints & LQ_HINT_FAILURE)) {
-            lq_warning(session->diags, NULL,
-                       "'%s' may be a work queue, not a dead-letter queue: %s",
-                       name,
-                       node ? "no queue is known to dead-letter into it"
-                            : "AMQP does not show what dead-letters into it");
-        }
+        warn_unknown(session, node, name);
     }
     return status == LQ_OK && sign
                ? lq_session_refuse(

@@ -60,6 +60,20 @@ static size_t sort_headers(struct lq_bytes table, struct header *out)
     return kept;
 }
 
+/* Makes every unsigned 64-bit integer a signed one, however deep it is. */
+static void sign_integers(uint8_t *bytes, size_t length)
+{
+    struct lq_nest nest;
+    struct lq_field field;
+
+    lq_nest_begin(&nest, (struct lq_bytes){bytes, length});
+    while (lq_nest_next(&nest, &field) != LQ_NEST_OVER) {
+        if (field.type == LQ_FIELD_UINT64) {
+            bytes[(size_t)(field.value.at - bytes) - 1] = LQ_FIELD_INT64;
+        }
+    }
+}
+
 /* The headers as they count; no bytes when none do, or out of memory. */
 static struct lq_bytes settle_headers(struct lq_bytes table, size_t count,
                                       struct lq_arena *arena)
@@ -78,16 +92,7 @@ static struct lq_bytes settle_headers(struct lq_bytes table, size_t count,
         end = lq_put_bytes(end, headers[i].field.whole);
     }
     table = lq_close_table(bytes, end);
-    /* Makes every unsigned 64-bit integer a signed one, however deep it is. */
-    struct lq_nest nest;
-    struct lq_field field;
-
-    lq_nest_begin(&nest, (struct lq_bytes){bytes, table.length});
-    while (lq_nest_next(&nest, &field) != LQ_NEST_OVER) {
-        if (field.type == LQ_FIELD_UINT64) {
-            bytes[(size_t)(field.value.at - bytes) - 1] = LQ_FIELD_INT64;
-        }
-    }
+    sign_integers(bytes, table.length);
     return table;
 }
 

@@ -100,6 +100,27 @@ static bool read_integer(const char *text, bool is_signed, size_t width,
     return true;
 }
 
+static bool put_real(struct building *building, const char *text, size_t width)
+{
+    double value = 0;
+    uint64_t bits = 0;
+
+    if (lq_parse_double(text, &value) != LQ_NUMBER_OK) {
+        return false;
+    }
+    if (width == sizeof(float)) {
+        const float narrow = (float)value;
+        uint32_t half = 0;
+
+        memcpy(&half, &narrow, sizeof(half));
+        bits = half;
+    } else {
+        memcpy(&bits, &value, sizeof(bits));
+    }
+    put_number(building, bits, width);
+    return true;
+}
+
 /* "314e-2" */
 static bool put_decimal(struct building *building, const char *text)
 {
@@ -125,23 +146,7 @@ static bool put_figure(struct building *building,
     uint64_t number = 0;
 
     if (row->kind == LQ_KIND_REAL) {
-        double value = 0;
-        uint64_t bits = 0;
-
-        if (lq_parse_double(text, &value) != LQ_NUMBER_OK) {
-            return false;
-        }
-        if (width == sizeof(float)) {
-            const float narrow = (float)value;
-            uint32_t half = 0;
-
-            memcpy(&half, &narrow, sizeof(half));
-            bits = half;
-        } else {
-            memcpy(&bits, &value, sizeof(bits));
-        }
-        put_number(building, bits, width);
-        return true;
+        return put_real(building, text, width);
     }
     if (row->kind == LQ_KIND_DECIMAL) {
         return put_decimal(building, text);

@@ -268,6 +268,29 @@ static const json_t *find_ahead(const json_t *states, const json_t *later)
 }
 
 /*
+ * A member of a deleted queue follows a new one of that name, but applies none
+ * of its log. `later` is a second reading, or NULL.
+ */
+static void take_states(const struct cluster_reader *reader,
+                        const json_t *states, const json_t *later,
+                        struct lq_members *members)
+{
+    const json_t *const stale = find_ahead(states, later);
+
+    for (size_t i = 0; i < json_array_size(states); ++i) {
+        const json_t *const member = json_array_get(states, i);
+        const char *const state = lq_json_get_text(member, "Raft State", "");
+
+        if (member == stale || !is_running(state)) {
+            members->offline =
+                lq_shown(reader->diags->arena,
+                         lq_json_get_text(member, "Node Name", ""));
+            members->broken = member == stale || lq_str_equal(state, "noproc");
+        }
+    }
+}
+
+/*
  * From RabbitMQ 3.13 on, `online` has every member whose node runs. Earlier
  * versions lack this request, but list only members that run themselves.
  */
@@ -292,23 +315,7 @@ static enum lq_status read_raft_states(struct cluster_reader *reader,
     if (status == LQ_OK && find_ahead(states, states)) {
         status = get(reader, path, true, &later);
     }
-    /*
-     * A member of a deleted queue follows a new one of that name, but applies
-     * none of its log. `later` is a second reading, or NULL.
-     */
-    const json_t *const stale = find_ahead(states, later);
-
-    for (size_t i = 0; i < json_array_size(states); ++i) {
-        const json_t *const member = json_array_get(states, i);
-        const char *const state = lq_json_get_text(member, "Raft State", "");
-
-        if (member == stale || !is_running(state)) {
-            members->offline =
-                lq_shown(reader->diags->arena,
-                         lq_json_get_text(member, "Node Name", ""));
-            members->broken = member == stale || lq_str_equal(state, "noproc");
-        }
-    }
+    take_states(reader, states, later, members);
     return status;
 }
 

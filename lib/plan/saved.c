@@ -177,6 +177,24 @@ static void read_argument(struct lq_json_check *check, const json_t *table,
                     "an x-argument of the type that plans have");
 }
 
+/* In the order of the document. */
+static void read_arguments(struct lq_json_check *check, const json_t *object,
+                           struct lq_queue *out)
+{
+    json_t *const table =
+        lq_check_typed(check, object, "arguments", JSON_OBJECT);
+    const size_t count = json_object_size(table);
+    struct lq_argument *const items =
+        lq_alloc_array(check->diags->arena, count, sizeof(*items));
+
+    out->arguments = items;
+    for (void *at = json_object_iter(table); at && lq_check_ok(check);
+         at = json_object_iter_next(table, at)) {
+        read_argument(check, table, json_object_iter_key(at),
+                      &items[out->argument_count++]);
+    }
+}
+
 #define DELAYS_MAX                                                             \
     (sizeof(((struct lq_attempt *)NULL)->delays_millis) / sizeof(uint64_t))
 
@@ -368,19 +386,7 @@ static void read_queue(struct plan_reader *reader, const json_t *object,
     out->durable = take_flag(check, object, "durable");
     out->auto_delete = take_flag(check, object, "auto_delete");
     out->renamed_from = lq_check_text_or(check, object, "renamed_from", NULL);
-    /* In the order of the document. */
-    json_t *const table =
-        lq_check_typed(check, object, "arguments", JSON_OBJECT);
-    const size_t count = json_object_size(table);
-    struct lq_argument *const items =
-        lq_alloc_array(check->diags->arena, count, sizeof(*items));
-
-    out->arguments = items;
-    for (void *at = json_object_iter(table); at && lq_check_ok(check);
-         at = json_object_iter_next(table, at)) {
-        read_argument(check, table, json_object_iter_key(at),
-                      &items[out->argument_count++]);
-    }
+    read_arguments(check, object, out);
     note(reader, &reader->queues, object, name, out);
 }
 

@@ -1,19 +1,9 @@
 #include "plan/saved.h"
 
-/*
- * Fails at the first difference between two objects, or two arrays of them. The
- * length of an array cannot differ, as the plan took it from the document.
- */
-/* NOLINTNEXTLINE(misc-no-recursion): no deeper than a rendered plan */
-static void compare(struct lq_json_check *check, json_t *wanted, json_t *found)
+/* Fails unless two objects have the same keys. */
+static void compare_keys(struct lq_json_check *check, json_t *wanted,
+                         json_t *found)
 {
-    if (!lq_check_ok(check) || json_equal(wanted, found)) {
-        return;
-    }
-    for (size_t i = 0; i < json_array_size(wanted); ++i) {
-        compare(check, json_array_get(wanted, i), json_array_get(found, i));
-    }
-    /* Fails unless two objects have the same keys. */
     for (void *at = json_object_iter(wanted); at;
          at = json_object_iter_next(wanted, at)) {
         const char *const key = json_object_iter_key(at);
@@ -29,6 +19,22 @@ static void compare(struct lq_json_check *check, json_t *wanted, json_t *found)
             lq_check_fail(check, found, key, "is not a field of a plan");
         }
     }
+}
+
+/*
+ * Fails at the first difference between two objects, or two arrays of them. The
+ * length of an array cannot differ, as the plan took it from the document.
+ */
+/* NOLINTNEXTLINE(misc-no-recursion): no deeper than a rendered plan */
+static void compare(struct lq_json_check *check, json_t *wanted, json_t *found)
+{
+    if (!lq_check_ok(check) || json_equal(wanted, found)) {
+        return;
+    }
+    for (size_t i = 0; i < json_array_size(wanted); ++i) {
+        compare(check, json_array_get(wanted, i), json_array_get(found, i));
+    }
+    compare_keys(check, wanted, found);
     for (void *at = json_object_iter(wanted); at && lq_check_ok(check);
          at = json_object_iter_next(wanted, at)) {
         const char *const key = json_object_iter_key(at);

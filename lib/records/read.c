@@ -242,6 +242,25 @@ static enum lq_status take_element(void *data,
     return lq_arena_status(reader->arena, LQ_OK);
 }
 
+/* As the import does, takes the hashes of a file from before 3.6 for MD5. */
+static void assume_md5(const struct record_reader *reader,
+                       const json_t *document, size_t first)
+{
+    const char *const version =
+        lq_json_get_text(document, "rabbitmq_version",
+                         lq_json_get_text(document, "rabbit_version", ""));
+    const bool old = lq_broker_does(lq_version_of(version), LQ_DOES_HASHES_MD5);
+
+    for (size_t i = first; old && i < reader->records->items.count; ++i) {
+        json_t *const fields = lq_record_at(reader->records, i)->fields;
+
+        if (json_object_get(fields, "password_hash")) {
+            fill_in(fields, "hashing_algorithm",
+                    json_string("rabbit_password_hashing_md5"), reader->arena);
+        }
+    }
+}
+
 static void read_file(struct record_reader *reader,
                       const struct lq_json_source *file)
 {
@@ -276,20 +295,7 @@ static void read_file(struct record_reader *reader,
                      key);
         }
     }
-    /* Like the import, takes the hashes of a file from before 3.6 for MD5. */
-    const char *const version =
-        lq_json_get_text(document, "rabbitmq_version",
-                         lq_json_get_text(document, "rabbit_version", ""));
-    const bool old = lq_broker_does(lq_version_of(version), LQ_DOES_HASHES_MD5);
-
-    for (size_t i = first; old && i < reader->records->items.count; ++i) {
-        json_t *const fields = lq_record_at(reader->records, i)->fields;
-
-        if (json_object_get(fields, "password_hash")) {
-            fill_in(fields, "hashing_algorithm",
-                    json_string("rabbit_password_hashing_md5"), reader->arena);
-        }
-    }
+    assume_md5(reader, document, first);
 }
 
 static int by_id(const void *a, const void *b)

@@ -344,6 +344,22 @@ static void check_login(struct secret_merge *merge, const char *key,
     }
 }
 
+/* Gives an object the passwords of the broker's that it leaves out. */
+static void keep_passwords(json_t *value, json_t *actual,
+                           struct lq_arena *arena)
+{
+    const char *name = NULL;
+    json_t *member = NULL;
+
+    json_object_foreach(actual, name, member)
+    {
+        if (json_is_object(value) && is_password(name, member) &&
+            !json_object_get(value, name)) {
+            lq_set_member(value, name, json_incref(member), arena);
+        }
+    }
+}
+
 /* NOLINTNEXTLINE(misc-no-recursion): no deeper than LQ_JSON_DEPTH_MAX */
 static void merge_value(struct secret_merge *merge, const char *key,
                         json_t *value, json_t *actual)
@@ -370,14 +386,7 @@ static void merge_value(struct secret_merge *merge, const char *key,
     {
         merge_value(merge, name, member, json_object_get(actual, name));
     }
-    /* Gives an object the passwords of the broker's that it leaves out. */
-    json_object_foreach(actual, name, member)
-    {
-        if (json_is_object(value) && is_password(name, member) &&
-            !json_object_get(value, name)) {
-            lq_set_member(value, name, json_incref(member), merge->arena);
-        }
-    }
+    keep_passwords(value, actual, merge->arena);
 }
 
 /* What a user logs in with: at most one of the first two. */

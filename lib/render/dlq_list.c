@@ -223,6 +223,21 @@ static size_t fit_columns(struct lq_grid *grid, size_t width)
     return grid->count;
 }
 
+/* Writes the cells from column `first` on, each with its heading. */
+static void write_below(struct lq_writer *writer, size_t first,
+                        const char *const *cells, size_t width)
+{
+    static const char margin[] = "    ";
+
+    for (size_t c = first; c < COLUMNS; ++c) {
+        if (*cells[c] && !lq_str_equal(cells[c], LQ_CELL_UNKNOWN)) {
+            lq_write_texts(writer, margin, columns[c].head, ": ", NULL);
+            lq_write_prose(writer, cells[c],
+                           strlen(margin) + strlen(columns[c].head) + 2, width);
+        }
+    }
+}
+
 static enum lq_status write_table(const struct lq_stock_list *list,
                                   size_t width, struct lq_arena *arena,
                                   const struct lilyq_sink *sink)
@@ -245,17 +260,7 @@ static enum lq_status write_table(const struct lq_stock_list *list,
     lq_grid_begin(&grid, &writer);
     for (size_t i = 0; i < list->count; ++i) {
         lq_grid_write(&grid, &writer, cells[i]);
-        /* The hidden cells follow, each with its heading. */
-        static const char margin[] = "    ";
-
-        for (size_t c = hidden; c < COLUMNS; ++c) {
-            if (*cells[i][c] && !lq_str_equal(cells[i][c], LQ_CELL_UNKNOWN)) {
-                lq_write_texts(&writer, margin, columns[c].head, ": ", NULL);
-                lq_write_prose(&writer, cells[i][c],
-                               strlen(margin) + strlen(columns[c].head) + 2,
-                               width);
-            }
-        }
+        write_below(&writer, hidden, cells[i], width);
     }
     return lq_writer_end(&writer);
 }

@@ -189,19 +189,10 @@ static void write_terms(struct lq_writer *writer,
     }
 }
 
-static void shell_policy(struct lq_writer *writer,
-                         const struct lq_policy *policy, const char *vhost)
+/* Writes the definition as JSON, in a single-quoted word. */
+static void write_definition(struct lq_writer *writer,
+                             const struct lq_policy *policy)
 {
-    lq_write_text(writer, "rabbitmqctl set_policy ");
-    lq_shell_vhost(writer, vhost);
-    lq_write_format(writer,
-                    " --apply-to queues --priority %" PRIu64 " \\\n    ",
-                    (uint64_t)policy->priority);
-    lq_shell_word(writer, policy->name);
-    lq_write_text(writer, " \\\n    ");
-    lq_shell_word(writer, policy->pattern);
-    lq_write_text(writer, " \\\n    ");
-    /* Writes the definition as JSON, in a single-quoted word. */
     json_t *const definition =
         lq_arguments_json(policy->keys, policy->key_count);
     struct lq_arena arena;
@@ -214,6 +205,21 @@ static void shell_policy(struct lq_writer *writer,
         lq_writer_fail(writer, LQ_NOMEM);
     }
     lq_arena_free(&arena);
+}
+
+static void shell_policy(struct lq_writer *writer,
+                         const struct lq_policy *policy, const char *vhost)
+{
+    lq_write_text(writer, "rabbitmqctl set_policy ");
+    lq_shell_vhost(writer, vhost);
+    lq_write_format(writer,
+                    " --apply-to queues --priority %" PRIu64 " \\\n    ",
+                    (uint64_t)policy->priority);
+    lq_shell_word(writer, policy->name);
+    lq_write_text(writer, " \\\n    ");
+    lq_shell_word(writer, policy->pattern);
+    lq_write_text(writer, " \\\n    ");
+    write_definition(writer, policy);
 }
 
 enum lq_status lq_policies_shell_render(const struct lq_policy_set *set,

@@ -176,6 +176,20 @@ static enum lq_status bad_file(const struct lq_management *management,
     return fail_in_own_words(management, LQ_INVALID, code, "");
 }
 
+static enum lq_status too_slow(const struct lq_management *management)
+{
+    const uint64_t taken = lq_now_millis() - management->asked;
+
+    if (taken >= LQ_WHOLE_MILLIS) {
+        return lq_management_fail(management, LQ_LOST,
+                                  "the answer is not complete after an hour");
+    }
+    return lq_management_fail(management, LQ_LOST,
+                              "no data for %g s; "
+                              "--answer-timeout waits longer",
+                              management->peer.answer_timeout_millis / 1000.0);
+}
+
 /* Failures that this side of the connection caused. */
 static enum lq_status given_up(const struct lq_management *management,
                                CURLcode code)
@@ -187,18 +201,7 @@ static enum lq_status given_up(const struct lq_management *management,
         return lq_management_fail(management, LQ_REFUSED, "stopped");
     }
     if (management->too_slow) {
-        const uint64_t taken = lq_now_millis() - management->asked;
-
-        if (taken >= LQ_WHOLE_MILLIS) {
-            return lq_management_fail(
-                management, LQ_LOST,
-                "the answer is not complete after an hour");
-        }
-        return lq_management_fail(management, LQ_LOST,
-                                  "no data for %g s; "
-                                  "--answer-timeout waits longer",
-                                  management->peer.answer_timeout_millis /
-                                      1000.0);
+        return too_slow(management);
     }
     if (management->too_large || code == CURLE_FILESIZE_EXCEEDED) {
         return lq_management_fail(management, LQ_REFUSED,

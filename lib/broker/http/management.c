@@ -754,6 +754,17 @@ void lq_management_close(struct lq_management *management)
     }
 }
 
+static enum lq_status redirected(const struct lq_management *management,
+                                 const struct lq_response *response)
+{
+    return lq_management_fail(
+        management, LQ_REFUSED,
+        "the server redirects%s%s%s, which is not followed (%d)",
+        response->location ? " to '" : "",
+        response->location ? response->location : "",
+        response->location ? "'" : "", response->status);
+}
+
 /* What a status means; the reason follows it. */
 static const char *status_words(int status, const char *reason)
 {
@@ -830,12 +841,7 @@ static enum lq_status refused(struct lq_management *management,
     const char *reason = NULL;
 
     if (status >= 300 && status < 400) {
-        return lq_management_fail(
-            management, LQ_REFUSED,
-            "the server redirects%s%s%s, which is not followed (%d)",
-            response->location ? " to '" : "",
-            response->location ? response->location : "",
-            response->location ? "'" : "", response->status);
+        return redirected(management, response);
     }
     reason = error_member(management, response, "reason");
     if (may_be_wrong_path(status) && is_wrong_prefix(management)) {

@@ -110,6 +110,25 @@ static enum lq_status report(const struct lq_url *url, CURLUcode code,
                     curl_url_strerror(code));
 }
 
+/* `host` points into `text`. As in a broker URL, no host means localhost. */
+static enum lq_status parse_checked(const struct lq_url *url, const char *text,
+                                    const char *host,
+                                    struct lq_management_settings *out)
+{
+    const char *const whole =
+        lq_format(url->diags->arena, "%.*s%s%s", (int)(host - text), text,
+                  strcspn(host, ":/") == 0 ? "localhost" : "", host);
+    CURLU *const handle = curl_url();
+    const CURLUcode code =
+        handle ? curl_url_set(handle, CURLUPART_URL, whole, CURLU_PATH_AS_IS)
+               : CURLUE_OUT_OF_MEMORY;
+    const enum lq_status status =
+        code ? report(url, code, host) : get_parts(url, handle, out);
+
+    curl_url_cleanup(handle);
+    return lq_arena_status(url->diags->arena, status);
+}
+
 static enum lq_status parse(const struct lq_url *url, const char *text,
                             struct lq_management_settings *out)
 {
@@ -131,18 +150,7 @@ static enum lq_status parse(const struct lq_url *url, const char *text,
     if (strpbrk(host, "?#")) {
         return lq_url_fail(url, "takes no '?' query and no '#' fragment");
     }
-    /* As in a broker URL, no host means localhost. */
-    const char *const whole =
-        lq_format(url->diags->arena, "%.*s%s%s", (int)(host - text), text,
-                  strcspn(host, ":/") == 0 ? "localhost" : "", host);
-    CURLU *const handle = curl_url();
-    const CURLUcode code =
-        handle ? curl_url_set(handle, CURLUPART_URL, whole, CURLU_PATH_AS_IS)
-               : CURLUE_OUT_OF_MEMORY;
-    status = code ? report(url, code, host) : get_parts(url, handle, out);
-
-    curl_url_cleanup(handle);
-    return lq_arena_status(url->diags->arena, status);
+    return parse_checked(url, text, host, out);
 }
 
 enum lq_status lq_management_url_parse(const char *text, struct lq_diags *diags,
