@@ -26,13 +26,11 @@ const char *mcp_preview_create(struct mcp_call *call)
 {
     const char *const directory = call->settings->directory;
     char now[LQ_TIME_TEXT] = "";
-    const char *pattern = NULL;
-    char *path = NULL;
 
     (void)lq_time_text(lq_unix_millis(), now);
-    pattern = lq_format(call->arena, "%s/%s-%.10s-XXXXXX", directory,
-                        call->tool->verb, now);
-    path = lq_copy(call->arena, pattern, strlen(pattern));
+    const char *const pattern = lq_format(call->arena, "%s/%s-%.10s-XXXXXX",
+                                          directory, call->tool->verb, now);
+    char *const path = lq_copy(call->arena, pattern, strlen(pattern));
     if (path && mkdtemp(path)) {
         call->handle = path + strlen(directory) + 1;
         call->previews = true;

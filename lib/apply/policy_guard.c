@@ -65,7 +65,7 @@ static void add_queue(struct risk_count *count,
         item->listed.name = lq_present_name(queue);
         lq_arena_note(arena,
                       lq_live_add_queue(&count->statistics, &item->listed));
-        (void)lq_map_keep(&count->by_name, queue->name, item);
+        lq_map_keep(&count->by_name, queue->name, item);
     }
     item->needs_size |= needs_size;
 }
@@ -439,8 +439,8 @@ enum lq_status lq_policy_require_tag(const struct lq_policy_job *job)
     if (status != LQ_OK || !lack || !*lack) {
         return status;
     }
-    (void)lq_error(job->diags, NULL, "cannot %s policies; %s",
-                   job->deletes ? "delete" : "set", lack);
+    lq_error(job->diags, NULL, "cannot %s policies; %s",
+             job->deletes ? "delete" : "set", lack);
     return LQ_REFUSED;
 }
 

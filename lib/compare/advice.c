@@ -120,21 +120,20 @@ void lq_diff_advise(const struct lq_topology *plan, const struct lq_live *live,
                     struct lq_arena *arena, struct lq_diff *diff)
 {
     struct lq_finding *const findings = diff->findings.items;
-    struct lq_live future;
     struct lq_policies before;
     struct lq_policies after;
     struct lq_replace_query query = {
         .live = live, .before = &before, .after = &after, .arena = arena};
-    enum lq_status status = LQ_OK;
 
     /* most runs have no conflict, and need not compile the policies */
     if (diff->counts[LILYQ_DIFFERENT] + diff->counts[LILYQ_UNEXPECTED] == 0) {
         return;
     }
-    future =
+    struct lq_live future =
         lq_live_with_policies(live, plan->policies, plan->policy_count, arena);
-    status = lq_worse(lq_policies_init(&before, live, arena),
-                      lq_policies_init(&after, &future, arena));
+    const enum lq_status status =
+        lq_worse(lq_policies_init(&before, live, arena),
+                 lq_policies_init(&after, &future, arena));
     for (size_t i = 0; status == LQ_OK && i < diff->findings.count; ++i) {
         struct lq_finding *const at = &findings[i];
 

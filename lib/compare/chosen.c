@@ -39,11 +39,11 @@ void lq_diff_keep_part(const struct lq_topology *part,
     lq_map_init(&names[LQ_BINDING], arena);
     for (; others && *others; ++others) {
         if (!lq_map_get(&names[LQ_EXCHANGE], *others)) {
-            (void)lq_map_keep(&names[LQ_BINDING], *others, names);
+            lq_map_keep(&names[LQ_BINDING], *others, names);
         }
-        (void)lq_map_keep(&names[LQ_EXCHANGE], *others, names);
-        (void)lq_map_keep(&names[LQ_QUEUE], *others, names);
-        (void)lq_map_keep(&names[LQ_POLICY], *others, names);
+        lq_map_keep(&names[LQ_EXCHANGE], *others, names);
+        lq_map_keep(&names[LQ_QUEUE], *others, names);
+        lq_map_keep(&names[LQ_POLICY], *others, names);
     }
     for (size_t i = 0; i < diff->findings.count; ++i) {
         struct lq_finding finding = findings[i];

@@ -87,7 +87,7 @@ static void drop_defined(struct undefined_search *search, struct lq_diff *diff)
                 continue;
             }
             if (!planned) {
-                (void)lq_map_keep(&search->settled.maps[at->resource], id, at);
+                lq_map_keep(&search->settled.maps[at->resource], id, at);
             }
         }
         findings[kept++] = *at;
@@ -160,7 +160,6 @@ static void check_binding(struct undefined_search *search,
     const char *const to = binding->destination;
     const struct lq_indexed *const planned =
         managed(search, binding->to_exchange ? LQ_EXCHANGE : LQ_QUEUE, to);
-    struct lq_finding *finding = NULL;
 
     if (lq_is_system_binding(search->live, binding) ||
         (planned && planned->foreign_bindings)) {
@@ -175,7 +174,7 @@ static void check_binding(struct undefined_search *search,
                    lq_map_get(&search->settled.maps[LQ_QUEUE], to))) {
         return;
     }
-    finding =
+    struct lq_finding *const finding =
         add(search, LQ_BINDING, lq_live_binding_id(binding, search->arena));
     if (finding) {
         finding->name = to;
@@ -189,13 +188,12 @@ static void check_binding(struct undefined_search *search,
 
 static void check_queue(struct undefined_search *search, const char *name)
 {
-    struct lq_finding *finding = NULL;
 
     if (lq_is_worker_queue(search->live, name) ||
         lq_is_system_queue(search->live, name)) {
         return;
     }
-    finding = add(search, LQ_QUEUE, name);
+    struct lq_finding *const finding = add(search, LQ_QUEUE, name);
     if (finding && is_stand_in(search, name)) {
         finding->code = LQ_QUEUE_STAND_IN;
         finding->place =
@@ -210,7 +208,7 @@ static void check_objects(struct undefined_search *search)
         live->exchanges.items;
 
     for (size_t i = 0; i < search->plan->binding_count; ++i) {
-        (void)lq_map_keep(
+        lq_map_keep(
             &search->ends,
             lq_binding_ends_id(&search->plan->bindings[i], search->arena),
             search);
@@ -256,7 +254,6 @@ void lq_diff_undefined(const struct lq_topology *plan,
             lq_plan_index_of(plan->spared ? plan->spared : &nothing, arena),
         .ends.arena = arena,
         .found.item_size = sizeof(struct keyed_finding)};
-    struct keyed_finding *found = NULL;
 
     drop_defined(&search, diff);
     if (!policies_only) {
@@ -274,7 +271,7 @@ void lq_diff_undefined(const struct lq_topology *plan,
         }
     }
     /* a broker lists its objects in no particular order */
-    found = search.found.items;
+    struct keyed_finding *const found = search.found.items;
     lq_array_sort(&search.found, compare_ids);
     for (size_t i = 0; i < search.found.count; ++i) {
         lq_diff_add(diff, &found[i].finding, arena);

@@ -4,7 +4,7 @@
 
 static void add(struct lq_map *map, const char *id, struct lq_indexed object)
 {
-    (void)lq_map_keep(map, id, lq_clone(map->arena, &object, sizeof(object)));
+    lq_map_keep(map, id, lq_clone(map->arena, &object, sizeof(object)));
 }
 
 struct lq_plan_index lq_plan_index_of(const struct lq_topology *plan,

@@ -30,7 +30,7 @@ static void classify_binding(const struct lq_own *own,
         finding->logical = planned->logical;
     } else {
         finding->code = LQ_BINDING_OF_GONE_ENTRY;
-        (void)lq_map_keep(sources, binding->source, finding);
+        lq_map_keep(sources, binding->source, finding);
     }
 }
 

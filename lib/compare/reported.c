@@ -17,17 +17,15 @@ static void check_report(struct lq_differ differ, const json_t *report,
 {
     const struct lq_live_queue *const queue =
         lq_live_queue(differ.live, differ.about.name);
-    struct lq_queue_facts facts;
-    struct lq_setting listed;
-    struct lq_setting reported;
 
     if (!queue || queue->leaderless) {
         return;
     }
-    facts = lq_facts_of_live(queue, policies);
-    listed = lq_setting_of(&facts, "x-delivery-limit");
+    struct lq_queue_facts facts = lq_facts_of_live(queue, policies);
+    const struct lq_setting listed = lq_setting_of(&facts, "x-delivery-limit");
     facts.report = report;
-    reported = lq_setting_of(&facts, "x-delivery-limit");
+    const struct lq_setting reported =
+        lq_setting_of(&facts, "x-delivery-limit");
     /* A queue from before RabbitMQ 4.0 may lack the default limit. */
     if (listed.known && listed.policy && reported.number != listed.number) {
         lq_differ_add_field(&differ, LQ_POLICY_NOT_IN_FORCE, "delivery-limit",
@@ -54,8 +52,7 @@ static enum lq_status compare_reports(struct lq_management *management,
     for (size_t i = 0; i < json_array_size(list); ++i) {
         json_t *const report = json_array_get(list, i);
 
-        (void)lq_map_keep(&reports, lq_json_get_text(report, "name", ""),
-                          report);
+        lq_map_keep(&reports, lq_json_get_text(report, "name", ""), report);
     }
     for (size_t i = 0; status == LQ_OK && i < plan->queue_count; ++i) {
         const struct lq_queue *const queue = &plan->queues[i];
@@ -76,14 +73,13 @@ enum lq_status lq_diff_reported(struct lq_management *management,
     const uint64_t until = lq_now_millis() + STALE_MILLIS;
     struct lq_policies policies;
     const struct lq_diff before = *diff;
-    enum lq_status status = LQ_OK;
 
     if (!lq_live_has_quorum(live, plan) ||
         !lq_broker_does(lq_version_of(live->version),
                         LQ_DOES_REPORTS_DELIVERY_LIMIT)) {
         return LQ_OK;
     }
-    status = lq_policies_init(&policies, live, arena);
+    enum lq_status status = lq_policies_init(&policies, live, arena);
     while (status == LQ_OK) {
         const bool is_last = lq_now_millis() >= until;
 

@@ -26,8 +26,8 @@ void lq_diff_mark_reweighted(const struct lq_topology *plan,
     }
     for (size_t i = 0; i < plan->binding_count; ++i) {
         if (is_weighted(live, plan->bindings[i].source)) {
-            (void)lq_map_keep(
-                &planned, lq_binding_ends_id(&plan->bindings[i], arena), plan);
+            lq_map_keep(&planned, lq_binding_ends_id(&plan->bindings[i], arena),
+                        plan);
         }
     }
     for (size_t i = 0; i < live->bindings.count; ++i) {
@@ -37,7 +37,7 @@ void lq_diff_mark_reweighted(const struct lq_topology *plan,
                                           : NULL;
 
         if (binding) {
-            (void)lq_map_keep(&bound, lq_binding_ends_id(binding, arena), live);
+            lq_map_keep(&bound, lq_binding_ends_id(binding, arena), live);
         }
     }
     for (size_t i = 0; i < diff->findings.count; ++i) {

@@ -221,11 +221,10 @@ static enum lq_status read_vhost(struct export_job *job,
     struct lq_client *const client = job->client;
     const char *const home = client->vhost;
     struct lq_live live = {0};
-    enum lq_status status = LQ_OK;
 
     lq_client_set_vhost(client, record ? record->vhost : home);
-    status = lq_live_ask(client->management, client->vhost, &wants, job->diags,
-                         &live);
+    enum lq_status status = lq_live_ask(client->management, client->vhost,
+                                        &wants, job->diags, &live);
     lq_client_set_vhost(client, home);
     if (status == LQ_OK && !record) {
         status = lq_live_ask_types(client->management, &typed, &live);
@@ -267,9 +266,9 @@ static enum lq_status read_records(struct export_job *job)
     size_t kept = 0;
 
     if (status == LQ_OK && job->records.shown != (1U << LQ_RECORD_KINDS) - 1) {
-        (void)lq_error(job->diags, NULL,
-                       "'--whole-file' needs a user with the tag "
-                       "'administrator'; without it, one vhost is exported");
+        lq_error(job->diags, NULL,
+                 "'--whole-file' needs a user with the tag "
+                 "'administrator'; without it, one vhost is exported");
         return LQ_REFUSED;
     }
     for (size_t i = 0; i < job->records.items.count; ++i) {

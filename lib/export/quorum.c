@@ -70,15 +70,13 @@ static bool convert_queue(struct lq_queue *queue, const struct lq_live *live,
 {
     struct lq_arena *const arena = diags->arena;
     struct lq_queue quorum = *queue;
-    const char *lost = NULL;
-    const char *obstacle = NULL;
-    struct lq_array violations;
 
     (void)lq_planned_set_type(&quorum, "quorum", arena);
-    lost = convert_table(&quorum.arguments, &quorum.argument_count, arena);
-    violations =
+    const char *const lost =
+        convert_table(&quorum.arguments, &quorum.argument_count, arena);
+    struct lq_array violations =
         lq_queue_violations(lq_newest_version(), &quorum, "quorum", arena);
-    obstacle = lq_violations_text(&violations, arena);
+    const char *obstacle = lq_violations_text(&violations, arena);
     if (lq_is_system_queue(live, queue->name)) {
         obstacle = "a plugin declares it";
     } else if (is_of_entry(live, queue->name)) {
@@ -197,7 +195,7 @@ static size_t convert_vhost(struct lq_topology *plan, struct lq_diags *diags)
             /* its policy follows it, unless one for quorum queues awaits it */
             if (own && own->scope == LQ_LIVE_CLASSIC_QUEUES &&
                 !(next && next->scope == LQ_LIVE_QUORUM_QUEUES)) {
-                (void)lq_map_keep(&extended, own->name, plan);
+                lq_map_keep(&extended, own->name, plan);
             }
             ++count;
         }

@@ -52,13 +52,13 @@ static uint64_t way_out(const struct lq_queue_graph *graph,
     uint64_t least = certainty[LQ_MATCH_YES];
 
     for (; node && node->exchange; --delays) {
-        struct lq_routing routing;
         bool arrives = false;
         bool is_sure = false;
         bool has_tap = false;
 
         key = node->key ? LQ_EXACT_KEY(node->key) : key;
-        routing = lq_router_route(graph->router, node->exchange, key);
+        struct lq_routing routing =
+            lq_router_route(graph->router, node->exchange, key);
         node = NULL;
         for (size_t i = 0; i < routing.count; ++i) {
             const struct lq_queue_node *const next =

@@ -40,7 +40,7 @@ static void add_node(struct lq_queue_graph *graph,
     node->hints = lq_name_hints(queue->name);
     node->ttl = -1;
     node->facts.arguments = &queue->arguments;
-    (void)lq_map_keep(&graph->index, queue->name, node);
+    lq_map_keep(&graph->index, queue->name, node);
     if (lq_queue_is(node, "stream")) {
         return; /* a stream never dead-letters */
     }
@@ -84,7 +84,6 @@ struct lq_array lq_queue_keys(const struct lq_queue_graph *graph,
                               const struct lq_queue_node *node)
 {
     struct lq_array keys = {.item_size = sizeof(struct lq_routing_key)};
-    bool patterns = true;
 
     for (const struct lq_queue_edge *edge = node->in; edge;
          edge = edge->next_in) {
@@ -93,7 +92,8 @@ struct lq_array lq_queue_keys(const struct lq_queue_graph *graph,
         }
     }
     /* Those say more than the wildcard that a waiting queue is bound with. */
-    patterns = keys.count == 0 || node->purpose != LQ_PURPOSE_WAITING;
+    const bool patterns =
+        keys.count == 0 || node->purpose != LQ_PURPOSE_WAITING;
     for (const struct lq_live_binding *binding =
              lq_live_bindings_to(graph->live, node->queue->name);
          binding; binding = binding->next) {
@@ -149,8 +149,6 @@ static void add_edges(const struct lq_queue_graph *graph,
 static void route_node(const struct lq_queue_graph *graph,
                        struct lq_queue_node *node)
 {
-    struct lq_array list;
-    const struct lq_routing_key *keys = NULL;
 
     node->out = NULL;
     node->routed = LQ_MATCH_YES;
@@ -158,8 +156,8 @@ static void route_node(const struct lq_queue_graph *graph,
         add_edges(graph, node, LQ_EXACT_KEY(node->key));
         return;
     }
-    list = lq_queue_keys(graph, node);
-    keys = list.items;
+    struct lq_array list = lq_queue_keys(graph, node);
+    const struct lq_routing_key *const keys = list.items;
     lq_array_sort(&list, compare_keys);
     for (size_t i = list.count; i-- > 0;) {
         if (i == 0 || compare_keys(&keys[i - 1], &keys[i]) != 0) {

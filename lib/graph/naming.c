@@ -103,10 +103,9 @@ static void *find_stem(const struct lq_map *queues, const char *name,
                        int length)
 {
     char stem[NAME_SIZE + sizeof("queue")];
-    void *found = NULL;
 
     (void)snprintf(stem, sizeof(stem), "%.*s", length, name);
-    found = lq_map_get(queues, stem);
+    void *found = lq_map_get(queues, stem);
     if (!found) {
         (void)snprintf(stem, sizeof(stem), "%.*squeue", length + 1, name);
         found = lq_map_get(queues, stem);

@@ -25,7 +25,7 @@ struct part_search {
 
 static void add(struct lq_map *set, const char *name)
 {
-    (void)lq_map_keep(set, name, set);
+    lq_map_keep(set, name, set);
 }
 
 static size_t size_of(const struct lq_topology_part *part)
@@ -41,13 +41,12 @@ static void route(struct part_search *search, const char *exchange,
     const char *const id =
         lq_format(search->arena, "%d %zu %s%s", key.is_pattern,
                   strlen(key.text), key.text, exchange);
-    struct lq_routing routing;
 
     if (lq_map_get(&search->routed, id)) {
         return;
     }
     add(&search->routed, id);
-    routing = lq_router_route(router, exchange, key);
+    struct lq_routing routing = lq_router_route(router, exchange, key);
     for (size_t i = 0; lq_router_passed(router, i); ++i) {
         add(&search->part->exchanges, lq_router_passed(router, i));
     }

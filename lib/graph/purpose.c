@@ -198,7 +198,7 @@ static void find_endpoints(const struct lq_queue_graph *graph,
         const struct lq_queue_node *const origin = graph->nodes[i].named_after;
 
         if (origin && (origin->hints & LQ_HINT_FAILURE)) {
-            (void)lq_map_keep(out, origin->queue->name, out);
+            lq_map_keep(out, origin->queue->name, out);
         }
     }
     for (size_t i = 0; i < graph->live->bindings.count; ++i) {
@@ -207,7 +207,7 @@ static void find_endpoints(const struct lq_queue_graph *graph,
 
         if (binding->to_exchange &&
             !(lq_name_hints(binding->source) & LQ_HINT_DLQ)) {
-            (void)lq_map_keep(out, binding->destination, out);
+            lq_map_keep(out, binding->destination, out);
         }
     }
 }

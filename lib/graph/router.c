@@ -118,7 +118,7 @@ static void add_exchange(struct lq_router *router,
          (winner->rival &&
           (out->alternate ||
            lq_live_argument(&winner->rival->definition, key))));
-    (void)lq_map_keep(&router->exchanges, exchange->name, out);
+    lq_map_keep(&router->exchanges, exchange->name, out);
 }
 
 /* Counts the bindings of each exchange, and stores them if there is room. */
@@ -550,13 +550,12 @@ const char *lq_router_literal_wildcard(struct lq_router *router,
                                        struct lq_routing_key key)
 {
     struct indexed_exchange *const found = find_exchange(router, exchange);
-    struct lq_routing routing;
 
     if (!found || found->type != DIRECT || !found->wildcard) {
         return NULL;
     }
     found->type = TOPIC;
-    routing = lq_router_route(router, exchange, key);
+    struct lq_routing routing = lq_router_route(router, exchange, key);
     found->type = DIRECT;
     for (size_t i = 0; i < routing.count; ++i) {
         const struct lq_live_binding *const binding = routing.items[i].binding;

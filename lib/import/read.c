@@ -54,7 +54,6 @@ enum lq_status lq_import_read(const struct lq_live *live,
                               struct lq_import *out)
 {
     const struct lq_place place = {.file = live->source};
-    const char *missing = NULL;
     enum lq_status status = expect_whole(diags, live);
 
     if (status == LQ_OK) {
@@ -74,7 +73,7 @@ enum lq_status lq_import_read(const struct lq_live *live,
             "definitions file as it is, such as 'lilyq export' prints",
             live->vhost, lq_counted(diags->arena, live->queues.count, "queue"));
     }
-    missing = queues ? lq_import_select(out, queues) : NULL;
+    const char *const missing = queues ? lq_import_select(out, queues) : NULL;
     return missing
                ? lq_error(diags, &place,
                           "no queue '%s' has retries or dead letters", missing)

@@ -219,7 +219,7 @@ static struct lq_array *warnings_of(struct lint_input *input, const char *vhost)
 
     if (!list && (list = lq_alloc(input->warnings.arena, sizeof(*list)))) {
         lq_array_init(list, sizeof(struct lq_diag));
-        (void)lq_map_keep(&input->warnings, vhost, list);
+        lq_map_keep(&input->warnings, vhost, list);
     }
     return list;
 }
@@ -237,7 +237,7 @@ static void read_files(struct lint_input *input)
     struct lq_map names = {.arena = input->arena};
 
     for (size_t i = 0; i < wanted->definitions.count; ++i) {
-        (void)lq_map_keep(&names, files[i].file, input);
+        lq_map_keep(&names, files[i].file, input);
     }
     for (size_t i = 0; i < input->diags->items.count; ++i) {
         const struct lq_diag *const diag = lq_diags_at(input->diags, i);
@@ -272,13 +272,12 @@ static enum lq_status lint_queues(struct lint_input *input,
                                   .accepted = input->accepted,
                                   .is_part = name != NULL};
     struct lq_lint_report entries;
-    enum lq_status status = LQ_OK;
 
     if (!live || !graph || !warnings) {
         return LQ_NOMEM;
     }
-    status = vhost ? read_input(input, vhost->plan, live)
-                   : read_live(input->request, live);
+    enum lq_status status = vhost ? read_input(input, vhost->plan, live)
+                                  : read_live(input->request, live);
     if (status != LQ_OK) {
         return status;
     }

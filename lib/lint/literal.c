@@ -102,7 +102,6 @@ static const char *describe(const struct lq_key *key, const void *section,
     const bool is_binding_key = key == lq_key_of(LQ_ROUTING_KEY) ||
                                 key == lq_key_of(LQ_DEAD_LETTER_ROUTING_KEY);
     const char *text = NULL;
-    const char *notation = NULL;
 
     if (key->type == LQ_KEY_IDENTITY || key->type == LQ_KEY_TEXT) {
         memcpy(&text, (const char *)section + key->offset, sizeof(text));
@@ -111,7 +110,7 @@ static const char *describe(const struct lq_key *key, const void *section,
     if (!text || (key->type == LQ_KEY_TEXT && strstr(text, "${"))) {
         return NULL;
     }
-    notation = find_notation(text, arena);
+    const char *notation = find_notation(text, arena);
     if (!notation && is_binding_key && has_wildcard(text)) {
         notation = ": a direct exchange has no wildcards";
     }
@@ -146,7 +145,7 @@ static void warn_once(struct literal_warnings *warnings,
     if (lq_map_get(&warnings->places, key)) {
         return;
     }
-    (void)lq_map_keep(&warnings->places, key, warnings);
+    lq_map_keep(&warnings->places, key, warnings);
     lq_warning(warnings->diags, place, "%s %s%s", label, text,
                advise ? "; if that is intended, write '# lilyq:ignore LQ044 "
                         "REASON' above the line"

@@ -33,10 +33,10 @@ static void parse_line(const char *line, struct lq_diags *diags,
             lq_lint_code_of(lq_strndup(arena, start, strcspn(start, ",:")));
 
         if (code == LQ_LINT_CODE_COUNT || (*end && !end[1])) {
-            (void)lq_error(diags, NULL,
-                           "cannot ignore '%s': expected a code of "
-                           "lilyq-lint(7), as in 'LQ049' or 'LQ049:QUEUE'",
-                           line);
+            lq_error(diags, NULL,
+                     "cannot ignore '%s': expected a code of "
+                     "lilyq-lint(7), as in 'LQ049' or 'LQ049:QUEUE'",
+                     line);
             return;
         }
         lq_array_add(out,
@@ -119,7 +119,6 @@ void lq_vhost_report(struct lq_vhost_lint *lint,
                      const char *format, ...)
 {
     struct lq_arena *const arena = lint->graph->arena;
-    const char *text = NULL;
     va_list args;
 
     if (lq_vhost_reported(lint, node, code)) {
@@ -127,7 +126,7 @@ void lq_vhost_report(struct lq_vhost_lint *lint,
     }
     lint->reported[node - lint->graph->nodes][code] = true;
     va_start(args, format);
-    text = lq_vformat(arena, format, args);
+    const char *const text = lq_vformat(arena, format, args);
     va_end(args);
     add_finding(lint, node->queue->name, code, lq_shown(arena, text));
 }

@@ -227,7 +227,7 @@ static void note_values(struct lq_map *used,
 {
     for (size_t i = 0; i < values->count; ++i) {
         if (strstr(values->items[i].key, "exchange")) {
-            (void)lq_map_keep(used, values->items[i].text, used);
+            lq_map_keep(used, values->items[i].text, used);
         }
     }
 }
@@ -249,7 +249,7 @@ static void find_used(const struct lq_live *live, struct lq_map *used)
             lq_live_binding_at(live, i);
 
         if (binding->to_exchange) {
-            (void)lq_map_keep(used, binding->destination, used);
+            lq_map_keep(used, binding->destination, used);
         }
     }
 }

@@ -64,7 +64,7 @@ static void report_violation(struct object_lint *check,
                   violation->text, check->broker.major, check->broker.minor);
 
     if (check->lint->asked.known) {
-        (void)lq_map_keep(&check->refused, as_warning, check);
+        lq_map_keep(&check->refused, as_warning, check);
         report(check, subject, LQ_LINT_REFUSED, text);
     } else if (!lq_map_get(&check->warned, as_warning)) {
         report(check, subject, LQ_LINT_REFUSED_BY_NEWEST, text);
@@ -246,7 +246,7 @@ void lq_vhost_check_objects(struct lq_vhost_lint *lint)
     lq_map_init(&check.warned, check.arena);
     lq_map_init(&check.refused, check.arena);
     for (size_t i = 0; i < lint->warnings.count; ++i) {
-        (void)lq_map_keep(&check.warned, warnings[i].text, &check);
+        lq_map_keep(&check.warned, warnings[i].text, &check);
     }
     if (lint->input) {
         check_input(&check, lint->input);

@@ -55,7 +55,6 @@ static const char *why_unroutable(const struct lq_queue_graph *graph,
 {
     const char *const exchange = exchange_text(graph->arena, node);
     const char *const key = key_text(graph->arena, node->worst_key);
-    const char *wildcard = NULL;
 
     if (!*node->exchange) {
         return lq_format(graph->arena,
@@ -68,8 +67,8 @@ static const char *why_unroutable(const struct lq_queue_graph *graph,
     if (!lq_live_is_source(graph->live, node->exchange)) {
         return lq_format(graph->arena, "nothing is bound to %s", exchange);
     }
-    wildcard = lq_router_literal_wildcard(graph->router, node->exchange,
-                                          node->worst_key);
+    const char *const wildcard = lq_router_literal_wildcard(
+        graph->router, node->exchange, node->worst_key);
     if (wildcard) {
         return lq_format(graph->arena,
                          "%s is direct, so its binding '%s' is no wildcard and "
@@ -242,12 +241,10 @@ static bool check_retry(struct lq_vhost_lint *lint,
 {
     struct lq_arena *const arena = lint->graph->arena;
     const struct lq_queue_node *owner = NULL;
-    const struct lq_queue_node *waiting = NULL;
-    const struct hop *other = NULL;
     struct trace trace;
 
     follow(lint->graph, (struct hop){node, key, NULL}, is_waiting, &trace);
-    other = next_subscriber(&trace, trace.hops);
+    const struct hop *other = next_subscriber(&trace, trace.hops);
     if (other && is_waiting(node)) {
         owner = other->node;
         other = next_subscriber(&trace, other + 1);
@@ -257,7 +254,7 @@ static bool check_retry(struct lq_vhost_lint *lint,
     if (!owner || !other) {
         return false;
     }
-    waiting = other->previous->node;
+    const struct lq_queue_node *const waiting = other->previous->node;
     if (!lq_vhost_reported(lint, waiting, LQ_LINT_SHARED_ROUTING_KEY)) {
         lq_vhost_report(lint, waiting, LQ_LINT_SHARED_ROUTING_KEY,
                         "one retry is delivered to both '%s' and '%s', through "

@@ -57,7 +57,7 @@ struct lq_backlog *lq_flows_backlog(struct lq_flows *flows, const char *name,
         (backlog = lq_alloc(flows->arena, sizeof(*backlog)))) {
         backlog->queue = queue;
         backlog->new_max_bytes = backlog->old_max_bytes = LQ_UNLIMITED;
-        (void)lq_map_keep(&flows->backlog_index, name, backlog);
+        lq_map_keep(&flows->backlog_index, name, backlog);
         lq_array_add(&flows->backlogs, &backlog, flows->arena);
     }
     if (backlog) {
@@ -138,8 +138,8 @@ void lq_backlog_update(struct lq_backlog *backlog,
 static void add_replaced(struct lq_flows *flows, struct lq_replaced *item)
 {
     if (item->live[LQ_TEMPORARY]) {
-        (void)lq_map_keep(&flows->unfinished, item->planned[LQ_ORIGINAL]->group,
-                          item);
+        lq_map_keep(&flows->unfinished, item->planned[LQ_ORIGINAL]->group,
+                    item);
     }
     for (size_t i = 0; i < LQ_HOLDER_COUNT; ++i) {
         const struct lq_queue *const queue = item->planned[i];
@@ -263,8 +263,7 @@ enum lq_status lq_flows_find(const struct lq_migration_input *input,
     }
     for (size_t i = 0; i < migration->replaced.count; ++i) {
         add_replaced(out, items[i]);
-        (void)lq_map_keep(&groups, items[i]->planned[LQ_ORIGINAL]->group,
-                          items[i]);
+        lq_map_keep(&groups, items[i]->planned[LQ_ORIGINAL]->group, items[i]);
     }
     for (size_t i = 0; i < input->plan->queue_count; ++i) {
         const struct lq_replaced *const item =
@@ -346,11 +345,10 @@ static void check_by_name(const struct lq_flows *flows,
         advice = "wait until the first queue is empty";
     }
     if (advice) {
-        (void)lq_error(
-            diags, demand->target->planned->place,
-            "queue '%s' dead-letters to queue '%s' through the default "
-            "exchange, which cannot be redirected: %s",
-            queue->name, demand->name, advice);
+        lq_error(diags, demand->target->planned->place,
+                 "queue '%s' dead-letters to queue '%s' through the default "
+                 "exchange, which cannot be redirected: %s",
+                 queue->name, demand->name, advice);
     }
 }
 
@@ -387,20 +385,20 @@ static bool refuse_excess(const struct demand *demand, bool messages_matter,
                        demand->backlog.bytes + inflow > demand->after.bytes)) {
         return false;
     }
-    (void)lq_error(
-        diags, demand->target->planned->place,
-        "queue '%s' %s %s%s%s, but its limit would be %" PRIu64
-        ": raise the limit, or consume some messages first",
-        renames ? demand->target->planned->name : demand->name,
-        renames ? "would hold" : "holds",
-        too_many ? lq_counted(diags->arena, demand->backlog.messages, "message")
+    lq_error(diags, demand->target->planned->place,
+             "queue '%s' %s %s%s%s, but its limit would be %" PRIu64
+             ": raise the limit, or consume some messages first",
+             renames ? demand->target->planned->name : demand->name,
+             renames ? "would hold" : "holds",
+             too_many
+                 ? lq_counted(diags->arena, demand->backlog.messages, "message")
                  : lq_counted(diags->arena, demand->backlog.bytes, "byte"),
-        !too_many && demand->after.counts_headers ? " with headers" : "",
-        inflow
-            ? lq_format(diags->arena,
-                        " and gets %" PRIu64 " more by dead-lettering", inflow)
-            : "",
-        too_many ? demand->after.messages : demand->after.bytes);
+             !too_many && demand->after.counts_headers ? " with headers" : "",
+             inflow ? lq_format(diags->arena,
+                                " and gets %" PRIu64 " more by dead-lettering",
+                                inflow)
+                    : "",
+             too_many ? demand->after.messages : demand->after.bytes);
     return true;
 }
 
@@ -449,7 +447,7 @@ static void check_limits(const struct lq_flows *flows,
             must_fit || (matters && (fewer_bytes || grows)), diags) &&
         fewer_bytes && drops_inflow && !resumes &&
         !surely_fits(demand, after->bytes)) {
-        (void)lq_error(
+        lq_error(
             diags, demand->target->planned->place,
             "queue '%s' gets a lower limit in bytes, and the broker does not "
             "report the size of its messages: run again once it has "
@@ -465,7 +463,7 @@ static void check_unread(const struct demand *demand,
 {
     if (own->is_measured && own->grows && own->property_bytes == 0 &&
         lq_backlog_may_outgrow(own) && most_bytes(own) > own->old_max_bytes) {
-        (void)lq_error(
+        lq_error(
             diags, demand->target->planned->place,
             "the messages of queue '%s' cannot be measured, may take %" PRIu64
             " more bytes once they are moved with their headers, and the queue "
@@ -506,12 +504,11 @@ static void check_lossy(const struct demand *demand, enum lq_holder holder,
         key = "a length limit";
     }
     if (key && is_half_full(demand, limits)) {
-        (void)lq_error(
-            diags, queue->place,
-            "queue '%s' may be more than half full, and a policy sets "
-            "%s, which deletes messages if the queue fills up: raise "
-            "its limits, or change the policy",
-            queue->name, key);
+        lq_error(diags, queue->place,
+                 "queue '%s' may be more than half full, and a policy sets "
+                 "%s, which deletes messages if the queue fills up: raise "
+                 "its limits, or change the policy",
+                 queue->name, key);
     }
 }
 
@@ -523,11 +520,11 @@ static void check_consumed(const struct demand *demand, struct lq_diags *diags)
 
     if (queue && queue->consumers > 0 && demand->after.drops_head &&
         is_half_full(demand, &demand->after)) {
-        (void)lq_error(diags, demand->target->planned->place,
-                       "queue '%s' may get more than half full, and drops "
-                       "messages at its limit: stop its consumers, so that the "
-                       "messages can be counted, or raise the limit",
-                       queue->name);
+        lq_error(diags, demand->target->planned->place,
+                 "queue '%s' may get more than half full, and drops "
+                 "messages at its limit: stop its consumers, so that the "
+                 "messages can be counted, or raise the limit",
+                 queue->name);
     }
 }
 
@@ -568,13 +565,12 @@ static void check_delay(const struct lq_flows *flows,
             LQ_PURPOSE_WAITING &&
         demand->after.ttl_millis == LQ_UNLIMITED &&
         demand->before.ttl_millis != LQ_UNLIMITED) {
-        (void)lq_error(
-            diags, demand->target->planned->place,
-            "queue '%s' holds %s, which would never leave without "
-            "its TTL: keep the TTL, or stop its publishers and wait "
-            "until the queue is empty",
-            demand->name,
-            lq_counted(flows->arena, demand->backlog.messages, "message"));
+        lq_error(diags, demand->target->planned->place,
+                 "queue '%s' holds %s, which would never leave without "
+                 "its TTL: keep the TTL, or stop its publishers and wait "
+                 "until the queue is empty",
+                 demand->name,
+                 lq_counted(flows->arena, demand->backlog.messages, "message"));
     }
 }
 
@@ -630,7 +626,7 @@ static void check_outage(const struct lq_flows *flows,
         ttl <= run_millis && drops_expired(flows, demand->target->item);
 
     if (drops && ttl < delay && demand->backlog.messages > 0) {
-        (void)lq_error(
+        lq_error(
             diags, queue->place,
             "the TTL of %" PRIu64 " ms would delete the messages of queue '%s' "
             "while the run waits for a delay queue: "
@@ -647,12 +643,12 @@ static void check_outage(const struct lq_flows *flows,
     }
     if ((expires > LQ_EXPIRY_HORIZON_MILLIS || lq_queue_is_grouped(queue)) &&
         expires <= run_millis) {
-        (void)lq_error(diags, queue->place,
-                       "queue '%s' would expire after %" PRIu64
-                       " ms, before consumers are back: raise its expiry, "
-                       "or migrate when the delay queues and this queue are "
-                       "empty",
-                       demand->name, expires);
+        lq_error(diags, queue->place,
+                 "queue '%s' would expire after %" PRIu64
+                 " ms, before consumers are back: raise its expiry, "
+                 "or migrate when the delay queues and this queue are "
+                 "empty",
+                 demand->name, expires);
     }
 }
 
@@ -680,12 +676,12 @@ static void check_ttl(const struct lq_flows *flows, const struct demand *demand,
         ttl <= flows->run_millis + count &&
         (ttl < demand->before.ttl_millis ||
          lq_setting_of(&facts, "x-message-ttl").policy)) {
-        (void)lq_error(diags, queue->place,
-                       "queue '%s' holds %s, which its TTL of %" PRIu64
-                       " ms would expire before consumers are back: stop its "
-                       "publishers and consume them first, or migrate without "
-                       "the TTL and set message-ttl by a policy afterwards",
-                       demand->name, messages, ttl);
+        lq_error(diags, queue->place,
+                 "queue '%s' holds %s, which its TTL of %" PRIu64
+                 " ms would expire before consumers are back: stop its "
+                 "publishers and consume them first, or migrate without "
+                 "the TTL and set message-ttl by a policy afterwards",
+                 demand->name, messages, ttl);
     } else {
         lq_warning(diags, queue->place,
                    "the TTL of %s in queue '%s' starts again with the move: "
@@ -756,12 +752,11 @@ static void check_target(const struct lq_flows *flows,
     const char *const name = target->planned->name;
     /* what expires then stays in the queue's group, where it is counted */
     const bool has_dlq = !lq_str_equal(name, target->planned->locked);
-    struct demand demand;
 
     if (!item && lq_live_queue(flows->input->live, name)->consumers > 0) {
         return;
     }
-    demand = check_room(flows, target, diags);
+    struct demand demand = check_room(flows, target, diags);
     if (item) {
         check_ttl(flows, &demand, has_dlq, diags);
     }

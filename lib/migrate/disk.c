@@ -74,7 +74,6 @@ static uint64_t need_of(const struct lq_disk_load *loads, size_t count,
     uint64_t logs = 0;
     uint64_t classic = 0;
     uint64_t freed = 0;
-    uint64_t total = 0;
 
     for (size_t i = 0; i < count; ++i) {
         const struct lq_disk_load *const load = &loads[i];
@@ -86,9 +85,9 @@ static uint64_t need_of(const struct lq_disk_load *loads, size_t count,
         }
         freed += is_on_disk(load->home, node, needs) ? load->bytes : 0;
     }
-    total = (logs + lq_min(logs, WAL_BYTES)) *
-                lq_min(node->sharers, LQ_DEFAULT_MEMBERS) +
-            classic + lq_min(classic, UNCOLLECTED_BYTES);
+    const uint64_t total = (logs + lq_min(logs, WAL_BYTES)) *
+                               lq_min(node->sharers, LQ_DEFAULT_MEMBERS) +
+                           classic + lq_min(classic, UNCOLLECTED_BYTES);
     return total - lq_min(total, freed);
 }
 
@@ -287,7 +286,7 @@ static void judge(struct lq_session *session, const struct lq_disk_needs *needs)
         const struct lq_node_disk *const node = &needs->nodes[i];
 
         if (lacks_room(node)) {
-            (void)lq_session_refuse(
+            lq_session_refuse(
                 session,
                 "moving the messages takes up to about %s, and a disk alarm "
                 "would block all publishers: free some space, lower "
@@ -310,7 +309,6 @@ enum lq_status lq_disk_check(struct lq_session *session,
 {
     struct lq_backlog *const *const backlogs = flows->backlogs.items;
     struct disk_check check = {.session = session, .needs = out};
-    enum lq_status status = LQ_OK;
 
     *out = (struct lq_disk_needs){.count = 0};
     lq_array_init(&check.loads, sizeof(struct lq_disk_load));
@@ -322,7 +320,7 @@ enum lq_status lq_disk_check(struct lq_session *session,
     if (check.loads.count == 0) {
         return lq_arena_status(flows->arena, LQ_OK);
     }
-    status = read_disks(&check, cluster->nodes > 0);
+    enum lq_status status = read_disks(&check, cluster->nodes > 0);
     if (status == LQ_OK && needs_current_figures(out)) {
         status = await_figures(&check);
     }

@@ -156,10 +156,10 @@ static enum lq_status plan_exchange(struct lq_exchange_changes *changes,
     lq_array_add(&changes->items, &change, arena);
     add_steps(change, change->why && !obstacle, live, out);
     if (change->why && obstacle) {
-        (void)lq_error(changes->session->diags, planned->place,
-                       "exchange '%s': %s; lilyq cannot replace it, as it %s: "
-                       "change the file to match, or use a new name",
-                       planned->name, change->why, obstacle);
+        lq_error(changes->session->diags, planned->place,
+                 "exchange '%s': %s; lilyq cannot replace it, as it %s: "
+                 "change the file to match, or use a new name",
+                 planned->name, change->why, obstacle);
         return LQ_OK;
     }
     return change->why ? lq_exchange_check(changes, change, policies) : LQ_OK;
@@ -226,13 +226,12 @@ enum lq_status lq_exchanges_try(const struct lq_exchange_changes *changes)
                                             {.exchange = &probe}};
         const struct lq_request requests[] = {
             deletion, {LQ_DECLARE_EXCHANGE, {.exchange = &probe}}, deletion};
-        enum lq_status status = LQ_OK;
 
         probe.name = lq_transfer_exchange_name(items[i]->backup_name,
                                                session->diags->arena);
-        status = lq_demand(session, &(struct lq_demand){.requests = requests,
-                                                        .count = 3,
-                                                        .in_order = true});
+        const enum lq_status status = lq_demand(
+            session, &(struct lq_demand){
+                         .requests = requests, .count = 3, .in_order = true});
         if (status == LQ_REFUSED && !lq_session_is_cancelled(session)) {
             return lq_session_refuse(session,
                                      "the broker does not accept exchange '%s' "

@@ -27,9 +27,8 @@ struct exchange_checker {
 /* The reason is a clause, which need not be printable. */
 static void refuse(const struct exchange_checker *checker, const char *reason)
 {
-    (void)lq_session_refuse(checker->session,
-                            "exchange '%s' cannot be replaced: %s",
-                            checker->name, reason);
+    lq_session_refuse(checker->session, "exchange '%s' cannot be replaced: %s",
+                      checker->name, reason);
 }
 
 /* Why a binding cannot be made again, as a clause; or NULL. */
@@ -43,7 +42,6 @@ static const char *binding_obstacle(const struct exchange_checker *checker,
         lq_live_queue(live, binding->destination);
     const struct lq_binding *const planned =
         lq_planned_binding_of(binding, checker->arena);
-    struct lq_array violations;
 
     if (!binding->to_exchange && (!queue || queue->exclusive == LQ_LIVE_YES)) {
         return "the queue is exclusive, so stop its client";
@@ -64,8 +62,8 @@ static const char *binding_obstacle(const struct exchange_checker *checker,
     if (!planned) {
         return NULL;
     }
-    violations = lq_binding_violations(checker->session->version, planned,
-                                       source->type, checker->arena);
+    struct lq_array violations = lq_binding_violations(
+        checker->session->version, planned, source->type, checker->arena);
     return lq_violations_text(&violations, checker->arena);
 }
 
@@ -92,14 +90,12 @@ static void check_bindings(const struct exchange_checker *checker,
 
     for (size_t i = 0; i < live->bindings.count; ++i) {
         const struct lq_live_binding *const at = lq_live_binding_at(live, i);
-        const char *obstacle = NULL;
-        const char *binding = NULL;
 
         if (!lq_binding_has_exchange(at, checker->name)) {
             continue;
         }
-        obstacle = binding_obstacle(checker, at);
-        binding =
+        const char *const obstacle = binding_obstacle(checker, at);
+        const char *const binding =
             lq_format(arena, "the binding from '%s' to '%s' with key '%s'",
                       at->source, at->destination, at->routing_key);
         if (obstacle) {
@@ -143,7 +139,7 @@ static void add_source(struct exchange_checker *checker, const char *queue)
     const struct lq_depth depth = lq_depth_of(queue);
 
     if (!lq_map_get(&checker->sources, queue)) {
-        (void)lq_map_keep(&checker->sources, queue, queue);
+        lq_map_keep(&checker->sources, queue, queue);
         lq_array_add(&checker->change->sources, &depth, checker->arena);
     }
 }
@@ -227,11 +223,11 @@ static void check_publishers(const struct exchange_checker *checker,
                            others);
     }
     if (!stopped) {
-        (void)lq_error(checker->session->diags, checker->change->planned->place,
-                       "exchange '%s': %s; while it is replaced, what is "
-                       "published to it%s can be lost: stop those publishers, "
-                       "and add '" LQ_PUBLISHERS_STOPPED "'",
-                       checker->name, checker->change->why, others);
+        lq_error(checker->session->diags, checker->change->planned->place,
+                 "exchange '%s': %s; while it is replaced, what is "
+                 "published to it%s can be lost: stop those publishers, "
+                 "and add '" LQ_PUBLISHERS_STOPPED "'",
+                 checker->name, checker->change->why, others);
     } else if (*others) {
         lq_warning(checker->session->diags, NULL,
                    "while exchange '%s' is replaced, nothing must be published "

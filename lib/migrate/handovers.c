@@ -84,7 +84,7 @@ static void check_queue(const struct lq_migrate_job *job,
     /* consumers that fall behind would never make room for what has waited */
     if (item->former.drops_head &&
         item->handover->messages > item->former.messages / 2) {
-        (void)lq_session_refuse(
+        lq_session_refuse(
             job->session,
             "queue '%s' is more than half full, and drops messages at its "
             "limit: wait until its consumers have caught up, or stop them",
@@ -95,7 +95,7 @@ static void check_queue(const struct lq_migrate_job *job,
         (item->former.quorum == lq_queue_is_quorum(queue) ||
          !lq_broker_does(job->session->version,
                          LQ_DOES_POLICIES_BY_QUEUE_TYPE))) {
-        (void)lq_session_refuse(
+        lq_session_refuse(
             job->session,
             "queue '%s' needs its former policy until it is replaced, and the "
             "new queue would get it too: change the arguments first and the "
@@ -132,18 +132,18 @@ static enum lq_status find_closings(const struct lq_migrate_job *job,
 {
     const struct lq_listed_consumer *const all = consumers->listed.items;
     struct lq_map queues = {.arena = job->session->diags->arena};
-    enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < job->migration.replaced.count; ++i) {
         const struct lq_replaced *const item =
             lq_array_pointer(&job->migration.replaced, i);
 
         if (item->handover && !item->handover->resumes) {
-            (void)lq_map_keep(&queues, item->planned[LQ_ORIGINAL]->name, item);
+            lq_map_keep(&queues, item->planned[LQ_ORIGINAL]->name, item);
             check_queue(job, item);
         }
     }
-    status = lq_closings_find(job->session, &queues, consumers);
+    const enum lq_status status =
+        lq_closings_find(job->session, &queues, consumers);
     for (size_t i = 0; i < consumers->listed.count; ++i) {
         const struct lq_replaced *const item =
             lq_map_get(&queues, all[i].queue);
@@ -179,8 +179,8 @@ enum lq_status lq_handovers_find(struct lq_migrate_job *job)
             lq_array_pointer(&job->migration.replaced, i);
 
         if (item->handover) {
-            (void)lq_map_keep(&job->input.handovers,
-                              item->planned[LQ_ORIGINAL]->name, item->handover);
+            lq_map_keep(&job->input.handovers, item->planned[LQ_ORIGINAL]->name,
+                        item->handover);
         }
     }
     return lq_unless_refused(job->session, status);

@@ -65,13 +65,12 @@ static enum lq_status plan_policies(struct lq_migrate_job *job)
     const struct lq_live *const live = &job->session->live;
     struct lq_arena *const arena = live->arena;
     struct lq_array written = {.item_size = sizeof(struct lq_policy)};
-    enum lq_status status = LQ_OK;
 
     job->future = *live;
     if (!job->request->policies && plan->policy_count == 0) {
         return LQ_OK;
     }
-    status = lq_migrate_compare_policies(job, plan, live);
+    enum lq_status status = lq_migrate_compare_policies(job, plan, live);
     if (status == LQ_OK) {
         status = lq_policy_job_plan(&job->policies, plan, live);
     }
@@ -341,7 +340,6 @@ enum lq_status lq_migrate_plan(struct lq_migrate_job *job)
 {
     const struct lq_migrate_request *const request = job->request;
     const size_t errors = job->session->diags->error_count;
-    enum lq_status status = LQ_OK;
 
     job->input = (struct lq_migration_input){
         .plan = job->vhost->plan,
@@ -353,8 +351,8 @@ enum lq_status lq_migrate_plan(struct lq_migrate_job *job)
         .session = job->session,
         .input = &job->input,
         .removes_extras = request->syncs && request->publishers_stopped};
-    status = lq_drop_consent_read(request->expect_dropped, job->session->diags,
-                                  &job->input.consent);
+    enum lq_status status = lq_drop_consent_read(
+        request->expect_dropped, job->session->diags, &job->input.consent);
     if (status == LQ_OK) {
         status = read_limits(job);
     }

@@ -113,7 +113,7 @@ static void index_plan(struct planner *planner)
         struct lq_queue *const queue = &planner->states[i].queue;
 
         *queue = plan->queues[i];
-        (void)lq_map_keep(&planner->queues, queue->name, &planner->states[i]);
+        lq_map_keep(&planner->queues, queue->name, &planner->states[i]);
         if (planner->input->rollback) {
             queue->durable = true; /* the broker may have denied another */
             continue;
@@ -153,8 +153,7 @@ static void note_findings(struct planner *planner)
             lq_map_get(&planner->queues, finding->name);
 
         if (finding->code == LQ_EXCHANGE_MISSING) {
-            (void)lq_map_keep(&planner->missing_exchanges, finding->name,
-                              planner);
+            lq_map_keep(&planner->missing_exchanges, finding->name, planner);
         } else if (finding->code == LQ_BINDING_MISSING) {
             planner->bindings[finding->binding - bindings].missing = true;
         } else if (finding->code == LQ_QUEUE_MISSING) {
@@ -172,16 +171,14 @@ static struct lq_inbound *route_of(struct planner *planner,
                                    struct lq_replaced *item,
                                    struct lq_binding binding, bool may_add)
 {
-    const char *id = NULL;
-    size_t *index = NULL;
 
     binding.destination = item->planned[LQ_ORIGINAL]->name;
-    id = lq_planned_binding_id(&binding, planner->arena);
-    index = lq_map_get(&planner->routes, id);
+    const char *const id = lq_planned_binding_id(&binding, planner->arena);
+    size_t *index = lq_map_get(&planner->routes, id);
     if (!index && may_add &&
         (index = lq_alloc(planner->arena, sizeof(*index)))) {
         *index = item->routes.count;
-        (void)lq_map_keep(&planner->routes, id, index);
+        lq_map_keep(&planner->routes, id, index);
         lq_array_add(
             &item->routes,
             &(struct lq_inbound){.source = binding.source,
@@ -209,13 +206,13 @@ static void find_routes(struct planner *planner, struct lq_replaced *item,
         const struct lq_live_exchange *const source =
             lq_live_exchange(planner->input->live, at->source);
         const size_t known = item->routes.count; /* a file's are exact */
-        struct lq_inbound *route = NULL;
 
         if (!*at->source || lq_name_is_road(at->source) ||
             planner->arena->failed) {
             continue;
         }
-        route = route_of(planner, item, *binding, is_deleted);
+        struct lq_inbound *const route =
+            route_of(planner, item, *binding, is_deleted);
         if (route) {
             route->bound[holder] = true;
         }
@@ -233,7 +230,7 @@ static void find_routes(struct planner *planner, struct lq_replaced *item,
 static void need(struct planner *planner, const char *exchange)
 {
     if (exchange) {
-        (void)lq_map_keep(&planner->needed_exchanges, exchange, planner);
+        lq_map_keep(&planner->needed_exchanges, exchange, planner);
     }
 }
 
@@ -308,18 +305,17 @@ static void find_replaced(struct planner *planner, struct queue_state *state)
         lq_map_get(&input->handovers, queue->name);
     const struct lq_queue *const restored =
         handover ? lq_former_queue(why ? live : NULL, left, arena) : NULL;
-    const struct lq_queue *temporary = NULL;
-    struct lq_queue_facts new;
-    struct lq_queue_facts old;
 
     if (!(why || left) || queue->ownership == LQ_EXTERNAL) {
         return;
     }
-    new = lq_facts_of_planned(queue, &out->future);
-    old = former ? lq_facts_of_live(former, &out->present) : new;
-    temporary = old_name ? under_name(queue, old_name, arena)
-                         : lq_temporary_queue(queue, &old, restored,
-                                              &out->future, arena);
+    struct lq_queue_facts new = lq_facts_of_planned(queue, &out->future);
+    struct lq_queue_facts old =
+        former ? lq_facts_of_live(former, &out->present) : new;
+    const struct lq_queue *const temporary =
+        old_name
+            ? under_name(queue, old_name, arena)
+            : lq_temporary_queue(queue, &old, restored, &out->future, arena);
     state->item = temporary ? lq_alloc(arena, sizeof(*state->item)) : NULL;
     if (!state->item) {
         return;
@@ -336,9 +332,9 @@ static void find_replaced(struct planner *planner, struct queue_state *state)
         .former = lq_limits_of(&old),
         .limits = {lq_limits_of(state->why && !why ? &old : &new)},
         .messages = {live ? live->messages : 0, left ? left->messages : 0}};
-    (void)lq_map_keep(&out->replaced_index, queue->name, state->item);
+    lq_map_keep(&out->replaced_index, queue->name, state->item);
     if (old_name) {
-        (void)lq_map_keep(&out->replaced_index, old_name, state->item);
+        lq_map_keep(&out->replaced_index, old_name, state->item);
         lq_array_add(&out->locks, &old_name, arena);
         out->needed_queues += !input->no_lock;
     }

@@ -14,12 +14,12 @@ static void note_need(struct lq_migration *migration, const char *policy,
 
     if (!use && (use = lq_alloc(arena, sizeof(*use)))) {
         use->policy = policy;
-        (void)lq_map_keep(&migration->policy_index, policy, use);
+        lq_map_keep(&migration->policy_index, policy, use);
         lq_array_add(&migration->policies, &use, arena);
     }
     if (use && queue) {
         ++use->count;
-        (void)lq_map_keep(&migration->policy_of, queue, use);
+        lq_map_keep(&migration->policy_of, queue, use);
     }
 }
 
@@ -28,7 +28,7 @@ static void index_queues(const struct lq_topology *plan, struct lq_map *index)
 {
     for (size_t i = 0; i < plan->queue_count; ++i) {
         if (plan->queues[i].ownership != LQ_EXTERNAL) {
-            (void)lq_map_keep(index, plan->queues[i].name, &plan->queues[i]);
+            lq_map_keep(index, plan->queues[i].name, &plan->queues[i]);
         }
     }
 }
@@ -141,8 +141,8 @@ void lq_add_policy_steps(const struct lq_migration_input *input,
     index_queues(&migration->plan, &planned); /* these have their new type */
     for (size_t i = 0; i < migration->replaced.count; ++i) {
         if (items[i]->renames) {
-            (void)lq_map_keep(&planned, lq_old_queue(items[i])->name,
-                              items[i]->planned[LQ_ORIGINAL]);
+            lq_map_keep(&planned, lq_old_queue(items[i])->name,
+                        items[i]->planned[LQ_ORIGINAL]);
         }
     }
     index_queues(lq_whole(input->plan), &planned);

@@ -73,7 +73,6 @@ enum lq_status lq_renames_read(const char *text, const struct lq_vhost *vhosts,
     struct lq_arena *const arena = diags->arena;
     struct lq_map names = {.arena = arena};
     const size_t errors = diags->error_count;
-    size_t given = 0;
 
     lq_array_init(out, sizeof(struct lq_rename));
     while (text && *text) {
@@ -86,13 +85,12 @@ enum lq_status lq_renames_read(const char *text, const struct lq_vhost *vhosts,
             fault = "another '--rename' names one of these queues";
         }
         if (fault) {
-            (void)lq_error(diags, NULL, "cannot take '--rename %s': %s", line,
-                           fault);
+            lq_error(diags, NULL, "cannot take '--rename %s': %s", line, fault);
         } else {
             lq_array_add(out, &pair, arena);
         }
     }
-    given = out->count;
+    const size_t given = out->count;
     for (; vhosts; vhosts = vhosts->next) {
         for (size_t i = 0; i < vhosts->all->queue_count; ++i) {
             if (vhosts->all->queues[i].renamed_from) {
@@ -125,7 +123,7 @@ void lq_renames_find(const struct lq_array *pairs,
         if (!lq_rename_applies(&items[i], lq_whole(input->plan))) {
             continue;
         }
-        (void)lq_map_keep(&old_names, items[i].old_name, items);
+        lq_map_keep(&old_names, items[i].old_name, items);
         if (!add_rename(input, &items[i]) && !items[i].in_file) {
             lq_warning(diags, NULL, "queue '%s' is not renamed: %s",
                        items[i].old_name,
@@ -161,7 +159,7 @@ void lq_rename_check(const struct lq_migration_input *input,
         lq_setting_of(&old, "x-dead-letter-exchange").policy;
 
     if (route && !lq_setting_of(&new, "x-dead-letter-exchange").text) {
-        (void)lq_error(
+        lq_error(
             diags, queue->place,
             "policy '%s' gives queue '%s' its dead-letter exchange, but is not "
             "in force for '%s': "
@@ -171,17 +169,17 @@ void lq_rename_check(const struct lq_migration_input *input,
     if (item->reverted ||
         lq_live_queue(input->live, lq_name_join(diags->arena, queue->name,
                                                 LQ_TEMPORARY_SUFFIX))) {
-        (void)lq_error(diags, queue->place,
-                       "queue '%s' must be replaced before it takes the "
-                       "messages of queue '%s': migrate without '%s' first",
-                       queue->name, old_name,
-                       queue->renamed_from ? "renamed_from" : "--rename");
+        lq_error(diags, queue->place,
+                 "queue '%s' must be replaced before it takes the "
+                 "messages of queue '%s': migrate without '%s' first",
+                 queue->name, old_name,
+                 queue->renamed_from ? "renamed_from" : "--rename");
     }
     if (lq_live_queue(input->live, lq_name_join(diags->arena, old_name,
                                                 LQ_TEMPORARY_SUFFIX))) {
-        (void)lq_error(diags, queue->place,
-                       "a migration of queue '%s' is unfinished: migrate with "
-                       "the former file first",
-                       old_name);
+        lq_error(diags, queue->place,
+                 "a migration of queue '%s' is unfinished: migrate with "
+                 "the former file first",
+                 old_name);
     }
 }

@@ -60,10 +60,9 @@ static enum lq_status lock_again(struct lq_session *session, const char *queue,
 {
     const uint64_t until = lq_now_millis() + STALE_LOCK_MILLIS;
     bool busy = false;
-    enum lq_status status = LQ_OK;
 
     session->lock = NULL;
-    status = lq_session_try_lock(session, queue, holder, &busy);
+    enum lq_status status = lq_session_try_lock(session, queue, holder, &busy);
     if (busy && (*orphaned || is_orphaned(session, queue))) {
         *orphaned = true;
         return LQ_OK;
@@ -156,12 +155,11 @@ static enum lq_status verify(struct lq_session *session,
                                            .wait_millis =
                                                LQ_MEMBERS_WAIT_MILLIS,
                                            .repairs = true};
-    enum lq_status status = LQ_OK;
 
     if (is_old(back, queue->name)) {
         return LQ_OK;
     }
-    status = lq_members_require(session, &check);
+    const enum lq_status status = lq_members_require(session, &check);
     return status == LQ_OK ? lq_leader_renew(session, &queue, 1) : status;
 }
 
@@ -258,7 +256,7 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
                        : LQ_REFUSED;
         if (verified != LQ_OK) {
             leave_out(rollback->unverified, &back, arena);
-            (void)lq_session_refuse(
+            lq_session_refuse(
                 session,
                 "a member may have missed the deletion of queue '%s', so its "
                 "messages "

@@ -93,21 +93,20 @@ uint64_t lq_waiting_check(const struct lq_graph_change *routes,
 {
     const uint64_t messages = waiting->messages;
     const char *const key = lq_stranded_key(routes, old, new, &waiting->keys);
-    const char *text = NULL;
 
     if (!key || messages == 0 || !diags) {
         return key ? messages : 0;
     }
-    text = lq_format(diags->arena, "%s wait%s, and %s",
-                     lq_counted(diags->arena, messages, "message"),
-                     messages == 1 ? "s" : "",
-                     lq_stranded_text(old, new, key, diags->arena));
+    const char *const text = lq_format(
+        diags->arena, "%s wait%s, and %s",
+        lq_counted(diags->arena, messages, "message"), messages == 1 ? "s" : "",
+        lq_stranded_text(old, new, key, diags->arena));
     if (messages <= agreed) {
         lq_warning(diags, NULL, "%s; '--expect' agrees to that", text);
     } else {
-        (void)lq_error(
-            diags, NULL,
-            "%s: keep that route in the file until no message needs it", text);
+        lq_error(diags, NULL,
+                 "%s: keep that route in the file until no message needs it",
+                 text);
     }
     return messages;
 }

@@ -185,10 +185,9 @@ static enum lq_status read_result(const struct lq_migrate_job *job)
     struct lq_session *const session = job->session;
     const uint64_t until = lq_now_millis() + LQ_STEP_LAG_MILLIS;
     const struct lq_step *undone = NULL;
-    enum lq_status status = LQ_OK;
 
     session->figures = false;
-    status = find_undone(job, &undone);
+    enum lq_status status = find_undone(job, &undone);
     while (status == LQ_OK && undone && lq_now_millis() < until) {
         status = lq_session_sleep(session, POLL_MILLIS);
         status = status == LQ_OK ? find_undone(job, &undone) : status;
@@ -223,7 +222,7 @@ static void roll_back(struct lq_migrate_job *job,
             !lq_map_get(&rollback.renames, step->planned->name)) {
             const char *const old_name = lq_old_queue(step->replaced)->name;
 
-            (void)lq_map_keep(&rollback.renames, step->planned->name, old_name);
+            lq_map_keep(&rollback.renames, step->planned->name, old_name);
             lq_warning(job->session->diags, NULL,
                        "queue '%s' takes over from queue '%s', which the "
                        "rollback does not delete: repeat the command to finish",
@@ -232,10 +231,10 @@ static void roll_back(struct lq_migrate_job *job,
     }
     lq_roll_back(&rollback);
     if (!lq_exchanges_are_bound(&job->exchanges)) {
-        (void)lq_error(job->session->diags, NULL,
-                       "a replaced exchange may be missing or lack bindings: "
-                       "keep its publishers stopped until the next run has "
-                       "restored them");
+        lq_error(job->session->diags, NULL,
+                 "a replaced exchange may be missing or lack bindings: "
+                 "keep its publishers stopped until the next run has "
+                 "restored them");
     }
     plan->report.moved += rollback.moved;
     plan->report.doubled += rollback.duplicates;

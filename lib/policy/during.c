@@ -34,7 +34,7 @@ struct lq_live lq_live_without_migration_policies(const struct lq_live *live,
             lq_live_policy_at(&live->policies, i);
 
         if (lq_is_migration_policy(policy)) {
-            (void)lq_map_keep(&names, policy->name, policy);
+            lq_map_keep(&names, policy->name, policy);
         }
     }
     return lq_live_without_policies(live, &names, arena);
@@ -95,7 +95,6 @@ static bool extend(struct open_policy *open, const struct lq_queue *queue,
     const size_t count = policy->queue_count + 1;
     const char *names[MAX_QUEUES];
     char digest[LQ_SHA256_TEXT];
-    struct lq_pattern pattern;
 
     if (count > MAX_QUEUES) {
         return false;
@@ -104,7 +103,8 @@ static bool extend(struct open_policy *open, const struct lq_queue *queue,
     for (size_t i = 0; i < count; ++i) {
         names[i] = open->queues[i]->name;
     }
-    pattern = lq_pattern_of(names, count, LQ_PATTERN_PLAIN, arena);
+    const struct lq_pattern pattern =
+        lq_pattern_of(names, count, LQ_PATTERN_PLAIN, arena);
     if (count > 1 && pattern.length > LQ_PATTERN_MAX_LENGTH) {
         return false;
     }
@@ -182,13 +182,12 @@ void lq_keep_former_policy(struct lq_migration_policies *policies,
     const char *const set = lq_setting_of(now, "x-overflow").text;
     const char *const overflow = set ? set : "drop-head";
     struct lq_policy model = copy_keys(policies, former, "", overflow);
-    const struct lq_live_policy *copy = NULL;
 
     if (lq_broker_does(now->broker, LQ_DOES_POLICIES_BY_QUEUE_TYPE)) {
         model.apply_to = now->target == LQ_TARGET_QUORUM ? "quorum_queues"
                                                          : "classic_queues";
     }
-    copy = lq_live_policy_of(&model, arena);
+    const struct lq_live_policy *const copy = lq_live_policy_of(&model, arena);
     add_queue(policies,
               copy && lq_policy_applies(policies->live, copy, replacement) ==
                           LQ_MATCH_NO

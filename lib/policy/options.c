@@ -56,14 +56,14 @@ enum lq_status lq_own_policies_on(const struct lq_topology *plan,
 {
     struct lq_own_policies *found = NULL;
     struct lq_policy_wants wants;
-    enum lq_status status = LQ_OK;
 
     *out = NULL;
     if (!options) {
         return LQ_OK;
     }
     found = lq_alloc(diags->arena, sizeof(*found));
-    status = found ? lq_policy_wants_read_v2(options, diags, &wants) : LQ_NOMEM;
+    const enum lq_status status =
+        found ? lq_policy_wants_read_v2(options, diags, &wants) : LQ_NOMEM;
     if (status != LQ_OK) {
         return status;
     }

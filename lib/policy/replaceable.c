@@ -207,12 +207,11 @@ static void check_temporary(struct replacement *it, bool expires_anyway)
 {
     const char *const argument = deleting_setting(it);
     const char *tag_advice = "";
-    struct lq_setting setting;
 
     if (!argument || (expires_anyway && lq_str_equal(argument, "x-expires"))) {
         return;
     }
-    setting = lq_setting_of(&it->temporary, argument);
+    struct lq_setting setting = lq_setting_of(&it->temporary, argument);
     if (setting.source == LQ_SET_BY_POLICY && it->query->tag_advice) {
         tag_advice = lq_format(it->arena, "; with the pattern as it is, %s",
                                it->query->tag_advice);
@@ -364,14 +363,13 @@ static void note_targets(struct lq_replace_query *query,
         return;
     }
     if (key && !lq_str_equal(key, queue->name)) {
-        (void)lq_map_keep(&query->dead_letter_sources, key, queue);
+        lq_map_keep(&query->dead_letter_sources, key, queue);
     }
     for (const struct lq_live_binding *at =
              key ? NULL : lq_live_bindings_to(query->live, queue->name);
          at; at = at->next) {
         if (!lq_str_equal(at->routing_key, queue->name)) {
-            (void)lq_map_keep(&query->dead_letter_sources, at->routing_key,
-                              queue);
+            lq_map_keep(&query->dead_letter_sources, at->routing_key, queue);
         }
     }
 }
@@ -442,7 +440,7 @@ static bool needs_key(struct lq_replace_query *query, const char *name)
                 lq_live_binding_at(live, i);
 
             if (lq_str_equal(at->routing_key, "#")) {
-                (void)lq_map_keep(&query->catch_all_sources, at->source, at);
+                lq_map_keep(&query->catch_all_sources, at->source, at);
             }
         }
     }
@@ -463,7 +461,6 @@ static void check_ignored_policy(struct replacement *it)
     const struct lq_live_policy *policy = it->unreplaced.in_force.policy.policy;
     const char *const type =
         it->after.target == LQ_TARGET_QUORUM ? "quorum" : "classic";
-    const char *keys = NULL;
 
     if (route.policy &&
         !(policy && lq_live_argument(&policy->definition, key))) {
@@ -476,8 +473,8 @@ static void check_ignored_policy(struct replacement *it)
         (exchange && !needs_key(it->query, exchange))) {
         return;
     }
-    keys = lq_unsupported_keys(policy, it->after.target, it->after.broker,
-                               it->arena);
+    const char *const keys = lq_unsupported_keys(policy, it->after.target,
+                                                 it->after.broker, it->arena);
     refuse(it, LQ_OBSTACLE_IGNORED_POLICY,
            lq_format(it->arena,
                      "would lose its dead letters, because a %s queue ignores "
@@ -539,8 +536,6 @@ struct lq_array lq_rename_obstacles(struct lq_replace_query *query,
                                     bool may_have_switched)
 {
     struct replacement it = replacement_of(query, planned, old_name);
-    bool bound = false;
-    bool expires = false;
 
     if (!lq_str_equal(old_name, planned->name)) {
         /* no temporary queue is needed, so no policy is in force for it */
@@ -560,9 +555,9 @@ struct lq_array lq_rename_obstacles(struct lq_replace_query *query,
             "the moved messages",
             empty_and_apply);
     }
-    bound = check_bindings(&it, old_name);
+    bool bound = check_bindings(&it, old_name);
     bound |= check_bindings(&it, it.temporary_name);
-    expires = check_expires(&it);
+    const bool expires = check_expires(&it);
     check_federation(&it);
     check_shovels(&it);
     check_ignored_policy(&it);

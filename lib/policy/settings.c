@@ -175,14 +175,13 @@ static struct lq_setting delivery_limit(const struct lq_queue_facts *facts,
 {
     const struct lq_setting reported =
         from_json(facts->report, "delivery_limit", LQ_SET_BY_QUEUE);
-    struct lq_setting out;
 
     if (own.source == LQ_SET_BY_ARGUMENT && own.number < 0 &&
         !lq_broker_may(facts->broker, LQ_DOES_NEGATIVE_LIMIT_IS_NONE)) {
         own.number = 0;
     }
-    out = or_default(choose(own, policy), facts->broker,
-                     LQ_DEFAULT_OF_DELIVERY_LIMIT);
+    struct lq_setting out = or_default(choose(own, policy), facts->broker,
+                                       LQ_DEFAULT_OF_DELIVERY_LIMIT);
     out.number = out.number < 0 ? -1 : out.number;
     if (reported.source == LQ_SET_BY_QUEUE) {
         out = reported.number == out.number ? out : reported;

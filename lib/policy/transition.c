@@ -38,10 +38,9 @@ struct lq_live lq_live_with_policies(const struct lq_live *live,
                                          .policy_count = count};
     struct lq_live defined;
     struct lq_live future = *live;
-    struct lq_map names;
 
     lq_arena_note(arena, lq_live_of(&policies, arena, &defined));
-    names = lq_policy_index(&defined, arena);
+    struct lq_map names = lq_policy_index(&defined, arena);
     future.arena = arena;
     future.policies = defined.policies;
     add_policies(&future, live, &names);
@@ -224,7 +223,7 @@ static void compile_all(struct candidate_search *search)
         write->replaced = lq_map_get(&index, write->wanted->name);
         write->set_in = write->replaced_in = LQ_FINAL_STATE;
         lq_array_init(&write->objects, sizeof(struct lq_affected *));
-        (void)lq_map_keep(&written, write->wanted->name, write);
+        lq_map_keep(&written, write->wanted->name, write);
         compile(search, (struct compiled_policy){
                             lq_live_policy_of(write->wanted, transition->arena),
                             write, true, NULL});
@@ -287,7 +286,6 @@ static void check_object(struct candidate_search *search, const char *name,
                   .policies_known = true}};
     struct lq_arena *const arena = search->transition->arena;
     const struct lq_candidate *found = NULL;
-    struct lq_affected *kept = NULL;
 
     lq_array_init(&search->found, sizeof(struct lq_candidate));
     match(search, &object);
@@ -299,7 +297,7 @@ static void check_object(struct candidate_search *search, const char *name,
     object.facts.in_force = lq_policies_find(&search->present, target, name);
     object.candidates = found = search->found.items;
     object.candidate_count = search->found.count;
-    kept = lq_clone(arena, &object, sizeof(object));
+    struct lq_affected *kept = lq_clone(arena, &object, sizeof(object));
     if (arena->failed) {
         return;
     }

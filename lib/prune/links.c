@@ -86,9 +86,9 @@ enum lq_status lq_prune_find_backlogs(struct lq_client *client,
             if ((!backlog->messages.known || backlog->messages.value > 0) &&
                 (!is_upstream || lq_str_equal(backlog->vhost, record->vhost))) {
                 /* the text begins with "restarts" */
-                (void)lq_map_keep(out, record->id,
-                                  lq_format(out->arena, "that stops%s",
-                                            strchr(backlog->text, ' ')));
+                lq_map_keep(out, record->id,
+                            lq_format(out->arena, "that stops%s",
+                                      strchr(backlog->text, ' ')));
                 break;
             }
         }

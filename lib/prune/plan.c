@@ -36,8 +36,8 @@ static void check_kept(const struct pruner *pruner)
         const char *const why = kept[i].why;
 
         if (why && lq_map_get(&pruner->left.queues, queue)) {
-            (void)lq_error(pruner->diags, NULL, "cannot delete queue '%s': %s",
-                           queue, why);
+            lq_error(pruner->diags, NULL, "cannot delete queue '%s': %s", queue,
+                     why);
         } else if (!pruner->about->quiet) {
             lq_warning(
                 pruner->diags, NULL,
@@ -63,12 +63,11 @@ static void check_migrations(const struct pruner *pruner,
         if (is_chosen(pruner, plan->queues[i].logical) &&
             (lq_live_queue(live, temporary) ||
              lq_live_bindings_to(live, temporary))) {
-            (void)lq_error(
-                pruner->diags, NULL,
-                "an earlier 'lilyq migrate' did not finish, and queue "
-                "'%s' may have messages: resume the migration first, "
-                "with the same file",
-                temporary);
+            lq_error(pruner->diags, NULL,
+                     "an earlier 'lilyq migrate' did not finish, and queue "
+                     "'%s' may have messages: resume the migration first, "
+                     "with the same file",
+                     temporary);
         }
     }
 }
@@ -86,7 +85,7 @@ static void check_bindings(const struct pruner *pruner)
 
         if (touches && *at->source != '\0' && !lq_name_is_road(at->source) &&
             !lq_left_goes(&pruner->left, at)) {
-            (void)lq_error(
+            lq_error(
                 pruner->diags, NULL,
                 "cannot delete %s '%s': no plan has its binding to exchange "
                 "'%s' with key '%s'; remove that binding if nobody needs it",
@@ -139,23 +138,20 @@ static void check_queue(const struct pruner *pruner,
     const char *const need = lq_left_needs(&pruner->left, "", name);
 
     if (need) {
-        (void)lq_error(pruner->diags, NULL, "cannot delete queue '%s': %s",
-                       name, need);
+        lq_error(pruner->diags, NULL, "cannot delete queue '%s': %s", name,
+                 need);
     }
     if (!live->counted && !pruner->about->predicts) {
-        (void)lq_error(pruner->diags, NULL,
-                       "the management API does not say what queue '%s' holds",
-                       name);
+        lq_error(pruner->diags, NULL,
+                 "the management API does not say what queue '%s' holds", name);
     } else if (live->consumers > 0) {
-        (void)lq_error(pruner->diags, NULL,
-                       "queue '%s' has %s: stop them first, if they are not "
-                       "another plan's",
-                       name,
-                       lq_counted(pruner->arena, live->consumers, "consumer"));
+        lq_error(pruner->diags, NULL,
+                 "queue '%s' has %s: stop them first, if they are not "
+                 "another plan's",
+                 name, lq_counted(pruner->arena, live->consumers, "consumer"));
     } else if (advice) {
-        (void)lq_error(pruner->diags, NULL, "queue '%s' has %s: %s", name,
-                       lq_counted(pruner->arena, live->messages, "message"),
-                       advice);
+        lq_error(pruner->diags, NULL, "queue '%s' has %s: %s", name,
+                 lq_counted(pruner->arena, live->messages, "message"), advice);
     }
 }
 
@@ -184,14 +180,13 @@ static enum lq_status check_plan(const struct pruner *pruner)
 
         if (is_chosen(pruner, finding->logical) && !harmless &&
             (kind == LILYQ_MISSING || kind == LILYQ_DIFFERENT)) {
-            (void)lq_error(
-                pruner->diags, NULL,
-                "the broker is not as planned yet: %s '%s' is %s; %s",
-                finding->to_exchange ? "the binding of exchange"
-                                     : nouns[finding->resource],
-                finding->name, lq_finding_kind_name(kind),
-                about->plan->entries ? "'lilyq diff' says what to do first"
-                                     : "run 'lilyq migrate' first");
+            lq_error(pruner->diags, NULL,
+                     "the broker is not as planned yet: %s '%s' is %s; %s",
+                     finding->to_exchange ? "the binding of exchange"
+                                          : nouns[finding->resource],
+                     finding->name, lq_finding_kind_name(kind),
+                     about->plan->entries ? "'lilyq diff' says what to do first"
+                                          : "run 'lilyq migrate' first");
             break;
         }
     }
@@ -215,8 +210,8 @@ static void check_successors(const struct pruner *pruner)
             lq_step_at(pruner->steps, i)->binding;
 
         if (at) {
-            (void)lq_map_keep(&ends, at->source, &ends);
-            (void)lq_map_keep(&ends, at->destination, &ends);
+            lq_map_keep(&ends, at->source, &ends);
+            lq_map_keep(&ends, at->destination, &ends);
         }
     }
     for (size_t i = 0; whole && i < whole->binding_count; ++i) {
@@ -225,11 +220,11 @@ static void check_successors(const struct pruner *pruner)
         if ((lq_map_get(&ends, at->source) ||
              lq_map_get(&ends, at->destination)) &&
             lq_binding_index_has(&bound, at) == LQ_LIVE_NO) {
-            (void)lq_error(pruner->diags, NULL,
-                           "the broker is not as planned yet: the binding of "
-                           "'%s' to exchange '%s' is missing, and may replace "
-                           "one that would go; apply it first",
-                           at->destination, at->source);
+            lq_error(pruner->diags, NULL,
+                     "the broker is not as planned yet: the binding of "
+                     "'%s' to exchange '%s' is missing, and may replace "
+                     "one that would go; apply it first",
+                     at->destination, at->source);
             return;
         }
     }
@@ -250,10 +245,9 @@ static void check_shovels(const struct pruner *pruner)
     }
     for (size_t i = 0; i < live->shovels.count; ++i) {
         if (lq_map_get(&pruner->left.queues, ends[i].queue)) {
-            (void)lq_error(
-                pruner->diags, NULL,
-                "cannot delete queue '%s': it is an end of shovel '%s'",
-                ends[i].queue, ends[i].name);
+            lq_error(pruner->diags, NULL,
+                     "cannot delete queue '%s': it is an end of shovel '%s'",
+                     ends[i].queue, ends[i].name);
         }
     }
 }
@@ -263,13 +257,12 @@ static enum lq_status check(const struct pruner *pruner)
 {
     const struct lq_prune_case *const about = pruner->about;
     struct lq_leftover *const *const leftovers = pruner->left.all.items;
-    enum lq_status status = LQ_OK;
 
     /* a binding that is kept has an error of its own by now */
     if (pruner->diags->error_count == pruner->errors) {
         check_bindings(pruner);
     }
-    status = check_plan(pruner);
+    const enum lq_status status = check_plan(pruner);
     if (pruner->diags->error_count == pruner->errors) {
         check_successors(pruner);
     }
@@ -278,9 +271,9 @@ static enum lq_status check(const struct pruner *pruner)
     check_shovels(pruner);
     if (about->plan->entries &&
         !lq_live_has(about->live, LQ_LIVE_HAS_POLICIES)) {
-        (void)lq_error(pruner->diags, NULL,
-                       "the management API does not show this user the "
-                       "policies, which may set dead-letter routes");
+        lq_error(pruner->diags, NULL,
+                 "the management API does not show this user the "
+                 "policies, which may set dead-letter routes");
     }
     /* the steps so far are those for definitions */
     for (size_t i = 0; i < pruner->steps->items.count; ++i) {
@@ -344,7 +337,6 @@ enum lq_status lq_prune(const struct lq_prune_case *about,
         .left = {.about = about, .live = &after, .arena = arena}};
     struct lq_diff files;
     struct lq_diff entries;
-    enum lq_status status = LQ_OK;
 
     lq_array_init(&out->items, sizeof(struct lq_step));
     /* The steps for definitions come first; entries get what is then live. */
@@ -352,7 +344,7 @@ enum lq_status lq_prune(const struct lq_prune_case *about,
         lq_unwanted_steps(about, &files, diags, out, &after) != LQ_OK) {
         return LQ_NOMEM;
     }
-    status = lq_leftovers_find(&pruner.left, &entries);
+    enum lq_status status = lq_leftovers_find(&pruner.left, &entries);
     check_kept(&pruner);
     if (status == LQ_OK && out->items.count + pruner.left.all.count > 0) {
         status = check(&pruner);

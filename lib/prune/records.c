@@ -13,11 +13,10 @@ static enum lq_status guard_operator_policy(const struct lq_survey *survey,
                                             const struct lq_steps *steps)
 {
     struct lq_session session = {.figures = true};
-    enum lq_status status = LQ_OK;
 
     lq_session_use(&session, survey->client);
     lq_survey_enter(survey, vhost);
-    status = lq_session_survey(&session);
+    enum lq_status status = lq_session_survey(&session);
     if (status == LQ_OK) {
         status = lq_live_take_steps(&session.live, earlier);
     }
@@ -46,11 +45,10 @@ enum lq_status lq_prune_records_plan(const struct lq_survey *survey,
     struct lq_map left = {.arena = arena};
     struct lq_map deleted = left;
     struct lq_map losses = left;
-    enum lq_status status = LQ_OK;
 
     records.live = &live;
-    status = lq_records_left_over(&records, against ? &against->records : NULL,
-                                  &left);
+    enum lq_status status = lq_records_left_over(
+        &records, against ? &against->records : NULL, &left);
     if (status == LQ_OK) {
         status = lq_prune_find_backlogs(survey->client, &live, &left, &losses);
     }
@@ -73,7 +71,7 @@ enum lq_status lq_prune_records_plan(const struct lq_survey *survey,
             lq_prune_keep(about, &step, stays, records.diags);
             continue;
         }
-        (void)lq_map_keep(&deleted, record->id, record);
+        lq_map_keep(&deleted, record->id, record);
         lq_steps_add(out, &step, arena);
         if (record->kind == LQ_RECORD_OPERATOR_POLICY) {
             status = guard_operator_policy(survey, earlier, record->vhost, out);

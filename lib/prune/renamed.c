@@ -28,7 +28,7 @@ enum lq_status lq_change_with_renames(const struct lq_prune_case *about,
 
         lq_array_add(&bindings, at, arena);
         if (!at->to_exchange && !lq_live_queue(about->live, at->destination)) {
-            (void)lq_map_keep(&gone, lq_route_id(*at, NULL, arena), at);
+            lq_map_keep(&gone, lq_route_id(*at, NULL, arena), at);
         }
     }
     for (size_t i = 0; gone.count > 0 && i < plan->queue_count; ++i) {

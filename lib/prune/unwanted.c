@@ -89,11 +89,11 @@ static void index_objects(struct unwanted_search *search,
         const struct lq_finding *const found = lq_diff_at(diff, i);
 
         search->objects[i].finding = found;
-        (void)lq_map_keep(&search->index[found->resource],
-                          found->binding ? lq_planned_binding_id(found->binding,
-                                                                 search->arena)
-                                         : found->name,
-                          &search->objects[i]);
+        lq_map_keep(&search->index[found->resource],
+                    found->binding
+                        ? lq_planned_binding_id(found->binding, search->arena)
+                        : found->name,
+                    &search->objects[i]);
     }
     for (size_t i = 0; i < live->bindings.count; ++i) {
         const struct lq_live_binding *const at = lq_live_binding_at(live, i);
@@ -296,7 +296,7 @@ static void find_occupied(struct unwanted_search *search)
                 occupied = lq_map_get(set, at->from->queue->name);
             }
             if (occupied) {
-                (void)lq_map_keep(set, node->queue->name, set);
+                lq_map_keep(set, node->queue->name, set);
             }
         }
     } while (count != set->count);
@@ -391,12 +391,12 @@ static void keep_route(struct unwanted_search *search,
                        const struct lq_queue_node *holder)
 {
     struct unwanted_object *at = NULL;
-    struct lq_routing routing;
 
     if (lq_is_routed(&search->after, feed->exchange, feed->key)) {
         return;
     }
-    routing = lq_router_route(search->before.router, feed->exchange, feed->key);
+    struct lq_routing routing =
+        lq_router_route(search->before.router, feed->exchange, feed->key);
     for (size_t i = 0; i < routing.count; ++i) {
         if (!routing.items[i].binding) {
             keep(search, find(search, LQ_QUEUE, routing.items[i].queue->name),
@@ -458,7 +458,6 @@ static void mark_late(const struct unwanted_search *search,
 static enum lq_status run_round(struct unwanted_search *search,
                                 struct lq_live *after)
 {
-    struct lq_array feeds;
 
     keep_ends(search);
     search->changed = false;
@@ -484,7 +483,8 @@ static enum lq_status run_round(struct unwanted_search *search,
             keep_waiting_keys(search, node);
         }
     }
-    feeds = lq_feeds_list(&search->after, &search->live->shovels);
+    const struct lq_array feeds =
+        lq_feeds_list(&search->after, &search->live->shovels);
     for (size_t i = 0; i < feeds.count; ++i) {
         keep_route(search, (const struct lq_feed *)feeds.items + i, NULL);
     }
@@ -527,7 +527,6 @@ static void add_steps(const struct unwanted_search *search,
 {
     for (size_t i = 0; i < search->count; ++i) {
         const struct unwanted_object *const object = &search->objects[i];
-        struct lq_step step;
 
         /* an earlier file may have what the broker lacks */
         if (object->finding->resource != resource || object->late != late ||
@@ -539,7 +538,7 @@ static void add_steps(const struct unwanted_search *search,
                                object->finding->name))) {
             continue;
         }
-        step = step_of(search, object->finding);
+        struct lq_step step = step_of(search, object->finding);
         if (!object->stays) {
             lq_steps_add(steps, &step, search->arena);
         } else {
@@ -594,7 +593,6 @@ enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
                                      .live = about->live,
                                      .arena = arena,
                                      .count = found->findings.count};
-    struct lq_live before;
 
     search.objects =
         lq_alloc_array(arena, search.count + 1, sizeof(*search.objects));
@@ -606,7 +604,7 @@ enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
     }
     lq_map_init(&search.by_source, arena);
     index_objects(&search, found);
-    before =
+    struct lq_live before =
         lq_live_without_policies(about->live, &search.index[LQ_POLICY], arena);
     keep_foreign_objects(&search);
     keep_shovel_ends(&search);

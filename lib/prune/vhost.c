@@ -25,7 +25,7 @@ static void list_queue(const struct lq_live *live, const char *name,
     if (queue && queue->exclusive != LQ_LIVE_YES &&
         lq_target_of_type(queue->type) != LQ_TARGET_STREAM &&
         !lq_map_get(listed, name)) {
-        (void)lq_map_keep(listed, name, listed);
+        lq_map_keep(listed, name, listed);
         lq_array_add(queues, &queue, listed->arena);
     }
 }
@@ -40,7 +40,6 @@ static enum lq_status count_messages(struct lq_session *session,
     struct lq_live_queue *const *const queues = list->items;
     struct lq_depth *const depths =
         lq_alloc_array(session->diags->arena, list->count, sizeof(*depths));
-    enum lq_status status = LQ_OK;
 
     if (!depths) {
         return LQ_NOMEM;
@@ -48,7 +47,7 @@ static enum lq_status count_messages(struct lq_session *session,
     for (size_t i = 0; i < list->count; ++i) {
         depths[i] = lq_depth_of(lq_present_name(queues[i]));
     }
-    status = lq_depth_read(session, depths, list->count);
+    enum lq_status status = lq_depth_read(session, depths, list->count);
     for (size_t i = 0; i < list->count && status == LQ_OK; ++i) {
         /* such a total may be outdated */
         if (depths[i].total.value > depths[i].ready) {
@@ -266,7 +265,6 @@ enum lq_status lq_prune_finish(struct lq_session *session,
     session->figures = false;
     for (uint64_t pause = FIRST_PAUSE_MILLIS;; pause *= 2) {
         struct lq_binding_index bound = {&session->live, {.arena = arena}};
-        struct lq_map policies;
         struct lq_records records = {.shown = 0};
         struct lq_buffer deleted = {.arena = arena};
         size_t left = 0;
@@ -274,7 +272,7 @@ enum lq_status lq_prune_finish(struct lq_session *session,
         status = session->control ? lq_session_survey(session)
                                   : lq_records_fetch(session->management,
                                                      session->diags, &records);
-        policies = lq_policy_index(&session->live, arena);
+        struct lq_map policies = lq_policy_index(&session->live, arena);
         for (size_t i = 0; i < steps->items.count; ++i) {
             const struct lq_step *const step = lq_step_at(steps, i);
 
@@ -285,7 +283,7 @@ enum lq_status lq_prune_finish(struct lq_session *session,
             }
             ++left;
             if (pause > LAST_PAUSE_MILLIS) {
-                (void)lq_error(
+                lq_error(
                     session->diags, NULL,
                     "the step to %s has had no effect: %s",
                     lq_step_text(step, arena),

@@ -18,8 +18,7 @@ struct lq_array lq_missing_bindings(const struct lq_live *live,
         const struct lq_live_binding *const at = lq_live_binding_at(live, i);
 
         if (lq_binding_has_exchange(at, to)) {
-            (void)lq_map_keep(&present, lq_live_binding_id(at, live->arena),
-                              at);
+            lq_map_keep(&present, lq_live_binding_id(at, live->arena), at);
         }
     }
     for (size_t i = 0; i < live->bindings.count; ++i) {
@@ -51,7 +50,7 @@ void lq_exchange_check_sources(struct lq_session *session,
         const struct lq_depth *const depth = &depths[i];
 
         if (!depth->empty || depth->consumers > 0) {
-            (void)lq_session_refuse(
+            lq_session_refuse(
                 session,
                 "exchange '%s' cannot be replaced while it can get the dead "
                 "letters of queue '%s', which has %s: stop what feeds that "

@@ -101,7 +101,7 @@ struct lq_change *lq_changes_add(struct lq_changes *changes,
     if (!item && (item = lq_alloc(arena, sizeof(*item)))) {
         *item = change;
         item->id = id;
-        (void)lq_map_keep(&changes->by_id, id, item);
+        lq_map_keep(&changes->by_id, id, item);
         lq_array_add(&changes->items, &item, arena);
     }
     return item;
@@ -112,8 +112,8 @@ static void note(struct lq_changes *changes, const struct lq_step *step)
 {
     struct lq_arena *const arena = changes->present.arena;
 
-    (void)lq_map_keep(&changes->present, lq_step_id(step, arena),
-                      state_of(step, arena));
+    lq_map_keep(&changes->present, lq_step_id(step, arena),
+                state_of(step, arena));
 }
 
 void lq_changes_note_live(struct lq_changes *changes,
@@ -329,7 +329,7 @@ void lq_changes_find(struct lq_changes *changes, const struct lq_steps *steps)
 
         take_step(changes, step);
         if (step->kind == LQ_STEP_DELETE_RECORD) {
-            (void)lq_map_keep(&deleted_records, step->record->id, step->record);
+            lq_map_keep(&deleted_records, step->record->id, step->record);
         }
     }
     for (size_t i = 0; i < changes->dependents.items.count && !arena->failed;
@@ -354,7 +354,7 @@ void lq_changes_find(struct lq_changes *changes, const struct lq_steps *steps)
 
         if (settle(changes, change)) {
             ((struct lq_change **)changes->items.items)[kept++] = change;
-            (void)lq_map_keep(&changes->by_id, change->id, change);
+            lq_map_keep(&changes->by_id, change->id, change);
         }
     }
     changes->items.count = kept;

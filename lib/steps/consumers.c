@@ -81,7 +81,7 @@ static enum lq_status add_closing(struct lq_session *session, const char *name,
                   lq_json_get_text(found, "peer_host", "?"),
                   json_integer_value(json_object_get(found, "peer_port"))),
         "", item};
-    (void)lq_map_keep(&consumers->by_name, name, closing);
+    lq_map_keep(&consumers->by_name, name, closing);
     lq_array_add(&consumers->closings, &closing, arena);
     if (status == LQ_OK &&
         !lq_str_equal_or_null(user, lq_management_user(session->management))) {
@@ -89,9 +89,8 @@ static enum lq_status add_closing(struct lq_session *session, const char *name,
             lq_management_find_tag(session->management, "administrator", &lack);
     }
     if (lack && *lack) {
-        (void)lq_session_refuse(session,
-                                "only an administrator may close %s: %s",
-                                closing->text, lack);
+        lq_session_refuse(session, "only an administrator may close %s: %s",
+                          closing->text, lack);
     }
     return status;
 }
@@ -120,7 +119,7 @@ static enum lq_status check_consumer(struct lq_session *session,
                                     *closing->queues ? ", " : "", quoted);
     }
     if (lq_count_in(channel, "global_prefetch_count").value > 0) {
-        (void)lq_session_refuse(
+        lq_session_refuse(
             session,
             "%s consumes queue %s with a global prefetch, which a quorum "
             "queue refuses: let it set the prefetch per consumer first",
@@ -129,7 +128,7 @@ static enum lq_status check_consumer(struct lq_session *session,
     /* a queue for replies or events goes with its connection in any case */
     if (!consumer->acknowledges && queue && queue->exclusive != LQ_LIVE_YES &&
         queue->auto_delete != LQ_LIVE_YES) {
-        (void)lq_session_refuse(
+        lq_session_refuse(
             session,
             "%s consumes queue %s without acknowledgements, and would lose "
             "what it has not handled yet: let it acknowledge, or stop it",
@@ -158,7 +157,7 @@ static enum lq_status check_dependent(struct lq_session *session,
         }
     }
     if (closing) {
-        (void)lq_session_refuse(
+        lq_session_refuse(
             session,
             "closing %s would delete queue '%s', which is exclusive or "
             "auto-delete and has messages: wait until it is empty",

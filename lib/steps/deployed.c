@@ -180,7 +180,7 @@ struct lq_records lq_records_after_steps(const struct lq_records *live,
         if (record && !lq_map_get(&written, record->id) &&
             lq_map_keep(&written, record->id, record) &&
             !(step && lq_step_deletes(step->kind))) {
-            (void)lq_map_keep(&after.by_id, record->id, record);
+            lq_map_keep(&after.by_id, record->id, record);
             lq_array_add(&after.items, &record, arena);
         }
     }

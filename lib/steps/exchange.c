@@ -80,7 +80,7 @@ enum lq_status lq_transfer_exchange_bind(struct lq_transfer_exchange *exchange,
             (struct lq_request){LQ_DECLARE_EXCHANGE,
                                 {.exchange = &exchange->exchange}});
     }
-    (void)lq_map_keep(&exchange->keys, key, exchange);
+    lq_map_keep(&exchange->keys, key, exchange);
     if (status == LQ_OK) {
         status = lq_demand_one(
             exchange->session,

@@ -190,7 +190,6 @@ static enum lq_status count_duplicate_retries(const struct lq_stage *stage)
 
 static enum lq_status unbind_queues(const struct lq_stage *stage)
 {
-    enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < stage->count; ++i) {
         const char *const partner = stage->steps[i].partner;
@@ -200,7 +199,7 @@ static enum lq_status unbind_queues(const struct lq_stage *stage)
             return LQ_REFUSED; /* the bind has said why */
         }
     }
-    status = send_requests(stage);
+    enum lq_status status = send_requests(stage);
     status = status == LQ_OK ? lq_unbind_remaining(stage) : status;
     for (size_t i = 0; i < stage->count; ++i) {
         lq_observe_again(stage->execution, stage->steps[i].name);
@@ -343,7 +342,7 @@ static void track_queue(struct lq_execution *execution, const char *name)
 
     if (run) {
         run->expiries.item_size = sizeof(struct lq_expiry);
-        (void)lq_map_keep(&execution->queues, name, run);
+        lq_map_keep(&execution->queues, name, run);
     }
 }
 
@@ -573,14 +572,13 @@ static void choose_barrier(const struct lq_execution *execution)
 
 enum lq_status lq_execute(struct lq_execution *execution)
 {
-    enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < execution->steps->items.count; ++i) {
         execution->replaced +=
             lq_step_finishes(lq_step_at(execution->steps, i));
     }
     choose_barrier(execution);
-    status = track_queues(execution);
+    enum lq_status status = track_queues(execution);
     report_progress(execution);
     for (size_t next = 0; next < execution->steps->items.count;) {
         const struct lq_stage stage = stage_at(execution, next);

@@ -61,7 +61,6 @@ static enum lq_status read_backlog(const struct lq_stage *stage, uint64_t *left,
                                    const struct lq_depth **busy)
 {
     struct lq_depth *const depths = malloc(stage->count * sizeof(*depths));
-    enum lq_status status = LQ_OK;
 
     if (!depths) {
         return LQ_NOMEM;
@@ -72,7 +71,8 @@ static enum lq_status read_backlog(const struct lq_stage *stage, uint64_t *left,
         }
         depths[i] = run_at(stage, i)->depth;
     }
-    status = lq_depth_read(stage->execution->session, depths, stage->count);
+    const enum lq_status status =
+        lq_depth_read(stage->execution->session, depths, stage->count);
     for (size_t i = 0; i < stage->count; ++i) {
         struct lq_queue_run *const run = run_at(stage, i);
 
@@ -166,7 +166,7 @@ static enum lq_status find_connections(const struct lq_stage *stage,
         if (run->is_replaced || run->depth.consumers == 0) {
             continue;
         }
-        (void)lq_map_keep(&queues, queue, stage->steps[i].replaced);
+        lq_map_keep(&queues, queue, stage->steps[i].replaced);
         run->consumers = lq_max(run->consumers, run->depth.consumers);
         if (lq_consumers_of(out, queue) < run->depth.consumers) {
             status = lq_session_refuse(session, LQ_UNLISTED_TEXT, queue);
@@ -241,7 +241,6 @@ static enum lq_status attempt(const struct lq_stage *stage, bool *may_retry)
     struct lq_consumers consumers;
     struct lq_array deletions = {.item_size = sizeof(struct lq_deletion)};
     enum lq_status status = find_connections(stage, &consumers);
-    uint64_t until = 0;
     uint64_t by_name = 0;
 
     for (size_t i = 0; i < stage->count; ++i) {
@@ -268,7 +267,7 @@ static enum lq_status attempt(const struct lq_stage *stage, bool *may_retry)
         return status;
     }
     status = close_connections(stage, &consumers.closings);
-    until = lq_now_millis() + CLOSING_MILLIS;
+    const uint64_t until = lq_now_millis() + CLOSING_MILLIS;
     for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
         if (!run_at(stage, i)->is_replaced) {
             status = vacate(stage, &stage->steps[i], until);

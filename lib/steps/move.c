@@ -326,8 +326,6 @@ static enum lq_status make_room(struct move *move, unsigned stalls)
     struct lq_session *const session = move->execution->session;
     struct lq_queue_stats source;
     struct lq_queue_stats target;
-    uint64_t needed = 0;
-    enum lq_status status = LQ_OK;
 
     if (stalls > MAX_STALLS || !may_overfill(move)) {
         return lq_session_refuse(session,
@@ -335,7 +333,8 @@ static enum lq_status make_room(struct move *move, unsigned stalls)
                                  "consume some messages",
                                  move->step->to);
     }
-    status = lq_queue_stats_read(session, move->step->name, &source);
+    enum lq_status status =
+        lq_queue_stats_read(session, move->step->name, &source);
     if (status == LQ_OK) {
         status = lq_queue_stats_read(session, move->step->to, &target);
     }
@@ -345,7 +344,7 @@ static enum lq_status make_room(struct move *move, unsigned stalls)
     if (status != LQ_OK) {
         return status;
     }
-    needed = overflow(move, &source, &target);
+    uint64_t needed = overflow(move, &source, &target);
     if (needed == 0) { /* the limit is in bytes, or was not shown */
         needed = move->target->excess + source.ready;
     }
@@ -548,12 +547,11 @@ static enum lq_status check_result(const struct move *move)
     struct lq_execution *const execution = move->execution;
     const struct lq_step *const step = move->step;
     const bool had_loss = execution->has_loss;
-    enum lq_status status = LQ_OK;
 
     if (step->replaced->renames) {
         move->target->backlog = move->backlog;
     }
-    status =
+    const enum lq_status status =
         lq_count_target(execution, step, &move->target_before, move->moved);
     /*
      * An application may bind the new queue as soon as it exists, and what
@@ -639,11 +637,10 @@ enum lq_status lq_move_late(struct lq_execution *execution,
         lq_queue_run_of(execution, step->name);
     const uint64_t by_name = run->by_name;
     struct lq_step move = *step;
-    enum lq_status status = LQ_OK;
 
     move.to = move.partner;
     move.overlaps = true;
-    status = lq_move_step(execution, &move);
+    const enum lq_status status = lq_move_step(execution, &move);
     return status == LQ_OK && run->by_name > by_name
                ? lq_session_refuse(
                      execution->session,

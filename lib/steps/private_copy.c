@@ -83,12 +83,11 @@ enum lq_status lq_private_copy_decide(struct lq_session *session,
 enum lq_status lq_private_copy_reconsider(struct lq_session *session)
 {
     enum lq_cluster_state state = LQ_CLUSTER_UNKNOWN;
-    enum lq_status status = LQ_OK;
 
     if (session->copy->single) {
         return LQ_OK;
     }
-    status = lq_members_require_majority(session, &state);
+    const enum lq_status status = lq_members_require_majority(session, &state);
     session->copy->wanted |= state != LQ_CLUSTER_WHOLE;
     return status == LQ_REFUSED ? LQ_LOST : status;
 }
@@ -132,7 +131,7 @@ struct lq_queue_copy *lq_queue_copy_open(struct lq_session *session,
                                     .directory = session->rescue_directory};
         copy->covers_temporary = to_temporary && !resumes;
         lq_array_add(&session->copy->list, &copy, arena);
-        (void)lq_map_keep(&session->copy->by_name, queue, copy);
+        lq_map_keep(&session->copy->by_name, queue, copy);
     }
     if (copy && session->copy->wanted) {
         write_file(session->copy, copy);

@@ -23,13 +23,13 @@ enum lq_status lq_probe_declared(struct lq_session *session,
 {
     struct lq_surplus surplus = {.count = 0};
     struct lq_answer answer = {.code = 0};
-    enum lq_status status = LQ_OK;
 
     if (!lq_is_temporary(queue->name) || queue->role == LQ_ROLE_RETRY ||
         lq_can_probe(session, queue->name)) {
         return LQ_OK;
     }
-    status = lq_consumer_start(session->consumer, queue->name, 1, &answer);
+    enum lq_status status =
+        lq_consumer_start(session->consumer, queue->name, 1, &answer);
     if (status == LQ_OK && answer.kind == LQ_DONE) {
         status = lq_consumer_stop(session->consumer, &surplus, &answer);
         return status == LQ_OK ? lq_consumer_let_go(session->consumer, &answer)

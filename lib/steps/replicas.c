@@ -44,7 +44,7 @@ static size_t list_queues(const struct lq_steps *steps, struct lq_arena *arena,
 
         for (size_t k = 0; k < 2 && step->kind == LQ_STEP_DELETE_QUEUE; ++k) {
             if (names[k] && !lq_map_get(&listed, names[k])) {
-                (void)lq_map_keep(&listed, names[k], &listed);
+                lq_map_keep(&listed, names[k], &listed);
                 out[count++] = names[k];
             }
         }
@@ -114,18 +114,17 @@ bool lq_replicas_are_fewer(const struct lq_step *step,
                            const struct lq_cluster *cluster,
                            const struct lq_policies *policies)
 {
-    struct lq_queue_facts facts;
-    size_t before = 0;
 
     if (!step->queue || !step->partner) {
         return false;
     }
-    before = lq_cluster_members(cluster, lq_is_temporary(step->name) ||
-                                                 lq_step_renames(step)
-                                             ? step->partner
-                                             : step->name)
-                 .count;
-    facts = lq_facts_of_planned(step->queue, policies);
+    const size_t before =
+        lq_cluster_members(cluster,
+                           lq_is_temporary(step->name) || lq_step_renames(step)
+                               ? step->partner
+                               : step->name)
+            .count;
+    struct lq_queue_facts facts = lq_facts_of_planned(step->queue, policies);
     if (before < 2 || declares_quorum(step)) {
         const int64_t size =
             lq_setting_of(&facts, "x-quorum-initial-group-size").number;

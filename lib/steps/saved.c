@@ -76,8 +76,8 @@ static enum lq_status refuse(struct lq_json_check *check, size_t number,
                            was ? "was to " : "did not exist", was ? was : "",
                            is ? "is to " : "is not needed", is ? is : "");
     }
-    (void)lq_error(check->diags, NULL, CHANGED "step %zu %s", check->file,
-                   number, change);
+    lq_error(check->diags, NULL, CHANGED "step %zu %s", check->file, number,
+             change);
     return lq_arena_status(arena, LQ_REFUSED);
 }
 
@@ -184,7 +184,6 @@ enum lq_status lq_saved_steps_read(const struct lilyq_earlier *source,
     struct lq_file_text text = {source->text, source->length};
     struct lq_json_check check = {.diags = diags,
                                   .file = lq_shown(diags->arena, source->name)};
-    const json_t *changes = NULL;
 
     if (!text.bytes) {
         check.status =
@@ -203,7 +202,7 @@ enum lq_status lq_saved_steps_read(const struct lilyq_earlier *source,
     expect_member(&check, "format_version", json_integer(1));
     expect_member(&check, "command", json_string(command));
     (void)lq_check_typed(&check, check.document, "steps", JSON_ARRAY);
-    changes = json_object_get(check.document, "changes");
+    const json_t *const changes = json_object_get(check.document, "changes");
     *out = (struct lq_saved_steps){
         .file = check.file,
         .document = check.document,
@@ -315,10 +314,10 @@ enum lq_status lq_changes_require(const struct lq_changes *changes,
                                 : NULL;
 
         if (fault) {
-            (void)lq_error(diags, NULL,
-                           "something has changed since %s: the run would %s, "
-                           "but %s",
-                           since, change->text, fault);
+            lq_error(diags, NULL,
+                     "something has changed since %s: the run would %s, "
+                     "but %s",
+                     since, change->text, fault);
             status = LQ_REFUSED;
         }
     }
@@ -330,7 +329,6 @@ enum lq_status lq_saved_changes_match(const struct lq_saved_steps *saved,
                                       bool allows_fewer, struct lq_diags *diags)
 {
     struct lq_arena *const arena = diags->arena;
-    enum lq_status status = LQ_OK;
     struct lq_json_check check = {
         .diags = diags, .file = saved->file, .document = saved->document};
 
@@ -338,20 +336,20 @@ enum lq_status lq_saved_changes_match(const struct lq_saved_steps *saved,
     if (!lq_check_ok(&check) || !saved->has_changes) {
         return lq_check_status(&check);
     }
-    status = lq_changes_require(&plan->changes, &saved->changes,
-                                lq_format(arena, "'%s' was saved", saved->file),
-                                diags);
+    enum lq_status status = lq_changes_require(
+        &plan->changes, &saved->changes,
+        lq_format(arena, "'%s' was saved", saved->file), diags);
     for (size_t i = 0; i < saved->changes.items.count && !allows_fewer; ++i) {
         const struct lq_change *const then = lq_change_at(&saved->changes, i);
 
         if (is_compared(then) && is_missed(&plan->changes, then, arena)) {
-            (void)lq_error(diags, NULL,
-                           CHANGED "the run would not %s; give it the files "
-                                   "and options of the review%s",
-                           saved->file, lq_shown(arena, then->text),
-                           lq_str_equal(then->kind, "exchange")
-                               ? ", '--publishers-stopped' too"
-                               : "");
+            lq_error(diags, NULL,
+                     CHANGED "the run would not %s; give it the files "
+                             "and options of the review%s",
+                     saved->file, lq_shown(arena, then->text),
+                     lq_str_equal(then->kind, "exchange")
+                         ? ", '--publishers-stopped' too"
+                         : "");
             status = LQ_REFUSED;
         }
     }

@@ -133,7 +133,6 @@ static bool may_have_dropped(const struct tally *tally)
     const struct lq_client *const client = tally->execution->session->client;
     struct lq_live live;
     struct lq_policies policies;
-    struct lq_queue_limits now;
 
     if (lq_live_ask(client->management, client->vhost,
                     &(struct lq_live_wants){.policies = true}, client->diags,
@@ -142,7 +141,8 @@ static bool may_have_dropped(const struct tally *tally)
         lq_policies_init(&policies, &live, live.arena) != LQ_OK) {
         return true;
     }
-    now = lq_limits_of_live(lq_live_queue(&live, tally->queue), &policies);
+    struct lq_queue_limits now =
+        lq_limits_of_live(lq_live_queue(&live, tally->queue), &policies);
     return lq_risks_between(&tally->item->limits[LQ_ORIGINAL], &now) &
            (LQ_RISK_DROPS_OVER_LENGTH | LQ_RISK_DROPS_OVER_BYTES);
 }
@@ -175,7 +175,7 @@ static void judge(const struct tally *tally, uint64_t missing)
                    share, tally->queue, save_copy(tally));
     } else {
         tally->execution->has_loss = true;
-        (void)lq_session_refuse(
+        lq_session_refuse(
             session, "queue '%s' lacks %s: %s%s", tally->queue, share,
             tally->overdue
                 ? "its TTL has ended while the run kept its consumers away"
@@ -195,7 +195,6 @@ static enum lq_status count(const struct tally *tally)
     const uint64_t until = lq_now_millis() + REQUEUE_MILLIS;
     struct lq_queue_stats stats;
     enum lq_status status = lq_queue_stats_read(session, tally->queue, &stats);
-    uint64_t found = 0;
 
     if (status == LQ_OK && limits->quorum && !lq_stats_are_proven(&stats)) {
         status = lq_leader_check(session, &tally->queue, 1);
@@ -220,7 +219,8 @@ static enum lq_status count(const struct tally *tally)
         return LQ_OK;
     }
     /* newer messages may have taken the place of expired ones */
-    found = lq_min(stats.ready, tally->expected - tally->overdue);
+    const uint64_t found =
+        lq_min(stats.ready, tally->expected - tally->overdue);
     if (found < tally->expected &&
         (stats.consumers > 0 || tally->had_consumers)) {
         lq_warning(session->diags, NULL,
@@ -288,7 +288,7 @@ void lq_count_returned(struct lq_execution *execution,
         (lq_has_lowest_size(item) &&
          bytes_of(held, limits) + held->largest_body > limits->bytes)) {
         execution->has_loss = true;
-        (void)lq_session_refuse(
+        lq_session_refuse(
             execution->session,
             "queue '%s' was full with %s, at a limit that queue '%s' does not "
             "have: an unknown number of later messages may be lost",

@@ -116,14 +116,13 @@ const struct lq_queue *lq_temporary_queue(const struct lq_queue *planned,
     struct lq_queue *const queue = lq_alloc(arena, sizeof(*queue));
     struct lq_argument *const arguments =
         lq_alloc_array(arena, MAX_ARGUMENTS, sizeof(*arguments));
-    size_t count = 0;
 
     if (!queue || !arguments) {
         return NULL;
     }
-    count = planned->logical
-                ? entry_arguments(&after, arguments)
-                : defined_arguments(&after, route, delayed, arguments);
+    size_t count = planned->logical
+                       ? entry_arguments(&after, arguments)
+                       : defined_arguments(&after, route, delayed, arguments);
     if (quorum) {
         arguments[count++] = number("x-delivery-limit", DELIVERY_LIMIT);
     }
@@ -157,7 +156,6 @@ const struct lq_queue *lq_former_queue(const struct lq_live_queue *old,
     struct lq_intake intake = {.live = &(struct lq_live){.arena = arena},
                                .check.diags = &unheard};
     struct lq_live_queue recorded = {.name = NULL};
-    struct lq_queue former;
 
     lq_diags_init(&unheard, arena);
     if (!old && record) {
@@ -170,7 +168,7 @@ const struct lq_queue *lq_former_queue(const struct lq_live_queue *old,
     if (!old) {
         return NULL;
     }
-    former = lq_planned_queue_of(old, arena);
+    struct lq_queue former = lq_planned_queue_of(old, arena);
     (void)lq_planned_set_type(&former, old->type ? old->type : "classic",
                               arena);
     return lq_clone(arena, &former, sizeof(former));

@@ -56,8 +56,8 @@ enum lq_status lq_unbind_remaining(const struct lq_stage *stage)
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < stage->count; ++i) {
-        (void)lq_map_keep(
-            &ids, lq_planned_binding_id(stage->steps[i].binding, arena), &ids);
+        lq_map_keep(&ids, lq_planned_binding_id(stage->steps[i].binding, arena),
+                    &ids);
     }
     for (size_t i = 0; i < stage->count && session->surveyed && status == LQ_OK;
          ++i) {
@@ -70,7 +70,7 @@ enum lq_status lq_unbind_remaining(const struct lq_stage *stage)
                       lq_url_encode(arena, binding->destination));
 
         if (binding->argument_count > 0 && !lq_map_get(&paths, path)) {
-            (void)lq_map_keep(&paths, path, &paths);
+            lq_map_keep(&paths, path, &paths);
             status = delete_listed(session, path, &ids);
         }
     }

@@ -215,13 +215,12 @@ enum lq_status lq_wait_until_empty(const struct lq_stage *stage)
                               .began = now,
                               .progressed = now,
                               .guarded = now};
-    enum lq_status status = LQ_OK;
 
     if (!wait.depths) {
         return LQ_NOMEM;
     }
     begin(&wait);
-    status = run_wait(&wait);
+    const enum lq_status status = run_wait(&wait);
     for (size_t i = 0; i < stage->count; ++i) {
         struct lq_queue_run *const run =
             lq_queue_run_of(stage->execution, stage->steps[i].name);

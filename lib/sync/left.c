@@ -165,7 +165,7 @@ size_t lq_run_count_drift(const struct lq_steps_run *run)
         if (lq_finding_kind(at->code) == LILYQ_UNEXPECTED) {
             const struct lq_step step = lq_deletion_of(at, at->vhost);
 
-            (void)lq_map_keep(&found, lq_step_id(&step, arena), at);
+            lq_map_keep(&found, lq_step_id(&step, arena), at);
         }
     }
     for (size_t i = 0; i < run->parts.count; ++i) {

@@ -79,7 +79,7 @@ enum lq_status lq_run_read(struct lq_steps_run *run)
         status =
             live ? lq_survey_read(survey, at->plan, &wants, live) : LQ_NOMEM;
         if (status == LQ_OK) {
-            (void)lq_map_keep(&survey->readings, live->vhost, live);
+            lq_map_keep(&survey->readings, live->vhost, live);
         }
     }
     lq_survey_enter(survey, NULL);
@@ -303,18 +303,17 @@ static enum lq_status add_migration(struct lq_steps_run *run,
     struct lq_migrate_job *const job =
         lq_alloc(run->diags->arena, sizeof(*job));
     struct lq_run_part *const part = add_part(run, vhost);
-    enum lq_status status = LQ_OK;
 
     if (!job || !part) {
         return LQ_NOMEM;
     }
     part->migration = job;
-    status = add_steps(run, part);
+    const enum lq_status status = add_steps(run, part);
     run->plan.disk = job->disk.count > 0 ? job->disk : run->plan.disk;
     if (run->apply) {
         part->dropped = run->dropped;
-        (void)lq_map_keep(&run->migrated, vhost->name ? vhost->name : "",
-                          &part->after);
+        lq_map_keep(&run->migrated, vhost->name ? vhost->name : "",
+                    &part->after);
     } else {
         run->plan.report.extras = job->extras;
     }
@@ -358,7 +357,7 @@ static enum lq_status plan_migrations(struct lq_steps_run *run)
 
         /* a migration also says why it cannot replace something */
         if (lq_finding_mender(at) == LILYQ_MENDS_MIGRATE || at->irreplaceable) {
-            (void)lq_map_keep(&in_conflict, at->vhost ? at->vhost : "", at);
+            lq_map_keep(&in_conflict, at->vhost ? at->vhost : "", at);
         }
     }
     for (const struct lq_vhost *at = &run->early.first; at && status == LQ_OK;
@@ -419,8 +418,8 @@ static enum lq_status add_deletions(struct lq_steps_run *run,
             (const struct lq_rename *)run->migrate->renames.items + i;
 
         if (lq_rename_applies(rename, vhost->plan)) {
-            (void)lq_map_keep(&part->about.renames, rename->new_name,
-                              rename->old_name);
+            lq_map_keep(&part->about.renames, rename->new_name,
+                        rename->old_name);
         }
     }
     /* the dry run that found these steps has warned already */
@@ -432,8 +431,6 @@ static enum lq_status add_deletions(struct lq_steps_run *run,
 static enum lq_status plan_prune(struct lq_steps_run *run)
 {
     const struct lq_earlier *const against = run->plan.against;
-    struct lq_array pairs;
-    enum lq_status status = LQ_OK;
 
     if (!run->wanted.records) {
         return add_deletions(
@@ -445,10 +442,12 @@ static enum lq_status plan_prune(struct lq_steps_run *run)
             lq_client_api_address(run->survey.client);
         run->plan.vhost = run->survey.home;
     }
-    status = add_deletions(run, &(struct lq_vhost_pair){.before = NULL});
+    enum lq_status status =
+        add_deletions(run, &(struct lq_vhost_pair){.before = NULL});
     run->after = lq_records_after_steps(&run->survey.live, &run->plan.steps,
                                         run->diags->arena);
-    pairs = lq_vhost_pairs(&run->wanted, against, run->diags->arena);
+    const struct lq_array pairs =
+        lq_vhost_pairs(&run->wanted, against, run->diags->arena);
     for (size_t i = 0; i < pairs.count && status == LQ_OK; ++i) {
         const struct lq_vhost_pair *const pair =
             (const struct lq_vhost_pair *)pairs.items + i;

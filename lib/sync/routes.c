@@ -55,9 +55,8 @@ bool lq_run_hold_moved_keys(struct lq_steps_run *run)
         const struct lq_step *const step = lq_step_at(&run->plan.steps, i);
 
         if (step->prunes && step->binding) {
-            (void)lq_map_keep(&unbound,
-                              lq_route_id(*step->binding, step->vhost, arena),
-                              step);
+            lq_map_keep(&unbound,
+                        lq_route_id(*step->binding, step->vhost, arena), step);
         }
     }
     for (struct lq_vhost *at = &run->early.first; at && unbound.count > 0;) {
@@ -142,20 +141,19 @@ static void check_later_messages(const struct route_check *check,
     const char *const key = lq_stranded_key(&check->routes, old, new, &keys);
     const bool is_cut =
         old->routed != LQ_MATCH_NO && new->routed == LQ_MATCH_NO;
-    const char *text = NULL;
 
     /* no message had a new key, so none had a route with that key */
     if (!key && !(is_cut && old->out)) {
         return;
     }
-    text = lq_stranded_text(old, new, key ? key : new->worst_key.text,
-                            diags->arena);
+    const char *const text = lq_stranded_text(
+        old, new, key ? key : new->worst_key.text, diags->arena);
     if (key && is_cut && check->migration &&
         !lq_rerouted_by(&old->facts, &new->facts)) {
-        (void)lq_error(diags, NULL,
-                       "%s: add a binding for it to the file, or change the "
-                       "queue's dead-letter settings",
-                       text);
+        lq_error(diags, NULL,
+                 "%s: add a binding for it to the file, or change the "
+                 "queue's dead-letter settings",
+                 text);
     }
     add_risk(
         check, "dead-letters-dropped",
@@ -169,10 +167,9 @@ static enum lq_status count_queue(const struct lq_steps_run *run,
 {
     struct lq_session session = {.client = NULL};
     struct lq_depth depth = lq_depth_of(queue);
-    enum lq_status status = LQ_OK;
 
     lq_session_use(&session, run->survey.client);
-    status = lq_session_connect(&session);
+    enum lq_status status = lq_session_connect(&session);
     status = status == LQ_OK ? lq_depth_read(&session, &depth, 1) : status;
     lq_session_close(&session);
     *out = depth.total.value;
@@ -274,8 +271,6 @@ enum lq_status lq_run_check_routes(struct lq_steps_run *run)
     struct lq_diags *const diags = run->diags;
     const size_t errors = diags->error_count;
     struct route_check check = {.run = run};
-    uint64_t total = 0;
-    const char *advice = NULL;
     enum lq_status status =
         lq_drop_consent_read(run->migrate ? run->migrate->expect_dropped : NULL,
                              diags, &check.consent);
@@ -295,12 +290,13 @@ enum lq_status lq_run_check_routes(struct lq_steps_run *run)
                         part->migration ? &part->migration->exchanges.before
                                         : &part->session.live);
     }
-    total = check.by_arguments +
-            (run->dropped > check.others ? run->dropped : check.others);
-    advice =
+    const uint64_t total =
+        check.by_arguments +
+        (run->dropped > check.others ? run->dropped : check.others);
+    const char *const advice =
         total > 0 ? lq_drop_advice(&check.consent, total, diags->arena) : NULL;
     if (advice) {
-        (void)lq_error(diags, NULL, "%s", advice);
+        lq_error(diags, NULL, "%s", advice);
     }
     run->refused |= diags->error_count > errors;
     return status;

@@ -58,8 +58,8 @@ static enum lq_status check_again(struct lq_steps_run *run,
     run->found = &found;
     if (status == LQ_OK && part) {
         for (size_t i = 0; i < part->steps.items.count; ++i) {
-            (void)lq_map_keep(
-                &listed, lq_step_id(lq_step_at(&part->steps, i), arena), part);
+            lq_map_keep(&listed, lq_step_id(lq_step_at(&part->steps, i), arena),
+                        part);
         }
         part->about.listed = &listed;
         status = lq_plan_part(run, part, &writes);
@@ -93,11 +93,10 @@ static enum lq_status execute(struct lq_steps_run *run,
                               struct lq_execution *execution)
 {
     struct lilyq_steps_report *const report = &run->plan.report;
-    enum lq_status status = LQ_OK;
 
     execution->session = &part->session;
     execution->wait_millis = run->options->wait_millis;
-    status = lq_execute(execution);
+    const enum lq_status status = lq_execute(execution);
     report->ending = LILYQ_STEPS_PARTLY; /* until the run ends well */
     report->done += execution->done;
     report->moved += execution->moved;
@@ -224,10 +223,9 @@ static enum lq_status compare_again(struct lq_steps_run *run)
 
 enum lq_status lq_run_take(struct lq_steps_run *run)
 {
-    enum lq_status status = LQ_OK;
 
     run->dropped = 0;
-    status = take_parts(run, true);
+    enum lq_status status = take_parts(run, true);
     if (status == LQ_OK && run->apply_steps > 0) {
         status = take_apply(run);
     }
