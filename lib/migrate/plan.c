@@ -274,15 +274,18 @@ static const struct lq_queue *under_name(const struct lq_queue *queue,
     return copy;
 }
 
-static bool temporary_has_routes(const struct lq_replaced *item)
+/* Lists a replaced queue whose routes are as the broker has them. */
+static void add_replaced(struct planner *planner, struct lq_replaced *item)
 {
     const struct lq_inbound *const routes = item->routes.items;
-    bool has = true;
 
+    item->is_on_trial = item->is_live;
     for (size_t i = 0; i < item->routes.count; ++i) {
-        has &= routes[i].bound[LQ_TEMPORARY];
+        item->is_on_trial &= routes[i].bound[LQ_TEMPORARY];
     }
-    return has;
+    lq_array_add(&planner->out->replaced, &item, planner->arena);
+    lq_array_add(item->handover ? &planner->consumed : &planner->moved, &item,
+                 planner->arena);
 }
 
 /* Lists a queue that differs, is renamed or has a temporary queue. */
@@ -346,11 +349,7 @@ static void find_replaced(struct planner *planner, struct queue_state *state)
     }
     find_routes(planner, state->item, LQ_TEMPORARY);
     find_routes(planner, state->item, LQ_ORIGINAL);
-    state->item->is_on_trial =
-        state->item->is_live && temporary_has_routes(state->item);
-    lq_array_add(&out->replaced, &state->item, arena);
-    lq_array_add(state->item->handover ? &planner->consumed : &planner->moved,
-                 &state->item, arena);
+    add_replaced(planner, state->item);
     need(planner,
          lq_argument_text(temporary->arguments, temporary->argument_count,
                           "x-dead-letter-exchange"));
