@@ -62,6 +62,12 @@ static void build_sets(struct guard *guard, const struct lq_stage *stage)
                               ? &guard->exchanges
                               : &guard->queues,
                           step->name, guard);
+        for (size_t i = 0; guard->is_live && i < step->replaced->routes.count; ++i) {
+            const struct lq_binding route = lq_route_binding(
+                (struct lq_inbound *)step->replaced->routes.items + i, step);
+
+            (void)lq_map_keep(&guard->known, lq_planned_binding_id(&route, guard->arena), guard);
+        }
     }
     for (size_t i = 0; i < before->bindings.count; ++i) {
         const struct lq_live_binding *const binding =

@@ -23,7 +23,8 @@
 #define CLOSING_POLL_MILLIS 10
 #define RETRY_MILLIS 500
 #define RESTORE_ATTEMPTS 10
-#define MAX_CLOSINGS 8
+#define LOST_RACES 2
+#define MAX_CLOSINGS 6
 #define MAX_ATTEMPTS 60 /* to delete the old queues */
 
 static struct lq_queue_run *run_at(const struct lq_stage *stage, size_t index)
@@ -232,7 +233,9 @@ static enum lq_status vacate(const struct lq_stage *stage,
 
 /*
  * Replaces the queues that are left. All reading comes before the closing: a
- * client that is back before the deletion makes the attempt fail.
+ * client that is back before the deletion makes the attempt fail. For a client
+ * that always is, the closing comes last. That is not the rule, since some
+ * clients give up a consumer that the broker has cancelled.
  */
 static enum lq_status attempt(const struct lq_stage *stage, bool *may_retry)
 {
@@ -241,6 +244,7 @@ static enum lq_status attempt(const struct lq_stage *stage, bool *may_retry)
     struct lq_consumers consumers;
     struct lq_array deletions = {.item_size = sizeof(struct lq_deletion)};
     enum lq_status status = find_connections(stage, &consumers);
+    const bool closes_last = stage->steps->handover->closings >= LOST_RACES;
     uint64_t by_name = 0;
 
     for (size_t i = 0; i < stage->count; ++i) {
@@ -248,6 +252,7 @@ static enum lq_status attempt(const struct lq_stage *stage, bool *may_retry)
             lq_queue_deletion(stage->execution, &stage->steps[i]);
 
         deletion.never_bound = true; /* see vacate() */
+        deletion.consumers = closes_last ? deletion.depth->consumers : 0;
         if (!run_at(stage, i)->is_replaced) {
             lq_array_add(&deletions, &deletion, arena);
         }
@@ -266,8 +271,10 @@ static enum lq_status attempt(const struct lq_stage *stage, bool *may_retry)
     if (status != LQ_OK) {
         return status;
     }
-    status = close_connections(stage, &consumers.closings);
-    const uint64_t until = lq_now_millis() + CLOSING_MILLIS;
+    if (!closes_last) {
+        status = close_connections(stage, &consumers.closings);
+    }
+    const uint64_t until = closes_last ? 0 : lq_now_millis() + CLOSING_MILLIS;
     for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
         if (!run_at(stage, i)->is_replaced) {
             status = vacate(stage, &stage->steps[i], until);
@@ -278,6 +285,10 @@ static enum lq_status attempt(const struct lq_stage *stage, bool *may_retry)
         status = lq_deletions_take(session, deletions.items, deletions.count,
                                    deletions.count);
         lq_note_deletions(stage->execution, deletions.items, deletions.count);
+    }
+    if (closes_last) {
+        status =
+            lq_worse(status, close_connections(stage, &consumers.closings));
     }
     *may_retry = ++stage->steps->handover->closings < MAX_CLOSINGS &&
                  by_name == 0 && !stage->execution->unverified;

@@ -54,9 +54,10 @@ static enum lq_status delete_if_empty(struct lq_session *session,
 {
     struct lq_depth *const depth = deletion->depth;
     const struct lq_queue queue = {.name = depth->queue};
-    const struct lq_request request = {depth->classic ? LQ_DELETE_IDLE_QUEUE
-                                                      : LQ_DELETE_QUEUE,
-                                       {.queue = &queue}};
+    const struct lq_request request = {
+        depth->classic && deletion->consumers == 0 ? LQ_DELETE_IDLE_QUEUE
+                                                   : LQ_DELETE_QUEUE,
+        {.queue = &queue}};
     struct lq_answer answer = {.kind = LQ_UNSENT};
     struct lq_queue_stats stats;
     enum lq_status status = lq_queue_stats_read(session, depth->queue, &stats);
@@ -65,7 +66,7 @@ static enum lq_status delete_if_empty(struct lq_session *session,
         return status;
     }
     lq_depth_update(depth, &depth->totals, &stats, depth->read_at);
-    if (depth->consumers > 0) {
+    if (depth->consumers > deletion->consumers) {
         return lq_session_refuse(
             session, "queue '%s' was not deleted: it has a consumer",
             depth->queue);

@@ -16,7 +16,8 @@ struct lq_deletion {
     bool never_bound;
     /* That is to lead a replacement which is a quorum queue; NULL: any. */
     const char *node;
-    bool deleted;         /* result; also true for a queue that was missing */
+    uint64_t consumers; /* that it may have, since they are closed afterwards */
+    bool deleted;       /* result; also true for a queue that was missing */
     uint64_t replaced_at; /* result: lq_now_millis(); 0: it was not replaced */
     /*
      * Result: a member may have missed the deletion, as not all were seen
@@ -29,12 +30,12 @@ struct lq_deletion {
 };
 
 /*
- * Deletes each queue that is proven empty and has no consumer. Reads the depths
- * again, waiting once for all whose proof is incomplete, and checks each queue
- * over AMQP just before deleting it. A queue that stays gets an error, and the
- * others are still deleted; after a denied replacement, or at a queue with an
- * offline member, no more are, and none is unless the cluster is whole. LQ_OK
- * if all are deleted and replaced.
+ * Deletes each queue that is proven empty and has no other consumer. Reads the
+ * depths again, waiting once for all whose proof is incomplete, and checks each
+ * queue over AMQP just before deleting it. A queue that stays gets an error,
+ * and the others are still deleted; after a denied replacement, or at a queue
+ * with an offline member, no more are, and none is unless the cluster is whole.
+ * LQ_OK if all are deleted and replaced.
  *
  * Only a classic queue can be deleted conditionally: a message published to a
  * quorum queue by name during the last round trip is lost.

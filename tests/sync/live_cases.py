@@ -5,12 +5,13 @@ import json
 import signal
 import threading
 
-from migrate import TEMPORARY, definitions, policy, queue, run, type_of
+from migrate import DELETE, TEMPORARY, definitions, policy, queue, run, type_of
 from plan_cases import writes_nothing
-from sync_cases import deploy, review
+from sync_cases import deploy, request, review
 
 import broker
 import live_apps
+import relay
 import states
 from fixture import entry
 from messages import Ledger
@@ -190,6 +191,24 @@ def holds_the_trial_for_a_consumer_that_is_away(test):
     assert type_of(test) == "classic"
 
 
+def replaces_the_queue_of_a_client_that_is_back_at_once(test):
+    deploy(test, typed("classic"))
+    worker = Worker(test, delay=0)
+
+    class Slow(relay.Link):
+        """Holds each deletion back until the closed client has returned."""
+
+        def forward(self, side, data):
+            if side == relay.CLIENT and request(DELETE, "jobs") in data:
+                broker.wait_until(lambda: test.vhost.channel.queue_declare(
+                    "jobs", passive=True).method.consumer_count, "the client is back")
+            super().forward(side, data)
+
+    with traffic(test, worker), relay.Relay(broker.setting("PORT"), Slow) as proxy:
+        run(test, typed("quorum"), *LIVE, *PATIENT, port=proxy.port)
+    assert type_of(test) == "quorum" and worker.times_closed > 2
+
+
 def warns_if_fewer_consumers_return(test):
     deploy(test, typed("classic"))
     with traffic(test, Worker(test), Worker(test, declaring("jobs"), name="old")):
@@ -295,6 +314,7 @@ CASES = [
     (holds_the_trial_after_a_signal, "SIGTERM"),
     (holds_the_trial_after_a_signal, "SIGKILL"),
     (holds_the_trial_for_a_consumer_that_is_away,),
+    (replaces_the_queue_of_a_client_that_is_back_at_once,),
     (warns_if_fewer_consumers_return,),
     (stops_for_an_exclusive_queue_that_fills,),
     (refuses_a_consumer_without_acknowledgements,),
