@@ -24,7 +24,8 @@ struct run {
     enum lq_amqp_scope scope;
     struct seen *seen; /* exchanges, then queues */
     size_t count;
-    struct lq_map missing[2]; /* sets of names: of queues, and of exchanges */
+    struct lq_map missing_exchanges; /* struct seen, by name */
+    struct lq_map missing_queues;
     struct lq_amqp_diff *out;
 };
 
@@ -248,12 +249,14 @@ static void add_finding(struct run *run, struct seen *seen)
     const bool exchange = differ.about.resource == LQ_EXCHANGE;
     const enum lq_meaning_kind kind = meaning->kind;
 
-    if (kind == LQ_MEANS_GONE) {
-        const enum lq_finding_code first =
-            seen->managed ? LQ_EXCHANGE_MISSING : LQ_EXTERNAL_EXCHANGE_MISSING;
-
-        (void)lq_map_keep(&run->missing[exchange], differ.about.name, seen);
-        lq_differ_add(&differ, first + differ.about.resource);
+    if (kind == LQ_MEANS_GONE && exchange) {
+        (void)lq_map_keep(&run->missing_exchanges, differ.about.name, seen);
+        lq_differ_add(&differ, seen->managed ? LQ_EXCHANGE_MISSING
+                                             : LQ_EXTERNAL_EXCHANGE_MISSING);
+    } else if (kind == LQ_MEANS_GONE) {
+        (void)lq_map_keep(&run->missing_queues, differ.about.name, seen);
+        lq_differ_add(&differ, seen->managed ? LQ_QUEUE_MISSING
+                                             : LQ_EXTERNAL_QUEUE_MISSING);
     } else if (kind == LQ_MEANS_DIFFERENT && seen->managed) {
         lq_differ_add_field(&differ, different_code(exchange, meaning->field),
                             meaning->field, meaning->planned, meaning->actual);
@@ -294,8 +297,10 @@ static void add_denial(const struct run *run, const struct seen *seen)
 static void add_binding(const struct run *run, const struct lq_binding *binding)
 {
     const bool missing =
-        lq_map_get(&run->missing[true], binding->source) ||
-        lq_map_get(&run->missing[binding->to_exchange], binding->destination);
+        lq_map_get(&run->missing_exchanges, binding->source) ||
+        lq_map_get(binding->to_exchange ? &run->missing_exchanges
+                                        : &run->missing_queues,
+                   binding->destination);
     struct lq_finding finding = lq_about_binding(binding);
 
     finding.code = !missing ? LQ_BINDING_NOT_SEEN
@@ -316,7 +321,8 @@ enum lq_status lq_amqp_compare(struct lq_stages *stages,
                       .plan = plan,
                       .scope = scope,
                       .count = exchanges + plan->queue_count,
-                      .missing = {{.arena = arena}, {.arena = arena}},
+                      .missing_exchanges.arena = arena,
+                      .missing_queues.arena = arena,
                       .out = out};
     enum lq_status status = LQ_OK;
 
