@@ -112,7 +112,7 @@ static struct lq_finding *add(struct undefined_search *search,
         return NULL;
     }
     *item = (struct keyed_finding){
-        id, {.code = first + resource, .resource = resource, .name = id}};
+        id, {.code = first + (int)resource, .resource = resource, .name = id}};
     return &item->finding;
 }
 
