@@ -13,14 +13,21 @@ NO_EFFECT = {"ticket", "nowait", "passive"}
 # Requests that only test a permission. They run on parallel channels, in any order, and
 # are sent again if a refusal closed their channel first.
 CHECK = re.compile(r'lilyq\.permission-check|"alternate-exchange": \d|": 18446744073709551615')
+# Different queues are deleted and declared side by side; those of one queue keep their order.
+QUEUE = re.compile(r'^Queue\.(?:Declare|Delete) .*"queue": (".*")')
 MESSAGE = ("Basic.Publish", "Basic.Ack", "properties", "body")
 
 
 def in_fixed_order(lines):
-    """Sort neighbouring checks, and keep the last acknowledgement of each series of messages."""
+    """Sort requests that overlap, and keep the last acknowledgement of each series of messages."""
     ordered = []
-    for are_checks, series in itertools.groupby(lines, lambda line: bool(CHECK.search(line))):
-        ordered += sorted(set(series)) if are_checks else series
+    for overlap, series in itertools.groupby(
+            lines, lambda line: bool(CHECK.search(line) or QUEUE.search(line))):
+        series = list(series)
+        checks = {line for line in series if CHECK.search(line)}
+        others = [line for line in series if line not in checks]
+        ordered += sorted(checks)
+        ordered += sorted(others, key=lambda line: QUEUE.search(line)[1]) if overlap else others
     # The timing of confirms decides how many messages each one covers.
     return [line for line, following in zip(ordered, [*ordered[1:], ""])
             if not (line.startswith("Basic.Ack") and following.startswith(MESSAGE))]
