@@ -119,7 +119,9 @@ const char *lq_left_needs(const struct lq_leftovers *left, const char *exchange,
     for (size_t i = 0; i < left->feeds.count; ++i) {
         const char *passed = feeds[i].exchange;
 
-        if (!lq_key_may_be(feeds[i].key, key) || !feed_stays(left, &feeds[i])) {
+        /* by name, a pattern would stand for every queue of the vhost */
+        if ((!*exchange && feeds[i].key.is_pattern) ||
+            !lq_key_may_be(feeds[i].key, key) || !feed_stays(left, &feeds[i])) {
             continue;
         }
         (void)lq_router_route(router, passed, LQ_EXACT_KEY(key));
