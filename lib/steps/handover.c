@@ -23,7 +23,6 @@
 #define CLOSING_POLL_MILLIS 10
 #define RETRY_MILLIS 500
 #define RESTORE_ATTEMPTS 10
-#define LOST_RACES 2
 #define MAX_CLOSINGS 6
 #define MAX_ATTEMPTS 60 /* to delete the old queues */
 
@@ -233,8 +232,8 @@ static enum lq_status vacate(const struct lq_stage *stage,
 
 /*
  * Replaces the queues that are left. All reading comes before the closing: a
- * client that is back before the deletion makes the attempt fail. For a client
- * that always is, the closing comes last. That is not the rule, since some
+ * client that is back before the deletion makes the attempt fail. In further
+ * attempts the closing comes last. That is not the rule, since some
  * clients give up a consumer that the broker has cancelled.
  */
 static enum lq_status attempt(const struct lq_stage *stage, bool *may_retry)
@@ -244,7 +243,7 @@ static enum lq_status attempt(const struct lq_stage *stage, bool *may_retry)
     struct lq_consumers consumers;
     struct lq_array deletions = {.item_size = sizeof(struct lq_deletion)};
     enum lq_status status = find_connections(stage, &consumers);
-    const bool closes_last = stage->steps->handover->closings >= LOST_RACES;
+    const bool closes_last = stage->steps->handover->closings > 0;
     uint64_t by_name = 0;
 
     for (size_t i = 0; i < stage->count; ++i) {

@@ -206,7 +206,7 @@ def replaces_the_queue_of_a_client_that_is_back_at_once(test):
 
     with traffic(test, worker), relay.Relay(broker.setting("PORT"), Slow) as proxy:
         run(test, typed("quorum"), *LIVE, *PATIENT, port=proxy.port)
-    assert type_of(test) == "quorum" and worker.times_closed > 2
+    assert type_of(test) == "quorum" and worker.times_closed > 1
 
 
 def warns_if_fewer_consumers_return(test):
