@@ -112,7 +112,8 @@ static struct lq_finding *add(struct undefined_search *search,
         return NULL;
     }
     *item = (struct keyed_finding){
-        id, {.code = first + (int)resource, .resource = resource, .name = id}};
+        id,
+        {.code = first + (unsigned)resource, .resource = resource, .name = id}};
     return &item->finding;
 }
 
