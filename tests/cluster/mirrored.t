@@ -53,7 +53,8 @@ publish 21 9999 0.2 >arrived &
 publisher=$!
 
 # A consumer that reconnects, and prints its messages until the file `stop` exists.
-until [[ -e stop ]]; do
+deadline=$((SECONDS + 2 * patience))
+until [[ -e stop ]] || ((SECONDS > deadline)); do
     pika 'import os
 for method, _, body in channel.consume("mail", inactivity_timeout=0.2):
     if method:
