@@ -59,6 +59,7 @@ static const struct {
     {"lint", "o", "output"},
     {"lint", "p", "password-file"},
     {"lint", "pr", "priority"},
+    {"migrate", "a", "answer-timeout"},
     {"migrate", "con", "connect-timeout"},
     {"migrate", "e", "env"},
     {"migrate", "no-c", "no-color"},
