@@ -13,8 +13,8 @@ NO_EFFECT = {"ticket", "nowait", "passive"}
 # Requests that only test a permission. They run on parallel channels, in any order, and
 # are sent again if a refusal closed their channel first.
 CHECK = re.compile(r'lilyq\.permission-check|"alternate-exchange": \d|": 18446744073709551615')
-# Different queues are deleted and declared side by side; those of one queue keep their order.
-QUEUE = re.compile(r'^Queue\.(?:Declare|Delete) .*"queue": (".*")')
+# Queues other than locks are deleted and declared side by side, each in its own order.
+QUEUE = re.compile(r'^Queue\.(?:Declare|Delete) .*"queue": ("(?!lilyq\.lock).*")')
 MESSAGE = ("Basic.Publish", "Basic.Ack", "properties", "body")
 
 
