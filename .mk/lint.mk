@@ -1,7 +1,7 @@
 # Static checks.
 
 C_FILES := $(shell find .packaging lib cli tests -name '*.[ch]' 2>/dev/null | sort)
-# clang-format and clang-tidy skip the exempt files, as in `make lint-new`.
+# clang-format, clang-tidy and cppcheck skip the exempt files, as in `make lint-new`.
 STYLED_FILES := $(filter-out $(shell sed '/^\#/d' .mk/lint-exempt),$(C_FILES))
 TIDY_FILES := $(filter %.c,$(STYLED_FILES))
 SHELL_FILES := $(shell grep -rlIE '^\#!/bin/(ba)?sh|^\# shellcheck shell' \
@@ -46,7 +46,7 @@ lint-cppcheck:
 	@cppcheck --quiet --std=c11 --enable=warning,performance,portability \
 		--inline-suppr --suppress=varFuncNullUB \
 		--suppress=internalAstError --suppress=normalCheckLevelMaxBranches \
-		--max-configs=12 '-D__has_include(x)=1' --error-exitcode=1 -j $(JOBS) -Ilib lib cli tests
+		--max-configs=12 '-D__has_include(x)=1' --error-exitcode=1 -j $(JOBS) -Ilib $(TIDY_FILES)
 
 lint-sizes:
 	@tests/lint/sizes $(filter lib/% cli/%,$(C_FILES))

@@ -72,7 +72,7 @@ static void fail(const struct object_check *check, const char *key,
 static void check_nul(const struct object_check *check, const char *key,
                       const char *text)
 {
-    if (strchr(text, '\xc0') || strstr(key, "\xe2\x90\x80")) {
+    if (strchr(text, 0xc0) || strstr(key, "\xe2\x90\x80")) {
         fail(check, key, "must not contain U+0000");
     }
 }
@@ -138,7 +138,7 @@ static size_t check_argument(const struct object_check *check,
     size_t bytes = strlen(text);
 
     check_short(check, argument->key, argument->key);
-    if (argument->type != LQ_JSON || strchr(text, '\xc0')) {
+    if (argument->type != LQ_JSON || strchr(text, 0xc0)) {
         check_nul(check, argument->key, text);
     } else if (bytes <= TABLE_MAX_BYTES) {
         bytes =

@@ -27,7 +27,7 @@ struct gathering {
 /* The document that the API answers, or a failed health check's; else NULL. */
 static const json_t *get(struct gathering *gathering, const char *path)
 {
-    struct lq_response response;
+    struct lq_response response = {0};
 
     if (gathering->status == LQ_OK) {
         gathering->status =

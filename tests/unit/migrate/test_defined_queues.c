@@ -100,7 +100,7 @@ static size_t derive(struct scene *scene, bool rollback)
     const struct lq_topology replaced = scene->migration.plan;
     struct lq_steps late;
     struct lq_live future;
-    struct lq_policies policies;
+    struct lq_policies policies = {0};
     const struct lq_migration_input input = {
         .plan = rollback ? &replaced : &scene->plan,
         .live = &scene->live,
