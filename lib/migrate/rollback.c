@@ -90,10 +90,17 @@ static enum lq_status probe(struct lq_session *session,
     const struct lq_live_queue *const exists =
         lq_queue_is_quorum(item->planned[LQ_TEMPORARY]) ? &quorum : &classic;
     struct lq_inbound *const routes = item->routes.items;
+    struct lq_queue_limits *const limits = &item->limits[LQ_ORIGINAL];
     enum lq_status status = LQ_OK;
 
     item->why = NULL;
     item->reverted = true;
+    /* the old queue may still exist, and would drop what waits for it */
+    if (item->is_live && item->former.drops_head) {
+        limits->drops_head = true;
+        limits->messages = lq_min(limits->messages, item->former.messages);
+        limits->bytes = lq_min(limits->bytes, item->former.bytes);
+    }
     for (size_t i = 0; i < item->routes.count; ++i) {
         routes[i].bound[LQ_ORIGINAL] = false;
         routes[i].bound[LQ_TEMPORARY] = true;

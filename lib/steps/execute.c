@@ -431,16 +431,29 @@ static enum lq_status take_stage(const struct lq_stage *stage,
     return status;
 }
 
+static void use_hooks(struct lq_session *session,
+                      const struct lilyq_hooks *hooks)
+{
+    session->hooks = hooks;
+    session->client->api.stop = session->connection.stop = hooks->stop;
+}
+
 /*
  * Runs a stage of a handover if its turn has come, and returns whether it has
  * to wait. After a refusal or a stop only the trials go on, so that no consumer
- * is left with a queue that it cannot use.
+ * is left with a queue that it cannot use. For the same reason, a stop
+ * interrupts no stage but a move.
  */
 static bool offer_stage(const struct lq_stage *stage, size_t index,
                         enum lq_status *status)
 {
+    struct lq_session *const session = stage->execution->session;
+    const struct lilyq_hooks *const unstoppable = session->hooks;
     struct lq_handover *const handover = stage->steps->handover;
 
+    if (*status == LQ_OK && lq_hooks_stop(session->client->hooks)) {
+        *status = LQ_REFUSED;
+    }
     if (*status == LQ_OK ? index != handover->next
                          : *status != LQ_REFUSED || index < handover->next ||
                                stage->steps->kind != LQ_STEP_ATTACH) {
@@ -449,7 +462,10 @@ static bool offer_stage(const struct lq_stage *stage, size_t index,
     handover->due = lq_max(handover->due, ready_at(stage));
     if (lq_now_millis() >= handover->due) {
         handover->due = 0;
+        use_hooks(session,
+                  stage->steps->to ? session->client->hooks : unstoppable);
         *status = take_stage(stage, *status);
+        use_hooks(session, unstoppable);
     }
     handover->next = index + (handover->due > 0 ? 0 : stage->count);
     return handover->due > 0;
@@ -489,14 +505,13 @@ static enum lq_status run_handovers(struct lq_execution *execution,
                                     size_t *next)
 {
     struct lq_session *const session = execution->session;
-    const struct lilyq_hooks *const hooks = session->hooks;
-    struct lilyq_hooks unstoppable = *hooks;
-    bool (*const stop)(void *data) = session->client->api.stop;
+    struct lilyq_hooks unstoppable = *session->hooks;
     const size_t first = *next;
     enum lq_status status = LQ_OK;
     size_t waiting = 0;
 
     unstoppable.stop = NULL;
+    use_hooks(session, &unstoppable);
     do {
         const bool has_failed = status != LQ_OK;
 
@@ -507,14 +522,9 @@ static enum lq_status run_handovers(struct lq_execution *execution,
                               lq_session_sleep(session, HANDOVER_POLL_MILLIS));
         }
         /* one more round finds the trials that the failure has left */
-        if (status != LQ_OK && !has_failed) {
-            session->hooks = &unstoppable;
-            session->client->api.stop = NULL;
-            ++waiting;
-        }
+        waiting += status != LQ_OK && !has_failed;
     } while (waiting > 0);
-    session->hooks = hooks;
-    session->client->api.stop = stop;
+    use_hooks(session, session->client->hooks);
     return status;
 }
 

@@ -69,7 +69,8 @@ static void build_sets(struct guard *guard, const struct lq_stage *stage)
             (void)lq_map_keep(&guard->known, lq_planned_binding_id(&route, guard->arena), guard);
         }
     }
-    for (size_t i = 0; i < before->bindings.count; ++i) {
+    /* the queue that a failed trial restores gets no bindings but the routes */
+    for (size_t i = 0; i < before->bindings.count && stage->steps->kind != LQ_STEP_ATTACH; ++i) {
         const struct lq_live_binding *const binding =
             lq_live_binding_at(before, i);
 

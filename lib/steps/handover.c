@@ -211,9 +211,6 @@ static enum lq_status vacate(const struct lq_stage *stage,
                              const struct lq_step *step, uint64_t until)
 {
     struct lq_session *const session = stage->execution->session;
-    struct lq_depth *const depth =
-        &lq_queue_run_of(stage->execution, step->name)->depth;
-    const bool classic = depth->classic;
     struct lq_queue_stats stats;
     enum lq_status status = lq_queue_stats_read(session, step->name, &stats);
 
@@ -223,18 +220,33 @@ static enum lq_status vacate(const struct lq_stage *stage,
                      ? lq_queue_stats_read(session, step->name, &stats)
                      : status;
     }
-    if (status == LQ_OK && stats.ready > 0 && stats.consumers == 0) {
-        status = lq_move_late(stage->execution, step);
-        depth->classic = classic; /* so the broker still guards the deletion */
+    return status == LQ_OK && stats.ready > 0 && stats.consumers == 0
+               ? lq_move_late(stage->execution, step)
+               : status;
+}
+
+/*
+ * Whether the connections are closed after the deletion, which a client that
+ * was back before it has made fail. That is not the rule, since some clients
+ * give up a consumer that the broker has cancelled. A quorum queue does not
+ * count the consumers that stand by for a single active consumer, so they could
+ * be cancelled and never closed.
+ */
+static bool should_close_last(const struct lq_stage *stage)
+{
+    for (size_t i = 0; i < stage->count; ++i) {
+        if (stage->steps[i].type == LQ_QUORUM &&
+            lq_argument_of_key(stage->steps[i].replaced->restored,
+                               "single-active-consumer")) {
+            return false;
+        }
     }
-    return status;
+    return stage->steps->handover->closings > 0;
 }
 
 /*
  * Replaces the queues that are left. All reading comes before the closing: a
- * client that is back before the deletion makes the attempt fail. In further
- * attempts the closing comes last. That is not the rule, since some
- * clients give up a consumer that the broker has cancelled.
+ * client that is back before the deletion makes the attempt fail.
  */
 static enum lq_status attempt(const struct lq_stage *stage, bool *may_retry)
 {
@@ -243,7 +255,7 @@ static enum lq_status attempt(const struct lq_stage *stage, bool *may_retry)
     struct lq_consumers consumers;
     struct lq_array deletions = {.item_size = sizeof(struct lq_deletion)};
     enum lq_status status = find_connections(stage, &consumers);
-    const bool closes_last = stage->steps->handover->closings > 0;
+    const bool closes_last = should_close_last(stage);
     uint64_t by_name = 0;
 
     for (size_t i = 0; i < stage->count; ++i) {
@@ -308,7 +320,7 @@ enum lq_status lq_hand_over(const struct lq_stage *stage)
     status = attempt(stage, &may_retry);
     handover->began = lq_now_millis();
     if (status != LQ_REFUSED || ++handover->attempts == MAX_ATTEMPTS ||
-        !may_retry || lq_session_is_cancelled(session)) {
+        !may_retry) {
         return status;
     }
     lq_diags_rewind(session->diags, &before);
@@ -345,8 +357,12 @@ static enum lq_status restore(struct lq_execution *execution,
     enum lq_status status = lq_guard_bindings(&stage);
     unsigned attempts = 0;
 
-    /* as in vacate(), if the queue can have only ready messages */
+    /*
+     * As in vacate(), if the queue can have only ready messages. An earlier run
+     * may have moved messages to it, which a client holds unacknowledged.
+     */
     deletion.never_bound = run_at(&stage, 0)->only_ready =
+        !step->handover->resumes &&
         lq_holds_nothing(&step->replaced->limits[LQ_ORIGINAL]);
     lq_observe_again(execution, step->name);
     status =

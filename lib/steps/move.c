@@ -27,7 +27,6 @@
 /* For consumers to make room; the broker soon misses heartbeats after that. */
 #define ROOM_MILLIS 10000
 #define ROOM_POLL_MILLIS 20
-#define PACED_BYTES 262144 /* the size of a message, until one was seen */
 
 /* Messages that expire within this time are noted together. */
 #define EXPIRY_MILLIS 100
@@ -180,7 +179,10 @@ static enum lq_status await_room(struct move *move)
     return LQ_OK;
 }
 
-/* The window of a move that await_room() paces, or 0. */
+/*
+ * The window of a move that await_room() paces, or 0. A limit in bytes allows
+ * one message at a time, since any two of the next messages may exceed it.
+ */
 static size_t paced_window(const struct lq_step *step)
 {
     const struct lq_queue_limits *const limits =
@@ -188,13 +190,15 @@ static size_t paced_window(const struct lq_step *step)
             ? &step->replaced->limits[LQ_ORIGINAL]
             : NULL;
 
-    if (!limits || !limits->drops_head ||
-        lq_min(limits->messages, limits->bytes) == LQ_UNLIMITED) {
+    if (!limits || !limits->drops_head) {
         return 0;
     }
-    return (size_t)lq_min(
-        lq_min(limits->messages, limits->bytes / PACED_BYTES) / 4 + 1,
-        LQ_DRAIN_WINDOW);
+    if (limits->bytes != LQ_UNLIMITED) {
+        return 1;
+    }
+    return limits->messages == LQ_UNLIMITED
+               ? 0
+               : (size_t)lq_min(limits->messages / 4 + 1, LQ_DRAIN_WINDOW);
 }
 
 static enum lq_status prepare(void *data, struct lq_message *message,
@@ -633,14 +637,15 @@ enum lq_status lq_move_step(struct lq_execution *execution,
 enum lq_status lq_move_late(struct lq_execution *execution,
                             const struct lq_step *step)
 {
-    const struct lq_queue_run *const run =
-        lq_queue_run_of(execution, step->name);
+    struct lq_queue_run *const run = lq_queue_run_of(execution, step->name);
     const uint64_t by_name = run->by_name;
+    const bool classic = run->depth.classic;
     struct lq_step move = *step;
 
     move.to = move.partner;
     move.overlaps = true;
     const enum lq_status status = lq_move_step(execution, &move);
+    run->depth.classic = classic; /* so the broker still guards the deletion */
     return status == LQ_OK && run->by_name > by_name
                ? lq_session_refuse(
                      execution->session,

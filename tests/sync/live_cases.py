@@ -1,11 +1,13 @@
 """Queues that are replaced while their consumers run. Prints TAP."""
 
 import contextlib
+import itertools
 import json
 import signal
 import threading
 
-from migrate import DELETE, TEMPORARY, definitions, policy, queue, run, type_of
+from migrate import (DECLARE, DELETE, TEMPORARY, UNBIND, bindings_of, definitions, policy, queue,
+                     run, type_of)
 from plan_cases import writes_nothing
 from sync_cases import deploy, request, review
 
@@ -14,9 +16,11 @@ import live_apps
 import relay
 import states
 from fixture import entry
-from messages import Ledger
+from messages import Ledger, Shape
 
 LIVE = ("sync", "--live", "--yes")
+PORT = broker.setting("PORT")
+ROUTE = ("shop", "jobs")
 PATIENT = ("--attach-timeout", f"{broker.PATIENCE}s")  # for a consumer that will return
 HASTY = ("--attach-timeout", "3s")  # for a consumer that cannot
 
@@ -58,7 +62,7 @@ def listed(test, *workers):
 
 
 @contextlib.contextmanager
-def traffic(test, *workers, route=("shop", "jobs")):
+def traffic(test, *workers, route=ROUTE):
     """The same beside a publisher. In the end, the workers must handle all that it has sent."""
     ledger = Ledger()
     with listed(test, *workers):
@@ -80,6 +84,27 @@ def in_background(condition, action):
 
 def is_quorum(test):
     return test.vhost.topology().queues.get("jobs", {}).get("x-queue-type") == "quorum"
+
+
+class Watch(relay.Link):
+    """Calls a function with what lilyq sends, before the broker gets it."""
+
+    def __init__(self, action):
+        self.action = action
+
+    def forward(self, side, data):
+        if side == relay.CLIENT:
+            self.action(data)
+        super().forward(side, data)
+
+
+def await_a_consumer(test):
+    broker.wait_until(lambda: test.vhost.channel.queue_declare(
+        "jobs", passive=True).method.consumer_count, "the client is back")
+
+
+def await_handling(worker, ledger):
+    broker.wait_until(lambda: ledger.ids() <= worker.handled.keys(), "every message is handled")
 
 
 def closes_a_shared_connection_once_and_no_other(test):
@@ -129,6 +154,40 @@ def does_not_flood_a_queue_that_drops_its_head(test):
     worker.work = 0.005
     with traffic(test, worker):
         run(test, typed("classic", max_length=41), *LIVE, *PATIENT)
+
+
+def does_not_flood_a_queue_with_large_messages(test):
+    deploy(test, typed("classic", max_length_bytes=10_000_000))
+    ledger, worker = Ledger(), Worker(test)
+    worker.work, worker.prefetch = 0.3, 1
+
+    def send_large_messages(data):
+        if request(DELETE, "jobs") in data and not ledger.ids():
+            ledger.fill(test.vhost.channel, ROUTE, "jobs", 20, Shape(body=b"x" * 2_000_000))
+
+    with listed(test, worker), relay.Relay(PORT, Watch, send_large_messages) as proxy:
+        run(test, typed("classic", max_length_bytes=10_000_001), *LIVE, *PATIENT, port=proxy.port)
+        await_handling(worker, ledger)
+    assert len(ledger.ids()) == 20
+
+
+def does_not_flood_the_old_queue_without_the_api(test):
+    deploy(test, typed("classic", max_length=40))
+    ledger, worker = Ledger(), Worker(test)
+    worker.work = 0.02
+
+    def fail_from_the_closing_on(data):
+        if data.startswith(b"DELETE /api/connections") and not ledger.ids():
+            ledger.fill(test.vhost.channel, ROUTE, "jobs", 200)
+        if ledger.ids():
+            raise ConnectionAbortedError
+
+    api_port = broker.setting("API_PORT")
+    with listed(test, worker), relay.Relay(api_port, Watch, fail_from_the_closing_on) as proxy:
+        test.lilyq.ports["API_PORT"] = proxy.port
+        run(test, typed("quorum"), *LIVE, status=5)
+        await_handling(worker, ledger)
+    assert len(ledger.ids()) == 200
 
 
 def leaves_the_backlog_to_the_consumers(test):
@@ -182,6 +241,66 @@ def holds_the_trial_after_a_signal(test, name):
     assert test.vhost.topology().queues == former
 
 
+def restores_the_queue_despite_a_signal(test):
+    deploy(test, typed("classic"))
+    ledger, worker = Ledger(), Worker(test, declaring("jobs"))
+
+    def interrupt_the_restoration(data):
+        if request(UNBIND, "jobs", "shop") in data and is_quorum(test) and not ledger.ids():
+            test.vhost.channel.queue_bind("jobs", "shop", "jobs")  # so there is a move, too
+            ledger.fill(test.vhost.channel, ROUTE, "jobs", 5)
+            test.lilyq.process.terminate()
+
+    with listed(test, worker), relay.Relay(PORT, Watch, interrupt_the_restoration) as proxy:
+        run(test, typed("quorum"), *LIVE, *HASTY, status=5, port=proxy.port)
+        assert type_of(test) == "classic"
+        await_handling(worker, ledger)
+    assert ledger.ids()
+
+
+def kill_during_the_last_move(test, after):
+    """Return the ids that wait in the new or the temporary queue. No consumer is left."""
+    ledger, worker = Ledger(), Worker(test)
+    worker.work, worker.prefetch = 0.5, 1
+
+    def send_more_than_fits(data):
+        if request(DELETE, "jobs") in data and not ledger.ids():
+            ledger.fill(test.vhost.channel, ROUTE, "jobs", 100)
+
+    deploy(test, typed("classic", max_length=40))
+    with listed(test, worker), relay.Relay(PORT, Watch, send_more_than_fits) as proxy:
+        in_background(lambda: len(worker.handled) > 1, lambda: test.lilyq.process.kill())
+        run(test, after, *LIVE, *PATIENT, status=-signal.SIGKILL, port=proxy.port)
+    return ledger.ids() - worker.handled.keys()
+
+
+def keeps_unacknowledged_messages_in_a_resumed_trial(test):
+    after = typed("classic", max_length=41)
+    waiting = kill_during_the_last_move(test, after)
+    holder = test.vhost.connect()
+    held = {holder.basic_get("jobs")[1].message_id for _ in range(3)}
+    run(test, after, *LIVE, *HASTY, status=5)
+    broker.disconnect(holder)
+    test.vhost.reconnect()
+    found = set()
+
+    def has_found_all():
+        for name in {"jobs", TEMPORARY} & test.vhost.topology().queues.keys():
+            while properties := test.vhost.channel.basic_get(name, auto_ack=True)[1]:
+                found.add(properties.message_id)
+        return waiting | held <= found
+
+    broker.wait_until(has_found_all, "every message is in a queue")
+
+
+def keeps_a_new_binding_in_a_resumed_trial(test):
+    after = typed("classic", max_length=41)
+    kill_during_the_last_move(test, after)
+    test.vhost.channel.queue_bind("jobs", "amq.direct", "theirs")
+    run(test, after, "migrate", "--live", *HASTY, status=5)
+    assert ("amq.direct", "theirs", "{}") in bindings_of(test)
+
+
 def holds_the_trial_for_a_consumer_that_is_away(test):
     deploy(test, typed("classic"))
     worker = Worker(test)
@@ -195,18 +314,53 @@ def replaces_the_queue_of_a_client_that_is_back_at_once(test):
     deploy(test, typed("classic"))
     worker = Worker(test, delay=0)
 
-    class Slow(relay.Link):
-        """Holds each deletion back until the closed client has returned."""
+    def hold_deletions_back(data):
+        if request(DELETE, "jobs") in data:
+            await_a_consumer(test)
 
-        def forward(self, side, data):
-            if side == relay.CLIENT and request(DELETE, "jobs") in data:
-                broker.wait_until(lambda: test.vhost.channel.queue_declare(
-                    "jobs", passive=True).method.consumer_count, "the client is back")
-            super().forward(side, data)
-
-    with traffic(test, worker), relay.Relay(broker.setting("PORT"), Slow) as proxy:
+    with traffic(test, worker), relay.Relay(PORT, Watch, hold_deletions_back) as proxy:
         run(test, typed("quorum"), *LIVE, *PATIENT, port=proxy.port)
     assert type_of(test) == "quorum" and worker.times_closed > 1
+
+
+def closes_a_cancelled_consumer_despite_a_signal(test):
+    deploy(test, typed("classic"))
+    deletions = itertools.count(1)
+
+    def interrupt_the_second_deletion(data):
+        if request(DELETE, "jobs") in data:
+            await_a_consumer(test)
+            if next(deletions) == 2:
+                test.lilyq.process.terminate()
+
+    with (traffic(test, Worker(test, delay=0)),
+          relay.Relay(PORT, Watch, interrupt_the_second_deletion) as proxy):
+        run(test, typed("quorum"), *LIVE, *PATIENT, status=5, port=proxy.port)
+
+
+def closes_standby_consumers_before_the_deletion(test):
+    """A quorum queue does not count them, so nothing shows that all will be closed later."""
+    deploy(test, typed("quorum", single_active_consumer=True))
+    after = typed("quorum", single_active_consumer=True, max_length=9999, overflow="reject-publish")
+    worker = Worker(test, delay=0)
+    closings, at_deletion = itertools.count(1), []
+
+    def make_the_first_attempt_fail(data):
+        if data.startswith(b"DELETE /api/connections"):
+            worker.delay = 0 if next(closings) == 1 else 5
+
+    def note_consumers(data):
+        if request(DECLARE, "jobs") in data and worker.delay == 0:
+            await_a_consumer(test)
+        if request(DELETE, "jobs") in data:
+            at_deletion.append(
+                test.vhost.channel.queue_declare("jobs", passive=True).method.consumer_count)
+
+    with (traffic(test, worker), relay.Relay(PORT, Watch, note_consumers) as proxy,
+          relay.Relay(broker.setting("API_PORT"), Watch, make_the_first_attempt_fail) as api):
+        test.lilyq.ports["API_PORT"] = api.port
+        run(test, after, *LIVE, *PATIENT, port=proxy.port)
+    assert worker.times_closed > 1 and at_deletion == [0], (worker.errors, at_deletion)
 
 
 def warns_if_fewer_consumers_return(test):
@@ -308,13 +462,20 @@ CASES = [
     (takes_saved_steps_after_the_consumer_has_gone,),
     (replaces_the_main_queue_of_an_entry,),
     (does_not_flood_a_queue_that_drops_its_head,),
+    (does_not_flood_a_queue_with_large_messages,),
+    (does_not_flood_the_old_queue_without_the_api,),
     (leaves_the_backlog_to_the_consumers,),
     (changes_no_other_queue_if_the_trial_fails,),
     (restores_the_queue_of_a_client_that_keeps_binding,),
     (holds_the_trial_after_a_signal, "SIGTERM"),
     (holds_the_trial_after_a_signal, "SIGKILL"),
+    (restores_the_queue_despite_a_signal,),
+    (keeps_unacknowledged_messages_in_a_resumed_trial,),
+    (keeps_a_new_binding_in_a_resumed_trial,),
     (holds_the_trial_for_a_consumer_that_is_away,),
     (replaces_the_queue_of_a_client_that_is_back_at_once,),
+    (closes_a_cancelled_consumer_despite_a_signal,),
+    (closes_standby_consumers_before_the_deletion,),
     (warns_if_fewer_consumers_return,),
     (stops_for_an_exclusive_queue_that_fills,),
     (refuses_a_consumer_without_acknowledgements,),
