@@ -134,12 +134,10 @@ static enum lq_status read_depths(struct risk_count *count)
                               : lq_depth_of(item->listed.name);
     }
     if (status == LQ_OK && shared > 0) {
-        status = lq_depth_wait(session, depths, shared, LQ_DEPTH_FRESH,
-                               LQ_DEPTH_TIMEOUT_MILLIS);
+        status = lq_depth_wait(session, depths, shared, LQ_DEPTH_FRESH);
     }
     if (status == LQ_OK && shared > 0) {
-        status = lq_depth_wait(session, depths, shared, LQ_DEPTH_DECIDED,
-                               LQ_DEPTH_TIMEOUT_MILLIS);
+        status = lq_depth_wait(session, depths, shared, LQ_DEPTH_DECIDED);
     }
     for (size_t i = 0; status == LQ_OK && i < count->queues.count; ++i) {
         queue_at(count, i)->contents = contents_of(queue_at(count, i)->depth);

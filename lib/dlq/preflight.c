@@ -338,8 +338,7 @@ static enum lq_status confirm_length(struct lq_dlq_job *job,
         (limits->messages == LQ_UNLIMITED && limits->bytes == LQ_UNLIMITED)) {
         return LQ_OK;
     }
-    status = lq_depth_wait(&job->session, &depth, 1, LQ_DEPTH_DECIDED,
-                           LQ_DEPTH_TIMEOUT_MILLIS);
+    status = lq_depth_wait(&job->session, &depth, 1, LQ_DEPTH_DECIDED);
     target->info.stats.ready = depth.total.value;
     if (status == LQ_OK && !depth.total.known) {
         REFUSE(job, NULL,

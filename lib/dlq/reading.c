@@ -149,8 +149,7 @@ enum lq_status lq_reading_find_holders(struct lq_session *session,
         return LQ_OK;
     }
     if (quorum) {
-        status = lq_depth_wait(session, &depth, 1, LQ_DEPTH_FRESH,
-                               LQ_DEPTH_TIMEOUT_MILLIS);
+        status = lq_depth_wait(session, &depth, 1, LQ_DEPTH_FRESH);
         unacked = depth.fresh ? depth.unacked : (struct lq_count){false, 0};
     } else if (!unacked.known || signs->busy || consumed) {
         status = lq_depth_read(session, &depth, 1);

@@ -313,9 +313,8 @@ enum lq_status lq_exchange_check(const struct lq_exchange_changes *changes,
     check_bindings(&checker, lq_whole(changes->input->plan));
     status = check_topic_permissions(&checker);
     if (status == LQ_OK) {
-        status =
-            lq_depth_wait(session, change->sources.items, change->sources.count,
-                          LQ_DEPTH_DECIDED, LQ_DEPTH_TIMEOUT_MILLIS);
+        status = lq_depth_wait(session, change->sources.items,
+                               change->sources.count, LQ_DEPTH_DECIDED);
     }
     if (status == LQ_OK) {
         lq_exchange_check_sources(session, change);

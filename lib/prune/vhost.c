@@ -51,8 +51,8 @@ static enum lq_status count_messages(struct lq_session *session,
     for (size_t i = 0; i < list->count && status == LQ_OK; ++i) {
         /* such a total may be outdated */
         if (depths[i].total.value > depths[i].ready) {
-            status = lq_depth_wait(session, depths, list->count, LQ_DEPTH_FRESH,
-                                   LQ_DEPTH_TIMEOUT_MILLIS);
+            status =
+                lq_depth_wait(session, depths, list->count, LQ_DEPTH_FRESH);
             break;
         }
     }

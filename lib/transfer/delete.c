@@ -27,8 +27,8 @@ static enum lq_status refresh(struct lq_session *session,
     for (size_t i = 0; i < count; ++i) {
         depths[i] = *deletions[i].depth;
     }
-    const enum lq_status status = lq_depth_wait(
-        session, depths, count, LQ_DEPTH_DECIDED, LQ_DEPTH_TIMEOUT_MILLIS);
+    const enum lq_status status =
+        lq_depth_wait(session, depths, count, LQ_DEPTH_DECIDED);
     for (size_t i = 0; i < count; ++i) {
         *deletions[i].depth = depths[i];
     }

@@ -313,13 +313,12 @@ static bool meets(const struct lq_depth *depth, enum lq_depth_goal goal,
     const bool occupied = depth->ready > 0 || (depth->total.value > 0 &&
                                                depth->sampled_at >= began);
 
-    return depth->empty || (goal == LQ_DEPTH_FRESH && depth->fresh) ||
-           (goal == LQ_DEPTH_DECIDED && occupied);
+    return depth->empty || (goal == LQ_DEPTH_FRESH ? depth->fresh : occupied);
 }
 
 enum lq_status lq_depth_wait(struct lq_session *session,
                              struct lq_depth *depths, size_t count,
-                             enum lq_depth_goal goal, uint64_t timeout_millis)
+                             enum lq_depth_goal goal)
 {
     const uint64_t began = lq_now_millis();
     uint64_t progress_at = began;
@@ -338,7 +337,8 @@ enum lq_status lq_depth_wait(struct lq_session *session,
             lowest = sum;
             progress_at = lq_now_millis();
         }
-        if (met == count || lq_now_millis() - progress_at >= timeout_millis) {
+        if (met == count ||
+            lq_now_millis() - progress_at >= LQ_DEPTH_TIMEOUT_MILLIS) {
             break;
         }
         status = lq_session_sleep(session, POLL_MILLIS);

@@ -118,9 +118,8 @@ enum lq_status lq_depth_read(struct lq_session *session,
                              struct lq_depth *depths, size_t count) LQ_CHECK;
 
 enum lq_depth_goal {
-    LQ_DEPTH_FRESH,   /* `fresh` */
-    LQ_DEPTH_DECIDED, /* `empty`, or known to hold a message */
-    LQ_DEPTH_EMPTY    /* `empty` */
+    LQ_DEPTH_FRESH,  /* `fresh` */
+    LQ_DEPTH_DECIDED /* `empty`, or known to hold a message */
 };
 
 /* A timeout that lets every available queue become fresh, and decided. */
@@ -128,12 +127,11 @@ enum lq_depth_goal {
 
 /*
  * Reads until every queue meets the goal, or their sum has not fallen for
- * `timeout_millis`. A timeout is LQ_OK too: the caller checks the depths.
+ * LQ_DEPTH_TIMEOUT_MILLIS. That is LQ_OK too: the caller checks the depths.
  */
 enum lq_status lq_depth_wait(struct lq_session *session,
                              struct lq_depth *depths, size_t count,
-                             enum lq_depth_goal goal,
-                             uint64_t timeout_millis) LQ_CHECK;
+                             enum lq_depth_goal goal) LQ_CHECK;
 
 /* The pure part of a reading that began at `now`. */
 void lq_depth_update(struct lq_depth *depth,

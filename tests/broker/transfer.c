@@ -23,8 +23,8 @@
 static enum lq_status run_depth(struct lq_session *session,
                                 struct lq_depth *depths, size_t count)
 {
-    const enum lq_status status = lq_depth_wait(
-        session, depths, count, LQ_DEPTH_DECIDED, LQ_DEPTH_TIMEOUT_MILLIS);
+    const enum lq_status status =
+        lq_depth_wait(session, depths, count, LQ_DEPTH_DECIDED);
 
     for (size_t i = 0; i < count; ++i) {
         printf("%s: %s\n", depths[i].queue,
