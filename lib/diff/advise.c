@@ -279,19 +279,6 @@ static bool find_busy(struct adviser *it, const struct lq_live *live)
     return found;
 }
 
-/* The names of a part's entries, up to a NULL. */
-static const char *const *entry_names(const struct lq_topology *part,
-                                      struct lq_arena *arena)
-{
-    const char **const names =
-        lq_alloc_array(arena, part->logical_count + 1, sizeof(*names));
-
-    for (size_t i = 0; names && i < part->logical_count; ++i) {
-        names[i] = part->logicals[i].entry->name;
-    }
-    return names;
-}
-
 /*
  * Derives prune's steps for the broker as it is once `plan` is deployed. False
  * if prune would refuse them.
@@ -313,7 +300,7 @@ static bool plan_prune(struct adviser *it, const struct lq_topology *plan,
     /* without definitions, prune chooses by names and needs all entries */
     if (plan->whole && !plan->entries) {
         about.plan = plan->whole;
-        about.only = entry_names(plan, it->arena);
+        about.only = lq_entry_names(plan, it->arena);
     }
     lq_diags_init(&unheard, it->arena);
     /* first, the steps of migrate that leave fewer queues */
