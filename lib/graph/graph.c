@@ -62,16 +62,13 @@ static enum lq_status add_nodes(struct lq_queue_graph *graph,
                                 const struct lq_policies *policies)
 {
     const size_t count = graph->live->queues.count;
-    const struct lq_live_queue **const sorted =
-        lq_alloc_array(graph->arena, count, sizeof(void *));
+    const struct lq_live_queue **const sorted = lq_clone(
+        graph->arena, graph->live->queues.items, count * sizeof(void *));
 
     graph->nodes = lq_alloc_array(graph->arena, count, sizeof(*graph->nodes));
     if (!sorted || !graph->nodes ||
         lq_map_reserve(&graph->index, count) != LQ_OK) {
         return LQ_NOMEM;
-    }
-    for (size_t i = 0; i < count; ++i) {
-        sorted[i] = lq_live_queue_at(graph->live, i);
     }
     qsort(sorted, count, sizeof(void *), compare_queues);
     for (size_t i = 0; i < count; ++i) {
