@@ -47,8 +47,9 @@ struct lq_live lq_live_with_policies(const struct lq_live *live,
     return future;
 }
 
-void lq_live_init_like(struct lq_live *live, const struct lq_live *model,
-                       struct lq_arena *arena)
+/* An empty virtual host with the version, defaults and policies of `model`. */
+static void init_like(struct lq_live *live, const struct lq_live *model,
+                      struct lq_arena *arena)
 {
     lq_live_init(live, model->vhost, arena);
     live->version = model->version;
@@ -113,7 +114,7 @@ enum lq_status lq_live_as_planned(const struct lq_topology *plan,
         lq_live_with_policies(live, plan->policies, plan->policy_count, arena);
     struct lq_live planned;
 
-    lq_live_init_like(out, &model, arena);
+    init_like(out, &model, arena);
     if (planned_in(plan, live, arena, &planned) != LQ_OK) {
         return LQ_NOMEM;
     }
@@ -165,7 +166,7 @@ static void find_after(struct lq_transition *transition,
     for (size_t i = 0; i < transition->write_count; ++i) {
         list[i] = *transition->writes[i].wanted;
     }
-    lq_live_init_like(&all, before, arena);
+    init_like(&all, before, arena);
     add_missing(&all, before);
     add_missing(&all, &planned);
     all = written_side(transition, &all);

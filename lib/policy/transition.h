@@ -85,10 +85,6 @@ struct lq_live lq_live_without_policies(const struct lq_live *live,
                                         const struct lq_map *names,
                                         struct lq_arena *arena);
 
-/* An empty virtual host with the version, defaults and policies of `model`. */
-void lq_live_init_like(struct lq_live *live, const struct lq_live *model,
-                       struct lq_arena *arena);
-
 /*
  * What `live` holds once the plan's policies are set, and all that the plan
  * manages is declared or replaced. Nothing is deleted, and an external object
