@@ -293,7 +293,7 @@ enum lq_status lq_explain_json_render(const struct lq_explanation *explanation,
         lq_json_object_end(&json);
         write_levels(&json, load);
         write_first(&json, load);
-        lq_json_capacity(&json, "worst_case", &life->logical->capacity);
+        lq_json_capacity(&json, &life->logical->capacity);
     }
     if (load && load->given.outage_millis > 0) {
         lq_json_object_begin(&json, "outage");

@@ -14,10 +14,9 @@ static void write_sum(struct lq_json *json, const char *key,
     }
 }
 
-void lq_json_capacity(struct lq_json *json, const char *key,
-                      const struct lq_capacity *capacity)
+void lq_json_capacity(struct lq_json *json, const struct lq_capacity *capacity)
 {
-    lq_json_object_begin(json, key);
+    lq_json_object_begin(json, "worst_case");
     write_sum(json, "messages", &capacity->messages);
     write_sum(json, "bytes", &capacity->bytes);
     lq_json_object_end(json);
@@ -70,7 +69,7 @@ static void write_logical(struct lq_json *json,
     lq_json_text(json, "queue", logical->dead_letter_queue);
     lq_json_text(json, "routing_key", logical->dead_letter_routing_key);
     lq_json_object_end(json);
-    lq_json_capacity(json, "worst_case", &logical->capacity);
+    lq_json_capacity(json, &logical->capacity);
     lq_json_object_end(json);
 }
 
@@ -285,7 +284,7 @@ enum lq_status lq_whole_plan_json_render(const struct lq_topology *topology,
     lq_json_count(&json, "queues", sum.queue_count);
     lq_json_count(&json, "bindings", sum.binding_count);
     lq_json_count(&json, "buckets", sum.bucket_count);
-    lq_json_capacity(&json, "worst_case", &sum.capacity);
+    lq_json_capacity(&json, &sum.capacity);
     lq_json_object_end(&json);
     lq_json_lines_begin(&json, "logical_queues");
     for (size_t i = 0; i < topology->logical_count; ++i) {

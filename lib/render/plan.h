@@ -30,9 +30,8 @@ void lq_json_main_queue(struct lq_json *json, const struct lq_entry *entry);
 /* The members that say how an exchange is declared. */
 void lq_json_exchange(struct lq_json *json, const struct lq_exchange *exchange);
 
-/* {"messages": ..., "bytes": ...}, with null for an unknown sum. */
-void lq_json_capacity(struct lq_json *json, const char *key,
-                      const struct lq_capacity *capacity);
+/* "worst_case": {"messages": ..., "bytes": ...}; an unknown sum is null. */
+void lq_json_capacity(struct lq_json *json, const struct lq_capacity *capacity);
 
 /*
  * Writes how a queue is to be declared, but for where its dead letters go:
