@@ -257,18 +257,21 @@ size_t lq_json_escape(uint32_t code, char out[LQ_ESCAPE_BYTES])
 const char *lq_printable(struct lq_arena *arena, const char *text,
                          size_t length)
 {
-    char *const shown = lq_alloc_array(arena, length + 1, 4);
-    char *end = shown;
     size_t plain = 0;
 
+    /* most texts are plain ASCII, which needs no decoding */
+    while (plain < length && text[plain] >= ' ' && text[plain] <= '~') {
+        ++plain;
+    }
+    if (plain == length) {
+        return lq_strndup(arena, text, length);
+    }
+    char *const shown = lq_alloc_array(arena, length + 1, 4);
+    char *end = shown;
     if (!shown) {
         return "";
     }
-    /* most texts are plain ASCII, which needs no decoding */
-    while (plain < length && text[plain] >= ' ' && text[plain] <= '~') {
-        *end++ = text[plain++];
-    }
-    for (size_t at = plain; at < length;) {
+    for (size_t at = 0; at < length;) {
         uint32_t code = 0;
         const size_t known = lq_utf8_decode(text + at, length - at, &code);
         const size_t step = known ? known : 1;
