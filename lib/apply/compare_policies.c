@@ -51,7 +51,7 @@ static const char *find_refusal(const struct lq_policy *policy,
     const char *const text = lq_violations_text(&violations, arena);
 
     return !text && live->permits_locator == LQ_LIVE_NO &&
-                   lq_has_violation(&violations, LQ_DEPRECATED_LOCATOR)
+                   lq_has_deprecated_locator(&violations)
                ? "the broker denies the deprecated 'queue-master-locator'"
                : text;
 }

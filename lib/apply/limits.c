@@ -136,7 +136,7 @@ static void check_queues(struct lq_job *job, struct lq_version broker)
                      queue->name, text);
             told = queue->group;
         }
-        if (lq_has_violation(&violations, LQ_DEPRECATED_LOCATOR)) {
+        if (lq_has_deprecated_locator(&violations)) {
             check_locator(job, i, broker);
         }
     }

@@ -2,6 +2,7 @@
 
 #include "apply/backlog.h"
 #include "apply/policy_loss.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "broker/check.h"
 #include "live/planned.h"
@@ -175,9 +176,8 @@ static enum lq_status count_stream(const struct risk_count *count,
     struct lq_queue_stats stats;
     const enum lq_status status =
         lq_queue_stats_read(count->session, item->queue->name, &stats);
-    const uint64_t messages = confirmed && figures->messages > stats.ready
-                                  ? figures->messages
-                                  : stats.ready;
+    const uint64_t messages =
+        lq_max(confirmed ? figures->messages : 0, stats.ready);
 
     item->contents = (struct lq_queue_contents){
         .counted = confirmed || messages > 0 || !stats.exists ||

@@ -1,5 +1,6 @@
 #include "graph/router.h"
 
+#include "base/quantity.h"
 #include "base/text.h"
 #include "model/arguments.h"
 #include "policy/settings.h"
@@ -328,8 +329,7 @@ static void examine(struct lq_router *router, struct binding_range range)
 {
     if (range.count > router->budget) {
         give_up(router);
-        range.count =
-            router->budget < SAMPLE_SIZE ? router->budget : SAMPLE_SIZE;
+        range.count = lq_min_size(router->budget, SAMPLE_SIZE);
     }
     router->budget -= range.count;
     for (size_t i = 0; i < range.count; ++i) {

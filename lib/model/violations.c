@@ -532,11 +532,10 @@ struct lq_array lq_policy_violations(struct lq_version broker,
     return check.violations;
 }
 
-bool lq_has_violation(const struct lq_array *violations,
-                      enum lq_violation_kind kind)
+bool lq_has_deprecated_locator(const struct lq_array *violations)
 {
     for (size_t i = 0; i < violations->count; ++i) {
-        if (lq_violation_at(violations, i)->kind == kind) {
+        if (lq_violation_at(violations, i)->kind == LQ_DEPRECATED_LOCATOR) {
             return true;
         }
     }

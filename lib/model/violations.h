@@ -58,9 +58,8 @@ lq_violation_at(const struct lq_array *violations, size_t index)
     return lq_array_at(violations, index);
 }
 
-/* Whether there is one of that kind. */
-bool lq_has_violation(const struct lq_array *violations,
-                      enum lq_violation_kind kind);
+/* Whether a violation is of the kind LQ_DEPRECATED_LOCATOR. */
+bool lq_has_deprecated_locator(const struct lq_array *violations);
 
 /* The texts of the certain ones, with "; " between them; NULL: there is none.
  */

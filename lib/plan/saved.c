@@ -73,15 +73,6 @@ static const char *take_name(struct lq_json_check *check, const json_t *object,
     return text;
 }
 
-/* The same for a member that may be null. */
-static const char *take_nullable(struct lq_json_check *check,
-                                 const json_t *object, const char *key)
-{
-    const json_t *const value = json_object_get(object, key);
-
-    return json_is_null(value) ? NULL : take_name(check, object, key);
-}
-
 static bool take_flag(struct lq_json_check *check, const json_t *object,
                       const char *key)
 {
@@ -297,7 +288,10 @@ static void read_logical(struct plan_reader *reader, const json_t *object,
         take_word(check, object, "queue_type", types) ? LQ_QUORUM : LQ_CLASSIC;
     entry->exchange_name = take_name(check, object, "exchange");
     entry->routing_key = take_name(check, object, "routing_key");
-    out->retry_exchange = take_nullable(check, object, "retry_exchange");
+    out->retry_exchange =
+        json_is_null(json_object_get(object, "retry_exchange"))
+            ? NULL
+            : take_name(check, object, "retry_exchange");
     out->attempts = read_list(reader, object, "delays_millis", &attempt,
                               &out->attempt_count);
     out->buckets =

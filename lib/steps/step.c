@@ -1,5 +1,6 @@
 #include "steps/step.h"
 
+#include "base/quantity.h"
 #include "base/text.h"
 #include "steps/replaced.h"
 #include "steps/temporary.h"
@@ -149,8 +150,7 @@ uint64_t lq_steps_least_millis(const struct lq_steps *steps)
         const struct lq_step *const step = lq_step_at(steps, i);
 
         if (step->kind == LQ_STEP_DRAIN) {
-            waiting =
-                step->least_millis > waiting ? step->least_millis : waiting;
+            waiting = lq_max(waiting, step->least_millis);
         } else {
             sum += waiting + step->least_millis;
             waiting = 0;

@@ -3,6 +3,7 @@
 
 #include "apply/policy_guard.h"
 #include "apply/policy_risk.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "live/planned.h"
 #include "migrate/routes.h"
@@ -291,8 +292,7 @@ enum lq_status lq_run_check_routes(struct lq_steps_run *run)
                                         : &part->session.live);
     }
     const uint64_t total =
-        check.by_arguments +
-        (run->dropped > check.others ? run->dropped : check.others);
+        check.by_arguments + lq_max(run->dropped, check.others);
     const char *const advice =
         total > 0 ? lq_drop_advice(&check.consent, total, diags->arena) : NULL;
     if (advice) {

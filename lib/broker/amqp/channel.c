@@ -1,5 +1,6 @@
 #include "base/clock.h"
 
+#include "base/quantity.h"
 #include "base/text.h"
 #include "broker/amqp/arguments.h"
 #include "broker/amqp/link.h"
@@ -297,10 +298,7 @@ static struct lq_answer *answer(struct lq_flight *flight,
 /* Doubles the window with each success; a denial wastes all that follows. */
 static void widen(struct lq_channel *channel)
 {
-    channel->window *= 2;
-    if (channel->window > channel->capacity) {
-        channel->window = channel->capacity;
-    }
+    channel->window = lq_min_size(2 * channel->window, channel->capacity);
 }
 
 /*
