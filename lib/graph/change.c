@@ -23,7 +23,8 @@ enum lq_status lq_graph_change_build(const struct lq_live *before,
 
 /*
  * Whether a queue keeps what it gets. A tap goes with its client, and a queue
- * that deletes itself may be one whose client is not seen.
+ * that deletes itself may be one whose client is not seen. A queue with a TTL
+ * and the name of a delay queue may have no consumer.
  */
 static enum lq_match keeps_messages(const struct lq_live *live,
                                     const struct lq_queue_node *node)
@@ -35,7 +36,9 @@ static enum lq_match keeps_messages(const struct lq_live *live,
         (auto_delete && (queue->consumed || queue->consumers > 0))) {
         return LQ_MATCH_NO;
     }
-    return (auto_delete && !node->exchange) ||
+    return (!node->exchange &&
+            (auto_delete ||
+             (node->ttl >= 0 && (node->hints & LQ_HINT_WAITING)))) ||
                    lq_is_worker_queue(live, queue->name)
                ? LQ_MATCH_UNKNOWN
                : LQ_MATCH_YES;
@@ -49,6 +52,7 @@ static uint64_t way_out(const struct lq_queue_graph *graph,
                         const struct lq_queue_node *node,
                         struct lq_routing_key key, int delays)
 {
+    const struct lq_queue_node *const start = node;
     uint64_t least = certainty[LQ_MATCH_YES];
 
     for (; node && node->exchange; --delays) {
@@ -63,7 +67,10 @@ static uint64_t way_out(const struct lq_queue_graph *graph,
         for (size_t i = 0; i < routing.count; ++i) {
             const struct lq_queue_node *const next =
                 lq_graph_node(graph, routing.items[i].queue->name);
-            const enum lq_match keeps = keeps_messages(graph->live, next);
+            /* the broker drops a message that comes back by expiry alone */
+            const enum lq_match keeps = next == start && next->ttl >= 0
+                                            ? LQ_MATCH_UNKNOWN
+                                            : keeps_messages(graph->live, next);
 
             has_tap |= keeps != LQ_MATCH_YES;
             is_sure |= keeps == LQ_MATCH_YES && routing.items[i].certain;

@@ -87,6 +87,35 @@ def follows_a_rejection_through_a_delay_queue(test):
     assert "queue 'jobs' would lose" in writes_nothing(test, document("nowhere"), *SYNC)
 
 
+def takes_no_delay_queue_without_a_route_for_a_way_out(test):
+    def document(**arguments):
+        return with_exchanges(definitions(
+            queue("jobs", dead_letter_exchange="later"),
+            queue("jobs.retry", message_ttl=60000, **arguments),
+            bindings=[binding("shop", "jobs", "jobs"), binding("later", "jobs.retry")]),
+            later="fanout")
+
+    deploy(test, document(dead_letter_exchange="shop"))
+    test.fill(range(2))
+    said = writes_nothing(test, document(), *SYNC)
+    assert "queue 'jobs' would lose" in said and "'--expect 2'" in said, said
+
+
+def takes_no_cycle_of_expiry_for_a_way_out(test):
+    def document(exchange, **arguments):
+        return with_exchanges(definitions(
+            queue("jobs", dead_letter_exchange=exchange, **arguments), queue("dead"),
+            queue("jobs.retry", message_ttl=5000, dead_letter_exchange="shop"),
+            bindings=[binding("shop", "jobs", "jobs"), binding("later", "jobs.retry"),
+                      binding("failed", "dead")]), later="fanout", failed="fanout")
+
+    deploy(test, document("failed", message_ttl=600000))
+    test.fill(range(2))
+    said = writes_nothing(test, document("later", message_ttl=600000), *SYNC)
+    assert "queue 'jobs' would lose" in said and "'--expect 2'" in said, said
+    assert "dead-letters-dropped" not in risks(test, document("later"))
+
+
 def follows_a_rejection_through_another_delay_queue(test, *options):
     def document(delay, back):
         return with_exchanges(definitions(
@@ -295,6 +324,8 @@ CASES = [
     (reads_a_key_that_no_binding_shows,),
     (rolls_back_for_a_backlog_that_comes_late,),
     (follows_a_rejection_through_a_delay_queue,),
+    (takes_no_delay_queue_without_a_route_for_a_way_out,),
+    (takes_no_cycle_of_expiry_for_a_way_out,),
     (follows_a_rejection_through_another_delay_queue, "--rename", "jobs.wait=jobs.delay"),
     (follows_a_rejection_through_another_delay_queue, "--owns-vhost"),
     (judges_what_one_delay_queue_drains_into_another,),
