@@ -1,6 +1,7 @@
 #include "migrate/handovers.h"
 
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "broker/url.h"
 #include "migrate/preflight.h"
 #include "steps/consumers.h"
@@ -8,6 +9,7 @@
 
 #define LISTING_MILLIS 15000 /* for the API to show a new consumer */
 #define POLL_MILLIS 500
+#define WORK_MILLIS 100 /* that consumers are assumed to need for a message */
 
 /*
  * Gives each queue with consumers a handover, and lists the consumers once the
@@ -88,6 +90,16 @@ static void check_queue(const struct lq_migrate_job *job,
             job->session,
             "queue '%s' is more than half full, and drops messages at its "
             "limit: wait until its consumers have caught up, or stop them",
+            queue->name);
+    }
+    /* as many messages may arrive meanwhile, and all get the TTL at once */
+    if (item->limits[LQ_ORIGINAL].ttl_millis <
+        lq_min(item->former.ttl_millis,
+               item->handover->messages * WORK_MILLIS)) {
+        lq_session_refuse(
+            job->session,
+            "queue '%s' has a backlog, and what arrives behind it could expire "
+            "under the new TTL: wait until its consumers have caught up",
             queue->name);
     }
     /* that policy lasts until all handovers have ended */

@@ -196,7 +196,7 @@ def leaves_the_backlog_to_the_consumers(test):
     worker = Worker(test)
     worker.work = 1
     with listed(test, worker):
-        smaller = typed("classic", max_length=20, overflow="reject-publish", message_ttl=5000)
+        smaller = typed("classic", max_length=20, overflow="reject-publish", message_ttl=60000)
         assert "let its consumers take" in run(test, smaller, *LIVE, "-n", status=3).stdout
         result = run(test, smaller, *LIVE, "--drain-timeout", "7s", status=5)
         assert "messages left" in result.stderr and "'--drain-timeout'" in result.stderr, result
@@ -419,6 +419,16 @@ def refuses_a_queue_that_its_consumers_leave_full(test):
     assert "more than half full" in writes_nothing(test, typed("quorum", max_length=30), *LIVE)
 
 
+def refuses_a_shorter_ttl_behind_a_backlog(test):
+    deploy(test, typed("classic", message_ttl=600000))
+    test.fill(range(200))
+    test.vhost.channel.basic_qos(prefetch_count=1)
+    test.vhost.channel.basic_consume("jobs", lambda *_: None)
+    said = writes_nothing(test, typed("classic", message_ttl=5000), *LIVE)
+    assert "could expire under the new TTL" in said, said
+    run(test, typed("classic", message_ttl=60000), *LIVE, "-n", status=3)
+
+
 def refuses_a_former_policy_for_the_new_queue(test):
     deploy(test, definitions(queue("jobs"), policies=[
         policy("size", "^jobs$", max_length=20, dead_letter_exchange="amq.fanout")]))
@@ -481,6 +491,7 @@ CASES = [
     (refuses_a_consumer_without_acknowledgements,),
     (refuses_a_former_policy_for_the_new_queue,),
     (refuses_a_queue_that_its_consumers_leave_full,),
+    (refuses_a_shorter_ttl_behind_a_backlog,),
     (refuses_a_rename,),
     (refuses_a_user_who_may_not_close,),
     (names_a_publisher_that_sends_by_name,),
