@@ -188,6 +188,16 @@ enum lilyq_option {
     /* 0 or 1: lilyq_export() converts classic queues and their policies for
      * quorum queues; without a connection, those of the planned definitions */
     LILYQ_OPTION_TO_QUORUM,
+    /* text, for lilyq_plan(): names the deployment, in place of a file's
+     * "lilyq_owner": 1 to 100 ASCII letters, digits, '.', '_' or '-'. The broker
+     * then keeps a list of what was deployed under that name, and what leaves
+     * the files is deleted or retired */
+    LILYQ_OPTION_OWNER,
+    /* 0 or 1: deploy files that share no queue with the owner's list */
+    LILYQ_OPTION_FORCE_OWNER,
+    /* 0 or 1: with LILYQ_OPTION_OWNS_VHOST, lilyq_prune() and lilyq_sync() also
+     * delete the entries that the files lack, and further bindings of entries */
+    LILYQ_OPTION_PRUNE_ENTRIES,
 };
 
 /*
@@ -283,6 +293,13 @@ enum lilyq_info {
      * left. lilyq_command_at() then says how to export or discard messages.
      */
     LILYQ_INFO_RETIRING_COUNT,
+    /* Text: LILYQ_OPTION_OWNER, or else the "lilyq_owner" of the planned files. */
+    LILYQ_INFO_OWNER,
+    /*
+     * Number: the objects that differ or are left over, and that the last
+     * prune or sync lists as staying.
+     */
+    LILYQ_INFO_KEPT_COUNT,
 };
 
 /* A command of the program that ends drift. The run owns it. */
@@ -298,7 +315,7 @@ struct lilyq_command {
 /*
  * The commands of LILYQ_INFO_COMMANDS as argument vectors, which need no
  * unquoting; NULL after the last. Valid until the next diff or apply, or the
- * next prune or sync with LILYQ_OPTION_RETIRE.
+ * next prune or sync with an owner or with LILYQ_OPTION_RETIRE.
  */
 LILYQ_API const struct lilyq_command *lilyq_command_at(const struct lilyq *run,
                                                        size_t index);

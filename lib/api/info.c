@@ -106,6 +106,10 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
         return number(run->steps.compared, run->steps.drift);
     case LILYQ_INFO_RETIRING_COUNT:
         return number(run->steps.command, run->retiring);
+    case LILYQ_INFO_OWNER:
+        return text(lq_session_owner(run));
+    case LILYQ_INFO_KEPT_COUNT:
+        return number(run->steps.command, run->steps.kept_count);
     case LILYQ_INFO_DELETED:
         return text(lq_buffer_text(&run->steps.deleted));
     case LILYQ_INFO_REMEDY_OPTIONS:

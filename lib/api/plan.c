@@ -61,6 +61,7 @@ enum lilyq_status lilyq_plan(struct lilyq *run)
     if (run->stage != LQ_STAGE_LOADING) {
         return (enum lilyq_status)run->outcome;
     }
+    run->wanted.owner = lq_option_text(run, LILYQ_OPTION_OWNER);
     run->wanted.definitions = (struct lq_definitions_input){
         .vhost = vhost,
         .from_vhost = lq_option_text(run, LILYQ_OPTION_FROM_VHOST),

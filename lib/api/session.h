@@ -78,6 +78,13 @@ lq_session_chosen(const struct lilyq *run)
     return run->wanted.first.plan ? lq_v2_part(run->wanted.first.plan) : NULL;
 }
 
+/* The name of the deployment; NULL: it has none. */
+static inline const char *lq_session_owner(const struct lilyq *run)
+{
+    return lq_session_plan(run) ? lq_session_plan(run)->owner
+                                : lq_option_text(run, LILYQ_OPTION_OWNER);
+}
+
 /*
  * Ends a public function: orders its diags by place and makes problems of them.
  * Returns the status, or LILYQ_NOMEM when memory ran out at any time.

@@ -358,6 +358,15 @@ static const struct finding_row rows[] = {
         {"operator-policy-in-force", NOTE,
          "the file gives no value for this, so it is not counted as drift: "
          "ask the broker's operator if the value does not suit the queue"},
+    [LQ_QUEUE_RETIRED] =
+        {"queue-retired", NOTE,
+         "a retired queue keeps its messages, and a later sync deletes it once "
+         "it is empty; to put it back in service, add it to the file"},
+    [LQ_OBJECT_NEEDED] = {"object-still-needed", NOTE,
+                          "it has left the file, and a later sync deletes it "
+                          "once nothing needs it"},
+    [LQ_OBJECT_OF_OTHER] = {"object-of-other-owner", NOTE,
+                            "only a deployment of that owner deletes it"},
 };
 
 /* The advice that depends on the role of a resource: main, retry, DLQ. */

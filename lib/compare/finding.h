@@ -115,10 +115,14 @@ enum lq_finding_code {
     LQ_BINDING_UNPLANNED,
     LQ_POLICY_UNPLANNED,
     LQ_DEFAULT_TYPE_DIFFERENT, /* of the virtual host: lq_diff_default_type() */
-    LQ_OPERATOR_POLICY_IN_FORCE /* a note: lq_diff_shadowed() */
+    LQ_OPERATOR_POLICY_IN_FORCE, /* a note: lq_diff_shadowed() */
+    /* notes on what owners list: compare/listed.h */
+    LQ_QUEUE_RETIRED,  /* it has left the files, and stays for its messages */
+    LQ_OBJECT_NEEDED,  /* the same, for a retired queue or another owner */
+    LQ_OBJECT_OF_OTHER /* it would be left over, but another owner lists it */
 };
 
-#define LQ_FINDING_CODE_COUNT (LQ_OPERATOR_POLICY_IN_FORCE + 1)
+#define LQ_FINDING_CODE_COUNT (LQ_OBJECT_OF_OTHER + 1)
 
 /* What `apply` can do about a finding. */
 enum lq_remedy {
@@ -172,6 +176,8 @@ struct lq_finding {
        queue or, for an exchange, do not have. An application may need it. */
     bool source_unplanned;
     bool suggests_rename; /* `advice` does */
+    bool is_listed;       /* it has left the files, and their owner lists it */
+    const char *reason;   /* why it stays, for the notes on what owners list */
     /* These three are set by lq_diff_advise(). */
     bool irreplaceable; /* migrate would refuse the object */
     bool by_name;       /* it would unless the publishers have stopped */

@@ -62,6 +62,9 @@ bool lq_event_id_valid(const char *text, size_t length);
 #define LQ_BACKUP_PREFIX LQ_ROAD_PREFIX "bindings."
 #define LQ_BACKUP_ARGUMENT "x-lilyq-bindings-of"
 
+/* What precedes an owner's name in that of the exchange that holds its list. */
+#define LQ_OWNER_PREFIX "lilyq.owner."
+
 /* As LQ_ROAD_PREFIX, for messages that are replayed or restored without an
  * entry. */
 #define LQ_REPLAY_EXCHANGE_PREFIX "lilyq.replay."

@@ -175,6 +175,7 @@ struct lq_topology {
     size_t binding_count;
     size_t bucket_count;
     struct lq_capacity capacity;
+    const char *owner; /* names the deployment, see live/owners.h; or NULL */
     /* The rest is zero unless definitions files add to the entries. */
     const struct lq_topology *entries; /* the v2 part; it has these logicals */
     const char *vhost;                 /* NULL: the files fit any */

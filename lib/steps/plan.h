@@ -58,6 +58,7 @@ struct lq_change_plan {
     const char *disk_text; /* the same in a sentence, or NULL */
     const char *deletions; /* LILYQ_INFO_DELETIONS */
     size_t deletion_count; /* LILYQ_INFO_DELETION_COUNT */
+    size_t kept_count;     /* LILYQ_INFO_KEPT_COUNT */
     /* What became of it. */
     struct lilyq_steps_report report;
     struct lq_array copies;   /* struct lq_queue_copy * */

@@ -24,6 +24,7 @@ struct lq_topology lq_wanted_nothing(const struct lq_wanted *wanted,
 
     return (struct lq_topology){.entries = &no_entries,
                                 .vhost = vhost,
+                                .owner = wanted->owner,
                                 .spared = wanted->definitions.spared,
                                 .skips_policies =
                                     wanted->definitions.skip_policies,
@@ -108,10 +109,37 @@ static enum lq_status add_definitions(struct lq_wanted *wanted,
     if (status == LQ_NOMEM || !*plan) {
         return status;
     }
+    wanted->owner = wanted->owner ? wanted->owner : (*plan)->owner;
     wanted->home_vhost = (*plan)->next ? "/" : (*plan)->vhost;
     wanted->home_vhost = input->vhost ? input->vhost : wanted->home_vhost;
     return input->records ? lq_worse(status, add_records(wanted, diags, plan))
                           : status;
+}
+
+/*
+ * Returns copies of a list of plans, and of their v2 parts, that have the owner;
+ * NULL when out of memory.
+ */
+static const struct lq_topology *with_owner(const struct lq_topology *list,
+                                            const char *owner,
+                                            struct lq_arena *arena)
+{
+    const struct lq_topology **link = &list;
+
+    while (*link) {
+        struct lq_topology *const copy = lq_alloc_array(arena, 2, sizeof(*copy));
+
+        if (!copy) {
+            return NULL;
+        }
+        copy[0] = **link;
+        copy[1] = *lq_v2_part(*link);
+        copy[0].owner = copy[1].owner = owner;
+        copy->entries = copy->entries ? &copy[1] : NULL;
+        *link = copy;
+        link = &copy->next;
+    }
+    return list;
 }
 
 enum lq_status lq_wanted_plan(struct lq_wanted *wanted, struct lq_diags *diags)
@@ -132,6 +160,9 @@ enum lq_status lq_wanted_plan(struct lq_wanted *wanted, struct lq_diags *diags)
     wanted->definitions.count = config->definitions.count;
     plan = status == LQ_OK ? plan : NULL;
     status = lq_worse(status, add_definitions(wanted, diags, &plan));
+    if (status == LQ_OK && plan && wanted->owner) {
+        plan = with_owner(plan, wanted->owner, diags->arena);
+    }
     for (; status == LQ_OK && plan && vhost; plan = plan->next) {
         struct lq_vhost *const next =
             plan->next ? lq_alloc(diags->arena, sizeof(*next)) : NULL;
