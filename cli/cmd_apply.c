@@ -3,6 +3,7 @@
 #include "definitions.h"
 #include "input.h"
 #include "output.h"
+#include "owner.h"
 #include "policy.h"
 #include "remedy.h"
 #include "watch.h"
@@ -528,7 +529,8 @@ const struct command cmd_apply = {
                 "--password-file secret\n",
     .common = {"dry-run", "url", "password-file", "env", "policies"},
     .operands = OPERAND_PLAN,
-    .options = {options, from_vhost_options, policy_name_options,
-                policy_dlq_options, connection_options, apply_options},
+    .options = {options, owner_deploy_options, from_vhost_options,
+                policy_name_options, policy_dlq_options, connection_options,
+                apply_options},
     .run = run_command,
 };

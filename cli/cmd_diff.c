@@ -3,6 +3,7 @@
 #include "definitions.h"
 #include "input.h"
 #include "output.h"
+#include "owner.h"
 #include "policy.h"
 #include "remedy.h"
 #include "watch.h"
@@ -319,9 +320,9 @@ const struct command cmd_diff = {
         "broker either.",
     .examples = "  lilyq diff --management-url http://localhost:15672\n"
                 "  git show main:lilyq.ini | lilyq diff --against -\n",
-    .common = {"output", "management-url", "definitions", "against"},
+    .common = {"output", "owner", "management-url", "definitions", "against"},
     .operands = OPERAND_FILES,
-    .options = {options, from_vhost_options, policy_name_options,
+    .options = {options, owner_options, from_vhost_options, policy_name_options,
                 policy_dlq_options, connection_options},
     .run = run_command,
 };

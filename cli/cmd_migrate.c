@@ -2,6 +2,7 @@
 #include "connection.h"
 #include "definitions.h"
 #include "input.h"
+#include "owner.h"
 #include "policy.h"
 #include "steps.h"
 
@@ -161,7 +162,8 @@ const struct command cmd_migrate = {
     .common = {"dry-run", "only", "url", "management-url"},
     .heading = "Change and operate",
     .operands = OPERAND_FILES,
-    .options = {steps_options, options, from_vhost_options, policy_name_options,
-                policy_dlq_options, connection_options},
+    .options = {steps_options, options, owner_deploy_options,
+                from_vhost_options, policy_name_options, policy_dlq_options,
+                connection_options},
     .run = run_command,
 };

@@ -3,6 +3,7 @@
 #include "connection.h"
 #include "definitions.h"
 #include "input.h"
+#include "owner.h"
 #include "policy.h"
 #include "steps.h"
 #include "watch.h"
@@ -213,8 +214,9 @@ const struct command cmd_prune = {
              "It needs the management API: --management-url, or [broker] "
              "management_url in the file.",
     .examples = "  lilyq prune --dry-run --against before.ini\n",
-    .common = {"dry-run", "against", "expect", "management-url"},
+    .common = {"dry-run", "owner", "against", "expect", "management-url"},
     .operands = OPERAND_FILES,
-    .options = {steps_options, options, from_vhost_options, connection_options},
+    .options = {steps_options, options, owner_deploy_options,
+                from_vhost_options, connection_options},
     .run = run_command,
 };

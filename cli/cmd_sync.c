@@ -2,6 +2,7 @@
 #include "connection.h"
 #include "definitions.h"
 #include "output.h"
+#include "owner.h"
 #include "policy.h"
 #include "steps.h"
 #include "watch.h"
@@ -152,9 +153,10 @@ const struct command cmd_sync = {
     .examples = "  lilyq sync definitions.json\n"
                 "  lilyq sync --dry-run -o json > steps.json\n"
                 "  lilyq sync --steps steps.json\n",
-    .common = {"dry-run", "yes", "live", "against", "management-url"},
+    .common = {"dry-run", "yes", "live", "owner", "management-url"},
     .operands = OPERAND_FILES,
-    .options = {steps_options, options, from_vhost_options, policy_name_options,
-                policy_dlq_options, connection_options},
+    .options = {steps_options, options, owner_deploy_options,
+                from_vhost_options, policy_name_options, policy_dlq_options,
+                connection_options},
     .run = run_command,
 };

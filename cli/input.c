@@ -7,6 +7,7 @@
 #include "connection.h"
 #include "consumer.h"
 #include "definitions.h"
+#include "owner.h"
 #include "toml.h"
 #include "watch.h"
 
@@ -674,6 +675,9 @@ static enum exit_code load_and_plan(struct invocation *invocation,
     }
     loading = load_all(invocation, needs_entries);
     code = definitions_prepare(invocation);
+    if (code == EXIT_DONE) {
+        code = owner_prepare(invocation);
+    }
     if (code == EXIT_DONE) {
         code = plan(invocation, &loading);
     }

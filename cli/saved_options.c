@@ -12,11 +12,13 @@
 /*
  * A file can give no other option: not the broker, and not
  * '--publishers-stopped', which speaks of the present moment. The library saves
- * the file of '--against' by itself.
+ * the file of '--against' by itself. The owner is saved apart, as the files may
+ * name it too.
  */
 static const char *const names[] = {"only",
                                     "owns-vhost",
                                     "no-owns-vhost",
+                                    "force-owner",
                                     "whole-file",
                                     "from-vhost",
                                     "rename",
@@ -70,6 +72,7 @@ enum exit_code saved_options_restore(struct invocation *invocation,
     const json_t *const saved = read_options(steps, invocation->arena);
     enum exit_code code = EXIT_DONE;
 
+    invocation->saved_owner = lq_json_as_text(json_object_get(saved, "owner"));
     for (const char *const *name = names; *name && code == EXIT_DONE; ++name) {
         const struct option_row *const row =
             option_find(invocation->command, *name);
@@ -86,8 +89,12 @@ enum exit_code saved_options_restore(struct invocation *invocation,
 
 enum exit_code saved_options_pass(struct invocation *invocation)
 {
+    const char *const owner = info_text(invocation, LILYQ_INFO_OWNER);
     json_t *options = json_object();
 
+    if (owner) {
+        options = lq_json_with(options, "owner", lq_json_string(owner));
+    }
     for (const char *const *name = names; *name; ++name) {
         const char *const text = option_named(invocation, *name);
 

@@ -2,6 +2,7 @@
 #include "api/option.h"
 
 #include "api/session.h"
+#include "model/owner_name.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -111,6 +112,10 @@ static enum lq_status check(enum lilyq_option option, enum option_type type,
     if (value.text && spec->choices && !is_choice(spec->choices, value.text)) {
         return lq_error(diags, NULL, "%s must be one of %s", spec->name,
                         spec->choices);
+    }
+    if (value.text && option == LILYQ_OPTION_OWNER &&
+        !lq_owner_name_valid(value.text, strlen(value.text))) {
+        return lq_error(diags, NULL, "%s must be " LQ_OWNER_RULE, spec->name);
     }
     return LQ_OK;
 }
