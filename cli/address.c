@@ -70,33 +70,47 @@ bool address_names_vhost(const char *url)
     return *end == '/' && !lq_has_prefix(end - 1, "://");
 }
 
-/* Takes the first "host:port" from a list; localhost has one spelling. */
+/* Takes the first "host:port" or URL from a list; localhost has one spelling.
+ */
 static const char *take_address(struct lq_arena *arena, const char **list)
 {
-    static const char loopback[] = "127.0.0.1:";
+    static const char *const loopbacks[] = {"127.0.0.1:", "[::1]:"};
     const size_t length = strcspn(*list, ",");
     const char *const address = lq_strndup(arena, *list, length);
+    const char *const slashes = strstr(address, "://");
+    const char *const host = slashes ? slashes + strlen("://") : address;
 
     *list += length + strspn(*list + length, ", ");
-    return lq_has_prefix(address, loopback)
-               ? lq_format(arena, "localhost:%s", address + strlen(loopback))
-               : address;
+    for (size_t i = 0; i < LQ_COUNT_OF(loopbacks); ++i) {
+        if (lq_has_prefix(host, loopbacks[i])) {
+            return lq_format(arena, "%.*slocalhost:%s", (int)(host - address),
+                             address, host + strlen(loopbacks[i]));
+        }
+    }
+    return address;
+}
+
+bool address_list_is_among(struct lq_arena *arena, const char *some,
+                           const char *all)
+{
+    bool found = true;
+
+    while (found && *some) {
+        const char *const address = take_address(arena, &some);
+
+        found = false;
+        for (const char *rest = all; !found && *rest;) {
+            found = strcasecmp(address, take_address(arena, &rest)) == 0;
+        }
+    }
+    return found;
 }
 
 bool address_is_among(struct lq_arena *arena, const struct lilyq_target *some,
                       const struct lilyq_target *all)
 {
-    bool found = lq_str_equal(some->vhost, all->vhost);
-
-    for (const char *list = some->addresses; found && *list;) {
-        const char *const address = take_address(arena, &list);
-
-        found = false;
-        for (const char *rest = all->addresses; !found && *rest;) {
-            found = strcasecmp(address, take_address(arena, &rest)) == 0;
-        }
-    }
-    return found;
+    return lq_str_equal(some->vhost, all->vhost) &&
+           address_list_is_among(arena, some->addresses, all->addresses);
 }
 
 bool address_shares_host(struct lq_arena *arena,

@@ -21,6 +21,10 @@ const char *address_vhost(struct lq_arena *arena, const char *url);
 /* Whether the first URL of a list has a path. `url` may be NULL. */
 bool address_names_vhost(const char *url);
 
+/* Whether `some` has only addresses of `all`; both are lists of a target. */
+bool address_list_is_among(struct lq_arena *arena, const char *some,
+                           const char *all);
+
 /* Whether `some` has the vhost of `all`, and only addresses of it. */
 bool address_is_among(struct lq_arena *arena, const struct lilyq_target *some,
                       const struct lilyq_target *all);

@@ -1,6 +1,7 @@
 #include "connection.h"
 
 #include "address.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "consumer.h"
 #include "definitions.h"
@@ -15,6 +16,7 @@
 #define PASSWORD_VARIABLE "LILYQ_PASSWORD"
 #define MANAGEMENT_VARIABLE "LILYQ_MANAGEMENT_URL"
 #define URL_VARIABLE "LILYQ_URL"
+#define URL_OPTIONS "'--url' and '--management-url'"
 
 /* Variables that applications read, and that may not be meant for lilyq. */
 static const char *const application_variables[] = {"RABBITMQ_URL", "AMQP_URL",
@@ -126,6 +128,7 @@ struct search {
     const char *url;  /* as written; NULL: the default one */
     bool before_plan; /* a problem in the run would prevent its plan */
     bool only_looks;  /* the run needs no AMQP if there is a management API */
+    bool writes;      /* it changes the broker, or is the dry run of that */
 };
 
 /* Whether the broker or its management API is reached through TLS. */
@@ -218,14 +221,18 @@ static const char *environment_place(const struct search *search)
                                   : search->file_vhost.place;
 }
 
+/* Whether a setting only passes that variable on. */
+static bool refers_to(const struct lilyq_setting *setting, const char *name)
+{
+    return setting->kind == LILYQ_SETTING_VARIABLE &&
+           lq_str_equal(setting->text, name);
+}
+
 /* An application's URL, unless the named environment itself refers to it. */
 static const char *application_url(const struct search *search,
                                    const char *name)
 {
-    const struct lilyq_setting *const url = &search->file_url;
-
-    return search->environment && url->kind == LILYQ_SETTING_VARIABLE &&
-                   lq_str_equal(url->text, name)
+    return search->environment && refers_to(&search->file_url, name)
                ? NULL
                : connection_variable(name);
 }
@@ -257,49 +264,169 @@ static enum lilyq_status locate(const struct search *search, const char *url,
                               : status;
 }
 
-/* Refuses an application's variable that leads away from the environment. */
+/* The same, with the vhost that a write takes from its files if need be. */
+static enum exit_code locate_for_run(const struct search *search,
+                                     const char *url, const char *source,
+                                     struct lilyq_target *out)
+{
+    const enum exit_code code =
+        input_conclude(search->invocation, locate(search, url, source, out));
+    struct invocation quiet = *search->invocation;
+    const char *const defined = info_text(&quiet, LILYQ_INFO_DEFINITIONS_VHOST);
+
+    if (code != EXIT_DONE || !search->writes || address_names_vhost(url) ||
+        option_text(&quiet, &option_vhost)) {
+        return code;
+    }
+    quiet.reporter.quiet = true;
+    out->vhost = defined ? defined : out->vhost;
+    return consumer_vhost(&quiet, url, &out->vhost);
+}
+
+/* Finds where the named environment leads by itself. */
+static enum exit_code locate_environment(const struct search *search,
+                                         struct lilyq_target *out)
+{
+    struct invocation *const invocation = search->invocation;
+    const char *const place = search->file_url.place;
+    const char *url = NULL;
+    enum exit_code code = secret_resolve(invocation, &search->file_url, &url);
+
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    if (!search->file_vhost.place || option_text(invocation, &option_vhost)) {
+        return locate_for_run(search, url, place, out);
+    }
+    code = input_conclude(invocation, locate(search, url, place, out));
+    return code == EXIT_DONE
+               ? secret_resolve(invocation, &search->file_vhost, &out->vhost)
+               : code;
+}
+
+/* Reports where a variable leads, and where the environment's `place` does. */
+static void report_contradiction(const struct search *search, const char *name,
+                                 const char *given, const char *place,
+                                 const char *wanted)
+{
+    const struct invocation *const invocation = search->invocation;
+
+    command_refuse(invocation,
+                   "%s contradicts environment '%s'; nothing was done", name,
+                   search->environment);
+    command_refuse(invocation, "%s: %s", name, given);
+    command_refuse(invocation, "%s: %s", place, wanted);
+}
+
+/* Follows the report of what is wrong with a setting of the environment. */
+static enum exit_code refuse_unchecked(const struct search *search,
+                                       const char *name)
+{
+    return command_refuse(
+        search->invocation,
+        "so %s cannot be checked against environment '%s': "
+        "correct that, or choose the broker with " URL_OPTIONS,
+        name, search->environment);
+}
+
+/* Refuses a variable whose broker URL leads away from the environment. */
 static enum exit_code check_variable(const struct search *search,
                                      const char *name)
 {
     struct invocation *const invocation = search->invocation;
     struct lq_arena *const arena = invocation->arena;
+    const bool has_own_url =
+        search->file_url.place && !refers_to(&search->file_url, name);
     struct lilyq_target wanted;
     struct lilyq_target given;
-    const char *url = NULL;
-    enum exit_code code = secret_resolve(invocation, &search->file_url, &url);
+    enum exit_code code =
+        locate_for_run(search, connection_variable(name), name, &given);
 
-    if (code == EXIT_DONE) {
-        code = input_conclude(
-            invocation, locate(search, url, search->file_url.place, &wanted));
-    }
-    if (code == EXIT_DONE && search->file_vhost.place &&
-        !option_text(invocation, &option_vhost)) {
-        code = secret_resolve(invocation, &search->file_vhost, &wanted.vhost);
-    }
-    if (code == EXIT_DONE) {
-        code =
-            input_conclude(invocation, locate(search, connection_variable(name),
-                                              name, &given));
-    }
     if (code != EXIT_DONE) {
         return code;
     }
-    if (!search->file_url.place) {
+    code = locate_environment(search, &wanted);
+    if (code != EXIT_DONE) {
+        return code == EXIT_INVALID ? refuse_unchecked(search, name) : code;
+    }
+    if (!has_own_url) {
         wanted.addresses = given.addresses;
     }
     if (address_is_among(arena, &given, &wanted)) {
         return arena->failed ? command_out_of_memory(invocation) : EXIT_DONE;
     }
-    command_refuse(invocation,
-                   "%s contradicts environment '%s'; nothing was done", name,
-                   search->environment);
-    command_refuse(invocation, "%s: %s vhost '%s'", name, given.addresses,
-                   given.vhost);
-    command_refuse(invocation, "%s: %s vhost '%s'", environment_place(search),
-                   wanted.addresses, wanted.vhost);
-    return command_refuse(
-        invocation,
-        "unset %s, or choose the broker with '--url' or " URL_VARIABLE, name);
+    report_contradiction(
+        search, name,
+        lq_format(arena, "%s vhost '%s'", given.addresses, given.vhost),
+        has_own_url ? search->file_url.place : search->file_vhost.place,
+        lq_format(arena, "%s vhost '%s'", wanted.addresses, wanted.vhost));
+    if (has_own_url) {
+        return command_refuse(invocation,
+                              "unset %s to use the environment, or choose "
+                              "another broker with " URL_OPTIONS,
+                              name);
+    }
+    /* without the variable, the run would go to the default broker */
+    return command_refuse(invocation,
+                          "to use the environment on that broker, add "
+                          "--vhost=%s, or name that vhost in %s",
+                          lq_shell_quoted(arena, wanted.vhost), name);
+}
+
+/* Finds the printable addresses of a management URL. */
+static enum exit_code locate_api(const struct search *search, const char *url,
+                                 const char *source, const char **out)
+{
+    struct lilyq *const run = search->invocation->run;
+    struct lilyq_connection connection = {.username = "", .password = ""};
+    struct lilyq_target target = {.management = NULL};
+    enum lilyq_status status = lilyq_read_management_url(
+        run, url, source, &connection.read_management_url);
+
+    if (status == LILYQ_OK) {
+        status = lilyq_resolve(run, &connection, &target);
+    }
+    *out = target.management ? target.management : "";
+    return input_conclude(search->invocation, status);
+}
+
+/* Refuses a LILYQ_MANAGEMENT_URL that leads away from the environment. */
+static enum exit_code check_management_variable(const struct search *search)
+{
+    struct invocation *const invocation = search->invocation;
+    const struct lilyq_setting *const setting = &search->file_management;
+    const char *given = NULL;
+    const char *wanted = NULL;
+    enum exit_code code = EXIT_DONE;
+
+    /* the broker URL agrees, and the check for one broker does the rest */
+    if (search->file_url.place && secret_is_missing(setting)) {
+        return EXIT_DONE;
+    }
+    code = locate_api(search, connection_variable(MANAGEMENT_VARIABLE),
+                      MANAGEMENT_VARIABLE, &given);
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    code = secret_resolve(invocation, setting, &wanted);
+    if (code == EXIT_DONE) {
+        code = locate_api(search, wanted, setting->place, &wanted);
+    }
+    if (code != EXIT_DONE) {
+        return code == EXIT_INVALID
+                   ? refuse_unchecked(search, MANAGEMENT_VARIABLE)
+                   : code;
+    }
+    if (address_list_is_among(invocation->arena, given, wanted)) {
+        return invocation->arena->failed ? command_out_of_memory(invocation)
+                                         : EXIT_DONE;
+    }
+    report_contradiction(search, MANAGEMENT_VARIABLE, given, setting->place,
+                         wanted);
+    /* without the variable, another user's broker URL would have no API */
+    return command_refuse(invocation,
+                          "set " MANAGEMENT_VARIABLE " to the environment's "
+                          "URL, or choose the API with '--management-url'");
 }
 
 /* Whether a setting is from [broker], and not from an environment. */
@@ -426,10 +553,30 @@ static enum exit_code choose(struct search *search)
     /* two sections have the URLs, or one only passes the variable on */
     search->sources.section_is_split =
         is_shared(&search->file_url) != is_shared(management) ||
-        (management->kind == LILYQ_SETTING_VARIABLE &&
-         lq_str_equal(management->text, MANAGEMENT_VARIABLE));
+        refers_to(management, MANAGEMENT_VARIABLE);
+    search->sources.api_must_agree =
+        search->writes && !search->file_url.place && management->place &&
+        !is_shared(management) && !refers_to(management, MANAGEMENT_VARIABLE);
     search->choice = target_choose(&search->sources);
     return check_shared_vhost(search);
+}
+
+/*
+ * Refuses a write that lilyq's own variables would lead away from the named
+ * environment. They are easily left over in a shell.
+ */
+static enum exit_code check_overrides(struct search *search)
+{
+    const unsigned parts =
+        search->writes ? target_overridden(&search->sources, &search->choice)
+                       : 0;
+    const enum exit_code code = (parts & PART_URL) != 0
+                                    ? check_variable(search, URL_VARIABLE)
+                                    : EXIT_DONE;
+
+    return code == EXIT_DONE && (parts & PART_MANAGEMENT) != 0
+               ? check_management_variable(search)
+               : code;
 }
 
 /* Takes the URL from the chosen source. */
@@ -845,16 +992,31 @@ static enum exit_code settle(const struct search *search, struct target *out)
     return target.management ? set_check(search, &target) : EXIT_DONE;
 }
 
+/* Names the commands that read, so that a new one counts as writing. */
+static bool is_write(const struct invocation *invocation, bool only_looks)
+{
+    const struct command *const command = invocation->command;
+
+    if (command == &cmd_mcp) {
+        return option_named(invocation, "allow-writes") != NULL;
+    }
+    /* a dry run of apply only looks, but it is the review of a write */
+    return command == &cmd_apply ||
+           !(only_looks || command == &cmd_dlq_list ||
+             command == &cmd_dlq_show || command == &cmd_dlq_export);
+}
+
 static enum exit_code find(struct invocation *invocation, bool only_looks,
                            struct target *out)
 {
     static enum exit_code (*const steps[])(struct search *) = {
-        find_parts,          find_application, choose,          find_url,
-        find_vhost_and_user, find_management,  find_proxy,      find_password,
-        note_unused,         find_tls,         find_in_consumer};
+        find_parts,    find_application,    choose,          check_overrides,
+        find_url,      find_vhost_and_user, find_management, find_proxy,
+        find_password, note_unused,         find_tls,        find_in_consumer};
     struct search search = {.invocation = invocation,
                             .found = &out->connection,
-                            .only_looks = only_looks};
+                            .only_looks = only_looks,
+                            .writes = is_write(invocation, only_looks)};
     enum exit_code code = EXIT_DONE;
 
     *out = (struct target){

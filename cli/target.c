@@ -40,6 +40,10 @@ static bool matches_section(const struct target_sources *sources,
     if (url == SOURCE_OPTION && !sources->names_environment) {
         return false;
     }
+    /* only the check for one broker can tell whether these two agree */
+    if (url == SOURCE_VARIABLE && sources->api_must_agree) {
+        return true;
+    }
     return sources->match == MATCH_LOGIN ||
            (sources->match == MATCH_BROKER && sources->names_environment &&
             url == SOURCE_APPLICATION);
@@ -93,6 +97,23 @@ struct target_choice target_choose(const struct target_sources *sources)
     choice.username = first_with(sources, PART_USERNAME, last);
     choice.password = first_with(sources, PART_PASSWORD, last);
     return choice;
+}
+
+unsigned target_overridden(const struct target_sources *sources,
+                           const struct target_choice *choice)
+{
+    unsigned parts = 0;
+
+    if (choice->url == SOURCE_VARIABLE &&
+        (has(sources, SOURCE_SECTION, PART_URL) ||
+         has(sources, SOURCE_SECTION, PART_VHOST))) {
+        parts |= PART_URL;
+    }
+    if (choice->management == SOURCE_VARIABLE &&
+        has(sources, SOURCE_SECTION, PART_MANAGEMENT)) {
+        parts |= PART_MANAGEMENT;
+    }
+    return sources->names_environment ? parts : 0;
 }
 
 enum lilyq_broker_check target_check(const struct target_choice *choice,

@@ -43,6 +43,7 @@ struct target_sources {
     bool names_environment;
     bool section_can_log_in; /* only it has the password of its user */
     bool section_is_split;   /* its two URLs are written in different places */
+    bool api_must_agree;     /* a write; the environment has only an API */
 };
 
 /* Where each part comes from. SOURCE_NONE: from the URL, or there is none. */
@@ -59,6 +60,14 @@ struct target_choice {
 
 /* Chooses the source of every part. */
 struct target_choice target_choose(const struct target_sources *sources);
+
+/*
+ * Where a variable of lilyq has replaced what a named environment says: the
+ * bits PART_URL, for its URL or vhost, and PART_MANAGEMENT. A write needs both
+ * to lead to the same place.
+ */
+unsigned target_overridden(const struct target_sources *sources,
+                           const struct target_choice *choice);
 
 /* What a command does with its target. */
 enum target_use {

@@ -71,6 +71,7 @@ ends '0 lilyq: in sync' 'also behind a TCP proxy' "$own" diff
 ends '0 .*set 1 policy' 'and for the policies of another user' "$login@$own" "${policy[@]}"
 
 # This user may not declare the lock, and the API's user does not see its connection.
+environment "$url"
 new_user deployer '^(q|orders)' '.*' '.*'
 deployer=amqp://$user:$user_password@127.0.0.1:$BROKER_PORT/$vhost
 LILYQ_PASSWORD='' LILYQ_URL=$deployer ends '0 .*names are equal.*1 policy' \
@@ -84,6 +85,21 @@ like "$status $err" '^1 .*not the same broker' "an environment that is only an A
 sed -i "s/$other/$own/" lilyq.ini
 RABBITMQ_URL=$url run "$lilyq" diff --env staging
 like "$status $err" "^0 .*in sync.*$own" "and uses it for the application's broker"
+LILYQ_URL=$url run "$lilyq" sync --yes --env staging
+exits 0 'and for a write to that of LILYQ_URL'
+sed -i "s/$own/$other/" lilyq.ini
+LILYQ_URL=$url run "$lilyq" apply --env staging
+like "$status $err" '^1 .*not the same broker' 'which must be the broker of that API'
+
+# The environment is the other broker, and the variables are left over from this one.
+queue new >new.ini
+environment "$(on_other eval 'echo "amqp://$BROKER_USER@127.0.0.1:$BROKER_PORT/$vhost"')" \
+    "management_url = http://$other"
+LILYQ_URL=$url ends '2 .*unset LILYQ_URL' 'a leftover LILYQ_URL stops a write' "$own" \
+    sync --yes lilyq.ini new.ini
+LILYQ_PASSWORD=$BROKER_PASSWORD ends 0 'its advice works' "$own" sync --yes lilyq.ini new.ini
+has "$(on_other api GET "definitions/$vhost")" '"new"' "and changes the environment's broker"
+hasnt "$(api GET "definitions/$vhost")" '"new"' 'and no other'
 
 reserve_port
 echo '{"policies": [{"name": "p", "pattern": "^none", "definition": {"expires": 1}}]}' >policy.json

@@ -34,7 +34,8 @@ for variable in RABBITMQ_URL AMQP_URL; do
     is "$err" "lilyq: $variable contradicts environment 'staging'; nothing was done
 lilyq: $variable: localhost:4 vhost 'live'
 lilyq: broker.ini:2: [broker:staging] 'url': localhost:5, localhost:6 vhost 'shop'
-lilyq: unset $variable, or choose the broker with '--url' or LILYQ_URL" 'both are named'
+lilyq: unset $variable to use the environment, or choose another broker with '--url' and \
+'--management-url'" 'both are named'
 done
 for other in localhost:5/live localhost:55/shop localhost:5/shop,amqp://u@localhost:4/shop; do
     LILYQ_ENV=staging AMQP_URL=amqp://u@$other apply broker.ini
@@ -48,8 +49,8 @@ apply --env qa broker.ini
 has "$err" "[broker:qa] 'vhost': localhost:4 vhost 'qa'" 'a vhost alone can be contradicted'
 apply --env shared broker.ini
 chooses "localhost:4 vhost 'shared'" 'an environment may refer to the variable'
-LILYQ_URL=amqp://u@localhost:7 apply --env staging broker.ini
-chooses "localhost:7 vhost '/'" 'LILYQ_URL wins'
+LILYQ_URL=amqp://u@localhost:7 run "$lilyq" diff --env staging entries.ini broker.ini
+chooses "localhost:7 vhost '/'" 'LILYQ_URL wins for a read'
 has "$err" "LILYQ_URL overrides environment 'staging' (broker.ini:2: " 'and says so'
 apply --env staging --url amqp://u@localhost:8 broker.ini
 chooses "localhost:8 vhost '/'" '--url wins'
@@ -104,7 +105,7 @@ RABBITMQ_URL=amqp://u@localhost:4 api $own 'also beside a variable that agrees' 
 AMQP_URL=amqp://app@127.0.0.1:4/%2f api $own 'in another spelling' --env a
 LILYQ_URL=amqp://u@localhost:4 api $own 'beside an equal LILYQ_URL' --env a
 api $own 'and an equal --url' --env a --url amqp://u@localhost:4
-LILYQ_URL=amqp://u@localhost:7 api '' 'but not for another broker' --env a
+api '' 'but not for another broker' --env a --url amqp://u@localhost:7
 printf '%s\n' '[broker]' 'url = ${env:RABBITMQ_URL}' "management_url = $own" >api.ini
 RABBITMQ_URL=amqp://u@localhost:4 api $own '[broker] may refer to the variable'
 

@@ -21,7 +21,8 @@ static void give(struct target_sources *sources, const char *holders,
     }
 }
 
-/* Facts: e(nvironment), b or l (the match), p(assword), s(plit). */
+/* Facts: e(nvironment), b or l (the match), p(assword), s(plit), w(rite to
+ * an environment that has only an API). */
 static const struct {
     const char *urls;
     const char *apis;
@@ -41,6 +42,8 @@ static const struct {
     {"sl", "vs", "e", "ss", "11110"},    {"s", "vs", "", "sv", "53330"},
     {"s", "v", "e", "sv", "53330"},      {"s", "s", "es", "ss", "53330"},
     {"l", "s", "", "ls", "53330"},       {"l", "v", "", "lv", "53330"},
+    {"v", "s", "e", "v-", "00000"},      {"v", "s", "ew", "vs", "53330"},
+    {"v", "vs", "ew", "vv", "11310"},    {"o", "s", "ew", "o-", "00000"},
 };
 
 static void chooses_as_the_table_says(void **state)
@@ -52,7 +55,8 @@ static void chooses_as_the_table_says(void **state)
             .match = strchr(facts, 'b') ? MATCH_BROKER : MATCH_NONE,
             .names_environment = strchr(facts, 'e') != NULL,
             .section_can_log_in = strchr(facts, 'p') != NULL,
-            .section_is_split = strchr(facts, 's') != NULL};
+            .section_is_split = strchr(facts, 's') != NULL,
+            .api_must_agree = strchr(facts, 'w') != NULL};
         struct target_choice choice;
         char checks[] = ".....";
 
@@ -66,6 +70,42 @@ static void chooses_as_the_table_says(void **state)
         assert_int_equal(letters[choice.url], cases[i].chosen[0]);
         assert_int_equal(letters[choice.management], cases[i].chosen[1]);
         assert_string_equal(checks, cases[i].checks);
+    }
+}
+
+static void names_what_a_variable_takes_from_an_environment(void **state)
+{
+    static const struct {
+        const char *urls;
+        const char *apis;
+        const char *vhosts;
+        unsigned overridden;
+    } rows[] = {
+        {"vs", "s", "", PART_URL},
+        {"v", "v", "s", PART_URL},
+        {"vs", "ovs", "o", PART_URL},
+        {"vs", "vs", "", PART_URL | PART_MANAGEMENT},
+        {"v", "vs", "", PART_MANAGEMENT},
+        {"a", "vs", "", PART_MANAGEMENT},
+        {"v", "v", "", 0},
+        {"s", "v", "s", 0},
+        {"s", "vs", "", 0},
+        {"ovs", "vs", "s", 0},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); ++i) {
+        for (unsigned named = 0; named < 2; ++named) {
+            struct target_sources sources = {.names_environment = named == 1};
+            struct target_choice choice;
+
+            give(&sources, rows[i].urls, PART_URL);
+            give(&sources, rows[i].apis, PART_MANAGEMENT);
+            give(&sources, rows[i].vhosts, PART_VHOST);
+            choice = target_choose(&sources);
+            assert_int_equal(target_overridden(&sources, &choice),
+                             named == 1 ? rows[i].overridden : 0);
+        }
     }
 }
 
@@ -152,6 +192,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(chooses_as_the_table_says),
+        cmocka_unit_test(names_what_a_variable_takes_from_an_environment),
         cmocka_unit_test(keeps_the_rules_in_every_combination),
     };
 
