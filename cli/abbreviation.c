@@ -66,6 +66,7 @@ static const struct {
     {"migrate", "f", "from-vhost"},
     {"migrate", "no-c", "no-color"},
     {"migrate", "p", "password-file"},
+    {"permissions", "o", "output"},
     {"plan", "o", "output"},
     {"prune", "f", "from-vhost"},
     {"prune", "ma", "management-url"},

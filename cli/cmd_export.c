@@ -4,6 +4,7 @@
 #include "connection.h"
 #include "input.h"
 #include "output.h"
+#include "owner.h"
 #include "watch.h"
 
 static const struct option_row whole_option = {
@@ -18,7 +19,7 @@ static const struct option_row quorum_option = {
             "from FILE, if one is named"};
 
 static const struct option_row *const options[] = {
-    &quorum_option, &whole_option, &option_env, NULL};
+    &option_printed_owner, &quorum_option, &whole_option, &option_env, NULL};
 
 static enum exit_code run_command(struct invocation *invocation)
 {
@@ -28,6 +29,9 @@ static enum exit_code run_command(struct invocation *invocation)
     const bool from_file = invocation->options.operand_count > 0;
     enum exit_code code = EXIT_DONE;
 
+    if (!owner_is_valid(invocation)) {
+        return EXIT_INVALID;
+    }
     if (from_file && !option_text(invocation, &quorum_option)) {
         return command_refuse(invocation,
                               "'export' reads a file only with '--to-quorum'");
@@ -87,7 +91,7 @@ const struct command cmd_export = {
     .examples = "  lilyq export --management-url http://localhost:15672 > "
                 "definitions.json\n"
                 "  lilyq export --to-quorum before.json > definitions.json\n",
-    .common = {"management-url", "vhost", "whole-file", "to-quorum"},
+    .common = {"management-url", "vhost", "owner", "whole-file", "to-quorum"},
     .operands = OPERAND_FILES,
     .options = {options, connection_options},
     .run = run_command,

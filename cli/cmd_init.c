@@ -1,19 +1,21 @@
 #include "command.h"
 #include "model/schema.h"
 #include "output.h"
+#include "owner.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 
 static const struct option_row option_full = {
     .name = "full", .help = "list and explain every key"};
-static const struct option_row *const options[] = {&option_full, NULL};
+static const struct option_row *const options[] = {&option_printed_owner,
+                                                   &option_full, NULL};
 
 /* Plans the same topology as the file of --full. */
 static const char short_file[] =
     "# 'lilyq plan -o tree' shows what this file expands to, and 'lilyq "
-    "apply'\n"
-    "# declares that on a broker. 'lilyq init --full' explains every key.\n"
+    "sync'\n"
+    "# deploys that to a broker. 'lilyq init --full' explains every key.\n"
     "\n"
     "# A classic queue loses the retries that return while it is full. If it "
     "may\n"
@@ -24,7 +26,6 @@ static const char short_file[] =
     "routing_key = orders.created\n"
     "retry_attempts = 3\n"
     "\n"
-    "# These bounds apply to every queue entry of this file.\n"
     "[defaults]\n"
     "retention.main_max_messages = 100000\n"
     "retention.main_max_bytes = 1GiB\n"
@@ -37,6 +38,21 @@ static const char short_file[] =
     ";url = amqp://localhost:5672\n"
     ";management_url = http://localhost:15672\n"
     ";policies = yes\n";
+
+/* Prints the line of a key; as a comment, unless the file needs the key. */
+static void print_value(struct invocation *invocation, const struct lq_key *key)
+{
+    const char *const owner =
+        key == &lq_keys[LQ_BROKER_KEY_owner]
+            ? option_text(invocation, &option_printed_owner)
+            : NULL;
+    const bool is_set =
+        owner || key->required || key == lq_key_of(LQ_RETRY_ATTEMPTS);
+    const char *const usual = key->example ? key->example : key->default_text;
+
+    output_format(&invocation->output, "%s%s = %s\n", is_set ? "" : ";",
+                  key->name, owner ? owner : usual);
+}
 
 /* Keys that belong together are printed together, in the schema's order. */
 enum group { GROUP_QUEUE, GROUP_DEFAULTS, GROUP_RUNTIME, GROUP_BROKER };
@@ -55,10 +71,10 @@ static enum group group_of(const struct lq_key *key)
                : GROUP_DEFAULTS;
 }
 
-static void print_key(struct output *output, struct lq_arena *arena,
-                      const struct lq_key *key)
+static void print_key(struct invocation *invocation, const struct lq_key *key)
 {
-    const bool is_set = key->required || key == lq_key_of(LQ_RETRY_ATTEMPTS);
+    struct output *const output = &invocation->output;
+    struct lq_arena *const arena = invocation->arena;
 
     output_text(output, "\n");
     output_wrapped(output, "# ", "# ",
@@ -68,8 +84,7 @@ static void print_key(struct output *output, struct lq_arena *arena,
                                    key_accepts(arena, key),
                                    key->default_text ? ", by default " : "",
                                    key->default_text ? key->default_text : ""));
-    output_format(output, "%s%s = %s\n", is_set ? "" : ";", key->name,
-                  key->example ? key->example : key->default_text);
+    print_value(invocation, key);
 }
 
 static const struct {
@@ -101,8 +116,17 @@ static enum exit_code run_command(struct invocation *invocation)
 {
     struct output *const output = &invocation->output;
 
+    if (!owner_is_valid(invocation)) {
+        return EXIT_INVALID;
+    }
     if (!option_text(invocation, &option_full)) {
         output_text(output, short_file);
+        if (option_text(invocation, &option_printed_owner)) {
+            print_value(invocation, &lq_keys[LQ_BROKER_KEY_owner]);
+        } else {
+            output_text(output, ";owner = shop ; lets 'lilyq sync' delete what "
+                                "leaves this file\n");
+        }
         return output_finish(invocation);
     }
     output_text(output,
@@ -122,7 +146,7 @@ static enum exit_code run_command(struct invocation *invocation)
         for (const struct lq_key *key = lq_keys; key < lq_keys + lq_key_count;
              ++key) {
             if (group_of(key) == parts[i].group && key != lq_key_of(LQ_NAME)) {
-                print_key(output, invocation->arena, key);
+                print_key(invocation, key);
             }
         }
     }
@@ -135,9 +159,9 @@ const struct command cmd_init = {
     .summary = "print a file to start from",
     .about = "Prints a short configuration with one queue entry. With --full, "
              "the file lists and explains every key.",
-    .examples = "  lilyq init > lilyq.ini\n"
+    .examples = "  lilyq init --owner shop > lilyq.ini\n"
                 "  lilyq plan -o tree\n",
-    .common = {"full"},
+    .common = {"owner", "full"},
     .heading = "Get started",
     .options = {options},
     .run = run_command,

@@ -2,6 +2,7 @@
 #include "connection.h"
 #include "input.h"
 #include "output.h"
+#include "owner.h"
 
 static const char *const formats[] = {[LILYQ_PERMISSIONS_JSON] = "json",
                                       [LILYQ_PERMISSIONS_RABBITMQCTL] =
@@ -81,11 +82,13 @@ const struct command cmd_permissions = {
         "  operator   reads dead letters, and replays, discards and "
         "restores them\n"
         "  viewer     only counts and reads them\n"
-        "  migrator   runs 'lilyq migrate', 'lilyq prune' and 'lilyq sync'",
+        "  migrator   runs 'lilyq migrate', 'lilyq prune' and 'lilyq sync'\n"
+        "\n"
+        "With an owner, the deployer and the migrator may also write its list.",
     .examples =
         "  lilyq permissions -o rabbitmqctl --role deployer --user ci\n",
     .common = {"output", "role", "user", "vhost"},
     .operands = OPERAND_FILES,
-    .options = {options},
+    .options = {options, owner_options},
     .run = run_command,
 };

@@ -705,6 +705,7 @@ enum exit_code input_check_compared(const struct invocation *invocation,
     }
     if (findings > 0 || definitions_file(invocation) ||
         lilyq_has_queue_list(invocation->run) ||
+        info_text(invocation, LILYQ_INFO_OWNER) ||
         input_has_entries(invocation)) {
         return EXIT_DONE;
     }

@@ -39,7 +39,7 @@ enum exit_code input_optional(struct invocation *invocation);
 
 /*
  * EXIT_INVALID, with a message, for a diff or sync that has nothing because the
- * input has neither entries nor an explicitly empty list.
+ * input has no entries, no explicitly empty list and no owner.
  */
 enum exit_code input_check_compared(const struct invocation *invocation,
                                     const struct lilyq_drift *drift);

@@ -293,7 +293,7 @@ enum lilyq_info {
      * left. lilyq_command_at() then says how to export or discard messages.
      */
     LILYQ_INFO_RETIRING_COUNT,
-    /* Text: LILYQ_OPTION_OWNER, or else the "lilyq_owner" of the planned files. */
+    /* Text: LILYQ_OPTION_OWNER, or else the "lilyq_owner" of the loaded files. */
     LILYQ_INFO_OWNER,
     /*
      * Number: the objects that differ or are left over, and that the last

@@ -1,5 +1,6 @@
 /* The results of a run. A new one is an enum value and a case of info_of(). */
 #include "api/session.h"
+#include "config/owner.h"
 
 #include "dlq/stock.h"
 #include "dlq/targets.h"
@@ -107,7 +108,8 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
     case LILYQ_INFO_RETIRING_COUNT:
         return number(run->steps.command, run->retiring);
     case LILYQ_INFO_OWNER:
-        return text(lq_session_owner(run));
+        return text(lq_session_owner(run) ? lq_session_owner(run)
+                                          : lq_config_owner(&run->config));
     case LILYQ_INFO_KEPT_COUNT:
         return number(run->steps.command, run->steps.kept_count);
     case LILYQ_INFO_DELETED:

@@ -1,6 +1,7 @@
 /* Loads the input, plans it, and chooses from it. */
 #include "api/session.h"
 
+#include "config/owner.h"
 #include "plan/plan.h"
 #include "render/plan.h"
 #include "vhosts/choose.h"
@@ -56,18 +57,21 @@ enum lilyq_status lilyq_load_text(struct lilyq *run, const char *name,
 enum lilyq_status lilyq_plan(struct lilyq *run)
 {
     const char *const vhost = lq_option_text(run, LILYQ_OPTION_VHOST);
+    const char *const owner = lq_option_text(run, LILYQ_OPTION_OWNER);
     const bool whole = lq_option_number(run, LILYQ_OPTION_WHOLE_FILE);
 
     if (run->stage != LQ_STAGE_LOADING) {
         return (enum lilyq_status)run->outcome;
     }
-    run->wanted.owner = lq_option_text(run, LILYQ_OPTION_OWNER);
+    lq_config_check_owners(&run->config, owner != NULL, &run->diags);
+    run->wanted.owner = owner ? owner : lq_config_owner(&run->config);
     run->wanted.definitions = (struct lq_definitions_input){
         .vhost = vhost,
         .from_vhost = lq_option_text(run, LILYQ_OPTION_FROM_VHOST),
         .skip_policies = lq_option_number(run, LILYQ_OPTION_SKIP_POLICIES),
         .all_vhosts = !vhost && lq_option_number(run, LILYQ_OPTION_ALL_VHOSTS),
         .listed = whole,
+        .owned = run->wanted.owner != NULL,
         .records = whole};
     enum lq_status status = lq_wanted_plan(&run->wanted, &run->diags);
     if (status == LQ_OK && run->diags.error_count > run->option_errors) {

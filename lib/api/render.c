@@ -45,7 +45,7 @@ render_declarations(struct lilyq *run, enum lilyq_format format,
                    "passwords are left out: RabbitMQ's import of this file "
                    "would clear them");
         return lq_whole_definitions_render(
-            lq_session_plan(run), records_of(run),
+            lq_session_plan(run), NULL, records_of(run),
             options->policies ? &set : NULL, sink);
     }
     if (format == LILYQ_FORMAT_KUBERNETES) {

@@ -8,6 +8,7 @@
 #include "config/ini_lines.h"
 #include "config/spelling.h"
 #include "config/value.h"
+#include "model/owner_name.h"
 
 #include <ini.h>
 #include <stdarg.h>
@@ -146,6 +147,14 @@ static void begin_defaults(struct document *document)
     place->line = document->line.number;
 }
 
+/* Whoever resolves a reference checks its value. */
+static bool is_wrong_owner(const struct lq_key *key, const char *text)
+{
+    return key == &lq_keys[LQ_BROKER_KEY_owner] &&
+           lq_reference_read(text).kind == LQ_REFERENCE_NONE &&
+           !lq_owner_name_valid(text, strlen(text));
+}
+
 static void set(struct document *document, const struct lq_key *key,
                 const char *text)
 {
@@ -165,6 +174,9 @@ static void set(struct document *document, const struct lq_key *key,
             ? !lq_value_store(key, &value, arena, document->broker)
             : !lq_fill_set(current_entry(document), key, &value, arena)) {
         report(document, "%s", lq_value_fault(key, &value, arena));
+    } else if (is_wrong_owner(key, text)) {
+        report(document, "'%s' must be " LQ_OWNER_RULE ", not %s", key->name,
+               lq_value_found(&value, false, arena));
     } else if (comment) {
         const struct lq_line tail = {.text = comment,
                                      .length = strlen(comment),

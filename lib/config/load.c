@@ -7,6 +7,8 @@
 #include "config/consumer.h"
 #include "config/directory.h"
 #include "config/ini_lines.h"
+#include "config/owner.h"
+#include "model/owner_name.h"
 #include "json/parse.h"
 
 #include <string.h>
@@ -163,6 +165,8 @@ static void load_entries(struct lq_config *config, const char *file,
                  LQ_ENTRIES_MAX_BYTES / 1024 / 1024);
     } else if (is_json(document)) {
         lq_json_load(config, file, text, length, diags);
+        lq_config_note_owner(
+            config, &(struct lq_json_source){file, text, length}, diags->arena);
     } else if (lq_looks_like_json(text, length)) {
         lq_error(diags, &place,
                  "looks like JSON, but is read as INI; use '-i json' or a name "
@@ -207,6 +211,10 @@ enum lq_status lq_load_text(struct lq_config *config,
 
         if (source.text) {
             lq_array_add(&config->definitions, &source, diags->arena);
+        }
+        /* strstr() spares most large files a pass over their tokens */
+        if (source.text && strstr(source.text, LQ_OWNER_MEMBER)) {
+            lq_config_note_owner(config, &source, diags->arena);
         }
         return lq_arena_status(diags->arena, LQ_OK);
     }

@@ -10,6 +10,7 @@
 #include <stddef.h>
 
 struct lq_line;
+struct lq_named_owner;
 struct lq_slice;
 
 /* What all files of a run say together. */
@@ -27,6 +28,7 @@ struct lq_config {
     struct lq_array consumers; /* struct lq_consumer_settings, in input order */
     lilyq_toml_parser toml_parser; /* NULL: TOML is refused */
     char *const *variables;        /* of lilyq_set_variables(), or NULL */
+    struct lq_named_owner *owners; /* see config/owner.h */
     bool has_queue_list;           /* in JSON or TOML; it may be empty */
 };
 

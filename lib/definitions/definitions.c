@@ -172,7 +172,8 @@ static bool choose_vhost(const struct lq_definitions_input *input,
             diags, &place,
             "only vhost '%s' is covered without '--whole-file'; skipped: %s",
             *out, others.text);
-    } else if (!objects->first && !input->earlier && !objects->incomplete) {
+    } else if (!objects->first && !input->earlier && !objects->incomplete &&
+               !(input->owned && others.count == 0)) {
         const char *const vhost = *out;
 
         if (others.count == 0 && input->skip_policies) {

@@ -24,6 +24,7 @@ struct lq_definitions_input {
     bool all_vhosts;
     bool listed;  /* plan so even if they have one, or none */
     bool records; /* the caller covers users, permissions and parameters */
+    bool owned;   /* they have an owner, whose last object may have left */
     bool earlier; /* a former version: it may have nothing for the vhost */
 };
 

@@ -8,6 +8,8 @@
 #include "base/text.h"
 #include "live/object.h"
 #include "live/planned.h"
+#include "model/names.h"
+#include "model/owner_name.h"
 
 #include <string.h>
 
@@ -215,6 +217,20 @@ static const char *read_vhost(struct file_reader *reader, const json_t *value)
     return name ? reader->vhost : NULL;
 }
 
+/* Whether it is part of an owner's list, which a broker's export contains. */
+static bool is_of_list(const struct lq_object *object)
+{
+    const struct lq_binding *const binding = &object->as.binding;
+
+    if (object->kind == LQ_OBJECT_BINDING) {
+        return lq_has_prefix(binding->source, LQ_OWNER_PREFIX) ||
+               (binding->to_exchange &&
+                lq_has_prefix(binding->destination, LQ_OWNER_PREFIX));
+    }
+    return object->kind == LQ_OBJECT_EXCHANGE &&
+           lq_has_prefix(object->as.exchange.name, LQ_OWNER_PREFIX);
+}
+
 static enum lq_status add_object(struct file_reader *reader,
                                  const struct lq_json_element *element,
                                  enum lq_object_kind kind)
@@ -242,11 +258,11 @@ static enum lq_status add_object(struct file_reader *reader,
         object->vhost = read_vhost(reader, element->value);
         readers[object->kind](reader, element->value, object);
     }
-    if (lq_check_ok(check)) {
+    if (lq_check_ok(check) && !is_of_list(object)) {
         check_members(reader, element->value, object);
         *reader->objects->end = object;
         reader->objects->end = &object->next;
-    } else if (!reader->arena->failed) {
+    } else if (!lq_check_ok(check) && !reader->arena->failed) {
         const struct lq_diag *const failure = lq_diags_at(&failures, 0);
         const char *const path = failure->place.path ? failure->place.path : "";
         const char *const dot = strchr(path, '.');
@@ -328,10 +344,14 @@ static struct lq_place member_place(const struct file_reader *reader,
 static void check_list(struct file_reader *reader, const char *key,
                        const json_t *value)
 {
+    static const char *const owner[] = {LQ_OWNER_MEMBER};
     const bool known = lq_word_index(key, lists, LIST_COUNT) < LQ_OBJECT_KINDS;
-    const char *const meant = lq_suggest(key, lists, LQ_OBJECT_KINDS);
+    const char *meant = lq_suggest(key, lists, LQ_OBJECT_KINDS);
     struct lq_place place;
 
+    if (!meant && !lq_str_equal(key, LQ_OWNER_MEMBER)) {
+        meant = lq_suggest(key, owner, LQ_COUNT_OF(owner));
+    }
     if (known && !json_is_array(value) && !json_is_null(value)) {
         place = member_place(reader, key);
         lq_error(reader->diags, &place, "'%s' must be an array", key);

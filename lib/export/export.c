@@ -330,12 +330,12 @@ enum lq_status lq_export_plan(const struct lq_topology *plan,
                                   : list_operator_policies(plan, diags->arena);
 
     return lq_whole_definitions_render(
-        to_quorum ? lq_convert_to_quorum(plan, lists, diags) : plan, lists,
-        NULL, sink);
+        to_quorum ? lq_convert_to_quorum(plan, lists, diags) : plan,
+        plan->owner, lists, NULL, sink);
 }
 
 enum lq_status lq_export(struct lq_client *client, bool whole, bool to_quorum,
-                         const struct lilyq_sink *sink)
+                         const char *owner, const struct lilyq_sink *sink)
 {
     static const struct lq_topology nothing;
     struct export_job job = {.diags = client->diags,
@@ -349,6 +349,7 @@ enum lq_status lq_export(struct lq_client *client, bool whole, bool to_quorum,
     if (status == LQ_OK) {
         status = lq_cluster_check(client, &nothing, job.topology.vhost);
     }
+    job.topology.owner = owner;
     return status == LQ_OK
                ? lq_export_plan(&job.topology, whole ? &job.records : NULL,
                                 to_quorum, job.diags, sink)

@@ -81,6 +81,25 @@ static void add_letters(struct collector *collector,
     add(collector, LQ_WRITE, logical->dead_letter_exchange);
 }
 
+/* The exchange that holds the owner's list; NULL without an owner. */
+static const char *list_of(const struct lq_topology *topology,
+                           struct lq_arena *arena)
+{
+    return topology->owner
+               ? lq_name_join(arena, LQ_OWNER_PREFIX, topology->owner)
+               : NULL;
+}
+
+/* A list is declared, and bound to itself. */
+static void add_list(struct collector *collector, const char *list)
+{
+    if (list) {
+        add(collector, LQ_CONFIGURE, list);
+        add(collector, LQ_WRITE, list);
+        add(collector, LQ_READ, list);
+    }
+}
+
 /* What is done with messages, beyond declaring. */
 static void add_traffic(struct collector *collector,
                         const struct lq_logical *logical, enum lilyq_role role)
@@ -120,6 +139,9 @@ enum lq_status lq_grants_collect(const struct lq_topology *topology,
     }
     for (size_t i = 0; i < topology->logical_count; ++i) {
         add_traffic(&collector, &topology->logicals[i], role);
+    }
+    if (role == LILYQ_DEPLOYER) {
+        add_list(&collector, list_of(topology, arena));
     }
     if (declares) {
         add_declarations(&collector, topology);
@@ -257,6 +279,8 @@ static enum lq_status build_migrator(const struct lq_topology *topology,
 {
     struct lq_arena *const arena = diags->arena;
     struct lq_pattern pattern = {.text = "^lilyq\\.(lock|migrate)\\."};
+    const char *const list = list_of(topology, arena);
+    struct lq_array lists = {.item_size = sizeof(const char *)};
     struct lq_grants declared;
     struct lq_array queues;
     struct lq_array exchanges;
@@ -275,6 +299,10 @@ static enum lq_status build_migrator(const struct lq_topology *topology,
                 lq_array_add(&exchanges, &entry->dead_letter_exchange, arena);
             }
         }
+    }
+    if (list) {
+        lq_array_add(&lists, &list, arena);
+        add_alternative(&pattern, &lists, "", arena);
     }
     add_alternative(&pattern, &queues, QUEUE_SUFFIXES, arena);
     add_alternative(&pattern, &exchanges, EXCHANGE_SUFFIXES, arena);

@@ -1,6 +1,8 @@
 #include "plan/draft.h"
 
+#include "base/text.h"
 #include "model/entry.h"
+#include "model/names.h"
 
 #include <inttypes.h>
 
@@ -64,11 +66,30 @@ static void check_quorum(const struct lq_entry *entry, struct lq_diags *diags)
     }
 }
 
+/* Reports an exchange that would be taken for an owner's list. */
+static void check_exchange(const struct lq_entry *entry,
+                           enum lq_entry_field field, const char *name,
+                           struct lq_diags *diags)
+{
+    /* from "lilyq.owner", v2 derives names that have the prefix */
+    if (name && lq_field_sound(entry, field) &&
+        (lq_has_prefix(name, LQ_OWNER_PREFIX) ||
+         lq_str_equal(name, "lilyq.owner"))) {
+        (void)lq_entry_error(diags, entry, field,
+                             "'%s' must not be '%s': exchanges named "
+                             "'" LQ_OWNER_PREFIX "*' hold the lists of owners",
+                             lq_field_name(field), name);
+    }
+}
+
 enum lq_status lq_rules_check(const struct lq_entry *entry,
                               struct lq_diags *diags)
 {
     const size_t errors = diags->error_count;
 
+    check_exchange(entry, LQ_EXCHANGE_NAME, entry->exchange_name, diags);
+    check_exchange(entry, LQ_DEAD_LETTER_EXCHANGE, entry->dead_letter_exchange,
+                   diags);
     if (lq_field_sound(entry, LQ_EXCLUSIVE) && entry->exclusive) {
         (void)lq_entry_error(
             diags, entry, LQ_EXCLUSIVE,

@@ -1,6 +1,7 @@
 #include "render/plan.h"
 
 #include "base/text.h"
+#include "model/owner_name.h"
 #include "render/text.h"
 #include "json/write.h"
 
@@ -343,13 +344,16 @@ enum lq_status lq_definitions_render(const struct lq_topology *topology,
 }
 
 enum lq_status lq_whole_definitions_render(const struct lq_topology *topology,
-                                           json_t *records,
+                                           const char *owner, json_t *records,
                                            const struct lq_policy_set *policies,
                                            const struct lilyq_sink *sink)
 {
     struct lq_json json;
 
     lq_json_begin(&json, sink);
+    if (owner) {
+        lq_json_text(&json, LQ_OWNER_MEMBER, owner);
+    }
     write_records(&json, records);
     write_policies(&json, topology, "/", policies);
     write_resources(&json, topology, "/");

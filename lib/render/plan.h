@@ -67,11 +67,14 @@ enum lq_status lq_definitions_render(const struct lq_topology *topology,
                                      const struct lq_policy_set *policies,
                                      const struct lilyq_sink *sink) LQ_CHECK;
 
-/* The same for `listed` topologies, with the lists of lq_records_document(). */
-enum lq_status
-lq_whole_definitions_render(const struct lq_topology *topology, json_t *records,
-                            const struct lq_policy_set *policies,
-                            const struct lilyq_sink *sink) LQ_CHECK;
+/*
+ * The same for `listed` topologies, with the lists of lq_records_document().
+ * The file names `owner`, unless that is NULL.
+ */
+enum lq_status lq_whole_definitions_render(
+    const struct lq_topology *topology, const char *owner, json_t *records,
+    const struct lq_policy_set *policies,
+    const struct lilyq_sink *sink) LQ_CHECK;
 
 struct lq_kubernetes_options {
     const char *cluster;

@@ -71,7 +71,7 @@ done
 # the schema and the names besides. A header without a folder is its own.
 own_headers=$(find cli -name '*.h' -printf '%f\n' | sed 's/\./\\./' | paste -sd '|')
 isnt "$(strays cli none)" '' 'the includes of the program can be read'
-is "$(strays cli 'base|json|mcp|\.\.' | grep -Ev "\"($own_headers|model/(schema|names)\.h)\"")" '' \
+is "$(strays cli 'base|json|mcp|\.\.' | grep -Ev "\"($own_headers|model/(schema|names|owner_name)\.h)\"")" '' \
     'cli knows of the public header, base, json, the schema and the names only'
 
 like "$(users 'std.*' none)" ': <stddef\.h>' 'the users of a header can be listed'

@@ -1,0 +1,100 @@
+#include "config/owner.h"
+
+#include "base/text.h"
+#include "model/owner_name.h"
+#include "json/scan.h"
+#include "json/value.h"
+
+#include <string.h>
+
+/* The member of one document. */
+struct lq_named_owner {
+    const char *name; /* NULL: the value is no name */
+    struct lq_place place;
+    struct lq_named_owner *next;
+};
+
+/* The name that the token spells, or NULL. */
+static const char *read_name(const struct lq_json_scan *scan,
+                             struct lq_arena *arena)
+{
+    const char *const array = lq_format(
+        arena, "[%.*s]", (int)(scan->rest - scan->token), scan->token);
+    const json_t *const value = json_array_get(
+        lq_json_try(array, strlen(array), LQ_JSON_EXACT, arena), 0);
+    const char *const text = lq_json_as_text(value);
+
+    return text && lq_owner_name_valid(text, json_string_length(value)) ? text
+                                                                        : NULL;
+}
+
+/* Advances to the member's key; false if the document has none. */
+static bool find_member(struct lq_json_scan *scan)
+{
+    while (lq_json_scan_next(scan)) {
+        if (scan->depth == 1 && lq_json_scan_is_key(scan, LQ_OWNER_MEMBER)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void lq_config_note_owner(struct lq_config *config,
+                          const struct lq_json_source *document,
+                          struct lq_arena *arena)
+{
+    struct lq_json_scan scan =
+        lq_json_scan_of(document->text, document->length);
+    struct lq_named_owner **end = &config->owners;
+
+    if (!find_member(&scan)) {
+        return;
+    }
+    while (*end) {
+        end = &(*end)->next;
+    }
+    *end = lq_alloc(arena, sizeof(**end));
+    if (*end) {
+        (*end)->place =
+            (struct lq_place){.file = document->file, .line = scan.line};
+        (*end)->name =
+            lq_json_scan_next(&scan) ? read_name(&scan, arena) : NULL;
+    }
+}
+
+static const struct lq_named_owner *first_valid(const struct lq_config *config)
+{
+    const struct lq_named_owner *at = config->owners;
+
+    while (at && !at->name) {
+        at = at->next;
+    }
+    return at;
+}
+
+const char *lq_config_owner(const struct lq_config *config)
+{
+    const struct lq_named_owner *const first = first_valid(config);
+
+    return first ? first->name : NULL;
+}
+
+void lq_config_check_owners(const struct lq_config *config, bool overridden,
+                            struct lq_diags *diags)
+{
+    const struct lq_named_owner *const first = first_valid(config);
+
+    for (const struct lq_named_owner *at = config->owners; at; at = at->next) {
+        if (!at->name) {
+            lq_error(diags, &at->place,
+                     "'" LQ_OWNER_MEMBER
+                     "' must be a string of " LQ_OWNER_RULE);
+        } else if (!overridden && !lq_str_equal(at->name, first->name)) {
+            lq_error(diags, &at->place,
+                     "'" LQ_OWNER_MEMBER "' is '%s', but %s names '%s': use "
+                     "the files of one owner at a time",
+                     at->name, lq_place_text(diags->arena, &first->place),
+                     first->name);
+        }
+    }
+}

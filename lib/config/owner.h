@@ -1,0 +1,26 @@
+/* The owner that JSON documents name in their member "lilyq_owner". */
+#ifndef LQ_CONFIG_OWNER_H
+#define LQ_CONFIG_OWNER_H
+
+#include "config/load.h"
+#include "json/parse.h"
+
+/*
+ * Notes the member of a document, which need not be valid JSON. Reports
+ * nothing: that of an earlier file does not count, even if it is wrong.
+ */
+void lq_config_note_owner(struct lq_config *config,
+                          const struct lq_json_source *document,
+                          struct lq_arena *arena);
+
+/* The first valid name among those that were noted, or NULL. */
+const char *lq_config_owner(const struct lq_config *config);
+
+/*
+ * Reports the members that are no names and, unless the caller overrides them
+ * all, those that differ from the first.
+ */
+void lq_config_check_owners(const struct lq_config *config, bool overridden,
+                            struct lq_diags *diags);
+
+#endif
