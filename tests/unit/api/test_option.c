@@ -57,6 +57,30 @@ static void test_option_without_memory(void **state)
     }
 }
 
+static void test_owner_is_a_name_and_overrides_the_file(void **state)
+{
+    static const char file[] = "{\"lilyq_owner\": \"shop\", \"exchanges\": []}";
+    struct lilyq *const run = lilyq_new();
+    const enum lilyq_option option = LILYQ_OPTION_OWNER;
+    const char *owner = NULL;
+
+    (void)state;
+    assert_int_equal(lilyq_set_option_text(run, option, ""), LILYQ_INVALID);
+    assert_int_equal(lilyq_set_option_text(run, option, "a b"), LILYQ_INVALID);
+    assert_int_equal(
+        lilyq_load_text(run, "a.json", file, strlen(file), LILYQ_INPUT_AUTO),
+        LILYQ_OK);
+    assert_int_equal(lilyq_get_info_text(run, LILYQ_INFO_OWNER, &owner),
+                     LILYQ_OK);
+    assert_string_equal(owner, "shop");
+    assert_int_equal(lilyq_set_option_text(run, option, "A.b_c-1"), LILYQ_OK);
+    assert_int_equal(lilyq_plan(run), LILYQ_OK);
+    assert_int_equal(lilyq_get_info_text(run, LILYQ_INFO_OWNER, &owner),
+                     LILYQ_OK);
+    assert_string_equal(owner, "A.b_c-1");
+    lilyq_free(run);
+}
+
 static void test_info(void **state)
 {
     struct lilyq *const run = lilyq_new();
@@ -93,6 +117,7 @@ int main(void)
         cmocka_unit_test(test_text_is_copied_and_reset),
         cmocka_unit_test(test_refused_option_leaves_run_usable),
         cmocka_unit_test(test_option_without_memory),
+        cmocka_unit_test(test_owner_is_a_name_and_overrides_the_file),
         cmocka_unit_test(test_info),
     };
 
