@@ -276,11 +276,13 @@ static enum exit_code run_command(struct invocation *invocation)
     }
     summarize(invocation, &drift, chosen);
     input_tell_left_out(invocation, "compared");
-    if (!fails(&drift, chosen ? chosen : DIFFERENCES)) {
-        return EXIT_DONE;
+    const bool has_drift = fails(&drift, chosen ? chosen : DIFFERENCES);
+    /* a retired queue has commands too */
+    if (has_drift || (!fails(&drift, DIFFERENCES) &&
+                      info_text(invocation, LILYQ_INFO_OWNER))) {
+        remedy_report_commands(invocation, drift.kind == LILYQ_SOURCE_AMQP);
     }
-    remedy_report_commands(invocation, drift.kind == LILYQ_SOURCE_AMQP);
-    return EXIT_DRIFT;
+    return has_drift ? EXIT_DRIFT : EXIT_DONE;
 }
 
 const struct command cmd_diff = {

@@ -50,7 +50,7 @@ const struct option_row option_retire = {
 const struct option_row option_owns_vhost = {
     .name = "owns-vhost",
     .help = "no other topology shares the virtual host: delete all that the "
-            "definitions lack"};
+            "files lack"};
 const struct option_row option_no_owns_vhost = {
     .name = "no-owns-vhost",
     .help = "allow other topologies, even if [broker] owns_vhost is set"};
@@ -140,24 +140,23 @@ static bool can_agree(const struct invocation *invocation)
     return false;
 }
 
-/* Only definitions files can own a virtual host here. */
+/*
+ * For entries, the key owns_vhost only says what is drift, as it does for diff.
+ * Deleting takes the option.
+ */
 enum exit_code prune_pass_options(struct invocation *invocation)
 {
     bool owns = false;
     enum exit_code code = option_set(invocation, LILYQ_OPTION_PRUNE_ONLY, 1);
 
-    if (code != EXIT_DONE) {
-        return code;
+    if (code == EXIT_DONE) {
+        code = input_switch(invocation, &option_owns_vhost,
+                            &option_no_owns_vhost, "owns_vhost", &owns);
     }
-    if (!definitions_file(invocation)) {
-        return option_absent(invocation, &option_owns_vhost,
-                             "needs a definitions file; for entries, use "
-                             "'--against'")
-                   ? EXIT_DONE
-                   : EXIT_INVALID;
+    if (code == EXIT_DONE) {
+        code = option_set(invocation, LILYQ_OPTION_PRUNE_ENTRIES,
+                          option_text(invocation, &option_owns_vhost) != NULL);
     }
-    code = input_switch(invocation, &option_owns_vhost, &option_no_owns_vhost,
-                        "owns_vhost", &owns);
     return code == EXIT_DONE
                ? option_set(invocation, LILYQ_OPTION_OWNS_VHOST, owns)
                : code;

@@ -207,7 +207,9 @@ static bool is_passed_on(const struct invocation *invocation,
                   lq_str_equal(advised->agreement[2], "0")));
     }
     if (strstr(row->name, "owns-vhost")) {
-        return option_find(command, row->name) && definitions_file(invocation);
+        return option_find(command, row->name) &&
+               (definitions_file(invocation) ||
+                lq_has_prefix(row->name, "no-"));
     }
     return row != &option_quiet && row != &option_verbose &&
            row != &option_color && row != &option_no_color &&

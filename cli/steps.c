@@ -151,6 +151,9 @@ static enum exit_code report_drift(struct invocation *invocation)
 
     (void)lilyq_get_info_number(invocation->run, LILYQ_INFO_DRIFT_COUNT,
                                 &drift);
+    if (info_text(invocation, LILYQ_INFO_OWNER) && retiring == 0) {
+        remedy_report_commands(invocation, false);
+    }
     if (drift <= 0 && retiring == 0) {
         if (drift == 0) {
             report_note(invocation, "in sync%s",
@@ -238,7 +241,15 @@ static enum exit_code print_steps(struct invocation *invocation,
     const unsigned form = option_number(invocation, &format_option);
 
     if (report->ending == LILYQ_STEPS_UNTOUCHED ||
-        (form == 0 && (!steps_dry(invocation) || report->steps == 0))) {
+        (form == 0 && report->steps == 0 &&
+         info_count(invocation, LILYQ_INFO_KEPT_COUNT) == 0)) {
+        return EXIT_DONE;
+    }
+    if (form == 0 && !steps_dry(invocation)) {
+        /* nobody was asked about what stays */
+        if (report->steps == 0 && !invocation->reporter.quiet) {
+            steps_show(invocation);
+        }
         return EXIT_DONE;
     }
     return output_rendered(
@@ -341,8 +352,10 @@ static enum exit_code act(struct invocation *invocation,
     interrupt_catch(invocation);
     wanted.dry_run |= asks;
     code = call(invocation, stepping, &target.connection, &wanted, &report);
+    /* without steps, only the list of an owner may have to change */
     if (code == EXIT_DONE && asks && report.ending == LILYQ_STEPS_DRY &&
-        report.steps > 0 && agrees(&agreement, &report)) {
+        (report.steps > 0 ? agrees(&agreement, &report)
+                          : info_text(invocation, LILYQ_INFO_OWNER) != NULL)) {
         found.text = steps_text(invocation, LILYQ_STEPS_JSON);
         found.length = strlen(found.text);
         wanted.steps = &found;

@@ -45,6 +45,7 @@ struct lq_apply_request lq_session_apply_request(
         .options = options,
         .hooks = hooks,
         .expect_dropped = lq_option_text(run, LILYQ_OPTION_EXPECT_DROPPED),
+        .forces_owner = lq_option_number(run, LILYQ_OPTION_FORCE_OWNER),
         .records = {.owns_vhosts =
                         lq_option_number(run, LILYQ_OPTION_OWNS_VHOST),
                     .update = lq_option_number(run, LILYQ_OPTION_UPDATE),

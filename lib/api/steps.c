@@ -149,6 +149,10 @@ static enum lilyq_status run_steps(struct lilyq *run, const char *command,
     job->options = job->options ? job->options : &no_options;
     job->rescue_directory = lq_option_text(run, LILYQ_OPTION_RESCUE_DIRECTORY);
     job->diags = &run->diags;
+    job->owner.forces = lq_option_number(run, LILYQ_OPTION_FORCE_OWNER);
+    job->owner.policies = job->migrate && run->migrate_policies
+                              ? &run->migrate_policy_options
+                              : NULL;
     job->is_reviewed = job->options->steps || run->agree;
     *plan = (struct lq_change_plan){
         .command = command,
@@ -159,7 +163,9 @@ static enum lilyq_status run_steps(struct lilyq *run, const char *command,
     lq_changes_init(&plan->changes, &run->arena);
     status = read_request(run, job, &saved);
     status = status == LQ_OK ? lq_run_plan(job) : status;
-    if (status == LQ_OK && !job->options->dry_run && plan->report.steps > 0) {
+    if (status == LQ_OK && !job->options->dry_run && plan->report.steps == 0) {
+        status = job->wanted.owner ? lq_run_take(job) : LQ_OK;
+    } else if (status == LQ_OK && !job->options->dry_run) {
         /* the warnings precede the risks that they name */
         status = (enum lq_status)publish(run, since, own, own, status);
         unseen = run->diags.items.count;
@@ -171,8 +177,8 @@ static enum lilyq_status run_steps(struct lilyq *run, const char *command,
         }
     }
     run->retiring = 0;
-    /* without that option, the caller may be following the commands of a diff */
-    if (job->prune && job->prune->retire) {
+    /* otherwise, the caller may be following the commands of a diff */
+    if (job->prune && (job->prune->retire || job->wanted.owner)) {
         run->commands.count = 0;
         run->retiring =
             status == LQ_OK ? lq_run_list_retiring(job, &run->commands) : 0;
@@ -194,10 +200,18 @@ static enum lilyq_status run_steps(struct lilyq *run, const char *command,
 
 /* The options of a prune; `options` may be NULL. */
 static struct lq_prune_case
-prune_case(const struct lilyq *run, const struct lilyq_steps_options *options,
+prune_case(struct lilyq *run, const struct lilyq_steps_options *options,
            bool chooses)
 {
+    const bool prunes_entries =
+        lq_option_number(run, LILYQ_OPTION_OWNS_VHOST) &&
+        lq_option_number(run, LILYQ_OPTION_PRUNE_ENTRIES);
+
     return (struct lq_prune_case){
+        .prunes_entries = prunes_entries,
+        .accepting = prunes_entries && lq_session_plan(run)
+                         ? lq_accepting_entries(&run->wanted, &run->arena)
+                         : (struct lq_map){0},
         .only = options && chooses ? options->queues : NULL,
         .owns_vhost = lq_option_number(run, LILYQ_OPTION_OWNS_VHOST),
         .retire = lq_option_text(run, LILYQ_OPTION_RETIRE),
@@ -253,7 +267,7 @@ enum lilyq_status lilyq_sync(struct lilyq *run,
     const struct lilyq_apply_options applied = {
         .mode = options && options->dry_run ? LILYQ_DRY_RUN : LILYQ_PREFLIGHT,
         .policies = source.policies};
-    const struct lq_prune_case prune = prune_case(run, options, true);
+    struct lq_prune_case prune = prune_case(run, options, true);
     struct lq_apply_request apply =
         lq_session_apply_request(run, connection, &applied, hooks);
     struct lq_migrate_request migrate = {.syncs = true};
@@ -273,10 +287,12 @@ enum lilyq_status lilyq_sync(struct lilyq *run,
                                    .partial_input = run->imports_part};
     enum lilyq_status status = LILYQ_OK;
 
+    prune.policies = source.policies;
     job.diff = &diff;
     job.survey.records.update = true;
     apply.wanted = &job.early;
     apply.survey = &job.survey;
+    apply.owner = &job.owner;
     apply.dropped = &job.dropped;
     apply.migrated = &job.migrated;
     status = run_steps(run, "sync", &job, out);

@@ -27,6 +27,7 @@ struct lq_apply_run {
     struct vhost_apply *vhosts;
     size_t count;
     struct lq_survey *survey;
+    struct lq_owner_job owner; /* has no `survey` if apply keeps no list */
     struct lq_policy_wants own_policies; /* if the request has `policies` */
     struct lq_drop_consent consent;
     struct lq_backlogs backlogs;
@@ -310,6 +311,9 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
     status = client->management
                  ? lq_survey_read(run->survey, plan, &wants, &job->live)
                  : lq_lazy_connect(&client->amqp);
+    if (status == LQ_OK && run->owner.survey) {
+        lq_map_keep(&run->survey->readings, client->vhost, &job->live);
+    }
     if (records) {
         job->options.durable_at = &run->durable_at;
         run->backlogs.client = client;
@@ -563,6 +567,27 @@ static void end(const struct lq_apply_run *run, enum lq_status status)
     }
 }
 
+/* Only the management API shows the list of an owner. */
+static void begin_list(struct lq_apply_run *run, bool with_api)
+{
+    const struct lq_apply_request *const request = run->request;
+
+    if (with_api) {
+        run->owner = (struct lq_owner_job){.wanted = request->wanted,
+                                           .survey = run->survey,
+                                           .policies = request->options->policies,
+                                           .creates = true,
+                                           .forces = request->forces_owner};
+    } else {
+        lq_warning(run->diags, NULL,
+                   "nothing is recorded for owner '%s': that needs %s",
+                   request->wanted->owner,
+                   lq_has_management(request->connection)
+                       ? "a preflight"
+                       : "the management API ('--management-url')");
+    }
+}
+
 enum lq_status lq_apply_check(const struct lq_apply_request *request,
                               struct lq_diags *diags,
                               struct lq_apply_report *report,
@@ -594,11 +619,17 @@ enum lq_status lq_apply_check(const struct lq_apply_request *request,
         status = lq_survey_open(survey, request->wanted, request->connection,
                                 request->hooks, with_api, diags);
     }
+    if (status == LQ_OK && !request->survey && request->wanted->owner) {
+        begin_list(run, with_api);
+    }
     if (status == LQ_OK && request->wanted->records) {
         status = lq_records_check(&survey->records);
     }
     if (status == LQ_OK) {
         status = each_vhost(run, check_vhost);
+    }
+    if (status == LQ_OK && run->owner.survey) {
+        run->conflict |= lq_owner_check(&run->owner, NULL) != LQ_OK;
     }
     if (status == LQ_OK) {
         status = refuse_conflicts(run);
@@ -613,9 +644,18 @@ enum lq_status lq_apply_check(const struct lq_apply_request *request,
 enum lq_status lq_apply_write(struct lq_apply_run *run)
 {
     struct lq_records_job *const records = &run->survey->records;
-    enum lq_status status = LQ_OK;
+    struct lq_owner_job *const alone = run->owner.survey ? &run->owner : NULL;
+    struct lq_owner_job *const owner = alone ? alone : run->request->owner;
+    enum lq_status status =
+        alone ? lq_owner_record(alone, LQ_BEFORE_WRITES) : LQ_OK;
 
-    if (records->wanted) {
+    if (status == LQ_OK && records->wanted) {
+        status = lq_records_write(records, LQ_RECORDS_VHOSTS);
+    }
+    if (status == LQ_OK && records->wanted && owner) {
+        status = lq_owner_record(owner, LQ_AFTER_VHOSTS);
+    }
+    if (status == LQ_OK && records->wanted) {
         status = lq_records_write(records, LQ_RECORDS_EARLY);
     }
     if (status == LQ_OK && records->wanted) {
@@ -629,6 +669,9 @@ enum lq_status lq_apply_write(struct lq_apply_run *run)
     }
     if (status == LQ_OK && records->wanted) {
         status = lq_records_write(records, LQ_RECORDS_LATE);
+    }
+    if (status == LQ_OK && alone && (run->wrote || records->wrote)) {
+        status = lq_owner_record(alone, LQ_AFTER_WRITES);
     }
     end(run, status);
     return status;

@@ -5,7 +5,7 @@
 #include "apply/over_http.h"
 #include "apply/policies.h"
 #include "apply/topology.h"
-#include "vhosts/survey.h"
+#include "vhosts/owner.h"
 
 struct lq_apply_request {
     const struct lq_wanted *wanted; /* with a plan */
@@ -14,6 +14,7 @@ struct lq_apply_request {
     const struct lilyq_hooks *hooks; /* may be NULL */
     const char *expect_dropped;      /* see lq_drop_consent_read() */
     struct lq_records_job records;   /* only its options */
+    bool forces_owner;               /* LILYQ_OPTION_FORCE_OWNER */
     lq_definitions_fn *render_definitions;
     /* The rest is for sync; apply alone leaves it zeroed. */
     struct lq_survey *survey; /* open, with the options of `records` */
@@ -23,6 +24,7 @@ struct lq_apply_request {
      * migration lacks, and no write.
      */
     const struct lq_map *migrated;
+    struct lq_owner_job *owner; /* that sync checks, and records before apply */
     uint64_t *dropped; /* `counted` of the consent; sync judges the sum */
 };
 

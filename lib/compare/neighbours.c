@@ -37,6 +37,9 @@ static void classify_binding(const struct lq_own *own,
 static bool is_neighbours(const struct lq_finding *finding,
                           const struct lq_map *sources)
 {
+    if (finding->is_listed) {
+        return false;
+    }
     if (finding->code == LQ_EXCHANGE_ORPHANED) {
         return lq_finding_is_of_gone(finding) ||
                lq_map_get(sources, finding->name);

@@ -1,14 +1,18 @@
 #include "diff/advise.h"
 
 #include "apply/policy_risk.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "compare/advice.h"
 #include "compare/compare.h"
 #include "compare/defined.h"
 #include "diff/renames.h"
+#include "live/owners.h"
 #include "live/planned.h"
 #include "migrate/rename.h"
 #include "policy/replaceable.h"
+#include "prune/find.h"
+#include "prune/renamed.h"
 #include "prune/unwanted.h"
 #include "steps/deployed.h"
 #include "vhosts/choose.h"
@@ -23,7 +27,9 @@ struct adviser {
     struct lq_map left_out;  /* set of names: what is busy, or in conflict */
     const char *const *only; /* the names that are not; NULL: everything */
     struct lq_steps steps;   /* of prune */
+    struct lq_steps retained; /* as in struct lq_prune_case */
     struct lq_work work;
+    bool sets_policies; /* which may end what other policies shadow */
 };
 
 /* Whether a finding is a conflict that no command ends. */
@@ -78,9 +84,12 @@ static struct adviser begin(const struct lq_advice *advice,
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(diff, i);
 
+        it.work.claims |=
+            advice->owns_vhost && !advice->before && lq_needs_claim(at);
         if (is_deployed(&it, at)) {
             it.work.menders |= lq_finding_mender(at);
             it.work.by_name |= at->by_name;
+            it.sets_policies |= at->resource == LQ_POLICY;
         }
     }
     return it;
@@ -164,6 +173,9 @@ static void add_command(const struct adviser *it, const char *name,
     if ((it->work.menders & LILYQ_MENDS_POLICIES) && agreement.count == 0) {
         add_option(&arguments, "--policies", NULL, arena);
     }
+    if (it->work.claims && agreement.count > 0) {
+        add_option(&arguments, "--owns-vhost", NULL, arena);
+    }
     if (it->work.passwords) {
         add_option(&arguments, "--update-passwords", NULL, arena);
     }
@@ -228,10 +240,10 @@ static void add_sync(const struct adviser *it)
     struct lq_arena *const arena = it->arena;
     struct lq_array agreement = {0};
 
-    if (!work->menders && work->steps == 0) {
+    if (!work->menders && work->steps == 0 && !work->retires) {
         return;
     }
-    if (!work->menders) {
+    if (!work->menders && work->steps > 0) {
         add_option(&agreement, "--expect",
                    lq_format(arena, "%zu", work->queues), arena);
         add_option(&agreement, "--max-steps",
@@ -243,8 +255,9 @@ static void add_sync(const struct adviser *it)
     add_option(&agreement, "--max-deletions",
                lq_format(arena, "%zu", work->deletions), arena);
     add_command(it, "sync",
-                it->only ? "to sync the part that nothing blocks"
-                         : "to bring the broker in sync",
+                it->only           ? "to sync the part that nothing blocks"
+                : work->is_partial ? "to end part of the drift"
+                                   : "to bring the broker in sync",
                 agreement);
 }
 
@@ -292,6 +305,10 @@ static bool plan_prune(struct adviser *it, const struct lq_topology *plan,
                                   .live = &deployed,
                                   .before = it->advice->before,
                                   .only = it->only,
+                                  .retained = &it->retained,
+                                  .policies = it->advice->policies,
+                                  .prunes_entries = it->work.claims,
+                                  .accepting = it->advice->accepting,
                                   .owns_vhost = it->advice->owns_vhost,
                                   .predicts = true};
     struct lq_diags unheard;
@@ -302,7 +319,9 @@ static bool plan_prune(struct adviser *it, const struct lq_topology *plan,
         about.plan = plan->whole;
         about.only = lq_entry_names(plan, it->arena);
     }
+    about.moved = lq_moved_routes(plan, live, it->diff, NULL);
     lq_diags_init(&unheard, it->arena);
+    lq_array_init(&it->retained.items, sizeof(struct lq_step));
     /* first, the steps of migrate that leave fewer queues */
     lq_array_init(&it->steps.items, sizeof(struct lq_step));
     for (size_t i = 0; i < it->renames.count; ++i) {
@@ -345,6 +364,13 @@ static const char *advice_on_kept(const struct adviser *it,
 {
     const bool is_busy = lq_map_get(&it->left_out, finding->name);
 
+    if (finding->is_listed && finding->resource == LQ_QUEUE) {
+        return finding->consumers > 0
+                   ? "the queue has consumers: stop them, or sync with "
+                     "'--retire QUEUE', which unbinds it while they empty it"
+                   : "'lilyq sync --dry-run' says why the queue stays; "
+                     "'--retire QUEUE' also removes bindings that others made";
+    }
     if (is_busy && finding->resource == LQ_POLICY) {
         return "without the policy, a queue may drop messages: add it to the "
                "file, or let them be consumed and compare again";
@@ -370,7 +396,11 @@ static const char *remark_on(const struct lq_finding *finding)
                      "replaced, and keeps its bindings: stop its publishers "
                      "first";
     }
-    if (lq_is_unwanted(finding)) {
+    if (finding->is_listed && finding->role != LQ_ROLE_RETRY) {
+        return "add to the file what is to stay; the rest is deleted, but a "
+               "queue with messages is retired: unbound, and kept";
+    }
+    if (lq_is_unwanted(finding) || lq_finding_is_foreign(finding)) {
         return "add to the file what is to stay; the rest is deleted, a queue "
                "only if it is empty";
     }
@@ -388,12 +418,58 @@ static const char *remark_on(const struct lq_finding *finding)
                  "queue is deleted only if it is empty";
 }
 
+/* Whether a binding goes with a queue or exchange of the set `deleted`. */
+static bool goes_with_an_end(const struct adviser *it,
+                             const struct lq_binding *binding,
+                             const struct lq_map *deleted)
+{
+    const struct lq_step source = {.kind = LQ_STEP_DELETE_EXCHANGE,
+                                   .name = binding->source};
+    const struct lq_step destination = {.kind = binding->to_exchange
+                                                    ? LQ_STEP_DELETE_EXCHANGE
+                                                    : LQ_STEP_DELETE_QUEUE,
+                                        .name = binding->destination};
+
+    return lq_map_get(deleted, deletion_id(source, it->arena)) ||
+           lq_map_get(deleted, deletion_id(destination, it->arena));
+}
+
+/* Whether the command ends a finding as a consequence of its other work. */
+static bool ends_too(const struct adviser *it, const struct lq_finding *finding,
+                     const struct lq_map *deleted)
+{
+    const struct lq_step policy = {
+        .kind = LQ_STEP_DELETE_POLICY,
+        .name = finding->policy ? finding->policy->name : ""};
+
+    if (lq_finding_kind(finding->code) == LILYQ_SHADOWED) {
+        return lq_map_get(deleted, deletion_id(policy, it->arena)) ||
+               (!finding->by_operator &&
+                it->sets_policies);
+    }
+    return finding->binding && goes_with_an_end(it, finding->binding, deleted);
+}
+
+/* Whether a finding is about a queue of the set of old names, or of its entry.
+ */
+static bool is_of_renamed(const struct lq_finding *finding,
+                          const struct lq_map *renamed)
+{
+    size_t length = 0;
+
+    return lq_map_get(renamed, finding->name) ||
+           (lq_name_ends(finding->name, LQ_DEAD_LETTER_QUEUE_SUFFIX, &length) &&
+            lq_map_get(renamed,
+                       lq_strndup(renamed->arena, finding->name, length)));
+}
+
 /* Counts the steps, and tells each finding whether the command ends it. */
 static void account(struct adviser *it)
 {
     const struct lq_rename *const renames = it->renames.items;
     struct lq_finding *const findings = it->diff->findings.items;
     struct lq_map deleted = {.arena = it->arena}; /* set of deletion ids */
+    struct lq_map retained = deleted;             /* the same */
     struct lq_map renamed = deleted;              /* set of old names */
 
     it->work.steps = it->steps.items.count;
@@ -408,20 +484,43 @@ static void account(struct adviser *it)
     for (size_t i = 0; i < it->renames.count; ++i) {
         lq_map_keep(&renamed, renames[i].old_name, it);
     }
+    for (size_t i = 0; i < it->retained.items.count; ++i) {
+        lq_map_keep(&retained,
+                    deletion_id(*lq_step_at(&it->retained, i), it->arena), it);
+    }
     for (size_t i = 0; i < it->diff->findings.count; ++i) {
         struct lq_finding *const at = &findings[i];
 
-        if (at->advice || at->resource == LQ_VHOST) {
+        if (at->resource == LQ_VHOST || (at->reason && !at->advice)) {
             continue;
         }
-        if (lq_map_get(&renamed, at->name)) {
+        const char *const id = deletion_id(lq_deletion_of(at, NULL), it->arena);
+        const bool is_renamed = is_of_renamed(at, &renamed);
+        const bool retires = at->is_listed && lq_map_get(&retained, id);
+        const bool ends =
+            is_deployed(it, at) || lq_map_get(&deleted, id) || retires;
+
+        it->work.retires |= retires;
+        it->work.is_partial |= lq_finding_kind(at->code) < LILYQ_UNVERIFIED &&
+                               !is_renamed && !ends &&
+                               !ends_too(it, at, &deleted);
+        if (at->advice) {
+            continue;
+        }
+        if (is_renamed) {
             at->remark = "";
-        } else if (is_deployed(it, at) ||
-                   lq_map_get(&deleted, deletion_id(lq_deletion_of(at, NULL),
-                                                    it->arena))) {
+        } else if (ends) {
             at->remark = remark_on(at);
         } else if (lq_is_unwanted(at)) {
             at->advice = advice_on_kept(it, at);
+        } else if (at->logical && at->binding && lq_needs_claim(at)) {
+            at->advice = lq_format(
+                it->arena,
+                "%s; if nobody needs the binding, 'lilyq sync --owns-vhost "
+                "--only %s' deletes it",
+                lq_finding_advice(at),
+                lq_shown(it->arena,
+                         lq_shell_quoted(it->arena, at->logical->entry->name)));
         }
     }
 }
@@ -431,9 +530,10 @@ bool lq_advice_has_prune(const struct lq_diff *diff, bool owns_vhost)
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const finding = lq_diff_at(diff, i);
 
-        if (finding->code == LQ_BINDING_EXTRA ||
-            (owns_vhost && lq_finding_is_undefined(finding) &&
-             lq_finding_mender(finding))) {
+        if (finding->code == LQ_BINDING_EXTRA || finding->is_listed ||
+            (owns_vhost &&
+             (lq_needs_claim(finding) || (lq_finding_is_undefined(finding) &&
+                                          lq_finding_mender(finding))))) {
             return true;
         }
     }
@@ -482,8 +582,9 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
         }
     }
     lq_diff_advise(plan, live, advice->arena, &drift->diff);
-    /* only the whole file, with an earlier file, empties a vhost */
-    if (!advice->commands || (is_emptied && !advice->before)) {
+    /* only the whole file, with an earlier file or an owner, empties a vhost */
+    if (!advice->commands || (is_emptied && !advice->before &&
+                              !lq_owner_list_of(live, plan->owner))) {
         return;
     }
     struct adviser it = begin(advice, &drift->diff);
@@ -497,6 +598,9 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
     account(&it);
     total->menders |= it.work.menders;
     total->by_name |= it.work.by_name;
+    total->claims |= it.work.claims;
+    total->retires |= it.work.retires;
+    total->is_partial |= it.work.is_partial;
     total->steps += it.work.steps;
     total->deletions += it.work.deletions;
     total->queues += it.work.queues;
@@ -532,6 +636,7 @@ void lq_advise_whole_file(struct lq_advice *advice,
         it.work.menders |= at->kind <= LILYQ_DIFFERENT ? LILYQ_MENDS_APPLY : 0U;
         it.work.passwords |= at->kind == LILYQ_DIFFERENT &&
                              lq_str_equal_or_null(at->field, "password");
+        it.work.is_partial |= at->kind == LILYQ_UNEXPECTED && !is_deleted;
         it.work.steps += is_deleted;
         it.work.deletions += is_deleted;
     }

@@ -10,6 +10,9 @@ struct lq_work {
     unsigned menders; /* enum lilyq_mender, without LILYQ_MENDS_PRUNE */
     bool by_name;     /* the publishers of what is replaced must stop */
     bool passwords;   /* it changes some */
+    bool claims;      /* it needs '--owns-vhost' for leftovers of entries */
+    bool retires;     /* a queue that has left the files, even without a step */
+    bool is_partial;  /* it does not end all drift */
     size_t steps;     /* of prune */
     size_t deletions; /* the steps that delete or unbind */
     size_t queues;    /* the steps that delete a queue */
@@ -17,12 +20,14 @@ struct lq_work {
 
 /* What the advice depends on, and where it goes. */
 struct lq_advice {
-    /* These four change with each virtual host. */
+    /* These five change with each virtual host. */
     const struct lq_vhost *vhost;
     const struct lq_live *live;       /* NULL: only AMQP, or `before` */
     const struct lq_topology *before; /* an earlier plan, or NULL */
     bool is_missing;                  /* the broker lacks the virtual host */
     bool owns_vhost;
+    const struct lilyq_policy_options *policies; /* of entries; or NULL */
+    struct lq_map accepting; /* see lq_accepting_entries() */
     struct lq_arena *arena;    /* notes a lack of memory */
     struct lq_array *commands; /* struct lilyq_command, in the order to run */
     /* Private and zero at first. */

@@ -4,16 +4,20 @@
 #include "compare/amqp.h"
 #include "compare/chosen.h"
 #include "compare/defined.h"
+#include "compare/listed.h"
 #include "compare/neighbours.h"
 #include "compare/reported.h"
 #include "compare/unfinished.h"
 #include "diff/advise.h"
 #include "diff/renames.h"
+#include "diff/retired.h"
 #include "lint/lint.h"
 #include "live/status.h"
 #include "policy/options.h"
+#include "prune/renamed.h"
 #include "steps/deployed.h"
 #include "transfer/depth.h"
+#include "vhosts/owner.h"
 
 /* The comparison of one virtual host. */
 struct vhost_diff {
@@ -21,6 +25,7 @@ struct vhost_diff {
     const struct lq_vhost *vhost;
     const struct lq_topology *whole; /* of its plan, with what is not chosen */
     const struct lq_records *synced; /* a broker's, once they are as wanted */
+    bool owns_vhost;
     struct lq_diags *diags;
     struct lq_live live; /* has no arena unless the source shows one */
     struct lq_diff_document drift;
@@ -46,11 +51,20 @@ static enum lq_status compare_live(struct vhost_diff *job)
     if (status == LQ_OK) {
         status = lq_diff_all(job->whole, live, own, arena, &job->drift.diff);
     }
-    if (status == LQ_OK && job->request->owns_vhost && !job->whole->entries) {
+    if (status == LQ_OK && job->owns_vhost && !job->whole->entries) {
         lq_diff_undefined(job->whole, live, false, arena, &job->drift.diff);
         status = lq_diff_order(job->whole, arena, &job->drift.diff);
     }
-    return status;
+    if (status == LQ_OK) {
+        const struct lq_map moved =
+            lq_moved_routes(job->whole, live, &job->drift.diff, NULL);
+
+        lq_diff_mark_moved(&moved, &job->drift.diff);
+        status = lq_owner_check_list(live, job->whole->owner, job->diags);
+    }
+    return status == LQ_OK
+               ? lq_diff_listed(job->whole, live, NULL, &job->drift.diff)
+               : status;
 }
 
 struct lq_live_wants lq_diff_wants(const struct lq_topology *plan)
@@ -80,7 +94,7 @@ static enum lq_status compare_with_api(struct vhost_diff *job,
     if (status != LQ_OK || !lq_survey_has_vhost(survey)) {
         return status;
     }
-    const bool prunes = lq_advice_has_prune(diff, job->request->owns_vhost);
+    const bool prunes = lq_advice_has_prune(diff, job->owns_vhost);
     if (lq_diff_needs_figures(job->whole, live, diff) ||
         (prunes && !lq_live_has(live, LQ_LIVE_HAS_FIGURES))) {
         status = lq_live_fetch_counts(client, live);
@@ -128,6 +142,12 @@ static enum lq_status compare_over_amqp(struct vhost_diff *job,
                             job->diags);
         status = lq_own_policies_at(job->vhost->entries, NULL, source->policies,
                                     job->diags, &own);
+    }
+    if (status == LQ_OK && job->whole->owner) {
+        lq_warning(job->diags, NULL,
+                   "what has left the file is not found: only the management "
+                   "API ('--management-url') shows the list of owner '%s'",
+                   job->whole->owner);
     }
     lq_live_init(&nothing, client->vhost, arena);
     return status == LQ_OK ? lq_diff_complete(job->whole, &nothing, own, arena,
@@ -231,19 +251,36 @@ static enum lq_status check_compared(const struct vhost_diff *job)
         amqp ? "AMQP" : drift->source);
 }
 
-/*
- * Drops the findings about what is not chosen, and sets apart the bindings of
- * others that comments in the input accept, as in lint.
- */
-static void sift(struct vhost_diff *job)
+struct lq_map lq_accepting_entries(const struct lq_wanted *wanted,
+                                   struct lq_arena *arena)
 {
-    const struct lq_array *const remarks =
-        &job->request->wanted->config->remarks;
-    struct lq_arena *const arena = job->diags->arena;
+    const struct lq_array *const remarks = &wanted->config->remarks;
+    const struct lq_topology *const plan = wanted->first.entries;
     struct lq_ignores *const ignores =
         remarks->count > 0
             ? lq_ignores_read(remarks->items, remarks->count, arena)
             : NULL;
+    struct lq_map reasons = {.arena = arena};
+
+    for (size_t i = 0; ignores && i < plan->logical_count; ++i) {
+        const struct lq_entry *const entry = plan->logicals[i].entry;
+        const char *const reason = lq_ignores_reason(
+            ignores, entry, LQ_FIELD_COUNT, LQ_LINT_FOREIGN_BINDING);
+
+        if (reason) {
+            lq_map_keep(&reasons, entry->name, reason);
+        }
+    }
+    return reasons;
+}
+
+/*
+ * Drops the findings about what is not chosen, and sets apart the bindings of
+ * others that comments in the input accept, as in lint.
+ */
+static void sift(struct vhost_diff *job, const struct lq_map *accepting)
+{
+    struct lq_arena *const arena = job->diags->arena;
     struct lq_diff *const diff = &job->drift.diff;
     struct lq_finding *const findings = diff->findings.items;
     size_t kept = 0;
@@ -255,10 +292,8 @@ static void sift(struct vhost_diff *job)
     for (size_t i = 0; findings && i < diff->findings.count; ++i) {
         struct lq_finding *const at = &findings[i];
 
-        if (ignores && at->logical && lq_finding_is_foreign(at)) {
-            at->accepted =
-                lq_ignores_reason(ignores, at->logical->entry, LQ_FIELD_COUNT,
-                                  LQ_LINT_FOREIGN_BINDING);
+        if (at->logical && lq_finding_is_foreign(at)) {
+            at->accepted = lq_map_get(accepting, at->logical->entry->name);
         }
         if (at->accepted) {
             lq_array_add(&job->drift.accepted, at, arena);
@@ -305,9 +340,13 @@ static enum lq_status compare_vhost(struct vhost_diff *job,
     if (status == LQ_OK && !request->wanted->records) {
         status = check_compared(job);
     }
-    return status == LQ_OK && !request->owns_vhost
-               ? lq_diff_split_neighbours(lq_v2_part(job->whole), &drift->diff,
-                                          job->diags->arena, &drift->neighbours)
+    if (status == LQ_OK && !job->owns_vhost) {
+        status = lq_diff_split_neighbours(lq_v2_part(job->whole), &drift->diff,
+                                          job->diags->arena, &drift->neighbours);
+    }
+    return status == LQ_OK && job->live.lists.count > 0
+               ? lq_diff_settle_owners(job->vhost, &job->live, job->owns_vhost,
+                                       drift)
                : status;
 }
 
@@ -439,11 +478,11 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
 {
     const struct lq_wanted *const wanted = request->wanted;
     const struct lilyq_source *const source = request->source;
-    const struct lq_array pairs =
-        lq_vhost_pairs(wanted, request->earlier, diags->arena);
     struct lq_survey survey = {
         .records = {.diags = diags, .owns_vhosts = request->owns_vhost}};
-    struct lq_advice advice = {.owns_vhost = request->owns_vhost,
+    struct lq_advice advice = {.policies = source->policies,
+                               .accepting =
+                                   lq_accepting_entries(wanted, diags->arena),
                                .arena = diags->arena,
                                .commands = commands};
     struct lq_records synced = {0};
@@ -460,6 +499,10 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
     if (status == LQ_OK && wanted->records) {
         status = compare_records(request, &survey, &synced);
     }
+    const struct lq_array pairs =
+        lq_survey_pairs(&survey, wanted, request->earlier);
+    struct lq_survey known = survey; /* with what is read of each vhost */
+    lq_map_init(&known.readings, diags->arena);
     /* Compare each vhost, keep what the user asks about, and advise on it. */
     for (size_t i = 0; status == LQ_OK && i < pairs.count; ++i) {
         const struct lq_vhost_pair *const pair = lq_array_at(&pairs, i);
@@ -467,6 +510,8 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
                                  .vhost = &pair->now,
                                  .whole = lq_whole(pair->now.plan),
                                  .synced = &synced,
+                                 .owns_vhost =
+                                     request->owns_vhost && !pair->has_left,
                                  .diags = diags,
                                  .drift.plan = pair->now.plan};
 
@@ -474,12 +519,18 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
         lq_survey_enter(&survey, pair->now.name);
         status = compare_vhost(&job, &survey, pair->before);
         if (status == LQ_OK) {
-            sift(&job);
+            sift(&job, &advice.accepting);
             advice.vhost = job.vhost;
             advice.live = job.live.arena ? &job.live : NULL;
             advice.before = pair->before;
+            advice.owns_vhost = job.owns_vhost;
             advice.is_missing = !lq_survey_has_vhost(&survey);
             lq_advise_diff(&advice, &job.drift);
+        }
+        if (wanted->owner && job.live.arena) {
+            known.home = job.live.vhost;
+            lq_map_keep(&known.readings, job.live.vhost,
+                        lq_clone(diags->arena, &job.live, sizeof(job.live)));
         }
         if (status == LQ_OK && request->survey) {
             lq_suggest_renames(&job.drift, &job.live, diags->arena);
@@ -500,6 +551,10 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
     }
     if (status == LQ_OK && wanted->records) {
         lq_advise_whole_file(&advice, out);
+    }
+    if (status == LQ_OK && commands && known.readings.count > 0) {
+        lq_advise_owner(&(struct lq_owner_job){.wanted = wanted, .survey = &known},
+                        out, commands);
     }
     lq_client_close(request->survey ? NULL : survey.client);
     return status;

@@ -22,6 +22,10 @@ struct lq_diff_request {
 /* What a comparison with a plan needs to read of its vhost. */
 struct lq_live_wants lq_diff_wants(const struct lq_topology *plan);
 
+/* By the name of an entry: why its comment accepts the bindings of others. */
+struct lq_map lq_accepting_entries(const struct lq_wanted *wanted,
+                                   struct lq_arena *arena);
+
 /*
  * Compares all that is wanted with the source, and appends the commands that
  * end the drift, as struct lilyq_command, unless `commands` is NULL. Changes

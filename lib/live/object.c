@@ -1,6 +1,7 @@
 #include "live/object.h"
 
 #include "base/text.h"
+#include "live/owners.h"
 #include "live/shovel.h"
 #include "json/dump.h"
 
@@ -197,7 +198,10 @@ void lq_take_exchange(struct lq_intake *intake, const json_t *object)
     if (lq_check_ok(&intake->check)) {
         intake->live->shows_internal |=
             json_object_get(object, "internal") != NULL;
-        expect_added(intake, object, lq_live_add_exchange(intake->live, item));
+        if (!lq_live_take_list_exchange(intake->live, item->name)) {
+            expect_added(intake, object,
+                         lq_live_add_exchange(intake->live, item));
+        }
     }
 }
 
@@ -281,7 +285,8 @@ void lq_take_binding(struct lq_intake *intake, const json_t *object)
     if (item) {
         lq_read_binding(intake, object, item);
     }
-    if (lq_check_ok(&intake->check)) {
+    if (lq_check_ok(&intake->check) &&
+        !lq_live_take_list_binding(intake->live, item)) {
         expect_added(intake, object, lq_live_add_binding(intake->live, item));
     }
 }

@@ -6,10 +6,9 @@
 #include <string.h>
 
 /*
- * Federation marks its objects with this argument. Their names count too, since
- * an export may have a binding without the internal exchange at its end.
+ * The names of federation's objects count beside LQ_PURPOSE_ARGUMENT, since an
+ * export may have a binding without the internal exchange at its end.
  */
-#define PURPOSE_ARGUMENT "x-internal-purpose"
 #define FEDERATION_PREFIX "federation: "
 
 /* A system exchange that applications do not bind. */
@@ -22,7 +21,7 @@ static bool is_private_exchange(const struct lq_live *live, const char *name)
            lq_has_prefix(name, LQ_BACKUP_PREFIX) ||
            lq_has_prefix(name, FEDERATION_PREFIX) ||
            (exchange &&
-            lq_live_argument(&exchange->arguments, PURPOSE_ARGUMENT));
+            lq_live_argument(&exchange->arguments, LQ_PURPOSE_ARGUMENT));
 }
 
 bool lq_is_system_exchange(const struct lq_live *live, const char *name)
@@ -42,7 +41,7 @@ bool lq_is_system_queue(const struct lq_live *live, const char *name)
         }
     }
     return lq_str_equal(name, "aliveness-test") ||
-           lq_live_text(lq_live_queue(live, name), PURPOSE_ARGUMENT);
+           lq_live_text(lq_live_queue(live, name), LQ_PURPOSE_ARGUMENT);
 }
 
 bool lq_is_connection_queue(const struct lq_live *live, const char *name)

@@ -8,6 +8,9 @@
 
 #include "live/live.h"
 
+/* Federation marks its objects with this argument, and lilyq its lists. */
+#define LQ_PURPOSE_ARGUMENT "x-internal-purpose"
+
 /*
  * Whether an exchange is predeclared, a transfer or backup exchange of lilyq,
  * or the upstream end of a federation link. `live` need not list it.

@@ -1,6 +1,7 @@
 #include "policy/conflict.h"
 
 #include "base/text.h"
+#include "live/owners.h"
 #include "live/planned.h"
 #include "model/names.h"
 #include "policy/difference.h"
@@ -253,9 +254,11 @@ static void judge_stranger(struct lq_judge *judge,
         return;
     }
     met.own = index_of(judge, met.other);
-    met.kind = lq_name_is_bucket(queue->name, &length, &delay) &&
-                       lq_own_entry(&judge->names, queue->name, length,
-                                    &logical) == LQ_OWN_ENTRY
+    met.kind = (lq_name_is_bucket(queue->name, &length, &delay) &&
+                lq_own_entry(&judge->names, queue->name, length, &logical) ==
+                    LQ_OWN_ENTRY) ||
+                       lq_owner_lists(judge->live, judge->names.plan->owner,
+                                      LQ_LINE_QUEUE, queue->name)
                    ? LQ_POLICY_LEFTOVER
                    : LQ_POLICY_STRANGER;
     if (judge->out[met.own].need == LQ_POLICY_UPDATE) {

@@ -1,6 +1,7 @@
 #include "policy/retained.h"
 
 #include "base/text.h"
+#include "live/owners.h"
 #include "model/names.h"
 #include "model/own.h"
 #include "policy/in_force.h"
@@ -32,6 +33,23 @@ static bool is_unlisted(const struct lq_own *names, const char *name,
     }
     return lq_name_is_bucket(name, &length, &delay) &&
            lq_own_entry(names, name, length, &out->logical) == LQ_OWN_ENTRY;
+}
+
+/* The same for a queue of an entry that has left the files of the owner. */
+static bool has_left(const struct lq_own *names, const struct lq_live *live,
+                     const char *name, struct lq_queue *out)
+{
+    size_t length = 0;
+
+    *out = (struct lq_queue){
+        .name = name,
+        .role = lq_name_ends(name, LQ_DEAD_LETTER_QUEUE_SUFFIX, &length)
+                    ? LQ_ROLE_DEAD_LETTER
+                    : LQ_ROLE_MAIN};
+    return !lq_own_binding_to(names, name) &&
+           lq_owner_lists(live, names->plan->owner, LQ_LINE_QUEUE, name) &&
+           !lq_other_owner(live, names->plan->owner,
+                           lq_line_of(LQ_LINE_QUEUE, name, live->arena));
 }
 
 /* Whether one of the plan's policies is, or may be, in force for a queue. */
@@ -69,7 +87,8 @@ enum lq_status lq_own_policies_for(const struct lq_topology *plan,
         struct lq_queue retained;
 
         if (lq_str_equal_or_null(queue->type, "quorum") &&
-            is_unlisted(&names, queue->name, &retained) &&
+            (is_unlisted(&names, queue->name, &retained) ||
+             has_left(&names, live, queue->name, &retained)) &&
             has_own_policy(&policies, wants, queue->name)) {
             lq_array_add(&found, &retained, arena);
         }

@@ -57,6 +57,7 @@ static void init_like(struct lq_live *live, const struct lq_live *model,
     live->parts = model->parts;
     live->policies = model->policies;
     live->operator_policies = model->operator_policies;
+    live->lists = model->lists;
 }
 
 /*

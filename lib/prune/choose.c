@@ -1,6 +1,7 @@
 #include "prune/choose.h"
 
 #include "base/text.h"
+#include "compare/listed.h"
 #include "compare/unfinished.h"
 #include "live/planned.h"
 #include "prune/retire.h"
@@ -35,6 +36,14 @@ enum lq_status lq_prune_choose(const struct lq_topology *all,
         const struct lq_queue *const former = lq_queue_named(before, *name);
         const struct lq_logical *logical = NULL;
 
+        /* saved steps have deleted it, or it has left the owner's files */
+        if ((about->reviewed && about->reviewed->items.count > 0 &&
+             !lq_map_get(&planned, *name)) ||
+            lq_queue_has_left(all, about->live, *name) ||
+            (about->prunes_entries && !lq_map_get(&planned, *name) &&
+             lq_live_queue(about->live, *name))) {
+            continue;
+        }
         if (all->entries && !lq_map_get(&planned, *name) &&
             !lq_map_get(&earlier, *name) && !lq_map_get(&policies, *name) &&
             !lq_live_queue(about->live, *name) &&

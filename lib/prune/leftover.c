@@ -164,7 +164,8 @@ static void take_binding(struct lq_leftovers *left,
         return;
     }
     /* Anybody may bind a main queue, so its keys say nothing of their owner. */
-    if (!left->about->before && binding->role == LQ_ROLE_MAIN) {
+    if (!left->about->before && binding->role == LQ_ROLE_MAIN &&
+        !finding->is_listed && !left->about->prunes_entries) {
         lq_array_add(&left->kept, &(struct lq_kept_binding){binding, NULL},
                      left->arena);
         return;

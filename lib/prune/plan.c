@@ -3,9 +3,11 @@
 #include "base/text.h"
 #include "compare/compare.h"
 #include "compare/defined.h"
+#include "compare/listed.h"
 #include "compare/unfinished.h"
 #include "live/planned.h"
 #include "model/names.h"
+#include "prune/find.h"
 #include "prune/leftover.h"
 #include "prune/unwanted.h"
 
@@ -45,7 +47,7 @@ static void check_kept(const struct pruner *pruner)
                 queue, kept[i].binding->source, kept[i].binding->routing_key,
                 why ? why
                     : "if a former plan had that key, name its file with "
-                      "'--against'");
+                      "'--against'; or else use '--owns-vhost --only ENTRY'");
         }
     }
 }
@@ -70,6 +72,27 @@ static void check_migrations(const struct pruner *pruner,
                      temporary);
         }
     }
+}
+
+/* The same for a queue that has left the files of its owner. */
+static void check_left_migrations(const struct pruner *pruner)
+{
+    const struct lq_live *const live = pruner->about->live;
+    struct lq_array queues = {.item_size = sizeof(struct lq_queue)};
+
+    for (size_t i = 0; pruner->about->plan->owner && i < live->queues.count;
+         ++i) {
+        const char *const name =
+            lq_original_name(lq_live_queue_at(live, i)->name, pruner->arena);
+
+        if (name && lq_queue_has_left(pruner->about->plan, live, name) &&
+            !lq_map_get(&pruner->left.queues, lq_live_queue_at(live, i)->name)) {
+            lq_array_add(&queues, &(struct lq_queue){.name = name},
+                         pruner->arena);
+        }
+    }
+    check_migrations(pruner, &(struct lq_topology){.queues = queues.items,
+                                                   .queue_count = queues.count});
 }
 
 /* Adds an error for each binding by which others use what goes. */
@@ -346,6 +369,7 @@ enum lq_status lq_prune(const struct lq_prune_case *about,
     }
     enum lq_status status = lq_leftovers_find(&pruner.left, &entries);
     check_kept(&pruner);
+    check_left_migrations(&pruner);
     if (status == LQ_OK && out->items.count + pruner.left.all.count > 0) {
         status = check(&pruner);
         lq_leftovers_steps(&pruner.left, out);

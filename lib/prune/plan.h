@@ -29,10 +29,22 @@ struct lq_prune_case {
     /* The set of the lq_step_id() of all that may go; NULL: anything may. */
     const struct lq_map *listed;
     struct lq_steps *kept; /* gets the deletions that are not safe; or NULL */
+    /* Gets the deletions that wait for a retired queue or another owner, each
+       with its `why` and `messages`; or NULL. They are no drift. */
+    struct lq_steps *retained;
+    const struct lilyq_policy_options *policies; /* of entries; or NULL */
+    /* Set of the lq_route_id() of the bindings that the run creates. */
+    struct lq_map moved;
+    /* With `owns_vhost`, what is unexpected beside entries goes too, but for
+       the bindings of others at the entries in the set `accepting`. */
+    bool prunes_entries;
+    struct lq_map accepting;
     bool owns_vhost;    /* with definitions: what they lack is nobody else's */
     bool quiet;         /* no warnings about bindings that stay */
     bool moves_letters; /* of v1, to the present dead-letter queues */
-    bool predicts;      /* for advice: a queue without a count is no error */
+    /* For advice: a queue without a count is no error, and a retired queue
+       counts as holding messages, since the API's figures may be stale. */
+    bool predicts;
 };
 
 /* Why a deletion must wait for another review; NULL: it need not. */

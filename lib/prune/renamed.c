@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "compare/compare.h"
 #include "compare/index.h"
+#include "live/owners.h"
 #include "live/planned.h"
 
 const char *lq_route_id(struct lq_binding binding, const char *vhost,
@@ -11,6 +12,36 @@ const char *lq_route_id(struct lq_binding binding, const char *vhost,
     binding.destination = vhost ? vhost : "";
     binding.to_exchange = false;
     return lq_planned_binding_id(&binding, arena);
+}
+
+struct lq_map lq_moved_routes(const struct lq_topology *plan,
+                              const struct lq_live *live,
+                              const struct lq_diff *diff, const char *vhost)
+{
+    struct lq_map moved = {.arena = live->arena};
+
+    for (size_t i = 0;
+         !lq_owner_list_of(live, plan->owner) && i < diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(diff, i);
+
+        if (at->code == LQ_BINDING_MISSING &&
+            lq_str_equal_or_null(at->vhost, vhost)) {
+            lq_map_keep(&moved, lq_route_id(*at->binding, NULL, live->arena),
+                        at->binding);
+        }
+    }
+    return moved;
+}
+
+void lq_diff_mark_moved(const struct lq_map *moved, struct lq_diff *diff)
+{
+    for (size_t i = 0; moved->count > 0 && i < diff->findings.count; ++i) {
+        struct lq_finding *const at = lq_array_at(&diff->findings, i);
+
+        at->source_unplanned =
+            at->source_unplanned &&
+            !lq_map_get(moved, lq_route_id(*at->binding, NULL, moved->arena));
+    }
 }
 
 enum lq_status lq_change_with_renames(const struct lq_prune_case *about,

@@ -2,27 +2,58 @@
 
 #include "base/text.h"
 #include "compare/unfinished.h"
+#include "live/owners.h"
 #include "live/system.h"
+#include "policy/in_force.h"
 
 #include <string.h>
 
-bool lq_is_retired(const struct lq_prune_case *about, const char *queue)
+bool lq_is_queue_of(const char *queue, const char *name)
 {
     size_t length = 0; /* of the entry's name */
     uint64_t delay = 0;
 
-    for (const char *rest = about->retire; rest;) {
-        const char *const name = lq_next_part(&rest, "\n", about->live->arena);
+    return lq_str_equal(queue, name) ||
+           ((lq_name_is_bucket(queue, &length, &delay) ||
+             lq_name_ends(queue, LQ_DEAD_LETTER_QUEUE_SUFFIX, &length)) &&
+            length == strlen(name) && lq_has_prefix(queue, name));
+}
 
-        if (lq_str_equal(queue, name) ||
-            ((lq_name_is_bucket(queue, &length, &delay) ||
-              lq_name_ends(queue, LQ_DEAD_LETTER_QUEUE_SUFFIX, &length)) &&
-             length == strlen(name) && lq_has_prefix(queue, name))) {
+bool lq_was_retired(const struct lq_prune_case *about, const char *queue)
+{
+    return lq_owner_lists(about->live, about->plan->owner, LQ_LINE_RETIRED,
+                          queue);
+}
+
+bool lq_is_retired(const struct lq_prune_case *about, const char *queue)
+{
+    struct lq_arena *const arena = about->live->arena;
+
+    for (const char *rest = about->retire; rest;) {
+        if (lq_is_queue_of(queue, lq_next_part(&rest, "\n", arena))) {
             return !lq_queue_named(lq_whole(about->plan), queue) &&
-                   !lq_is_connection_queue(about->live, queue);
+                   !lq_is_connection_queue(about->live, queue) &&
+                   !lq_other_owner(about->live, about->plan->owner,
+                                   lq_line_of(LQ_LINE_QUEUE, queue, arena));
         }
     }
     return false;
+}
+
+bool lq_left_queue_is_busy(const struct lq_prune_case *about,
+                           const struct lq_live_queue *queue, bool waits)
+{
+    return queue->messages > 0 ||
+           lq_target_of_type(queue->type) == LQ_TARGET_STREAM ||
+           (about->predicts && !(waits && queue->counted) &&
+            lq_was_retired(about, queue->name));
+}
+
+bool lq_left_queue_is_refused(const struct lq_prune_case *about,
+                              const struct lq_live_queue *queue)
+{
+    return queue->consumers > 0 && !lq_was_retired(about, queue->name) &&
+           !lq_is_retired(about, queue->name);
 }
 
 enum lq_status lq_retire_check(const struct lq_prune_case *about,
@@ -41,7 +72,7 @@ enum lq_status lq_retire_check(const struct lq_prune_case *about,
         if (!lq_is_retired(about, name)) {
             lq_warning(diags, NULL,
                        "queue '%s' is not retired: the broker has none of that "
-                       "name, or it belongs to a connection",
+                       "name, or it belongs to a connection or another owner",
                        name);
         }
     }

@@ -1,14 +1,34 @@
-/* The queues of '--retire': they lose their bindings, and go once empty. */
+/* Retired queues: they lose their bindings, and go once empty. */
 #ifndef LQ_PRUNE_RETIRE_H
 #define LQ_PRUNE_RETIRE_H
 
 #include "prune/plan.h"
 
+/* The `why` of a `retained` queue that stays for its own messages. */
+#define LQ_RETIRED "it is retired"
+
+/* Whether a queue has that name, or is a bucket or DLQ of such an entry. */
+bool lq_is_queue_of(const char *queue, const char *name);
+
+/* Whether the owner's list says that an earlier run has retired a queue. */
+bool lq_was_retired(const struct lq_prune_case *about, const char *queue);
+
 /*
- * Whether a live queue is named, or is a bucket or DLQ of a named entry. One
- * that is planned or belongs to a connection is never retired.
+ * Whether '--retire' names a live queue or its entry. A queue that is planned,
+ * or belongs to a connection or to another owner, is never retired.
  */
 bool lq_is_retired(const struct lq_prune_case *about, const char *queue);
+
+/*
+ * Whether a queue that has left its owner's files may hold messages. `waits`:
+ * they expire into another queue, so that its count does not stay.
+ */
+bool lq_left_queue_is_busy(const struct lq_prune_case *about,
+                           const struct lq_live_queue *queue, bool waits);
+
+/* Whether such a queue has consumers, and nobody has agreed to retire it. */
+bool lq_left_queue_is_refused(const struct lq_prune_case *about,
+                              const struct lq_live_queue *queue);
 
 /*
  * Refuses the names of planned queues, and warns of those that retire nothing.

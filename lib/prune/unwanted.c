@@ -5,16 +5,15 @@
 #include "prune/unwanted.h"
 
 #include "apply/policy_risk.h"
+#include "base/shell.h"
 #include "base/text.h"
-#include "compare/chosen.h"
-#include "compare/compare.h"
 #include "compare/defined.h"
 #include "graph/change.h"
+#include "live/owners.h"
 #include "live/planned.h"
 #include "live/system.h"
 #include "policy/pcre.h"
 #include "prune/feed.h"
-#include "prune/renamed.h"
 #include "prune/retire.h"
 #include "records/records.h"
 #include "steps/deployed.h"
@@ -24,13 +23,22 @@
 /* Such an object is no drift. */
 static const char system_object[] = "it belongs to a plugin or to lilyq";
 
+/* The order of deletions, which keeps the routes of queues until they go. */
+enum deletion_turn {
+    TURN_FIRST,
+    /* the messages of a waiting queue that the owner lists may pass it */
+    TURN_AFTER_WAITING,
+    TURN_LAST /* the dead letters of any other queue that goes may pass it */
+};
+
 struct unwanted_object {
     const struct lq_finding *finding;
     const char *stays; /* why; NULL: it goes */
     /* of a binding: itself, and the next one from the same exchange */
     const struct lq_live_binding *binding;
     struct unwanted_object *next;
-    bool late; /* the dead letters of a queue that goes may pass it */
+    enum deletion_turn turn;
+    bool retained; /* it stays only for a retired queue or another owner */
 };
 
 struct unwanted_search {
@@ -46,6 +54,7 @@ struct unwanted_search {
     struct lq_queue_graph after;  /* of this round */
     struct lq_map occupied;       /* set of queues: see find_occupied() */
     bool changed;                 /* this round has kept something */
+    bool retains;                 /* what is kept from now on is `retained` */
 };
 
 static struct unwanted_object *find(const struct unwanted_search *search,
@@ -62,6 +71,15 @@ static bool goes(const struct unwanted_search *search,
     return object && !object->stays;
 }
 
+/* The object of a queue that has left the files of its owner; else NULL. */
+static struct unwanted_object *left_queue(const struct unwanted_search *search,
+                                          const char *name)
+{
+    struct unwanted_object *const object = find(search, LQ_QUEUE, name);
+
+    return object && object->finding->is_listed ? object : NULL;
+}
+
 static bool binding_goes(const struct unwanted_search *search,
                          const struct lq_live_binding *binding)
 {
@@ -76,6 +94,7 @@ static void keep(struct unwanted_search *search, struct unwanted_object *object,
     if (object && !object->stays) {
         object->stays =
             name ? lq_format(search->arena, "%s '%s'", text, name) : text;
+        object->retained = search->retains;
         search->changed = true;
     }
 }
@@ -155,7 +174,8 @@ static void keep_busy_retired(struct unwanted_search *search)
         const struct lq_queue_node *const node = &search->before.nodes[i];
         const struct lq_live_queue *const queue = node->queue;
 
-        if (!lq_is_retired(search->about, queue->name)) {
+        if (!lq_is_retired(search->about, queue->name) ||
+            left_queue(search, queue->name)) {
             continue;
         }
         if (queue->messages > 0 || queue->consumers > 0) {
@@ -178,6 +198,125 @@ static void keep_busy_retired(struct unwanted_search *search)
     }
 }
 
+/* Keeps the bindings by which the messages of one queue reach another. */
+static void keep_edge(struct unwanted_search *search,
+                      const struct lq_queue_edge *edge)
+{
+    const struct lq_routing routing =
+        lq_router_route(search->before.router, edge->from->exchange, edge->key);
+
+    for (size_t i = 0; i < routing.count; ++i) {
+        const struct lq_destination *const at = &routing.items[i];
+
+        if (at->queue == edge->to->queue) {
+            keep(search,
+                 at->binding
+                     ? find(search, LQ_BINDING,
+                            lq_live_binding_id(at->binding, search->arena))
+                     : find(search, LQ_QUEUE, at->queue->name),
+                 "messages may still come from queue", edge->from->queue->name);
+        }
+    }
+}
+
+/*
+ * Retires the queues that have left their owner's files and may hold messages.
+ * A retry has to return to its own queue, even if another subscriber gets it.
+ */
+static void retire_left_queues(struct unwanted_search *search,
+                               struct lq_diags *diags)
+{
+    for (size_t i = 0; i < search->before.count; ++i) {
+        const struct lq_queue_node *const node = &search->before.nodes[i];
+        const struct lq_live_queue *const queue = node->queue;
+        struct unwanted_object *const object = left_queue(search, queue->name);
+
+        if (!object || (object->stays && !object->retained)) {
+            continue;
+        }
+        if (lq_left_queue_is_refused(search->about, queue)) {
+            lq_error(diags, NULL,
+                     "queue '%s' has left the file, but has %s: stop the "
+                     "application, or add '--retire %s' to unbind the queue "
+                     "while the application empties it",
+                     queue->name,
+                     lq_counted(search->arena, queue->consumers, "consumer"),
+                     lq_shell_quoted(search->arena, queue->name));
+        }
+        if (!lq_left_queue_is_busy(search->about, queue,
+                                   node->purpose == LQ_PURPOSE_WAITING) &&
+            queue->consumers == 0) {
+            continue;
+        }
+        object->stays = NULL;
+        keep(search, object, LQ_RETIRED, NULL);
+        for (const struct lq_queue_edge *at = node->out;
+             at && node->purpose == LQ_PURPOSE_WAITING; at = at->next_out) {
+            if (left_queue(search, at->to->queue->name)) {
+                keep_edge(search, at);
+            }
+        }
+    }
+}
+
+bool lq_policy_may_apply(const struct lq_live *live,
+                         const struct lq_live_policy *policy,
+                         struct lq_regex *pattern,
+                         const struct lq_live_queue *queue)
+{
+    return lq_regex_match(pattern, queue->name) != LQ_MATCH_NO &&
+           lq_policy_applies(live, policy, lq_target_of_type(queue->type)) !=
+               LQ_MATCH_NO;
+}
+
+/*
+ * Whether a policy that has left its owner's files applies to queues that have
+ * too, and to no other. With `staying`, at least one of those must stay.
+ */
+static bool serves_left_queues(const struct unwanted_search *search,
+                               const struct lq_live_policy *policy,
+                               bool staying)
+{
+    const struct lq_live *const live = search->live;
+    struct lq_regex *const pattern =
+        lq_regex_compile(policy->pattern, search->arena);
+    bool serves = false;
+
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
+        const struct unwanted_object *const left =
+            left_queue(search, queue->name);
+
+        if (lq_policy_may_apply(live, policy, pattern, queue)) {
+            if (!left) {
+                return false;
+            }
+            serves |= !staying || left->stays;
+        }
+    }
+    return serves;
+}
+
+/*
+ * Retains the policies that only serve such queues: first all of them, and once
+ * it is known which queues stay (`settled`), the policies of those queues.
+ */
+static void retain_policies(struct unwanted_search *search, bool settled)
+{
+    for (size_t i = 0; i < search->live->policies.count; ++i) {
+        const struct lq_live_policy *const policy =
+            lq_live_policy_at(&search->live->policies, i);
+        struct unwanted_object *const object =
+            find(search, LQ_POLICY, policy->name);
+
+        if (object && object->finding->is_listed) {
+            object->retained = serves_left_queues(search, policy, settled);
+            object->stays =
+                object->retained ? "it applies to a retired queue" : NULL;
+        }
+    }
+}
+
 /*
  * Keeps what may not be the files' to delete, and the queues that cannot be
  * proven empty. An earlier file that was an export may have system objects.
@@ -195,6 +334,8 @@ static void keep_foreign_objects(struct unwanted_search *search)
 
         if (queue && queue->exclusive == LQ_LIVE_YES) {
             at->stays = "it is exclusive, and goes with its owner";
+        } else if (queue && found->is_listed) {
+            continue;
         } else if (queue &&
                    lq_target_of_type(queue->type) == LQ_TARGET_STREAM) {
             at->stays = "a stream cannot be proven empty; delete it by hand";
@@ -207,12 +348,26 @@ static void keep_foreign_objects(struct unwanted_search *search)
             at->stays = "the files have no such binding from that exchange, so "
                         "an application or another team may need it; "
                         "'--owns-vhost' deletes the binding";
-        } else if (found->resource != LQ_POLICY) {
-            /* the others are judged with every policy gone, so none may stay */
-            const struct lq_step step =
-                lq_deletion_of(found, search->about->vhost);
+        }
+    }
+}
 
-            at->stays = lq_prune_unlisted(search->about, &step, search->arena);
+/* Keeps what nobody has agreed to delete, of the owner's objects or the rest. */
+static void keep_unreviewed(struct unwanted_search *search, bool of_owner)
+{
+    for (size_t i = 0; i < search->count; ++i) {
+        struct unwanted_object *const at = &search->objects[i];
+        const struct lq_step step =
+            lq_deletion_of(at->finding, search->about->vhost);
+        /* the others are judged with every policy gone, so none may stay */
+        const char *const why =
+            at->finding->resource != LQ_POLICY &&
+                    at->finding->is_listed == of_owner
+                ? lq_prune_unlisted(search->about, &step, search->arena)
+                : NULL;
+
+        if (why) {
+            keep(search, at, why, NULL);
         }
     }
 }
@@ -236,6 +391,17 @@ static enum lq_status build_after(const struct unwanted_search *search,
     return lq_live_take_steps(out, &steps);
 }
 
+/* Whether another owner lists a binding at an object of the plan's owner. */
+static bool is_of_other_owner(const struct unwanted_search *search,
+                              const struct lq_live_binding *binding)
+{
+    const char *const owner = search->about->plan->owner;
+
+    return owner && search->live->lists.count > 1 &&
+           lq_other_owner(search->live, owner,
+                          lq_live_binding_line(binding, search->arena));
+}
+
 /* Deleting an end of a binding would delete the binding. */
 static void keep_ends(struct unwanted_search *search)
 {
@@ -244,7 +410,8 @@ static void keep_ends(struct unwanted_search *search)
             lq_live_binding_at(search->live, i);
 
         if (*at->source && !lq_name_is_road(at->source) &&
-            !binding_goes(search, at)) {
+            !binding_goes(search, at) &&
+            (search->retains || !is_of_other_owner(search, at))) {
             keep(search, find(search, LQ_EXCHANGE, at->source),
                  at->to_exchange ? "that would delete its binding to exchange"
                                  : "that would delete its binding to queue",
@@ -278,6 +445,19 @@ static bool is_same_key(struct lq_routing_key a, struct lq_routing_key b)
     return a.is_pattern == b.is_pattern && lq_str_equal(a.text, b.text);
 }
 
+/*
+ * Whether dead letters may take an edge. Without consumers, nothing sends the
+ * messages of a queue that has left the files to wait for a retry.
+ */
+static bool may_be_taken(const struct unwanted_search *search,
+                         const struct lq_queue_edge *edge)
+{
+    const struct lq_queue_node *const from = edge->from;
+
+    return edge->to->purpose != LQ_PURPOSE_WAITING || from->ttl >= 0 ||
+           from->queue->consumers > 0 || !left_queue(search, from->queue->name);
+}
+
 /* Finds the queues that may have messages, or get those as dead letters. */
 static void find_occupied(struct unwanted_search *search)
 {
@@ -289,11 +469,14 @@ static void find_occupied(struct unwanted_search *search)
         count = set->count;
         for (size_t i = 0; i < search->before.count; ++i) {
             const struct lq_queue_node *const node = &search->before.nodes[i];
-            bool occupied = !node->queue->counted || node->queue->messages > 0;
+            bool occupied = !node->queue->counted || node->queue->messages > 0 ||
+                            (node->queue->consumers > 0 &&
+                             left_queue(search, node->queue->name));
 
             for (const struct lq_queue_edge *at = node->in; at && !occupied;
                  at = at->next_in) {
-                occupied = lq_map_get(set, at->from->queue->name);
+                occupied = lq_map_get(set, at->from->queue->name) &&
+                           may_be_taken(search, at);
             }
             if (occupied) {
                 lq_map_keep(set, node->queue->name, set);
@@ -433,24 +616,56 @@ static void keep_waiting_keys(struct unwanted_search *search,
     keep_route(search, &feed, node);
 }
 
+/* When a queue that goes is deleted: before the objects of that turn. */
+static enum deletion_turn turn_after(const struct unwanted_search *search,
+                                     const struct lq_queue_node *node)
+{
+    return node->purpose == LQ_PURPOSE_WAITING &&
+                   left_queue(search, node->queue->name)
+               ? TURN_AFTER_WAITING
+               : TURN_LAST;
+}
+
+static void put_off(struct unwanted_object *object, enum deletion_turn turn)
+{
+    if (object && object->turn < turn) {
+        object->turn = turn;
+    }
+}
+
 /* A queue may get a message until it is deleted, and then stays. */
 static void mark_late(const struct unwanted_search *search,
                       const struct lq_queue_node *node)
 {
+    const enum deletion_turn turn = turn_after(search, node);
     struct lq_router *const router = search->before.router;
     struct unwanted_object *at = NULL;
 
     (void)lq_router_route(router, node->exchange,
                           node->key ? LQ_EXACT_KEY(node->key) : LQ_ANY_KEY);
     for (size_t i = 0; (at = next_passed(search, at, &i));) {
-        at->late = true;
+        put_off(at, turn);
     }
     for (size_t i = 0; lq_router_passed(router, i); ++i) {
-        at = find(search, LQ_EXCHANGE, lq_router_passed(router, i));
-        if (at) {
-            at->late = true;
-        }
+        put_off(find(search, LQ_EXCHANGE, lq_router_passed(router, i)), turn);
     }
+}
+
+/*
+ * Whether a feed is that of a retained waiting queue which stays empty. Its
+ * route back would also bring the publishers' messages to the retired queue.
+ */
+static bool is_unused(const struct unwanted_search *search,
+                      const struct lq_feed *feed)
+{
+    const struct unwanted_object *const queue =
+        feed->why == lq_dead_letter_route ? left_queue(search, feed->owner)
+                                          : NULL;
+
+    return queue && queue->retained &&
+           lq_graph_node(&search->before, feed->owner)->purpose ==
+               LQ_PURPOSE_WAITING &&
+           !lq_map_get(&search->occupied, feed->owner);
 }
 
 /* Routes come last: they are judged with the exchanges that are sure to stay.
@@ -486,9 +701,23 @@ static enum lq_status run_round(struct unwanted_search *search,
     const struct lq_array feeds =
         lq_feeds_list(&search->after, &search->live->shovels);
     for (size_t i = 0; i < feeds.count; ++i) {
-        keep_route(search, (const struct lq_feed *)feeds.items + i, NULL);
+        if (!is_unused(search, lq_array_at(&feeds, i))) {
+            keep_route(search, lq_array_at(&feeds, i), NULL);
+        }
     }
     return LQ_OK;
+}
+
+/* Keeps what is needed, until nothing more is. LQ_OK or LQ_NOMEM. */
+static enum lq_status run_rounds(struct unwanted_search *search,
+                                 struct lq_live *after)
+{
+    enum lq_status status = LQ_OK;
+
+    do {
+        status = lq_arena_status(search->arena, run_round(search, after));
+    } while (status == LQ_OK && search->changed);
+    return status;
 }
 
 struct lq_step lq_deletion_of(const struct lq_finding *finding,
@@ -518,18 +747,37 @@ static struct lq_step step_of(const struct unwanted_search *search,
     step.role = node && node->purpose == LQ_PURPOSE_DLQ ? LQ_ROLE_DEAD_LETTER
                                                         : LQ_ROLE_MAIN;
     step.type = node && lq_queue_is(node, "quorum") ? LQ_QUORUM : LQ_CLASSIC;
+    step.may_retire = node && finding->is_listed;
     return step;
 }
 
+static void add_retained(const struct unwanted_search *search,
+                         const struct unwanted_object *object)
+{
+    struct lq_step step = step_of(search, object->finding);
+    const struct lq_queue_node *const node =
+        step.kind == LQ_STEP_DELETE_QUEUE
+            ? lq_graph_node(&search->before, step.name)
+            : NULL;
+
+    step.why = object->stays;
+    step.messages = node ? node->queue->messages : 0;
+    step.role = node && node->purpose == LQ_PURPOSE_WAITING ? LQ_ROLE_RETRY
+                                                            : step.role;
+    if (search->about->retained) {
+        lq_steps_add(search->about->retained, &step, search->arena);
+    }
+}
+
 static void add_steps(const struct unwanted_search *search,
-                      enum lq_resource resource, bool late,
+                      enum lq_resource resource, enum deletion_turn turn,
                       struct lq_diags *diags, struct lq_steps *steps)
 {
     for (size_t i = 0; i < search->count; ++i) {
         const struct unwanted_object *const object = &search->objects[i];
 
         /* an earlier file may have what the broker lacks */
-        if (object->finding->resource != resource || object->late != late ||
+        if (object->finding->resource != resource || object->turn != turn ||
             (resource == LQ_BINDING
                  ? !object->binding
                  : !lq_map_get(resource == LQ_QUEUE
@@ -541,6 +789,8 @@ static void add_steps(const struct unwanted_search *search,
         struct lq_step step = step_of(search, object->finding);
         if (!object->stays) {
             lq_steps_add(steps, &step, search->arena);
+        } else if (object->retained) {
+            add_retained(search, object);
         } else {
             struct lq_prune_case about = *search->about;
 
@@ -569,7 +819,12 @@ static void add_policy_steps(const struct unwanted_search *search,
     struct lq_array list = {.item_size = sizeof(struct lq_live_policy)};
 
     for (size_t i = 0; i < search->live->policies.count; ++i) {
-        if (goes(search, LQ_POLICY, all[i]->name)) {
+        const struct unwanted_object *const object =
+            find(search, LQ_POLICY, all[i]->name);
+
+        if (object && object->retained) {
+            add_retained(search, object);
+        } else if (object) {
             lq_array_add(&list, all[i], search->arena);
         }
     }
@@ -581,6 +836,46 @@ static void add_policy_steps(const struct unwanted_search *search,
                          .name = ((struct lq_live_policy *)list.items)[i].name},
                      search->arena);
     }
+}
+
+/*
+ * A waiting queue of the owner goes before its route back, and that route before
+ * the queue that it leads to: publishers may use the same binding.
+ */
+static void add_all_steps(struct unwanted_search *search,
+                          struct lq_diags *diags, struct lq_steps *steps)
+{
+    for (size_t i = 0; i < search->before.count; ++i) {
+        const struct lq_queue_node *const node = &search->before.nodes[i];
+
+        put_off(find(search, LQ_QUEUE, node->queue->name),
+                turn_after(search, node));
+        if (node->exchange && goes(search, LQ_QUEUE, node->queue->name)) {
+            mark_late(search, node);
+        }
+    }
+    add_policy_steps(search, steps);
+    for (enum deletion_turn turn = TURN_FIRST; turn <= TURN_LAST; ++turn) {
+        add_steps(search, LQ_QUEUE, turn, diags, steps);
+        add_steps(search, LQ_BINDING, turn, diags, steps);
+        /* an exchange without bindings confirms what it drops */
+        add_steps(search, LQ_EXCHANGE, turn, diags, steps);
+    }
+}
+
+/* The broker without the policies that go. */
+static struct lq_live without_policies(const struct unwanted_search *search)
+{
+    struct lq_map names = {.arena = search->arena};
+
+    for (size_t i = 0; i < search->count; ++i) {
+        const struct unwanted_object *const at = &search->objects[i];
+
+        if (at->finding->resource == LQ_POLICY && !at->stays) {
+            lq_map_keep(&names, at->finding->name, at);
+        }
+    }
+    return lq_live_without_policies(search->live, &names, search->arena);
 }
 
 enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
@@ -604,99 +899,35 @@ enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
     }
     lq_map_init(&search.by_source, arena);
     index_objects(&search, found);
-    struct lq_live before =
-        lq_live_without_policies(about->live, &search.index[LQ_POLICY], arena);
+    retain_policies(&search, false);
+    struct lq_live before = without_policies(&search);
     keep_foreign_objects(&search);
+    keep_unreviewed(&search, false);
     keep_shovel_ends(&search);
     if (lq_queue_graph_build(&before, arena, &search.before) != LQ_OK) {
         return LQ_NOMEM;
     }
     keep_busy_retired(&search);
     find_occupied(&search);
-    do {
-        if (run_round(&search, after) != LQ_OK || arena->failed) {
-            return LQ_NOMEM;
-        }
-    } while (search.changed);
-    for (size_t i = 0; i < search.before.count; ++i) {
-        const struct lq_queue_node *const node = &search.before.nodes[i];
-
-        if (node->exchange && goes(&search, LQ_QUEUE, node->queue->name)) {
-            mark_late(&search, node);
-        }
+    enum lq_status status = run_rounds(&search, after);
+    /* what has stayed so far is drift, and what stays from here on is not */
+    if (status == LQ_OK && about->plan->owner) {
+        search.retains = true;
+        retire_left_queues(&search, diags);
+        keep_unreviewed(&search, true);
+        status = run_rounds(&search, after);
+        retain_policies(&search, true);
     }
-    add_policy_steps(&search, steps);
-    add_steps(&search, LQ_BINDING, false, diags, steps);
-    /* an exchange without bindings confirms what it drops */
-    add_steps(&search, LQ_EXCHANGE, false, diags, steps);
-    add_steps(&search, LQ_QUEUE, false, diags, steps);
-    add_steps(&search, LQ_BINDING, true, diags, steps);
-    add_steps(&search, LQ_EXCHANGE, true, diags, steps);
-    return lq_arena_status(arena, LQ_OK);
+    if (status == LQ_OK) {
+        add_all_steps(&search, diags, steps);
+    }
+    return lq_arena_status(arena, status);
 }
 
 bool lq_is_unwanted(const struct lq_finding *finding)
 {
     return lq_finding_mender(finding) == LILYQ_MENDS_PRUNE &&
            lq_finding_is_outside_v2(finding);
-}
-
-/* Adds the retired queues and their bindings, whoever has made them. */
-static void add_retired(const struct lq_prune_case *about,
-                        struct lq_arena *arena, struct lq_diff *out)
-{
-    for (size_t i = 0; i < about->live->queues.count; ++i) {
-        struct lq_finding found = {.resource = LQ_QUEUE,
-                                   .name =
-                                       lq_live_queue_at(about->live, i)->name};
-
-        if (!lq_is_retired(about, found.name)) {
-            continue;
-        }
-        lq_diff_add(out, &found, arena);
-        found.resource = LQ_BINDING;
-        for (const struct lq_live_binding *at =
-                 lq_live_bindings_to(about->live, found.name);
-             at; at = at->next) {
-            found.binding = lq_planned_binding_of(at, arena);
-            if (found.binding && !lq_is_system_binding(about->live, at)) {
-                lq_diff_add(out, &found, arena);
-            }
-        }
-    }
-}
-
-enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
-                                struct lq_arena *arena, struct lq_diff *files,
-                                struct lq_diff *entries)
-{
-    struct lq_diff all;
-    const enum lq_status status =
-        about->before ? lq_change_with_renames(about, arena, &all)
-                      : lq_diff_all(lq_whole(about->plan), about->live, NULL,
-                                    arena, &all);
-
-    *files = (struct lq_diff){.counts = {0}};
-    lq_array_init(&files->findings, sizeof(struct lq_finding));
-    *entries = *files;
-    for (size_t i = 0; status == LQ_OK && i < all.findings.count; ++i) {
-        const struct lq_finding *const finding = lq_diff_at(&all, i);
-        const bool undefined = lq_finding_is_undefined(finding);
-
-        if (lq_finding_mender(finding) == LILYQ_MENDS_PRUNE &&
-            (about->owns_vhost || !undefined) &&
-            !((finding->resource == LQ_QUEUE ||
-               (finding->binding && !finding->to_exchange)) &&
-              lq_is_retired(about, finding->name))) {
-            lq_diff_add(lq_is_unwanted(finding) ? files : entries, finding,
-                        arena);
-        }
-    }
-    if (about->plan->whole) {
-        lq_diff_keep_part(about->plan, about->only, arena, files);
-    }
-    add_retired(about, arena, files);
-    return lq_arena_status(arena, status);
 }
 
 enum lq_status lq_unwanted_risks(const struct lq_steps *steps, bool of_operator,

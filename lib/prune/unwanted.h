@@ -10,18 +10,17 @@
 /* Whether a finding is about what definitions files, not entries, left over. */
 bool lq_is_unwanted(const struct lq_finding *finding);
 
+struct lq_regex;
+
+/* Whether a policy, whose compiled pattern is given, may be for a queue. */
+bool lq_policy_may_apply(const struct lq_live *live,
+                         const struct lq_live_policy *policy,
+                         struct lq_regex *pattern,
+                         const struct lq_live_queue *queue);
+
 /* The step that deletes the object of a finding, which is no vhost. */
 struct lq_step lq_deletion_of(const struct lq_finding *finding,
                               const char *vhost);
-
-/*
- * Finds what a diff with the same options calls left over, and sorts it by
- * whether definitions `files` or `entries` left it. `files` also gets every
- * retired queue, with its bindings. LQ_OK or LQ_NOMEM.
- */
-enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
-                                struct lq_arena *arena, struct lq_diff *files,
-                                struct lq_diff *entries) LQ_CHECK;
 
 /*
  * Appends the steps that delete what was `found`: policies, bindings,
@@ -36,6 +35,11 @@ enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
  *  - without `owns_vhost`, a binding that is `source_unplanned`;
  *  - a retired queue that is in use, and the way back of its retries;
  *  - a stream, an exclusive queue, a system object, and what a shovel names.
+ *
+ * A queue that has left its owner's files is retired if it may hold messages.
+ * It and what stays only for it, or for another owner, are `retained` without a
+ * warning. Such a queue with consumers gets an error, unless it was retired
+ * before.
  *
  * It does not ask whether another queue to delete is empty. LQ_OK or LQ_NOMEM.
  */

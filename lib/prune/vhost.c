@@ -2,10 +2,12 @@
 
 #include "apply/policy_guard.h"
 #include "base/text.h"
+#include "live/owners.h"
 #include "live/planned.h"
 #include "policy/during.h"
 #include "policy/pcre.h"
 #include "prune/deletions.h"
+#include "prune/find.h"
 #include "prune/links.h"
 #include "prune/unwanted.h"
 #include "steps/deployed.h"
@@ -130,32 +132,48 @@ static bool matches_queue(const struct lq_live_policy *policy,
         lq_regex_compile(policy->pattern, live->arena);
 
     for (size_t i = 0; i < live->queues.count; ++i) {
-        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
-
-        if (lq_regex_match(pattern, queue->name) != LQ_MATCH_NO &&
-            lq_policy_applies(live, policy, lq_target_of_type(queue->type)) !=
-                LQ_MATCH_NO) {
+        if (lq_policy_may_apply(live, policy, pattern,
+                                lq_live_queue_at(live, i))) {
             return true;
         }
     }
     return false;
 }
 
-/* Deletes a policy of a migration after its last queue, if the user may. */
+/* Whether a policy is one for entries that only the owner of a plan lists. */
+static bool is_listed_own_policy(const struct lq_prune_case *about,
+                                 const char *name)
+{
+    const struct lq_live *const live = about->live;
+
+    return about->policies && lq_has_prefix(name, LQ_OWN_POLICY_PREFIX) &&
+           lq_owner_lists(live, about->plan->owner, LQ_LINE_POLICY, name) &&
+           !lq_other_owner(live, about->plan->owner,
+                           lq_line_of(LQ_LINE_POLICY, name, live->arena));
+}
+
+/*
+ * Deletes a policy of a migration, or of the owner's entries, after its last
+ * queue, if the user may.
+ */
 static enum lq_status add_ended_policies(struct lq_session *session,
+                                         const struct lq_prune_case *about,
                                          struct lq_steps *steps)
 {
     const struct lq_live *const live = &session->live;
     struct lq_live after = *live;
     const char *lack = NULL;
     enum lq_status status = lq_live_take_steps(&after, steps);
+    const struct lq_map remaining = lq_policy_index(&after, live->arena);
 
     for (size_t i = 0; i < live->policies.count && status == LQ_OK; ++i) {
         const struct lq_live_policy *const policy =
             lq_live_policy_at(&live->policies, i);
 
-        if (lq_is_migration_policy(policy) && matches_queue(policy, live) &&
-            !matches_queue(policy, &after) &&
+        if ((lq_is_migration_policy(policy) ||
+             is_listed_own_policy(about, policy->name)) &&
+            lq_map_get(&remaining, policy->name) &&
+            matches_queue(policy, live) && !matches_queue(policy, &after) &&
             (status = lq_management_find_tag(session->management, "policymaker",
                                              &lack)) == LQ_OK &&
             !lack) {
@@ -179,7 +197,8 @@ enum lq_status lq_prune_vhost_plan(struct lq_session *session,
     struct lq_map listed = {.arena = session->diags->arena};
     struct lq_array queues = {.item_size = sizeof(struct lq_live_queue *)};
     struct lq_prune_case first = *about;
-    enum lq_status status = about->plan->entries || about->retire
+    enum lq_status status = about->plan->entries || about->retire ||
+                                    about->plan->owner || about->prunes_entries
                                 ? lq_prune_count(session, about)
                                 : LQ_OK;
 
@@ -187,7 +206,7 @@ enum lq_status lq_prune_vhost_plan(struct lq_session *session,
         return status;
     }
     lq_diags_init(&unheard, session->diags->arena);
-    first.kept = NULL;
+    first.kept = first.retained = NULL;
     status = lq_prune(&first, &unheard, &steps);
     if (status != LQ_NOMEM) {
         status = lq_replicas_check(session, &steps, &cluster);
@@ -209,7 +228,7 @@ enum lq_status lq_prune_vhost_plan(struct lq_session *session,
     if (status == LQ_OK) {
         status = lq_prune_guard_policies(session, out, false);
     }
-    return status == LQ_OK ? add_ended_policies(session, out) : status;
+    return status == LQ_OK ? add_ended_policies(session, about, out) : status;
 }
 
 enum lq_status lq_prune_lock(struct lq_session *session,

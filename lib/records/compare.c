@@ -2,6 +2,7 @@
 
 #include "records/kind.h"
 
+#include "records/listed.h"
 #include "json/dump.h"
 
 #include <string.h>
@@ -206,6 +207,9 @@ bool lq_is_kept_access(const struct lq_records_job *job,
                        const struct lq_record *permission)
 {
     return lq_map_get(&job->wanted->by_id, permission->id) ||
+           (job->lists &&
+            lq_broker_other_owner(
+                job->lists, lq_record_line(permission, job->diags->arena))) ||
            !lq_records_vhost(job->wanted, permission->vhost);
 }
 
@@ -213,6 +217,7 @@ bool lq_is_kept_access(const struct lq_records_job *job,
 struct user_places {
     struct lq_map kept;
     struct lq_map further;
+    struct lq_map of_others; /* by user: an owner that lists a record of it */
 };
 
 /*
@@ -228,6 +233,34 @@ static bool is_further_user(const struct user_places *places,
            (lq_map_get(&places->further, name) ||
             lq_has_word(json_object_get(record->fields, "tags"),
                         "administrator"));
+}
+
+/* Judges a record that the files lack by the lists, if an owner has it. */
+static bool judge_listed(const struct lq_records_job *job,
+                         const struct record_differ *differ,
+                         const struct user_places *places)
+{
+    const struct lq_record *const record = differ->record;
+    const char *const line = lq_record_line(record, differ->arena);
+    const char *const other =
+        record->kind == LQ_RECORD_USER
+            ? lq_map_get(&places->of_others, lq_record_user(record))
+            : NULL;
+
+    if (lq_broker_other_owner(job->lists, line)) {
+        return true;
+    }
+    if (!lq_broker_lists_own(job->lists, line)) {
+        return other != NULL;
+    }
+    if (other) {
+        add(differ, LILYQ_NOTE, "undefined",
+            lq_format(differ->arena,
+                      "has left the file, but owner '%s' needs it", other));
+    } else {
+        add(differ, LILYQ_UNEXPECTED, "orphaned", "has left the file");
+    }
+    return true;
 }
 
 /*
@@ -247,6 +280,9 @@ static void judge_extra(const struct lq_records_job *job,
     const bool owned =
         job->owns_vhosts && (in_vhost || is_further_user(places, record));
 
+    if (job->lists && judge_listed(job, differ, places)) {
+        return;
+    }
     if (job->live->earlier) {
         add(differ, LILYQ_UNEXPECTED, "orphaned",
             "no longer planned; apply leaves it");
@@ -268,11 +304,20 @@ static void judge_extras(const struct lq_records_job *job,
                          struct record_differ *differ)
 {
     struct user_places places = {.further.arena = differ->arena,
-                                 .kept.arena = differ->arena};
+                                 .kept.arena = differ->arena,
+                                 .of_others.arena = differ->arena};
 
     for (size_t i = 0; i < job->live->items.count; ++i) {
         const struct lq_record *const record = lq_record_at(job->live, i);
+        const char *const other =
+            job->lists && lq_record_user(record)
+                ? lq_broker_other_owner(job->lists,
+                                        lq_record_line(record, differ->arena))
+                : NULL;
 
+        if (other) {
+            lq_map_keep(&places.of_others, lq_record_user(record), other);
+        }
         if (record->kind == LQ_RECORD_PERMISSION) {
             lq_map_keep(lq_is_kept_access(job, record) ? &places.kept
                                                        : &places.further,

@@ -117,7 +117,8 @@ struct lq_record_finding {
 
 enum lq_record_phase {
     LQ_RECORDS_EARLY, /* what the topologies need: vhosts, users, permissions */
-    LQ_RECORDS_LATE   /* what restricts or uses them; shovels come last */
+    LQ_RECORDS_LATE,  /* what restricts or uses them; shovels come last */
+    LQ_RECORDS_VHOSTS /* for lq_records_write(): only the early vhosts */
 };
 
 /* What apply does about a wanted record. */
@@ -132,6 +133,8 @@ struct lq_record_step {
     struct lq_outcome outcome;   /* LQ_PENDING until `body` is sent */
 };
 
+struct lq_broker_lists;
+
 struct lq_records_job {
     /* set by the caller */
     const struct lq_records *wanted;
@@ -140,6 +143,7 @@ struct lq_records_job {
     char *const *variables; /* like environ(7); NULL: none */
     /* The broker that `live` is from; NULL: it is from files. */
     const struct lq_client *client;
+    const struct lq_broker_lists *lists; /* of that broker's owners; or NULL */
     bool owns_vhosts;      /* all that is in the files' vhosts is theirs */
     bool update;           /* records that differ may be changed */
     bool update_passwords; /* so may passwords, and credentials in URIs */

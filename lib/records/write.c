@@ -145,8 +145,13 @@ enum lq_status lq_records_write(struct lq_records_job *job,
     enum lq_status status = job->conflict ? LQ_REFUSED : LQ_OK;
 
     for (size_t i = 0; status == LQ_OK && i < job->wanted->items.count; ++i) {
-        if (job->steps[i].outcome.result != LQ_PENDING ||
-            job->steps[i].phase != phase) {
+        const struct lq_record_step *const step = &job->steps[i];
+
+        if (step->outcome.result != LQ_PENDING ||
+            (phase == LQ_RECORDS_VHOSTS
+                 ? step->phase != LQ_RECORDS_EARLY ||
+                       step->record->kind != LQ_RECORD_VHOST
+                 : step->phase != phase)) {
             continue;
         }
         if (lq_client_is_stopped(job->client)) {

@@ -249,6 +249,7 @@ static const char *unexpected_detail(const struct lq_finding *finding,
     const bool fills = finding->code == LQ_QUEUE_OF_GONE_ENTRY &&
                        finding->role == LQ_ROLE_MAIN;
     const char *const outcome = fills ? "belongs to no entry, and still fills"
+                                : finding->is_listed ? "has left the file"
                                       : outcomes[finding->code];
     const char *const counts = finding->counted ? figures(finding, arena) : "";
     const char *const field =
@@ -289,6 +290,11 @@ static bool is_changed(enum lq_finding_code code)
 const char *lq_finding_detail(const struct lq_finding *finding,
                               struct lq_arena *arena)
 {
+    if (finding->reason) {
+        return finding->counted ? lq_format(arena, "%s; %s", finding->reason,
+                                            figures(finding, arena))
+                                : finding->reason;
+    }
     if (finding->queue) {
         return meeting_detail(finding, arena);
     }

@@ -92,16 +92,16 @@ enum lq_status lq_steps_text_render(const struct lq_change_plan *about,
         .arena = arena, .about = about, .format = format};
 
     lq_writer_init(&printer.writer, sink);
-    if (is_summary || syncs) {
+    if (is_summary || syncs || about->steps.items.count == 0) {
         write_changes(&printer);
     }
-    if (!is_summary) {
+    if (!is_summary && about->steps.items.count > 0) {
         lq_write_text(&printer.writer, syncs ? "\nSteps\n" : "");
         write_steps(&printer);
     }
     lq_write_text(&printer.writer, notes.count > 0 ? "\nWhat to know\n" : "");
     write_items(&printer, "  ! ", notes);
-    if (syncs) {
+    if (syncs && about->steps.items.count > 0) {
         lq_write_texts(&printer.writer, "\n",
                        lq_duration_text(&about->steps, arena), "\n", NULL);
     }

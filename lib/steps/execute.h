@@ -36,11 +36,14 @@ struct lq_execution {
     uint64_t attach_millis;
     /* A refused step stops no other queue, and buckets are not waited for. */
     bool rollback;
+    /* A message in a queue that `may_retire` ends the steps without an error. */
+    bool may_stop;
     /* Results, valid whatever the status. */
     size_t done;    /* steps; from the first on, but for those of handovers */
     uint64_t moved; /* messages that reached a queue that is not temporary */
     uint64_t duplicates; /* upper bound */
     bool has_loss;       /* a count has found messages missing */
+    bool has_filled;     /* that has happened; the status is LQ_REFUSED */
     bool in_service;     /* all steps but waits and deletions are done */
     const struct lq_queue *unverified; /* as in struct lq_deletion, or NULL */
     /* Private. */

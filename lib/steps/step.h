@@ -70,6 +70,7 @@ struct lq_step {
     bool updates;        /* sets a record that exists */
     bool sets_password;  /* of a record that has another password */
     bool prunes;         /* it is of the deletion of what is left over */
+    bool may_retire;     /* deletes a queue that stays if it gets a message */
     bool takes_key;      /* binds a key that the next deletions unbind */
     bool late;           /* sets a policy that has waited for its routes */
     /* the temporary queue of a replaced queue, or the reverse; else NULL */

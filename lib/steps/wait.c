@@ -101,6 +101,11 @@ static enum lq_status check_queue(struct drain_wait *wait, size_t index)
     if (wait->drains) {
         return LQ_OK;
     }
+    if (step->may_retire && depth->ready > 0 &&
+        wait->stage->execution->may_stop) {
+        wait->stage->execution->has_filled = true;
+        return LQ_REFUSED;
+    }
     if (depth->consumers > 0) {
         return lq_now_millis() - wait->began > CONSUMER_MILLIS
                    ? lq_session_refuse(

@@ -4,11 +4,20 @@
 #include "base/text.h"
 #include "compare/chosen.h"
 #include "compare/defined.h"
+#include "compare/listed.h"
+#include "diff/retired.h"
 #include "prune/retire.h"
 #include "prune/unwanted.h"
 #include "steps/deployed.h"
 
-#include <inttypes.h>
+/* Whether a finding only says that another owner's object is not planned. */
+static bool is_neighbour(const struct lq_finding *finding,
+                         const struct lq_live *live,
+                         const struct lq_steps_run *run)
+{
+    return lq_finding_mender(finding) == LILYQ_MENDS_PRUNE &&
+           lq_finding_other_owner(finding, live, run->wanted.owner);
+}
 
 /* Lists what differs in a vhost once all steps are taken. */
 static void list_differences(struct lq_steps_run *run,
@@ -20,7 +29,8 @@ static void list_differences(struct lq_steps_run *run,
 
     if (lq_live_take_steps(&after, &run->plan.steps) != LQ_OK ||
         lq_diff_all(lq_whole(vhost->plan), &after, NULL, arena, &diff) !=
-            LQ_OK) {
+            LQ_OK ||
+        lq_diff_listed(lq_whole(vhost->plan), &after, NULL, &diff) != LQ_OK) {
         return;
     }
     if (vhost->plan->whole) {
@@ -33,7 +43,8 @@ static void list_differences(struct lq_steps_run *run,
         /* the queue or exchange of a neighbour stands for its bindings */
         if (lq_finding_kind(at->code) < LILYQ_UNVERIFIED &&
             at->resource != LQ_VHOST && at->code != LQ_BINDING_UNDEFINED &&
-            at->code != LQ_BINDING_OF_GONE_ENTRY) {
+            at->code != LQ_BINDING_OF_GONE_ENTRY &&
+            !(run->wanted.owner && is_neighbour(at, &after, run))) {
             const struct lq_step step = lq_deletion_of(at, vhost->name);
 
             lq_changes_keep(&run->plan.changes, &step,
@@ -65,6 +76,33 @@ static void warn_of_renames(const struct lq_steps_run *run)
     }
 }
 
+/* Lists what stays for a retired queue or another owner. */
+static void list_retained(struct lq_steps_run *run,
+                          const struct lq_run_part *part)
+{
+    struct lq_arena *const arena = run->diags->arena;
+
+    for (size_t i = 0; i < part->retained.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&part->retained, i);
+        const char *const hint =
+            step->kind == LQ_STEP_DELETE_QUEUE
+                ? lq_retired_hint(part->about.live, step)
+                : NULL;
+
+        lq_changes_keep(&run->plan.changes, step,
+                        lq_format(arena, "do not %s: %s",
+                                  lq_step_text(step, arena),
+                                  lq_shown(arena, step->why)));
+        if (hint) {
+            const char *const text = lq_text_in_vhost(hint, step->vhost, arena);
+
+            lq_array_add(&run->plan.risks,
+                         &(struct lq_risk){"queue-retired", text, text, true},
+                         arena);
+        }
+    }
+}
+
 void lq_run_list_left(struct lq_steps_run *run)
 {
     struct lq_arena *const arena = run->diags->arena;
@@ -72,6 +110,7 @@ void lq_run_list_left(struct lq_steps_run *run)
     for (size_t i = 0; i < run->parts.count; ++i) {
         const struct lq_steps *const kept = &lq_part_at(run, i)->kept;
 
+        list_retained(run, lq_part_at(run, i));
         for (size_t k = 0; k < kept->items.count; ++k) {
             const struct lq_step *const step = lq_step_at(kept, k);
 
@@ -86,43 +125,13 @@ void lq_run_list_left(struct lq_steps_run *run)
     warn_of_renames(run);
     for (const struct lq_vhost *at = &run->wanted.first;
          at && !run->refused &&
-         run->plan.steps.items.count + lq_diff_drift(&run->drift->diff) > 0;
+         run->plan.steps.items.count + lq_diff_drift(&run->drift->diff) +
+                 run->drift->neighbours.findings.count >
+             0;
          at = at->next) {
         if (!at->name || !lq_topology_is_empty(at->plan)) {
             list_differences(run, at);
         }
-    }
-}
-
-/* Adds the commands that export and discard the messages of a queue. */
-static void advise_on_messages(const struct lq_live *live,
-                               const struct lq_live_queue *queue,
-                               struct lq_array *commands)
-{
-    enum { QUEUE_AT = 2, AGREEMENT_AT = 7 };
-    struct lq_arena *const arena = live->arena;
-    const char *const words[] = {"--output-file",
-                                 "retired.jsonl",
-                                 "--dlq",
-                                 queue->name,
-                                 "--vhost",
-                                 live->vhost,
-                                 NULL,
-                                 "--expect",
-                                 lq_format(arena, "%" PRIu64, queue->messages),
-                                 NULL};
-    const char *const *const kept = lq_clone(arena, words, sizeof(words));
-
-    if (kept && queue->messages > 0) {
-        lq_array_add(commands,
-                     &(struct lilyq_command){"to export the messages",
-                                             "dlq export", kept, NULL},
-                     arena);
-        lq_array_add(commands,
-                     &(struct lilyq_command){"to discard them", "dlq discard",
-                                             kept + QUEUE_AT,
-                                             kept + AGREEMENT_AT},
-                     arena);
     }
 }
 
@@ -132,16 +141,26 @@ size_t lq_run_list_retiring(const struct lq_steps_run *run,
     size_t count = 0;
 
     for (size_t i = 0; i < run->parts.count; ++i) {
-        const struct lq_prune_case *const about = &lq_part_at(run, i)->about;
+        const struct lq_run_part *const part = lq_part_at(run, i);
+        const struct lq_prune_case *const about = &part->about;
 
+        for (size_t k = 0; k < part->retained.items.count; ++k) {
+            const struct lq_step *const step = lq_step_at(&part->retained, k);
+
+            if (step->kind == LQ_STEP_DELETE_QUEUE &&
+                step->role != LQ_ROLE_RETRY) {
+                lq_advise_retired(about->live, step->name, commands);
+            }
+        }
         /* the part has read its vhost again after its deletions */
         for (size_t k = 0; about->plan && k < about->live->queues.count; ++k) {
             const struct lq_live_queue *const queue =
                 lq_live_queue_at(about->live, k);
 
-            if (lq_is_retired(about, queue->name)) {
+            if (lq_is_retired(about, queue->name) &&
+                !lq_queue_has_left(about->plan, about->live, queue->name)) {
                 ++count;
-                advise_on_messages(about->live, queue, commands);
+                lq_advise_retired(about->live, queue->name, commands);
             }
         }
     }

@@ -8,6 +8,7 @@
 #include "prune/choose.h"
 #include "prune/deletions.h"
 #include "prune/records.h"
+#include "prune/renamed.h"
 #include "prune/vhost.h"
 #include "render/steps.h"
 #include "steps/amqp10.h"
@@ -99,6 +100,7 @@ static enum lq_status read_and_compare(struct lq_steps_run *run)
     const struct lq_diff_document *const drift = run->drift;
     enum lq_status status = lq_run_read(run);
 
+    status = status == LQ_OK ? lq_run_check_owner(run) : status;
     status = status == LQ_OK ? lq_run_compare(run) : status;
     if (status == LQ_OK) {
         plan->source = plan->report.broker = drift->source;
@@ -161,12 +163,14 @@ static bool is_tidy(struct lq_prune_case about, struct lq_arena *arena)
 {
     struct lq_diags unheard;
     struct lq_steps steps;
+    struct lq_steps retained = {.items.item_size = sizeof(struct lq_step)};
 
     lq_diags_init(&unheard, arena);
     about.kept = NULL;
     about.quiet = false;
+    about.retained = &retained;
     return lq_prune(&about, &unheard, &steps) == LQ_NOMEM ||
-           steps.items.count + unheard.items.count == 0;
+           steps.items.count + unheard.items.count + retained.items.count == 0;
 }
 
 /* Gives a part the held bindings of its vhost that no rename has brought. */
@@ -244,7 +248,7 @@ enum lq_status lq_plan_part(struct lq_steps_run *run, struct lq_run_part *part,
     enum lq_status status = LQ_OK;
 
     lq_array_init(&part->steps.items, sizeof(struct lq_step));
-    part->kept = part->binds = part->last_policies = part->steps;
+    part->kept = part->retained = part->binds = part->last_policies = part->steps;
     if (!part->vhost.all) {
         status = lq_prune_records_plan(&run->survey, run->plan.against,
                                        &part->about, earlier, &part->steps);
@@ -409,6 +413,12 @@ static enum lq_status add_deletions(struct lq_steps_run *run,
     part->about.vhost = vhost->name;
     part->about.reviewed = run->saved ? &run->saved->changes : NULL;
     part->about.kept = &part->kept;
+    part->about.retained = &part->retained;
+    part->about.owns_vhost &= !pair->has_left;
+    if (run->apply && vhost->all && lq_run_reading(run, vhost)) {
+        part->about.moved = lq_moved_routes(vhost->all, lq_run_reading(run, vhost),
+                                            &run->drift->diff, vhost->name);
+    }
     part->about.former =
         migrated ? &migrated->migration->migration.routes.before : NULL;
     lq_map_init(&part->about.renames, run->diags->arena);
@@ -435,7 +445,7 @@ static enum lq_status plan_prune(struct lq_steps_run *run)
     if (!run->wanted.records) {
         return add_deletions(
             run, &(struct lq_vhost_pair){run->wanted.first,
-                                         against ? against->plan : NULL});
+                                         against ? against->plan : NULL, false});
     }
     if (!run->plan.source) {
         run->plan.source = run->plan.report.broker =
@@ -447,15 +457,19 @@ static enum lq_status plan_prune(struct lq_steps_run *run)
     run->after = lq_records_after_steps(&run->survey.live, &run->plan.steps,
                                         run->diags->arena);
     const struct lq_array pairs =
-        lq_vhost_pairs(&run->wanted, against, run->diags->arena);
+        lq_survey_pairs(&run->survey, &run->wanted, against);
     for (size_t i = 0; i < pairs.count && status == LQ_OK; ++i) {
-        const struct lq_vhost_pair *const pair =
-            (const struct lq_vhost_pair *)pairs.items + i;
+        struct lq_vhost_pair *const pair = lq_array_at(&pairs, i);
 
         lq_survey_enter(&run->survey, pair->now.name);
         /* a permission alone does not make the topology of a vhost the file's
          */
-        if (!lq_topology_is_empty(against ? pair->before : pair->now.plan) &&
+        const struct lq_live *const lists =
+            lq_map_get(&run->survey.lists.by_vhost, pair->now.name);
+        pair->has_left |=
+            lq_topology_is_empty(pair->before ? pair->before : pair->now.plan);
+        if ((!pair->has_left ||
+             (lists && lq_owner_list_of(lists, run->wanted.owner))) &&
             lq_survey_has_vhost(&run->survey)) {
             status = add_deletions(run, pair);
         }
@@ -474,6 +488,9 @@ static bool may_prune(const struct lq_steps_run *run)
     bool may = run->drift->diff.counts[LILYQ_UNEXPECTED] > 0 ||
                run->plan.against || run->prune->only || run->prune->retire;
 
+    for (size_t i = 0; i < run->drift->diff.findings.count; ++i) {
+        may |= lq_diff_at(&run->drift->diff, i)->is_listed;
+    }
     for (size_t i = 0; i < steps->items.count; ++i) {
         may |= lq_step_at(steps, i)->change ||
                lq_step_renames(lq_step_at(steps, i));
@@ -493,11 +510,13 @@ static void describe(struct lq_steps_run *run, size_t first_diag)
     for (size_t i = 0; i < run->parts.count; ++i) {
         lq_steps_add_all(&writes, &lq_part_at(run, i)->last_policies, arena);
     }
-    if (run->apply && (run->saved || writes.items.count > 0)) {
+    if (run->apply && (run->saved || writes.items.count > 0 ||
+                       run->drift->neighbours.findings.count > 0)) {
         lq_run_note_readings(run);
     }
     lq_changes_note_records(&plan->changes, &run->survey.live);
     lq_changes_find(&plan->changes, &writes);
+    lq_run_check_others(run);
     lq_run_list_left(run);
     lq_array_init(&plan->warnings, sizeof(const char *));
     for (size_t i = first_diag; i < run->diags->items.count; ++i) {
@@ -509,6 +528,10 @@ static void describe(struct lq_steps_run *run, size_t first_diag)
             lq_array_add(&plan->warnings, &text, arena);
         }
     }
+    for (size_t i = 0; i < plan->changes.items.count; ++i) {
+        plan->kept_count +=
+            lq_change_at(&plan->changes, i)->action == LQ_ACTION_KEEP;
+    }
     plan->disk_text = lq_disk_text(&plan->disk, arena);
     plan->report.steps = plan->steps.items.count;
     plan->report.least_millis = lq_steps_least_millis(&plan->steps);
@@ -516,8 +539,9 @@ static void describe(struct lq_steps_run *run, size_t first_diag)
 }
 
 /*
- * A sync or a live run agrees to changes, whichever steps they take by now. The
- * other commands, and files that have no changes, agree to the very steps.
+ * A sync, a live run or a run that resumes agrees to changes, whichever steps
+ * they take by now. The other commands, and files that have no changes, agree
+ * to the very steps. The changes tell which of those are taken already.
  */
 static enum lq_status match_saved(const struct lq_steps_run *run)
 {
@@ -531,10 +555,13 @@ static enum lq_status match_saved(const struct lq_steps_run *run)
                     json_object_get(run->plan.options, "only"));
     enum lq_status status =
         lq_saved_changes_match(saved, &run->plan, chooses, run->diags);
+    bool by_changes =
+        run->apply || (run->migrate && run->migrate->attach_millis > 0);
 
-    if (status != LQ_OK ||
-        (saved->has_changes &&
-         (run->apply || (run->migrate && run->migrate->attach_millis > 0)))) {
+    for (size_t i = 0; i < run->plan.changes.items.count; ++i) {
+        by_changes |= lq_change_at(&run->plan.changes, i)->resumes;
+    }
+    if (status != LQ_OK || (saved->has_changes && by_changes)) {
         return status;
     }
     status =
@@ -542,7 +569,8 @@ static enum lq_status match_saved(const struct lq_steps_run *run)
                              &(struct lilyq_sink){lq_buffer_write, &current});
     return status == LQ_OK
                ? lq_saved_steps_match(saved, lq_buffer_text(&current),
-                                      run->apply, run->diags)
+                                      run->apply || saved->has_changes,
+                                      run->diags)
                : status;
 }
 
@@ -569,6 +597,9 @@ enum lq_status lq_run_plan(struct lq_steps_run *run)
     lq_array_init(&run->held.items, sizeof(struct lq_step));
     lq_array_init(&run->parts, sizeof(struct lq_run_part *));
     run->found = &run->plan.changes;
+    run->owner.wanted = &run->wanted;
+    run->owner.survey = &run->survey;
+    run->owner.creates = run->migrate != NULL;
     lq_map_init(&run->migrated, run->diags->arena);
     if (status == LQ_OK && !run->wanted.records &&
         !lq_has_management(run->connection)) {
@@ -584,7 +615,8 @@ enum lq_status lq_run_plan(struct lq_steps_run *run)
     }
     if (status == LQ_OK && run->apply) {
         status = plan_sync(run);
-    } else if (status == LQ_OK) {
+    } else if (status == LQ_OK &&
+               (status = lq_run_check_owner(run)) == LQ_OK) {
         status = run->migrate ? add_migration(run, &run->wanted.first)
                               : plan_prune(run);
     }

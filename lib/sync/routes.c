@@ -115,6 +115,7 @@ struct route_check {
     const char *vhost;
     const struct lq_run_part *migration; /* or NULL */
     const struct lq_run_part *deletions; /* or NULL */
+    struct lq_map retained;              /* set of their retained queues */
     struct lq_graph_change routes;
 };
 
@@ -126,6 +127,17 @@ static void add_risk(const struct route_check *check, const char *code,
     text = lq_text_in_vhost(lq_shown(arena, text), check->vhost, arena);
     lq_array_add(&check->run->plan.risks,
                  &(struct lq_risk){code, text, text, true}, arena);
+}
+
+/* The deletions keep the routes that the messages of such a queue need. */
+static bool is_retired(const struct route_check *check,
+                       const struct lq_queue_node *node)
+{
+    const char *const name = node->queue->name;
+
+    return check->deletions &&
+           (lq_is_retired(&check->deletions->about, name) ||
+            lq_map_get(&check->retained, name));
 }
 
 /*
@@ -149,7 +161,7 @@ static void check_later_messages(const struct route_check *check,
     }
     const char *const text = lq_stranded_text(
         old, new, key ? key : new->worst_key.text, diags->arena);
-    if (key && is_cut && check->migration &&
+    if (key && is_cut && check->migration && !is_retired(check, old) &&
         !lq_rerouted_by(&old->facts, &new->facts)) {
         lq_error(diags, NULL,
                  "%s: add a binding for it to the file, or change the "
@@ -199,8 +211,7 @@ static enum lq_status check_backlog(struct route_check *check,
     struct lq_waiting waiting = {.messages = 0};
     enum lq_status status = LQ_OK;
 
-    if (old->queue->exclusive == LQ_LIVE_YES ||
-        (check->deletions && lq_is_retired(&check->deletions->about, name))) {
+    if (old->queue->exclusive == LQ_LIVE_YES || is_retired(check, old)) {
         return LQ_OK;
     }
     if (backlog) {
@@ -235,6 +246,16 @@ static enum lq_status check_vhost(struct route_check *check, const char *vhost,
     check->vhost = vhost;
     check->migration = lq_run_part_in(run, vhost, true);
     check->deletions = lq_run_part_in(run, vhost, false);
+    lq_map_init(&check->retained, arena);
+    for (size_t i = 0;
+         check->deletions && i < check->deletions->retained.items.count; ++i) {
+        const struct lq_step *const step =
+            lq_step_at(&check->deletions->retained, i);
+
+        if (step->kind == LQ_STEP_DELETE_QUEUE) {
+            lq_map_keep(&check->retained, step->name, step);
+        }
+    }
     lq_survey_enter(&run->survey, vhost);
     for (size_t i = 0; i < routes->after.count && status == LQ_OK; ++i) {
         const struct lq_queue_node *const new = &routes->after.nodes[i];

@@ -12,6 +12,7 @@
 #include "prune/plan.h"
 #include "steps/private_copy.h"
 #include "steps/saved.h"
+#include "vhosts/owner.h"
 
 /* The migration of a vhost, or the deletions in a vhost or among the records.
  */
@@ -27,7 +28,8 @@ struct lq_run_part {
     uint64_t dropped; /* messages that its policies, and earlier ones, drop */
     /* Of deletions. */
     struct lq_prune_case about;
-    struct lq_steps kept;  /* as in `about` */
+    struct lq_steps kept;     /* as in `about` */
+    struct lq_steps retained; /* the same */
     struct lq_steps binds; /* its share of the `held` steps, which come first */
 };
 
@@ -49,6 +51,7 @@ struct lq_steps_run {
     struct lq_apply_request *apply;
     struct lq_diff_request *diff;
     struct lq_diff_document *drift;
+    struct lq_owner_job owner; /* the caller sets `policies` and `forces` */
     /* The caller sets its `command`, `options` and `against`. */
     struct lq_change_plan plan;
     uint64_t dropped; /* what `dropped` of `migrate` and `apply` points to */
@@ -74,7 +77,10 @@ struct lq_steps_run {
  */
 enum lq_status lq_run_plan(struct lq_steps_run *run) LQ_CHECK;
 
-/* take.c: takes the steps of such a plan; a sync then compares again. */
+/*
+ * take.c: takes the steps of such a plan, and keeps the owner's list current,
+ * also if there are no steps. A sync then compares again.
+ */
 enum lq_status lq_run_take(struct lq_steps_run *run) LQ_CHECK;
 
 /* take.c: disconnects, and completes the report. Returns the final status. */
@@ -147,6 +153,24 @@ const struct lq_run_part *lq_run_part_in(const struct lq_steps_run *run,
  */
 enum lq_status lq_run_check_routes(struct lq_steps_run *run) LQ_CHECK;
 
+/*
+ * owner.c: reads the owner's lists, unless a sync has, and refuses lists that
+ * cannot be read, and files that are not theirs. Returns as lq_survey_read().
+ */
+enum lq_status lq_run_check_owner(struct lq_steps_run *run) LQ_CHECK;
+
+/*
+ * owner.c: warns of each change of an object that another owner lists. Sets
+ * `refused` if such an object would be deleted, or may be.
+ */
+void lq_run_check_others(struct lq_steps_run *run);
+
+/* owner.c: lists what the steps will create. Returns as lq_owner_record(). */
+enum lq_status lq_run_record_before(struct lq_steps_run *run) LQ_CHECK;
+
+/* owner.c: lists the retired queues, and drops what is gone. The same. */
+enum lq_status lq_run_record_after(struct lq_steps_run *run) LQ_CHECK;
+
 /* applied.c: appends the writes that apply has left to do, as steps. */
 void lq_list_applied(const struct lq_steps_run *run, struct lq_steps *out);
 
@@ -155,8 +179,8 @@ void lq_list_applied(const struct lq_steps_run *run, struct lq_steps *out);
 void lq_run_list_left(struct lq_steps_run *run);
 
 /*
- * left.c: counts the retired queues that stay, and adds the struct
- * lilyq_command that export and discard their messages.
+ * left.c: adds the struct lilyq_command that export and discard the messages of
+ * the retired queues that stay. Counts those queues that no owner lists.
  */
 size_t lq_run_list_retiring(const struct lq_steps_run *run,
                             struct lq_array *commands);

@@ -9,6 +9,8 @@
 #include <poll.h>
 
 #define POLL_MILLIS 1000
+/* How often deletions are planned anew, since a queue has got a message. */
+#define MOST_REPLANS 3
 
 static bool has_written(const struct lq_steps_run *run)
 {
@@ -151,11 +153,12 @@ static enum lq_status take_apply(struct lq_steps_run *run)
     return status;
 }
 
-static enum lq_status take_deletions(struct lq_steps_run *run,
-                                     struct lq_run_part *part)
+/* Takes the deletions of a part. After `has_filled`, the rest needs a plan. */
+static enum lq_status try_deletions(struct lq_steps_run *run,
+                                    struct lq_run_part *part,
+                                    struct lq_execution *execution)
 {
     struct lq_session *const session = &part->session;
-    struct lq_execution execution = {.steps = &part->steps};
     enum lq_status status = has_written(run) ? check_again(run, part) : LQ_OK;
 
     if (status != LQ_OK || !has_steps(part)) {
@@ -175,13 +178,38 @@ static enum lq_status take_deletions(struct lq_steps_run *run,
     if (status != LQ_OK) {
         return status;
     }
-    status = execute(run, part, &execution);
-    status = lq_prune_finish(session, &part->steps, execution.done, status,
+    status = execute(run, part, execution);
+    if (execution->has_filled) {
+        part->steps.items.count = execution->done;
+        status = LQ_OK;
+    }
+    status = lq_prune_finish(session, &part->steps, execution->done, status,
                              &run->plan);
     /* a retired queue has been filling until now */
-    return status == LQ_OK && part->about.retire
+    return status == LQ_OK &&
+                   (part->about.retire || part->retained.items.count > 0)
                ? lq_prune_count(session, &part->about)
                : status;
+}
+
+/* A queue that has left its owner's files may get a message until it is unbound.
+ */
+static enum lq_status take_deletions(struct lq_steps_run *run,
+                                     struct lq_run_part *part)
+{
+    const struct lq_steps planned = part->steps;
+
+    for (unsigned replans = 0;; ++replans) {
+        struct lq_execution execution = {.steps = &part->steps,
+                                         .may_stop = replans < MOST_REPLANS};
+        const enum lq_status status = try_deletions(run, part, &execution);
+
+        if (status != LQ_OK || !execution.has_filled) {
+            return status;
+        }
+        lq_session_close(&part->session);
+        part->steps = planned;
+    }
 }
 
 /* Takes the parts that migrate, or else those that delete. */
@@ -223,16 +251,23 @@ static enum lq_status compare_again(struct lq_steps_run *run)
 
 enum lq_status lq_run_take(struct lq_steps_run *run)
 {
+    const bool any_steps = run->plan.report.steps > 0;
+    enum lq_status status = any_steps ? lq_run_record_before(run) : LQ_OK;
 
     run->dropped = 0;
-    enum lq_status status = take_parts(run, true);
+    if (status == LQ_OK) {
+        status = take_parts(run, true);
+    }
     if (status == LQ_OK && run->apply_steps > 0) {
         status = take_apply(run);
     }
     if (status == LQ_OK) {
         status = take_parts(run, false);
     }
-    if (status == LQ_OK && run->apply) {
+    if (status == LQ_OK) {
+        status = lq_run_record_after(run);
+    }
+    if (status == LQ_OK && run->apply && (any_steps || run->owner.wrote)) {
         status = compare_again(run);
     }
     /* LQ_INVALID would say that nothing was changed */

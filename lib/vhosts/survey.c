@@ -9,9 +9,14 @@
 static enum lq_status fetch_records(void *data)
 {
     struct lq_survey *const survey = data;
+    const struct lq_client *const client = survey->client;
+    const enum lq_status status =
+        lq_records_fetch(client->management, client->diags, &survey->live);
 
-    return lq_records_fetch(survey->client->management, survey->client->diags,
-                            &survey->live);
+    return status == LQ_OK && survey->lists.owner
+               ? lq_broker_lists_fetch(client->management, client->diags,
+                                       &survey->lists)
+               : status;
 }
 
 enum lq_status lq_survey_open(struct lq_survey *survey,
@@ -42,6 +47,8 @@ enum lq_status lq_survey_open(struct lq_survey *survey,
     survey->records.live = &survey->live;
     survey->records.variables = wanted->config->variables;
     survey->records.client = survey->client;
+    survey->records.lists = wanted->owner ? &survey->lists : NULL;
+    survey->lists.owner = wanted->owner;
     survey->client->route.check_writes =
         false; /* the vhost may not exist yet */
     return lq_survey_again(survey);
@@ -53,6 +60,41 @@ enum lq_status lq_survey_again(struct lq_survey *survey)
     return survey->records.wanted
                ? lq_live_persist(survey->client, fetch_records, survey)
                : LQ_OK;
+}
+
+struct lq_array lq_survey_pairs(const struct lq_survey *survey,
+                                const struct lq_wanted *wanted,
+                                const struct lq_earlier *earlier)
+{
+    struct lq_arena *const arena = survey->records.diags->arena;
+    struct lq_array pairs = lq_vhost_pairs(wanted, earlier, arena);
+    const struct lq_topology nothing = lq_wanted_nothing(wanted, NULL);
+    struct lq_map named = {.arena = arena};
+
+    for (size_t i = 0; survey->lists.owner && i < pairs.count; ++i) {
+        lq_map_keep(&named, ((struct lq_vhost_pair *)pairs.items)[i].now.name,
+                    survey);
+    }
+    for (size_t i = 0; i < survey->lists.vhosts.count; ++i) {
+        const struct lq_live *const live =
+            lq_array_pointer(&survey->lists.vhosts, i);
+        const struct lq_owner_list *const list =
+            lq_owner_list_of(live, wanted->owner);
+        /* a file for a single vhost may have the same owner */
+        const struct lq_topology *const plan =
+            list && !lq_map_get(&named, live->vhost) &&
+                    lq_line_set_has(&list->lines, LQ_LINE_WHOLE_FILE)
+                ? lq_clone(arena, &nothing, sizeof(nothing))
+                : NULL;
+
+        if (plan) {
+            lq_array_add(&pairs,
+                         &(struct lq_vhost_pair){lq_vhost_of(plan, live->vhost),
+                                                 .has_left = true},
+                         arena);
+        }
+    }
+    return pairs;
 }
 
 void lq_survey_enter(const struct lq_survey *survey, const char *vhost)

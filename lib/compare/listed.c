@@ -1,0 +1,345 @@
+#include "compare/listed.h"
+
+#include "base/text.h"
+#include "compare/compare.h"
+#include "compare/defined.h"
+#include "compare/unfinished.h"
+#include "live/owners.h"
+#include "live/planned.h"
+#include "model/own.h"
+#include "policy/own_policies.h"
+
+struct listed_search {
+    const struct lq_topology *plan;
+    const struct lq_live *live;
+    struct lq_arena *arena;
+    struct lq_diff *diff;
+    struct lq_map left;  /* set of the listed lines that the plan lacks */
+    struct lq_map known; /* by line, what lq_diff_all() calls unplanned */
+    struct lq_own entries;
+    /* By name of an exchange: the binding of an entry's queue that stays and
+       is, or has been, bound to it by a binding that has left. */
+    struct lq_map entry_sources;
+    struct lq_array found; /* struct listed_finding */
+};
+
+struct listed_finding {
+    const char *line; /* first, to sort by */
+    struct lq_finding finding;
+};
+
+static const char *line_of(const struct lq_finding *finding,
+                           struct lq_arena *arena)
+{
+    static const char *const kinds[LQ_VHOST + 1] = {
+        [LQ_EXCHANGE] = LQ_LINE_EXCHANGE,
+        [LQ_QUEUE] = LQ_LINE_QUEUE,
+        [LQ_POLICY] = LQ_LINE_POLICY};
+
+    if (finding->binding) {
+        return lq_binding_line(finding->binding, arena);
+    }
+    return kinds[finding->resource]
+               ? lq_line_of(kinds[finding->resource], finding->name, arena)
+               : "";
+}
+
+/* Sets `left`. What is external or spared has not left, nor is it deployed. */
+static void find_left_lines(struct listed_search *search,
+                            const struct lq_owner_list *list)
+{
+    const struct lq_topology *const plan = search->plan;
+    struct lq_line_set planned = lq_line_set_new(search->arena);
+
+    lq_plan_lines(plan, false, &planned);
+    lq_plan_lines(plan, true, &planned);
+    if (plan->spared) {
+        lq_plan_lines(plan->spared, false, &planned);
+        lq_plan_lines(plan->spared, true, &planned);
+    }
+    for (size_t i = 0; i < list->lines.items.count; ++i) {
+        const char *const line = lq_array_pointer(&list->lines.items, i);
+
+        if (!lq_line_set_has(&planned, line) &&
+            !lq_other_owner(search->live, plan->owner, line)) {
+            lq_map_keep(&search->left, line, line);
+        }
+    }
+}
+
+/*
+ * Adds the finding for an object that has left. What an entry that stays has
+ * left keeps its `logical`, so that its buckets first return their messages.
+ * Everything else is judged by its routes alone, as a definitions file's is.
+ */
+static void add_left(struct listed_search *search, struct lq_finding finding,
+                     const char *line)
+{
+    /* a line of the present file would mislead */
+    static const struct lq_place removed;
+    const struct lq_finding *const known = lq_map_get(&search->known, line);
+
+    if (known && known->resource == LQ_QUEUE &&
+        known->code == LQ_QUEUE_ORPHANED) {
+        finding = *known;
+    } else if (known && finding.binding &&
+               known->code == LQ_BINDING_ORPHANED) {
+        finding.logical = known->logical;
+        finding.role = known->role;
+    }
+    finding.place = finding.logical ? NULL : &removed;
+    finding.is_listed = true;
+    lq_map_keep(&search->left, line, line);
+    lq_array_add(&search->found, &(struct listed_finding){line, finding},
+                 search->arena);
+}
+
+/* Whether a binding has left, under its queue's name or under the former. */
+static bool binding_has_left(const struct listed_search *search,
+                             const struct lq_live_binding *binding,
+                             const char *line, const struct lq_map *renames)
+{
+    struct lq_live_binding former = *binding;
+
+    former.destination = renames && !binding->to_exchange
+                             ? lq_map_get(renames, binding->destination)
+                             : NULL;
+    return lq_map_get(&search->left, line) ||
+           (former.destination &&
+            lq_map_get(&search->left,
+                       lq_live_binding_line(&former, search->arena)));
+}
+
+/* `planned` has the lines of the plan's bindings, if there are `renames`. */
+static void find_bindings(struct listed_search *search,
+                          const struct lq_map *renames,
+                          const struct lq_line_set *planned)
+{
+    for (size_t i = 0; i < search->live->bindings.count; ++i) {
+        const struct lq_live_binding *const at =
+            lq_live_binding_at(search->live, i);
+        const char *const line = lq_live_binding_line(at, search->arena);
+        struct lq_binding *const binding =
+            binding_has_left(search, at, line, renames) &&
+                    !lq_line_set_has(planned, line)
+                ? lq_planned_binding_of(at, search->arena)
+                : NULL;
+
+        if (!binding) {
+            continue;
+        }
+        const struct lq_finding *const known = lq_map_get(&search->known, line);
+        const struct lq_binding *const of_entry =
+            known && known->code == LQ_BINDING_ORPHANED ? known->binding
+            : at->to_exchange || at->arguments.count > 0
+                ? NULL
+                : lq_own_binding_to(&search->entries, at->destination);
+        if (of_entry && of_entry->ownership != LQ_EXTERNAL) {
+            binding->logical = of_entry->logical;
+            binding->role = of_entry->role;
+            lq_map_keep(&search->entry_sources, at->source, binding);
+        }
+        struct lq_finding finding = lq_about_binding(binding);
+        finding.code =
+            at->to_exchange || lq_queue_named(search->plan, at->destination)
+                ? LQ_BINDING_LEFT
+                : LQ_BINDING_ORPHANED;
+        add_left(search, finding, line);
+    }
+}
+
+static void find_exchanges_and_queues(struct listed_search *search)
+{
+    const struct lq_live *const live = search->live;
+
+    for (size_t i = 0; i < live->exchanges.count; ++i) {
+        const char *const name = lq_live_exchange_at(live, i)->name;
+        const char *const line =
+            lq_line_of(LQ_LINE_EXCHANGE, name, search->arena);
+        const struct lq_binding *const bound =
+            lq_map_get(&search->entry_sources, name);
+
+        if (lq_map_get(&search->left, line)) {
+            add_left(
+                search,
+                (struct lq_finding){.code = LQ_EXCHANGE_ORPHANED,
+                                    .resource = LQ_EXCHANGE,
+                                    .name = name,
+                                    .logical = bound ? bound->logical : NULL,
+                                    .role = bound ? bound->role : LQ_ROLE_MAIN},
+                line);
+        }
+    }
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        const struct lq_live_queue *const at = lq_live_queue_at(live, i);
+        const char *const line =
+            lq_line_of(LQ_LINE_QUEUE, at->name, search->arena);
+
+        if (lq_map_get(&search->left, line)) {
+            add_left(search,
+                     (struct lq_finding){.code = LQ_QUEUE_ORPHANED,
+                                         .resource = LQ_QUEUE,
+                                         .name = at->name,
+                                         .counted = at->counted,
+                                         .messages = at->messages,
+                                         .consumers = at->consumers},
+                     line);
+        }
+    }
+}
+
+/* No plan has the policies of entries: only a finding says that one has left.
+ */
+static void find_policies(struct listed_search *search)
+{
+    const struct lq_topology *const plan = search->plan;
+    const struct lq_array *const policies = &search->live->policies;
+
+    for (size_t i = 0; !plan->skips_policies && i < policies->count; ++i) {
+        const char *const name = lq_live_policy_at(policies, i)->name;
+        const char *const line =
+            lq_line_of(LQ_LINE_POLICY, name, search->arena);
+        const struct lq_finding *const known = lq_map_get(&search->known, line);
+        const bool may_be_wanted = (lq_has_v2_part(plan) || plan->spared) &&
+                                   lq_has_prefix(name, LQ_OWN_POLICY_PREFIX);
+
+        if (lq_map_get(&search->left, line) &&
+            (!may_be_wanted ||
+             (known && known->code == LQ_OWN_POLICY_ORPHANED))) {
+            add_left(search,
+                     (struct lq_finding){.code = LQ_POLICY_ORPHANED,
+                                         .resource = LQ_POLICY,
+                                         .name = name},
+                     line);
+        }
+    }
+}
+
+/* Whether a finding says that an object is there, but not planned. */
+static bool is_unplanned(const struct lq_finding *finding)
+{
+    return lq_finding_kind(finding->code) == LILYQ_UNEXPECTED ||
+           lq_finding_is_undefined(finding);
+}
+
+/* Puts the findings that were `found` in place of those about their objects. */
+static void replace_findings(struct listed_search *search)
+{
+    const struct lq_diff before = *search->diff;
+    struct lq_map replaced = {.arena = search->arena};
+
+    /* a broker lists its objects in no particular order */
+    lq_array_sort(&search->found, lq_compare_names);
+    *search->diff = (struct lq_diff){.counts = {0}};
+    const struct listed_finding *const found = search->found.items;
+    for (size_t i = 0; i < search->found.count; ++i) {
+        lq_map_keep(&replaced, found[i].line, search);
+    }
+    for (size_t i = 0; i < before.findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(&before, i);
+
+        if (!is_unplanned(at) ||
+            !lq_map_get(&replaced, line_of(at, search->arena))) {
+            lq_diff_add(search->diff, at, search->arena);
+        }
+    }
+    for (enum lq_resource kind = 0; kind < LQ_VHOST; ++kind) {
+        for (size_t i = 0; i < search->found.count; ++i) {
+            if (found[i].finding.resource == kind) {
+                lq_diff_add(search->diff, &found[i].finding, search->arena);
+            }
+        }
+    }
+}
+
+enum lq_status lq_diff_listed(const struct lq_topology *plan,
+                              const struct lq_live *live,
+                              const struct lq_map *renames,
+                              struct lq_diff *diff)
+{
+    struct lq_arena *const arena = live->arena;
+    const struct lq_owner_list *const list =
+        lq_owner_list_of(live, plan->owner);
+    struct listed_search search = {
+        .plan = plan,
+        .live = live,
+        .arena = arena,
+        .diff = diff,
+        .left.arena = arena,
+        .known.arena = arena,
+        .entry_sources.arena = arena,
+        .found.item_size = sizeof(struct listed_finding)};
+    struct lq_line_set planned = lq_line_set_new(arena);
+
+    if (!list || list->fault) {
+        return LQ_OK;
+    }
+    find_left_lines(&search, list);
+    if (search.left.count == 0 ||
+        lq_own_init(&search.entries, lq_v2_part(plan), arena) != LQ_OK) {
+        return lq_arena_status(arena, LQ_OK);
+    }
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(diff, i);
+
+        if (is_unplanned(at)) {
+            lq_map_keep(&search.known, line_of(at, arena), at);
+        }
+    }
+    if (renames && renames->count > 0) {
+        lq_plan_lines(plan, false, &planned);
+    }
+    find_bindings(&search, renames, &planned);
+    find_exchanges_and_queues(&search);
+    find_policies(&search);
+    replace_findings(&search);
+    return lq_diff_order(plan, arena, diff);
+}
+
+const char *lq_finding_other_owner(const struct lq_finding *finding,
+                                   const struct lq_live *live,
+                                   const char *owner)
+{
+    return live->lists.count > 0
+               ? lq_other_owner(live, owner, line_of(finding, live->arena))
+               : NULL;
+}
+
+void lq_diff_make_note(struct lq_diff *diff, struct lq_finding *finding,
+                       enum lq_finding_code code, const char *reason)
+{
+    --diff->counts[lq_finding_kind(finding->code)];
+    ++diff->counts[LILYQ_NOTE];
+    finding->code = code;
+    finding->reason = reason;
+    finding->advice = NULL;
+}
+
+void lq_diff_spare_others(const char *owner, const struct lq_live *live,
+                          struct lq_diff *diff)
+{
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        struct lq_finding *const at = lq_array_at(&diff->findings, i);
+        const char *const other =
+            lq_finding_kind(at->code) == LILYQ_UNEXPECTED &&
+                    !lq_finding_is_foreign(at)
+                ? lq_finding_other_owner(at, live, owner)
+                : NULL;
+
+        if (other) {
+            lq_diff_make_note(diff, at, LQ_OBJECT_OF_OTHER,
+                              lq_format(live->arena, "owner '%s' lists it",
+                                        lq_shown(live->arena, other)));
+        }
+    }
+}
+
+bool lq_queue_has_left(const struct lq_topology *plan,
+                       const struct lq_live *live, const char *queue)
+{
+    return lq_owner_lists(live, plan->owner, LQ_LINE_QUEUE, queue) &&
+           !lq_other_owner(live, plan->owner,
+                           lq_line_of(LQ_LINE_QUEUE, queue, live->arena)) &&
+           !lq_queue_named(lq_whole(plan), queue) &&
+           !lq_queue_named(plan->spared, queue);
+}

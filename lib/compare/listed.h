@@ -1,0 +1,39 @@
+/* What the lists of owners say about objects that a plan lacks. Does no I/O. */
+#ifndef LQ_COMPARE_LISTED_H
+#define LQ_COMPARE_LISTED_H
+
+#include "compare/finding.h"
+
+/*
+ * Revises the findings of lq_diff_all() for a whole plan that has an owner.
+ * Each live object that only the owner lists, and that the plan lacks, gets the
+ * finding that lq_change() gives it if an earlier file has it, with
+ * `is_listed`. `renames` has former names of queues by their new names, or is
+ * NULL: a renamed queue inherits the listed bindings. LQ_OK or LQ_NOMEM.
+ */
+enum lq_status lq_diff_listed(const struct lq_topology *plan,
+                              const struct lq_live *live,
+                              const struct lq_map *renames,
+                              struct lq_diff *diff) LQ_CHECK;
+
+/* An owner but `owner` that lists the object of a finding; or NULL. */
+const char *lq_finding_other_owner(const struct lq_finding *finding,
+                                   const struct lq_live *live,
+                                   const char *owner);
+
+/*
+ * Makes notes of the findings that would have an object of another owner
+ * deleted. A binding that takes or brings messages of an entry stays drift.
+ */
+void lq_diff_spare_others(const char *owner, const struct lq_live *live,
+                          struct lq_diff *diff);
+
+/* Turns a finding of `diff` into a note with that code and printable reason. */
+void lq_diff_make_note(struct lq_diff *diff, struct lq_finding *finding,
+                       enum lq_finding_code code, const char *reason);
+
+/* Whether a queue has left a plan, and its owner is the only one to list it. */
+bool lq_queue_has_left(const struct lq_topology *plan,
+                       const struct lq_live *live, const char *queue);
+
+#endif

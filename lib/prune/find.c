@@ -1,0 +1,194 @@
+#include "prune/find.h"
+
+#include "compare/chosen.h"
+#include "compare/compare.h"
+#include "compare/defined.h"
+#include "compare/listed.h"
+#include "live/planned.h"
+#include "live/system.h"
+#include "policy/options.h"
+#include "prune/renamed.h"
+#include "prune/retire.h"
+#include "prune/unwanted.h"
+
+/* Whether entries alone, without an earlier plan, do not tell whose it is. */
+static bool is_stray(const struct lq_finding *finding)
+{
+    return lq_finding_is_foreign(finding) ||
+           finding->code == LQ_BINDING_DUPLICATE ||
+           finding->code == LQ_OWN_POLICY_ORPHANED ||
+           (lq_finding_mender(finding) == LILYQ_MENDS_PRUNE &&
+            lq_finding_is_of_gone(finding) && !lq_is_unwanted(finding));
+}
+
+bool lq_needs_claim(const struct lq_finding *finding)
+{
+    return !finding->is_listed &&
+           (is_stray(finding) ||
+            (finding->code == LQ_BINDING_LEFT && finding->logical &&
+             finding->role == LQ_ROLE_MAIN));
+}
+
+/* Whether a stray goes: the user claims the vhost, and nobody else the stray.
+ */
+static bool is_claimed(const struct lq_prune_case *about,
+                       const struct lq_finding *finding)
+{
+    return about->prunes_entries && !about->before && is_stray(finding) &&
+           !(lq_finding_is_foreign(finding) && finding->logical &&
+             lq_map_get(&about->accepting, finding->logical->entry->name)) &&
+           !lq_finding_other_owner(finding, about->live, about->plan->owner);
+}
+
+/* Whether `only` names the entry of a finding, which the plan may lack. */
+static bool is_of_named_entry(const char *const *only,
+                              const struct lq_finding *finding)
+{
+    for (; *only; ++only) {
+        if (lq_is_queue_of(finding->name, *only) ||
+            (!lq_finding_is_of_gone(finding) &&
+             lq_is_queue_of(finding->logical->entry->name, *only))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Adds the bindings to a queue, whoever has made them, but an owner. */
+static void add_bindings_to(const struct lq_prune_case *about,
+                            const struct lq_finding *queue, struct lq_diff *out)
+{
+    const struct lq_live *const live = about->live;
+    struct lq_finding found = {.resource = LQ_BINDING,
+                               .name = queue->name,
+                               .is_listed = queue->is_listed};
+
+    for (const struct lq_live_binding *at =
+             lq_live_bindings_to(live, queue->name);
+         at; at = at->next) {
+        found.binding = lq_planned_binding_of(at, live->arena);
+        if (found.binding && !lq_is_system_binding(live, at) &&
+            !lq_finding_other_owner(&found, live, about->plan->owner)) {
+            lq_diff_add(out, &found, live->arena);
+        }
+    }
+}
+
+/* The queues that lose all their bindings, as struct lq_finding by name. */
+static struct lq_map find_retired(const struct lq_prune_case *about,
+                                  const struct lq_diff *files)
+{
+    const struct lq_live *const live = about->live;
+    struct lq_map retired = {.arena = live->arena};
+
+    for (size_t i = 0; i < files->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(files, i);
+
+        if (at->is_listed && at->resource == LQ_QUEUE &&
+            (lq_left_queue_is_busy(about, lq_live_queue(live, at->name), false) ||
+             lq_was_retired(about, at->name) || lq_is_retired(about, at->name))) {
+            lq_map_keep(&retired, at->name, at);
+        }
+    }
+    for (size_t i = 0; about->retire && i < live->queues.count; ++i) {
+        const struct lq_finding found = {
+            .resource = LQ_QUEUE, .name = lq_live_queue_at(live, i)->name};
+
+        if (lq_is_retired(about, found.name)) {
+            lq_map_keep(&retired, found.name,
+                        lq_clone(live->arena, &found, sizeof(found)));
+        }
+    }
+    return retired;
+}
+
+/* Keeps the findings that are neither about a retired queue nor its bindings.
+ */
+static void drop_retired(const struct lq_map *retired, struct lq_diff *diff)
+{
+    const struct lq_diff all = *diff;
+
+    *diff = (struct lq_diff){.findings.item_size = sizeof(struct lq_finding)};
+    for (size_t i = 0; i < all.findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(&all, i);
+
+        if (!((at->resource == LQ_QUEUE || (at->binding && !at->to_exchange)) &&
+              lq_map_get(retired, at->name))) {
+            lq_diff_add(diff, at, retired->arena);
+        }
+    }
+}
+
+/* Everything that differs from the earlier plan, or else from the broker. */
+static enum lq_status find_all(const struct lq_prune_case *about,
+                               struct lq_arena *arena, struct lq_diff *out)
+{
+    const struct lq_topology *const plan = lq_whole(about->plan);
+    const struct lq_own_policies *own = NULL;
+    struct lq_diags checked; /* the options are, by now */
+    enum lq_status status = LQ_OK;
+
+    lq_diags_init(&checked, arena);
+    if (plan->owner || about->prunes_entries) {
+        status = lq_own_policies_on(lq_v2_part(plan), about->live,
+                                    about->policies, &checked, &own);
+    }
+    if (status == LQ_OK) {
+        status = about->before ? lq_change_with_renames(about, arena, out)
+                               : lq_diff_all(plan, about->live, own, arena, out);
+    }
+    if (status == LQ_OK) {
+        status = lq_diff_listed(plan, about->live, &about->renames, out);
+    }
+    if (status == LQ_OK) {
+        lq_diff_mark_moved(&about->moved, out);
+        lq_diff_spare_others(plan->owner, about->live, out);
+    }
+    return status;
+}
+
+enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
+                                struct lq_arena *arena, struct lq_diff *files,
+                                struct lq_diff *entries)
+{
+    /* without definitions, the plan is whole, and `only` chooses entries */
+    const char *const *const only = about->plan->whole ? NULL : about->only;
+    struct lq_diff all;
+    const enum lq_status status = find_all(about, arena, &all);
+
+    *files = (struct lq_diff){.findings.item_size = sizeof(struct lq_finding)};
+    *entries = *files;
+    for (size_t i = 0; status == LQ_OK && i < all.findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(&all, i);
+        const bool claimed = is_claimed(about, at);
+
+        if (!claimed && (lq_finding_mender(at) != LILYQ_MENDS_PRUNE ||
+                         (!about->owns_vhost && lq_finding_is_undefined(at)))) {
+            continue;
+        }
+        if (!claimed && !lq_is_unwanted(at)) {
+            lq_diff_add(entries, at, arena);
+        } else if (!only || is_of_named_entry(only, at)) {
+            lq_diff_add(files, at, arena);
+        }
+    }
+    if (about->plan->whole) {
+        lq_diff_keep_part(about->plan, about->only, arena, files);
+    }
+    const struct lq_map retired = find_retired(about, files);
+    if (retired.count > 0) {
+        drop_retired(&retired, files);
+        drop_retired(&retired, entries);
+    }
+    for (size_t i = 0; retired.count > 0 && i < about->live->queues.count;
+         ++i) {
+        const struct lq_finding *const queue =
+            lq_map_get(&retired, lq_live_queue_at(about->live, i)->name);
+
+        if (queue) {
+            lq_diff_add(files, queue, arena);
+            add_bindings_to(about, queue, files);
+        }
+    }
+    return lq_arena_status(arena, status);
+}

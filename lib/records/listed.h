@@ -1,0 +1,43 @@
+/* Records in the lists of owners: see live/owners.h. */
+#ifndef LQ_RECORDS_LISTED_H
+#define LQ_RECORDS_LISTED_H
+
+#include "live/owners.h"
+#include "records/records.h"
+
+/* The lists in all virtual hosts of a broker; any of them may have a record. */
+struct lq_broker_lists {
+    const char *owner; /* of the run; NULL: no list was read */
+    /* struct lq_live *, by name, each with nothing but its `lists`. */
+    struct lq_array vhosts;
+    struct lq_map by_vhost;
+};
+
+/* Reads the lists for `out->owner`. Returns as lq_management_json(). */
+enum lq_status lq_broker_lists_fetch(struct lq_management *api,
+                                     struct lq_diags *diags,
+                                     struct lq_broker_lists *out) LQ_CHECK;
+
+/* Whether the run's owner lists a line in any vhost. */
+bool lq_broker_lists_own(const struct lq_broker_lists *lists, const char *line);
+
+/* Another owner that does, or NULL. */
+const char *lq_broker_other_owner(const struct lq_broker_lists *lists,
+                                  const char *line);
+
+/* The line of a record: its kind and its keys, which are no secrets. */
+const char *lq_record_line(const struct lq_record *record,
+                           struct lq_arena *arena);
+
+/* Adds the lines of all records but the vhosts, which lilyq never deletes. */
+void lq_records_lines(const struct lq_records *records,
+                      struct lq_line_set *out);
+
+/*
+ * Whether the user of the management API may bind and unbind an exchange. False
+ * before a check has set the job's `user`.
+ */
+bool lq_records_permit_binding(const struct lq_records_job *job,
+                               const char *vhost, const char *exchange);
+
+#endif

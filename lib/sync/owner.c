@@ -1,0 +1,172 @@
+/* The lists of owners in the run of a sync, a migrate or a prune. */
+#include "sync/run.h"
+
+#include "base/text.h"
+#include "steps/replaced.h"
+
+enum lq_status lq_run_check_owner(struct lq_steps_run *run)
+{
+    struct lq_arena *const arena = run->diags->arena;
+    struct lq_array renamed = {.item_size = sizeof(const char *)};
+
+    if (!run->wanted.owner) {
+        return LQ_OK;
+    }
+    enum lq_status status = run->apply ? LQ_OK : lq_run_read(run);
+    for (size_t i = 0; run->migrate && i < run->migrate->renames.count; ++i) {
+        const struct lq_rename *const rename =
+            lq_array_at(&run->migrate->renames, i);
+
+        lq_array_add(&renamed, &rename->old_name, arena);
+    }
+    if (status == LQ_OK &&
+        (status = lq_owner_check(&run->owner, &renamed)) == LQ_REFUSED) {
+        /* the plan is refused, and has no steps */
+        run->plan.source = run->plan.report.broker =
+            lq_client_api_address(run->survey.client);
+        run->plan.vhost = run->survey.home;
+    }
+    return status;
+}
+
+/* What the run has read of the vhost of a step; NULL for a record. */
+static const struct lq_live *reading_for(const struct lq_steps_run *run,
+                                         const struct lq_step *step)
+{
+    const struct lq_run_part *const deletions =
+        lq_run_part_in(run, step->vhost, false);
+    const struct lq_run_part *const part =
+        deletions ? deletions : lq_run_part_in(run, step->vhost, true);
+
+    if (step->record) {
+        return NULL;
+    }
+    return part ? &part->session.live
+                : lq_map_get(&run->survey.readings,
+                             step->vhost ? step->vhost : run->survey.home);
+}
+
+/* The line of the object that a change finds on the broker. */
+static const char *line_of(const struct lq_change *change,
+                           struct lq_arena *arena)
+{
+    const struct lq_step *const step = change->last;
+
+    if (step->record) {
+        return lq_record_line(step->record, arena);
+    }
+    if (lq_str_equal(change->kind, LQ_LINE_BINDING)) {
+        struct lq_binding binding = *step->binding;
+
+        binding.destination = change->name;
+        return lq_binding_line(&binding, arena);
+    }
+    return lq_line_of(change->kind,
+                      lq_json_get_text(change->before, "name", change->name),
+                      arena);
+}
+
+/* Refuses to delete anything beside a list that cannot be read. */
+static void check_readable(const struct lq_live *live, struct lq_map *checked,
+                           struct lq_diags *diags)
+{
+    for (size_t i = 0; i < live->lists.count; ++i) {
+        const struct lq_owner_list *const list = lq_owner_list_at(live, i);
+
+        if (list->fault && !lq_map_get(checked, list->owner)) {
+            lq_map_keep(checked, list->owner, list);
+            lq_error(diags, NULL,
+                     "cannot delete what owner '%s' may have deployed: its "
+                     "list %s",
+                     list->owner, list->fault);
+        }
+    }
+}
+
+void lq_run_check_others(struct lq_steps_run *run)
+{
+    struct lq_diags *const diags = run->diags;
+    const struct lq_broker_lists *const lists = &run->survey.lists;
+    const size_t errors = diags->error_count;
+    struct lq_map checked = {.arena = diags->arena};
+
+    for (size_t i = 0; i < run->plan.changes.items.count; ++i) {
+        const struct lq_change *const change =
+            lq_change_at(&run->plan.changes, i);
+        const struct lq_live *const live = reading_for(run, change->last);
+        const bool deletes = change->action == LQ_ACTION_DELETE ||
+                             change->action == LQ_ACTION_RENAME;
+
+        if (change->action == LQ_ACTION_CREATE ||
+            (live ? live->lists.count : lists->vhosts.count) == 0) {
+            continue;
+        }
+        const char *const line = line_of(change, diags->arena);
+        const char *const other =
+            live ? lq_other_owner(live, run->wanted.owner, line)
+                 : lq_broker_other_owner(lists, line);
+        if (other && deletes) {
+            lq_error(diags, NULL,
+                     "cannot %s: owner '%s' lists it; first remove it from that "
+                     "owner's file, and deploy that",
+                     change->text, other);
+        } else if (other) {
+            lq_warning(diags, NULL,
+                       "the run will %s, which owner '%s' lists too; that "
+                       "owner's next sync may change it back",
+                       change->text, other);
+        }
+        for (size_t k = 0; deletes && k < (live ? 1 : lists->vhosts.count); ++k) {
+            check_readable(live ? live : lq_array_pointer(&lists->vhosts, k),
+                           &checked, diags);
+        }
+    }
+    run->refused |= diags->error_count > errors;
+}
+
+/* A rename brings all bindings along, also those that have left the files. */
+enum lq_status lq_run_record_before(struct lq_steps_run *run)
+{
+    struct lq_arena *const arena = run->diags->arena;
+
+    for (size_t i = 0; run->wanted.owner && i < run->plan.steps.items.count;
+         ++i) {
+        const struct lq_step *const step = lq_step_at(&run->plan.steps, i);
+        const struct lq_owner_list *const list =
+            step->kind == LQ_STEP_BIND && lq_step_renames(step)
+                ? lq_owner_list_of(reading_for(run, step), run->wanted.owner)
+                : NULL;
+
+        if (list) {
+            struct lq_binding former = *step->binding;
+
+            former.destination = lq_old_queue(step->replaced)->name;
+            if (lq_line_set_has(&list->lines, lq_binding_line(&former, arena))) {
+                lq_owner_add_line(&run->owner, step->vhost,
+                                  lq_binding_line(step->binding, arena));
+            }
+        }
+    }
+    return lq_owner_record(&run->owner, LQ_BEFORE_WRITES);
+}
+
+enum lq_status lq_run_record_after(struct lq_steps_run *run)
+{
+    for (size_t i = 0; i < run->parts.count; ++i) {
+        const struct lq_run_part *const part = lq_part_at(run, i);
+
+        for (size_t k = 0; k < part->retained.items.count; ++k) {
+            const struct lq_step *const step = lq_step_at(&part->retained, k);
+
+            if (step->may_retire) {
+                lq_owner_add_line(
+                    &run->owner, part->vhost.name,
+                    lq_line_of(LQ_LINE_RETIRED, step->name, run->diags->arena));
+            }
+        }
+    }
+    /* without steps, the readings of the plan still hold */
+    return lq_owner_record(&run->owner, run->plan.report.steps > 0
+                                            ? LQ_AFTER_WRITES
+                                            : LQ_BEFORE_WRITES);
+}

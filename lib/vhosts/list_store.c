@@ -1,0 +1,189 @@
+#include "vhosts/list_store.h"
+
+#include "base/text.h"
+#include "broker/url.h"
+#include "live/planned.h"
+#include "records/listed.h"
+#include "json/dump.h"
+
+bool lq_list_may_replace(const struct lq_survey *survey, const char *owner)
+{
+    return !survey->records.wanted ||
+           lq_records_permit_binding(
+               &survey->records, survey->client->vhost,
+               lq_list_exchange(owner, survey->client->diags->arena).name);
+}
+
+static enum lq_status send_request(struct lq_client *client, const char *owner,
+                                   struct lq_request request)
+{
+    struct lq_stages stages = {.broker = &client->amqp.broker,
+                               .diags = client->diags};
+    struct lq_answer answer = {.kind = LQ_UNSENT};
+    enum lq_status status = lq_stages_reserve(&stages, 1);
+
+    if (status == LQ_OK) {
+        lq_stages_add(&stages, request, &answer);
+        status = lq_stages_run(&stages, true);
+    }
+    if (answer.kind != LQ_DENIED) {
+        return status;
+    }
+    lq_error(client->diags, NULL,
+             "cannot write the list of owner '%s': %s; the user needs the "
+             "permissions configure, write and read for exchange '%s'",
+             owner, answer.shown ? answer.shown : answer.text,
+             lq_list_exchange(owner, client->diags->arena).name);
+    return status == LQ_OK ? LQ_REFUSED : status;
+}
+
+static enum lq_status store_over_amqp(struct lq_client *client,
+                                      const struct lq_list_change *change,
+                                      const struct lq_array *parts)
+{
+    struct lq_arena *const arena = client->diags->arena;
+    const struct lq_exchange exchange = lq_list_exchange(change->owner, arena);
+    enum lq_status status = lq_lazy_connect(&client->amqp);
+
+    if (status == LQ_OK && !change->present) {
+        status = send_request(
+            client, change->owner,
+            (struct lq_request){LQ_DECLARE_EXCHANGE, {.exchange = &exchange}});
+    }
+    for (size_t i = 0; status == LQ_OK && i < parts->count; ++i) {
+        status = send_request(client, change->owner,
+                              (struct lq_request){
+                                  LQ_BIND_QUEUE,
+                                  {.binding = lq_array_at(parts, i)}});
+    }
+    for (size_t i = 0;
+         status == LQ_OK && change->replaces && i < change->present->parts.count;
+         ++i) {
+        const struct lq_binding *const part = lq_planned_binding_of(
+            lq_array_pointer(&change->present->parts, i), arena);
+
+        status = arena->failed
+                     ? LQ_NOMEM
+                     : send_request(client, change->owner,
+                                    (struct lq_request){LQ_UNBIND_QUEUE,
+                                                        {.binding = part}});
+    }
+    return status;
+}
+
+/* An import needs no permission in the virtual host. */
+static enum lq_status import_parts(const struct lq_client *client,
+                                   const char *owner,
+                                   const struct lq_array *parts)
+{
+    struct lq_arena *const arena = client->diags->arena;
+    const struct lq_exchange exchange = lq_list_exchange(owner, arena);
+    json_t *const bindings = lq_json_keep(json_array(), arena);
+    struct lq_response response;
+
+    for (size_t i = 0; i < parts->count; ++i) {
+        const struct lq_binding *const part = lq_array_at(parts, i);
+        json_t *const item = json_pack(
+            "{ssssssssssso}", "vhost", client->vhost, "source", part->source, "destination",
+            part->destination, "destination_type", "exchange", "routing_key",
+            part->routing_key, "arguments",
+            lq_arguments_json(part->arguments, part->argument_count));
+
+        lq_arena_note(arena, json_array_append_new(bindings, item) == 0
+                                 ? LQ_OK
+                                 : LQ_NOMEM);
+    }
+    const char *const body = lq_json_print(
+        json_pack("{s[{sssssssbsbsbso}]sO}", "exchanges", "vhost", client->vhost, "name", exchange.name,
+                  "type", lq_exchange_type(&exchange), "durable", true,
+                  "auto_delete", false, "internal", false, "arguments",
+                  lq_arguments_json(exchange.arguments, exchange.argument_count),
+                  "bindings", bindings),
+        JSON_COMPACT, arena);
+    const enum lq_status status =
+        arena->failed
+            ? LQ_NOMEM
+            : lq_management_post(client->management, "definitions", body, &response);
+    return status == LQ_OK ? lq_management_accept(client->management, &response)
+                           : status;
+}
+
+/* The routing keys of an array of parts, as a set. */
+static struct lq_map keys_of(const struct lq_array *parts, bool are_live,
+                             struct lq_arena *arena)
+{
+    struct lq_map keys = {.arena = arena};
+
+    for (size_t i = 0; i < parts->count; ++i) {
+        lq_map_keep(
+            &keys,
+            are_live
+                ? ((struct lq_live_binding **)parts->items)[i]->routing_key
+                : ((struct lq_binding *)parts->items)[i].routing_key,
+            parts);
+    }
+    return keys;
+}
+
+/*
+ * Deletes the parts that were read, if the API lists all `written` parts: an
+ * import also succeeds when the broker skips its objects.
+ */
+static enum lq_status delete_parts(const struct lq_client *client,
+                                   const struct lq_list_change *change,
+                                   const struct lq_array *written)
+{
+    struct lq_arena *const arena = client->diags->arena;
+    const char *const name =
+        lq_url_encode(arena, lq_list_exchange(change->owner, arena).name);
+    const char *const path =
+        lq_format(arena, "bindings/%s/e/%s/e/%s",
+                  lq_url_encode(arena, client->vhost), name, name);
+    const struct lq_map old = keys_of(&change->present->parts, true, arena);
+    const struct lq_map new = keys_of(written, false, arena);
+    json_t *list = NULL;
+    size_t found = 0;
+    enum lq_status status =
+        lq_management_json(client->management, path, LQ_JSON_REQUIRED, &list);
+
+    for (size_t i = 0; i < json_array_size(list); ++i) {
+        found += lq_map_get(&new, lq_json_get_text(json_array_get(list, i),
+                                                   "routing_key", "")) != NULL;
+    }
+    for (size_t i = 0;
+         status == LQ_OK && found >= new.count && i < json_array_size(list);
+         ++i) {
+        const json_t *const item = json_array_get(list, i);
+
+        if (lq_map_get(&old, lq_json_get_text(item, "routing_key", ""))) {
+            const char *const part = lq_format(
+                arena, "%s/%s", path,
+                lq_url_encode(arena,
+                              lq_json_get_text(item, "properties_key", "~")));
+
+            status = arena->failed
+                         ? LQ_NOMEM
+                         : lq_management_remove(client->management, part);
+        }
+    }
+    return status;
+}
+
+enum lq_status lq_list_store(const struct lq_survey *survey,
+                             const struct lq_list_change *change)
+{
+    struct lq_client *const client = survey->client;
+    const struct lq_array parts = lq_list_parts(
+        change->owner, &change->lines, change->present, client->diags->arena);
+
+    if (client->diags->arena->failed) {
+        return LQ_NOMEM;
+    }
+    if (!survey->records.wanted) {
+        return store_over_amqp(client, change, &parts);
+    }
+    const enum lq_status status = import_parts(client, change->owner, &parts);
+    return status == LQ_OK && change->replaces
+               ? delete_parts(client, change, &parts)
+               : status;
+}
