@@ -6,6 +6,7 @@
 #include "compare/unfinished.h"
 #include "live/owners.h"
 #include "live/planned.h"
+#include "model/names.h"
 #include "model/own.h"
 #include "policy/own_policies.h"
 
@@ -16,9 +17,10 @@ struct listed_search {
     struct lq_diff *diff;
     struct lq_map left;  /* set of the listed lines that the plan lacks */
     struct lq_map known; /* by line, what lq_diff_all() calls unplanned */
+    const struct lq_map *renames;
     struct lq_own entries;
-    /* By name of an exchange: the binding of an entry's queue that stays and
-       is, or has been, bound to it by a binding that has left. */
+    struct lq_map renamed; /* struct lq_logical, by its former name */
+    /* By its source: a binding that an entry which stays has left behind. */
     struct lq_map entry_sources;
     struct lq_array found; /* struct listed_finding */
 };
@@ -44,23 +46,23 @@ static const char *line_of(const struct lq_finding *finding,
                : "";
 }
 
-/* Sets `left`. What is external or spared has not left, nor is it deployed. */
+/* Fills in `left` and `planned`. What is external or spared has not left. */
 static void find_left_lines(struct listed_search *search,
-                            const struct lq_owner_list *list)
+                            const struct lq_owner_list *list,
+                            struct lq_line_set *planned)
 {
     const struct lq_topology *const plan = search->plan;
-    struct lq_line_set planned = lq_line_set_new(search->arena);
 
-    lq_plan_lines(plan, false, &planned);
-    lq_plan_lines(plan, true, &planned);
+    lq_plan_lines(plan, false, planned);
+    lq_plan_lines(plan, true, planned);
     if (plan->spared) {
-        lq_plan_lines(plan->spared, false, &planned);
-        lq_plan_lines(plan->spared, true, &planned);
+        lq_plan_lines(plan->spared, false, planned);
+        lq_plan_lines(plan->spared, true, planned);
     }
     for (size_t i = 0; i < list->lines.items.count; ++i) {
         const char *const line = lq_array_pointer(&list->lines.items, i);
 
-        if (!lq_line_set_has(&planned, line) &&
+        if (!lq_line_set_has(planned, line) &&
             !lq_other_owner(search->live, plan->owner, line)) {
             lq_map_keep(&search->left, line, line);
         }
@@ -77,42 +79,67 @@ static void add_left(struct listed_search *search, struct lq_finding finding,
 {
     /* a line of the present file would mislead */
     static const struct lq_place removed;
-    const struct lq_finding *const known = lq_map_get(&search->known, line);
 
-    if (known && known->resource == LQ_QUEUE &&
-        known->code == LQ_QUEUE_ORPHANED) {
-        finding = *known;
-    } else if (known && finding.binding &&
-               known->code == LQ_BINDING_ORPHANED) {
-        finding.logical = known->logical;
-        finding.role = known->role;
-    }
     finding.place = finding.logical ? NULL : &removed;
     finding.is_listed = true;
-    lq_map_keep(&search->left, line, line);
     lq_array_add(&search->found, &(struct listed_finding){line, finding},
                  search->arena);
+}
+
+/* The entry that stays, renamed or not, and had a bucket; or NULL. */
+static const struct lq_logical *entry_of_bucket(struct listed_search *search,
+                                                const char *queue)
+{
+    const struct lq_logical *logical = NULL;
+    size_t length = 0;
+    uint64_t delay = 0;
+
+    if (!lq_name_is_bucket(queue, &length, &delay)) {
+        return NULL;
+    }
+    return lq_own_entry(&search->entries, queue, length, &logical) ==
+                   LQ_OWN_ENTRY
+               ? logical
+               : lq_map_get(&search->renamed,
+                            lq_strndup(search->arena, queue, length));
+}
+
+/* Gives a binding the `logical` and `role` of its queue, if an entry has it. */
+static void find_entry(struct listed_search *search, struct lq_binding *binding)
+{
+    const struct lq_binding *const planned =
+        lq_own_binding_to(&search->entries, binding->destination);
+
+    if (binding->to_exchange || binding->argument_count > 0) {
+        return;
+    }
+    if (planned && planned->ownership != LQ_EXTERNAL) {
+        binding->logical = planned->logical;
+        binding->role = planned->role;
+    } else if ((binding->logical =
+                    entry_of_bucket(search, binding->destination))) {
+        binding->role = LQ_ROLE_RETRY;
+    }
+    if (binding->logical) {
+        lq_map_keep(&search->entry_sources, binding->source, binding);
+    }
 }
 
 /* Whether a binding has left, under its queue's name or under the former. */
 static bool binding_has_left(const struct listed_search *search,
                              const struct lq_live_binding *binding,
-                             const char *line, const struct lq_map *renames)
+                             const char *line)
 {
     struct lq_live_binding former = *binding;
 
-    former.destination = renames && !binding->to_exchange
-                             ? lq_map_get(renames, binding->destination)
-                             : NULL;
+    former.destination = binding->to_exchange ? NULL : lq_map_get(search->renames, binding->destination);
     return lq_map_get(&search->left, line) ||
            (former.destination &&
             lq_map_get(&search->left,
                        lq_live_binding_line(&former, search->arena)));
 }
 
-/* `planned` has the lines of the plan's bindings, if there are `renames`. */
 static void find_bindings(struct listed_search *search,
-                          const struct lq_map *renames,
                           const struct lq_line_set *planned)
 {
     for (size_t i = 0; i < search->live->bindings.count; ++i) {
@@ -120,7 +147,7 @@ static void find_bindings(struct listed_search *search,
             lq_live_binding_at(search->live, i);
         const char *const line = lq_live_binding_line(at, search->arena);
         struct lq_binding *const binding =
-            binding_has_left(search, at, line, renames) &&
+            binding_has_left(search, at, line) &&
                     !lq_line_set_has(planned, line)
                 ? lq_planned_binding_of(at, search->arena)
                 : NULL;
@@ -128,17 +155,7 @@ static void find_bindings(struct listed_search *search,
         if (!binding) {
             continue;
         }
-        const struct lq_finding *const known = lq_map_get(&search->known, line);
-        const struct lq_binding *const of_entry =
-            known && known->code == LQ_BINDING_ORPHANED ? known->binding
-            : at->to_exchange || at->arguments.count > 0
-                ? NULL
-                : lq_own_binding_to(&search->entries, at->destination);
-        if (of_entry && of_entry->ownership != LQ_EXTERNAL) {
-            binding->logical = of_entry->logical;
-            binding->role = of_entry->role;
-            lq_map_keep(&search->entry_sources, at->source, binding);
-        }
+        find_entry(search, binding);
         struct lq_finding finding = lq_about_binding(binding);
         finding.code =
             at->to_exchange || lq_queue_named(search->plan, at->destination)
@@ -176,8 +193,13 @@ static void find_exchanges_and_queues(struct listed_search *search)
             lq_line_of(LQ_LINE_QUEUE, at->name, search->arena);
 
         if (lq_map_get(&search->left, line)) {
+            const struct lq_logical *const entry =
+                entry_of_bucket(search, at->name);
+
             add_left(search,
                      (struct lq_finding){.code = LQ_QUEUE_ORPHANED,
+                                         .logical = entry,
+                                         .role = entry ? LQ_ROLE_RETRY : LQ_ROLE_MAIN,
                                          .resource = LQ_QUEUE,
                                          .name = at->name,
                                          .counted = at->counted,
@@ -265,6 +287,8 @@ enum lq_status lq_diff_listed(const struct lq_topology *plan,
         .live = live,
         .arena = arena,
         .diff = diff,
+        .renames = renames ? renames : &(struct lq_map){0},
+        .renamed.arena = arena,
         .left.arena = arena,
         .known.arena = arena,
         .entry_sources.arena = arena,
@@ -274,7 +298,7 @@ enum lq_status lq_diff_listed(const struct lq_topology *plan,
     if (!list || list->fault) {
         return LQ_OK;
     }
-    find_left_lines(&search, list);
+    find_left_lines(&search, list, &planned);
     if (search.left.count == 0 ||
         lq_own_init(&search.entries, lq_v2_part(plan), arena) != LQ_OK) {
         return lq_arena_status(arena, LQ_OK);
@@ -286,10 +310,15 @@ enum lq_status lq_diff_listed(const struct lq_topology *plan,
             lq_map_keep(&search.known, line_of(at, arena), at);
         }
     }
-    if (renames && renames->count > 0) {
-        lq_plan_lines(plan, false, &planned);
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        const struct lq_queue *const at = &plan->queues[i];
+        const char *const old_name = lq_former_name(at, search.renames);
+
+        if (old_name && at->logical && at->role == LQ_ROLE_MAIN) {
+            lq_map_keep(&search.renamed, old_name, at->logical);
+        }
     }
-    find_bindings(&search, renames, &planned);
+    find_bindings(&search, &planned);
     find_exchanges_and_queues(&search);
     find_policies(&search);
     replace_findings(&search);
@@ -332,6 +361,13 @@ void lq_diff_spare_others(const char *owner, const struct lq_live *live,
                                         lq_shown(live->arena, other)));
         }
     }
+}
+
+const char *lq_former_name(const struct lq_queue *queue,
+                           const struct lq_map *renames)
+{
+    return queue->renamed_from ? queue->renamed_from
+                               : lq_map_get(renames, queue->name);
 }
 
 bool lq_queue_has_left(const struct lq_topology *plan,

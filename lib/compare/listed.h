@@ -32,6 +32,10 @@ void lq_diff_spare_others(const char *owner, const struct lq_live *live,
 void lq_diff_make_note(struct lq_diff *diff, struct lq_finding *finding,
                        enum lq_finding_code code, const char *reason);
 
+/* The `renamed_from` of a queue, or else its name in such `renames`; or NULL. */
+const char *lq_former_name(const struct lq_queue *queue,
+                           const struct lq_map *renames);
+
 /* Whether a queue has left a plan, and its owner is the only one to list it. */
 bool lq_queue_has_left(const struct lq_topology *plan,
                        const struct lq_live *live, const char *queue);

@@ -237,9 +237,11 @@ static enum lq_status check_compared(const struct vhost_diff *job)
     const unsigned shown =
         amqp ? LQ_LIVE_HAS_EXCHANGES | LQ_LIVE_HAS_QUEUES : job->live.parts;
 
-    /* '--only' may choose nothing but what has left the files */
+    /* '--only' may choose nothing but what has left the files, and with an
+       owner everything may have */
     if (lq_has_v2_part(drift->plan) ||
-        (drift->plan->whole && drift->kind == LILYQ_SOURCE_MANAGEMENT) ||
+        ((drift->plan->whole || drift->plan->owner) &&
+         drift->kind == LILYQ_SOURCE_MANAGEMENT) ||
         drift->diff.counts[LILYQ_MISSING] > 0 ||
         (parts_of(drift->plan) & shown) != 0) {
         return LQ_OK;

@@ -70,7 +70,13 @@ static void excuse(const struct prune_forecast *forecast, struct lq_diff *diff,
     }
     finding->role = queue ? step->role : finding->role;
     if (queue && lq_str_equal(step->why, LQ_RETIRED)) {
-        lq_diff_make_note(diff, finding, LQ_QUEUE_RETIRED, "retired");
+        /* the API may have the messages of a queue, but not its consumers */
+        lq_diff_make_note(
+            diff, finding, LQ_QUEUE_RETIRED,
+            queue->counted || queue->messages == 0
+                ? "retired"
+                : lq_format(live->arena, "retired; %s",
+                            lq_counted(live->arena, queue->messages, "message")));
     } else {
         lq_diff_make_note(diff, finding, LQ_OBJECT_NEEDED,
                           lq_format(live->arena, "is not deleted: %s",
@@ -167,7 +173,7 @@ void lq_advise_retired(const struct lq_live *live, const char *name,
         lq_array_add(commands,
                      &(struct lilyq_command){
                          "to discard them", "dlq discard", kept + QUEUE_AT,
-                         queue->counted ? kept + AGREEMENT_AT : NULL},
+                         queue->messages > 0 ? kept + AGREEMENT_AT : NULL},
                      arena);
     }
 }

@@ -142,6 +142,7 @@ static enum lq_status find_all(const struct lq_prune_case *about,
     }
     if (status == LQ_OK) {
         lq_diff_mark_moved(&about->moved, out);
+        lq_diff_mark_inherited(about, arena, out);
         lq_diff_spare_others(plan->owner, about->live, out);
     }
     return status;

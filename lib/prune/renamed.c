@@ -3,6 +3,8 @@
 #include "base/text.h"
 #include "compare/compare.h"
 #include "compare/index.h"
+#include "compare/listed.h"
+#include "compare/unfinished.h"
 #include "live/owners.h"
 #include "live/planned.h"
 
@@ -41,6 +43,38 @@ void lq_diff_mark_moved(const struct lq_map *moved, struct lq_diff *diff)
         at->source_unplanned =
             at->source_unplanned &&
             !lq_map_get(moved, lq_route_id(*at->binding, NULL, moved->arena));
+    }
+}
+
+void lq_diff_mark_inherited(const struct lq_prune_case *about,
+                            struct lq_arena *arena, struct lq_diff *diff)
+{
+    const struct lq_topology *const plan = lq_whole(about->plan);
+
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        struct lq_finding *const at = lq_array_at(&diff->findings, i);
+        const struct lq_queue *const dlq =
+            lq_finding_is_foreign(at) && !at->to_exchange &&
+                    at->binding->argument_count == 0
+                ? lq_managed_queue(plan, at->name)
+                : NULL;
+        const struct lq_queue *const main_queue =
+            dlq && dlq->role == LQ_ROLE_DEAD_LETTER
+                ? lq_queue_named(plan, dlq->group)
+                : NULL;
+        struct lq_binding *const binding =
+            main_queue && lq_str_equal_or_null(
+                              lq_former_name(main_queue, &about->renames),
+                              at->binding->routing_key)
+                ? lq_clone(arena, at->binding, sizeof(*binding))
+                : NULL;
+
+        if (binding) {
+            binding->logical = dlq->logical;
+            binding->role = dlq->role;
+            *at = lq_about_binding(binding);
+            at->code = LQ_BINDING_LEFT;
+        }
     }
 }
 

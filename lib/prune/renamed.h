@@ -24,6 +24,13 @@ struct lq_map lq_moved_routes(const struct lq_topology *plan,
 void lq_diff_mark_moved(const struct lq_map *moved, struct lq_diff *diff);
 
 /*
+ * Makes an LQ_BINDING_LEFT of each binding that the dead-letter queue of a
+ * renamed entry has inherited, whose key is the former name of the entry.
+ */
+void lq_diff_mark_inherited(const struct lq_prune_case *about,
+                            struct lq_arena *arena, struct lq_diff *diff);
+
+/*
  * As lq_change() from `about->before` to the whole plan. A binding to a queue
  * that is gone counts as the earlier plan's on each new queue that has it now,
  * and on the queue that it is renamed to: a rename moves all bindings, even

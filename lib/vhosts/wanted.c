@@ -109,7 +109,6 @@ static enum lq_status add_definitions(struct lq_wanted *wanted,
     if (status == LQ_NOMEM || !*plan) {
         return status;
     }
-    wanted->owner = wanted->owner ? wanted->owner : (*plan)->owner;
     wanted->home_vhost = (*plan)->next ? "/" : (*plan)->vhost;
     wanted->home_vhost = input->vhost ? input->vhost : wanted->home_vhost;
     return input->records ? lq_worse(status, add_records(wanted, diags, plan))
