@@ -550,6 +550,10 @@ const char *lq_finding_advice(const struct lq_finding *finding)
     if (finding->reweights) {
         return REWEIGHT;
     }
+    if (finding->is_listed && !finding->reason) {
+        return "add to the file what is to stay; 'lilyq sync --dry-run' says "
+               "why the rest is not deleted";
+    }
     if (defined_advice[finding->code] && lq_finding_is_outside_v2(finding)) {
         return defined_advice[finding->code];
     }

@@ -17,9 +17,9 @@ struct listed_search {
     struct lq_diff *diff;
     struct lq_map left;  /* set of the listed lines that the plan lacks */
     struct lq_map known; /* by line, what lq_diff_all() calls unplanned */
-    const struct lq_map *renames;
     struct lq_own entries;
-    struct lq_map renamed; /* struct lq_logical, by its former name */
+    struct lq_map old_names; /* of renamed queues, by their new names */
+    struct lq_map renamed;   /* struct lq_logical, by its former name */
     /* By its source: a binding that an entry which stays has left behind. */
     struct lq_map entry_sources;
     struct lq_array found; /* struct listed_finding */
@@ -86,6 +86,26 @@ static void add_left(struct listed_search *search, struct lq_finding finding,
                  search->arena);
 }
 
+/* Fills in `old_names` and `renamed`. */
+static void find_renames(struct listed_search *search,
+                         const struct lq_map *renames)
+{
+    for (size_t i = 0; i < search->plan->queue_count; ++i) {
+        const struct lq_queue *const at = &search->plan->queues[i];
+        const char *const old_name = lq_former_name(at, renames);
+
+        if (old_name) {
+            lq_map_keep(&search->old_names, at->name, old_name);
+        }
+        if (old_name && at->logical && at->role == LQ_ROLE_MAIN) {
+            lq_map_keep(&search->renamed, old_name, at->logical);
+            lq_map_keep(&search->old_names, at->logical->dead_letter_queue,
+                        lq_name_join(search->arena, old_name,
+                                     LQ_DEAD_LETTER_QUEUE_SUFFIX));
+        }
+    }
+}
+
 /* The entry that stays, renamed or not, and had a bucket; or NULL. */
 static const struct lq_logical *entry_of_bucket(struct listed_search *search,
                                                 const char *queue)
@@ -132,7 +152,7 @@ static bool binding_has_left(const struct listed_search *search,
 {
     struct lq_live_binding former = *binding;
 
-    former.destination = binding->to_exchange ? NULL : lq_map_get(search->renames, binding->destination);
+    former.destination = binding->to_exchange ? NULL : lq_map_get(&search->old_names, binding->destination);
     return lq_map_get(&search->left, line) ||
            (former.destination &&
             lq_map_get(&search->left,
@@ -287,7 +307,7 @@ enum lq_status lq_diff_listed(const struct lq_topology *plan,
         .live = live,
         .arena = arena,
         .diff = diff,
-        .renames = renames ? renames : &(struct lq_map){0},
+        .old_names.arena = arena,
         .renamed.arena = arena,
         .left.arena = arena,
         .known.arena = arena,
@@ -310,14 +330,7 @@ enum lq_status lq_diff_listed(const struct lq_topology *plan,
             lq_map_keep(&search.known, line_of(at, arena), at);
         }
     }
-    for (size_t i = 0; i < plan->queue_count; ++i) {
-        const struct lq_queue *const at = &plan->queues[i];
-        const char *const old_name = lq_former_name(at, search.renames);
-
-        if (old_name && at->logical && at->role == LQ_ROLE_MAIN) {
-            lq_map_keep(&search.renamed, old_name, at->logical);
-        }
-    }
+    find_renames(&search, renames ? renames : &(struct lq_map){0});
     find_bindings(&search, &planned);
     find_exchanges_and_queues(&search);
     find_policies(&search);

@@ -513,14 +513,26 @@ static void account(struct adviser *it)
             at->remark = remark_on(at);
         } else if (lq_is_unwanted(at)) {
             at->advice = advice_on_kept(it, at);
-        } else if (at->logical && at->binding && lq_needs_claim(at)) {
+        }
+    }
+}
+
+/* Says how to delete a binding at an entry that no file is known to have had. */
+static void advise_on_strays(struct lq_diff *diff, struct lq_arena *arena)
+{
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        struct lq_finding *const at = lq_array_at(&diff->findings, i);
+
+        if (at->binding && lq_needs_claim(at) && !lq_finding_is_of_gone(at) &&
+            !at->advice && !at->remark) {
             at->advice = lq_format(
-                it->arena,
-                "%s; if nobody needs the binding, 'lilyq sync --owns-vhost "
-                "--only %s' deletes it",
-                lq_finding_advice(at),
-                lq_shown(it->arena,
-                         lq_shell_quoted(it->arena, at->logical->entry->name)));
+                arena, "%s; 'lilyq prune --owns-vhost --only %s' deletes it",
+                at->code == LQ_BINDING_LEFT
+                    ? "messages with this routing key reach the queue, and an "
+                      "application may have made the binding"
+                    : lq_finding_advice(at),
+                lq_shown(arena,
+                         lq_shell_quoted(arena, at->logical->entry->name)));
         }
     }
 }
@@ -582,6 +594,9 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
         }
     }
     lq_diff_advise(plan, live, advice->arena, &drift->diff);
+    if (!advice->commands && !advice->before) {
+        advise_on_strays(&drift->diff, advice->arena);
+    }
     /* only the whole file, with an earlier file or an owner, empties a vhost */
     if (!advice->commands || (is_emptied && !advice->before &&
                               !lq_owner_list_of(live, plan->owner))) {
@@ -596,6 +611,9 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
     it.renames = lq_suggest_renames(drift, live, it.arena);
     const bool syncs = choose_part(&it, live);
     account(&it);
+    if (!advice->before) {
+        advise_on_strays(&drift->diff, it.arena);
+    }
     total->menders |= it.work.menders;
     total->by_name |= it.work.by_name;
     total->claims |= it.work.claims;

@@ -419,7 +419,11 @@ static void keep_ends(struct unwanted_search *search)
             keep(search,
                  find(search, at->to_exchange ? LQ_EXCHANGE : LQ_QUEUE,
                       at->destination),
-                 "that would delete its binding from exchange", at->source);
+                 search->retains || at->to_exchange ||
+                         !left_queue(search, at->destination)
+                     ? "that would delete its binding from exchange"
+                     : "only '--retire' removes its binding from exchange",
+                 at->source);
         }
     }
 }

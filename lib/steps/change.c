@@ -332,6 +332,15 @@ void lq_changes_find(struct lq_changes *changes, const struct lq_steps *steps)
             lq_map_keep(&deleted_records, step->record->id, step->record);
         }
     }
+    /* a rename may bring along a binding from an exchange that then goes */
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        struct lq_step step = *lq_step_at(steps, i);
+
+        if (step.kind == LQ_STEP_BIND && lq_step_renames(&step)) {
+            step.kind = LQ_STEP_UNBIND;
+            lq_steps_add(&changes->dependents, &step, arena);
+        }
+    }
     for (size_t i = 0; i < changes->dependents.items.count && !arena->failed;
          ++i) {
         const struct lq_step *const step = lq_step_at(&changes->dependents, i);

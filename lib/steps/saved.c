@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "json/check.h"
 #include "json/dump.h"
+#include "policy/own_policies.h"
 
 #include <string.h>
 
@@ -256,6 +257,11 @@ static const char *judge_planned(const struct lq_changes *saved,
         return !then && is_listed_for_partner(saved, change)
                    ? NULL
                    : "that is not listed";
+    }
+    /* a policy of entries follows its queues until it goes with the last */
+    if (!then->after && lq_str_equal(change->kind, "policy") &&
+        lq_has_prefix(change->name, LQ_OWN_POLICY_PREFIX)) {
+        return NULL;
     }
     if (!change->resumes && !is_same(then->before, change->before)) {
         return lq_format(arena, "the broker's %s%s", change->kind,

@@ -228,6 +228,17 @@ static enum lq_status check_backlog(struct route_check *check,
     return status;
 }
 
+/* Whether a binding leads to a bucket or dead-letter queue of an entry. */
+static bool is_inner_route(const struct lq_binding *binding)
+{
+    size_t length = 0;
+    uint64_t delay = 0;
+
+    return lq_name_is_bucket(binding->destination, &length, &delay) ||
+           lq_name_ends(binding->destination, LQ_DEAD_LETTER_QUEUE_SUFFIX,
+                        &length);
+}
+
 static enum lq_status check_vhost(struct route_check *check, const char *vhost,
                                   const struct lq_live *before)
 {
@@ -274,6 +285,7 @@ static enum lq_status check_vhost(struct route_check *check, const char *vhost,
 
         /* the deletion of an exchange, or of a bucket, has a risk of its own */
         if (step->kind == LQ_STEP_UNBIND && step->role != LQ_ROLE_RETRY &&
+            !(run->wanted.owner && is_inner_route(step->binding)) &&
             lq_str_equal_or_null(step->vhost, vhost) &&
             lq_live_exchange(&after, step->binding->source) &&
             lq_loses_publishers(routes, step->binding)) {

@@ -20,7 +20,7 @@ struct lq_vhost {
 struct lq_wanted {
     /* Set by the caller. */
     const struct lq_config *config;
-    /* Names the deployment. If NULL, lq_wanted_plan() sets that of the files. */
+    /* Names the deployment, and so goes into each plan; or NULL. */
     const char *owner;
     /* How to read the definitions files; `files`, `count` and `spared` are
      * filled in. */

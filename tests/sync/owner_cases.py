@@ -1,0 +1,534 @@
+"""Deployments with an owner, side by side. Prints TAP."""
+
+import contextlib
+import hashlib
+import json
+import os
+import pty
+import shlex
+import signal
+import subprocess
+
+import jsonschema
+from migrate import DECLARE, DELETE, UNBIND, Signal, binding, definitions, policy, queue
+from migrate_counts import Before
+from sync_cases import SCHEMA, request, save
+
+import broker
+import relay
+import states
+from fixture import entry
+
+LIST = "lilyq.owner.shop"
+BOTH = definitions(queue("jobs"), queue("audit"))
+JOBS = definitions(queue("jobs"))
+ENTRIES = entry(retry_attempts=2) + entry("audit", retry_attempts=2)
+JOBS_ENTRY = entry(retry_attempts=2)
+KINDS = {"definitions": (BOTH, JOBS), "entries": (ENTRIES, JOBS_ENTRY)}
+
+
+def lilyq(test, document, *arguments, owner="shop", status=0, port=None):
+    """Run a command on a definitions file or on entries."""
+    name = "e.ini" if isinstance(document, str) else "d.json"
+    save(test, name, document)
+    result = test.lilyq.run(*arguments, *(("--owner", owner) if owner else ()), name, port=port)
+    assert result.status == status, (result.stdout, str(result))
+    return result
+
+
+def deploy(test, document, *arguments, status=0, **options):
+    """Sync, and check that diff then exits alike."""
+    result = lilyq(test, document, "sync", "--yes", *arguments, status=status, **options)
+    shared = [word for word in arguments if word in ("--policies", "--whole-file")]
+    if status != 4:
+        lilyq(test, document, "diff", *shared, status=status, owner=options.get("owner", "shop"))
+    return result
+
+
+def parts(test, name=LIST):
+    found = broker.api("GET", f"bindings/{test.vhost.name}")
+    return sorted((item["routing_key"], item["arguments"]) for item in found
+                  if item["source"] == name)
+
+
+def listed(test, name=LIST):
+    return {line for _, arguments in parts(test, name)
+            for line in arguments["x-lilyq-lines"].splitlines()}
+
+
+def add_part(test, lines, name=LIST, **arguments):
+    arguments = {"x-lilyq-format": "1", "x-lilyq-lines": lines,
+                 "x-lilyq-sha256": hashlib.sha256(lines.encode()).hexdigest(), **arguments}
+    test.vhost.channel.exchange_declare(name, durable=True,
+                                        arguments={"x-internal-purpose": "lilyq-owner"})
+    test.vhost.channel.exchange_bind(name, name, "by-hand", arguments)
+
+
+def queues(test):
+    return set(test.vhost.topology().queues)
+
+
+def keys_of(test, name):
+    return {(source, key) for source, key, to in test.vhost.topology().bindings
+            if to == name and not source.startswith("lilyq.migrate.")}
+
+
+def take(test, name):
+    """Empty a queue, leave it without a consumer, and return the numbers of its messages."""
+    numbers = test.take(name)
+    test.vhost.reconnect()
+    return numbers
+
+
+def offline(test, *arguments):
+    """Run a command that needs no broker."""
+    return subprocess.run([test.lilyq.program, *arguments], cwd=test.lilyq.directory,
+                          capture_output=True, text=True, check=False)
+
+
+def diff_with_export(test, document):
+    save(test, "export.json", broker.api("GET", f"definitions/{test.vhost.name}"))
+    return offline(test, "diff", "--owner", "shop", "--definitions", "export.json", "--vhost",
+                   test.vhost.name, "e.ini" if isinstance(document, str) else "d.json")
+
+
+def words(text):
+    return " ".join(text.split())
+
+
+@contextlib.contextmanager
+def user(test, tags, configure, write, read):
+    """Run lilyq as a new user during a `with` block."""
+    name = f"{test.vhost.name}-{tags}"
+    broker.api("PUT", f"users/{name}", {"password": broker.setting("PASSWORD"), "tags": tags})
+    broker.api("PUT", f"permissions/{test.vhost.name}/{name}",
+               {"configure": configure, "write": write, "read": read})
+    try:
+        yield ("--url", f"amqp://{name}@{broker.HOST}:{broker.setting('PORT')}/{test.vhost.name}",
+               "--management-url", f"http://{broker.HOST}:{broker.setting('API_PORT')}")
+    finally:
+        broker.api("DELETE", f"users/{name}")
+
+
+def keeps_format_1(test):
+    """The lines are stored data: a later release must spell them alike."""
+    odd = "größe 100%"
+    document = definitions(
+        queue(odd), policies=[policy("cap", "^none$", max_length=5)],
+        bindings=[binding("shop", odd, "a.#"), binding("amq.fanout", "shop", kind="exchange"),
+                  binding("amq.headers", odd, size=1, **{"x-match": "any"})])
+    deploy(test, document)
+    table = hashlib.sha256(b"size json 1\nx-match string any\n").hexdigest()[:24]
+    name = "gr%C3%B6%C3%9Fe%20100%25"
+    lines = (f"binding amq.fanout exchange shop \nbinding amq.headers queue {name}  {table}\n"
+             f"binding shop queue {name} a.#\nexchange shop\npolicy cap\nqueue {name}\n")
+    assert [arguments for _, arguments in parts(test)] == [
+        {"x-lilyq-format": "1", "x-lilyq-lines": lines,
+         "x-lilyq-sha256": hashlib.sha256(lines.encode()).hexdigest()}], parts(test)
+    deploy(test, JOBS, "--force-owner")
+    assert listed(test) == {"exchange shop", "queue jobs", "binding shop queue jobs jobs"}
+    assert queues(test) == {"jobs"} and not test.vhost.topology().policies
+
+
+def writes_a_list_only_when_it_has_to(test, command):
+    arguments = (command, "--yes") if command == "sync" else (command,)
+    lilyq(test, BOTH, "apply", owner=None)
+    test.lilyq.run(command, "--dry-run", "--owner", "shop", "d.json")
+    lilyq(test, BOTH, "prune", "--expect", "0")
+    assert LIST not in test.vhost.topology().exchanges
+    lilyq(test, BOTH, *arguments)
+    first = parts(test)
+    assert {"queue jobs", "queue audit"} <= listed(test)
+    with user(test, "management", "^lilyq.lock", "^$", "^$") as login:
+        lilyq(test, BOTH, *arguments, *login)
+    assert parts(test) == first
+    assert "lilyq.owner" not in test.lilyq.require("export").stdout
+
+
+def adopts_at_a_terminal_without_a_question(test):
+    lilyq(test, JOBS, "apply", owner=None)
+    terminal, device = pty.openpty()
+    address = f"{broker.setting('USER')}@{broker.HOST}:{broker.setting('PORT')}"
+    with broker.Process(
+            [test.lilyq.program, "sync", "--owner", "shop", "d.json", "--url",
+             f"amqp://{address}/{test.vhost.name}", "--management-url",
+             f"http://{broker.HOST}:{broker.setting('API_PORT')}"],
+            env={**os.environ, "LILYQ_PASSWORD": broker.setting("PASSWORD")},
+            cwd=test.lilyq.directory, stdin=device, stderr=device,
+            stdout=subprocess.DEVNULL) as process:
+        assert process.wait() == 0, os.read(terminal, 4096)
+    assert "queue jobs" in listed(test)
+
+
+def records_nothing_without_the_api(test):
+    address = f"{broker.setting('USER')}@{broker.HOST}:{broker.setting('PORT')}"
+    result = lilyq(test, JOBS, "apply", "--url", f"amqp://{address}/{test.vhost.name}")
+    assert "nothing is recorded for owner 'shop'" in result.stderr, result
+    assert queues(test) == {"jobs"} and not parts(test)
+
+
+def retires_a_queue_and_follows_the_advice(test, kind):
+    both, jobs = KINDS[kind]
+    deploy(test, both)
+    test.fill(range(5), key="audit")
+    test.vhost.channel.queue_bind("audit", "amq.topic", "tenant")
+    for form in "text", "markdown":
+        review = lilyq(test, jobs, "sync", "-n", "-o", form, status=3).stdout
+        assert "lilyq dlq discard" in words(review), review
+    deploy(test, jobs)
+    assert not keys_of(test, "audit") and test.vhost.ready("audit") == 5
+    for form in "text", "markdown":
+        assert "keeps 5 messages" in words(lilyq(test, jobs, "sync", "-n", "-o", form).stdout)
+    jsonschema.validate(json.loads(lilyq(test, jobs, "sync", "-n", "-ojson").stdout), SCHEMA)
+    result = diff_with_export(test, jobs)
+    assert result.returncode == 0 and "'audit': retired" in result.stdout, result
+    advice = lilyq(test, jobs, "sync", "--yes").stderr
+    commands = [line.partition(": lilyq ")[2] for line in advice.splitlines() if ": lilyq " in line]
+    assert len(commands) == 2, advice
+    for command in commands:
+        test.lilyq.require(*shlex.split(command))
+    assert len(test.file.with_name("retired.jsonl").read_text().splitlines()) >= 5
+    deploy(test, jobs)
+    assert not any("audit" in name for name in queues(test) | listed(test))
+
+
+def shows_drift_to_a_reader_and_in_an_export(test, kind):
+    both, jobs = KINDS[kind]
+    deploy(test, both)
+    with user(test, "monitoring", "^$", "^$", "^$") as login:
+        assert "'audit': has left the file" in lilyq(test, jobs, "diff", *login, status=3).stdout
+    result = diff_with_export(test, jobs)
+    assert result.returncode == 3 and "'audit': has left the file" in result.stdout, result
+    lilyq(test, jobs, "prune", "--expect", "4" if kind == "entries" else "1")
+    lilyq(test, jobs, "diff")
+    assert not any("audit" in name for name in queues(test) | listed(test))
+
+
+def refuses_a_removed_queue_with_consumers(test):
+    deploy(test, BOTH)
+    test.fill([0], key="audit")
+    test.vhost.channel.basic_consume("audit", lambda *_: None)
+    before = test.vhost.topology(), parts(test)
+    more = definitions(queue("jobs"), queue("new"))
+    assert "'--retire audit'" in deploy(test, more, status=4).stderr
+    assert (test.vhost.topology(), parts(test)) == before
+    deploy(test, more, "--retire", "audit")
+    deploy(test, more)
+    assert "audit" in queues(test) and not keys_of(test, "audit")
+
+
+def retires_a_queue_that_fills_before_it_is_unbound(test, kind):
+    both, jobs = KINDS[kind]
+    deploy(test, both)
+    actions = [lambda: test.fill([7], key="audit")]
+    unbinds = request(UNBIND, "audit", "shop")
+    with relay.Relay(broker.setting("PORT"), Before, unbinds, actions) as proxy:
+        deploy(test, jobs, port=proxy.port)
+    assert not actions and not keys_of(test, "audit")
+    assert kind != "entries" or keys_of(test, "audit.dlq.v2")
+    assert take(test, "audit") == [7]
+
+
+def keeps_the_way_back_of_waiting_retries(test):
+    def file(*more):
+        return JOBS_ENTRY + "".join(entry(name, retry_attempts=1, retry_backoff_millis=300000,
+                                          max_retry_backoff_millis=300000) for name in more)
+
+    deploy(test, file("audit"))
+    test.fill([1], "shop.retry.v2", "audit.retry.300000ms")
+    assert "has yet to return 1 message" in words(deploy(test, file()).stderr)
+    assert keys_of(test, "audit") == {("shop", "audit")}
+    bucket = "audit.retry.v2.300000ms"
+    test.vhost.channel.basic_reject(test.vhost.channel.basic_get(bucket)[0].delivery_tag, False)
+    broker.wait_until(lambda: test.vhost.ready("audit") == 1, "the retry is back")
+    deploy(test, file())
+    assert not keys_of(test, "audit") and bucket not in queues(test)
+    assert take(test, "audit") == [1]
+
+
+def unbinds_a_queue_whose_delay_queue_is_empty(test):
+    full = definitions(
+        queue("jobs"), queue("audit", dead_letter_exchange="", dead_letter_routing_key="wait"),
+        queue("wait", message_ttl=5000, dead_letter_exchange="shop",
+              dead_letter_routing_key="audit"), bindings=BOTH["bindings"])
+    deploy(test, full)
+    test.fill([1], key="audit")
+    deploy(test, JOBS)
+    assert not keys_of(test, "audit") and take(test, "audit") == [1]
+    deploy(test, JOBS)
+    assert queues(test) == {"jobs"}
+
+
+def keeps_the_policy_of_a_retired_queue(test):
+    route = policy("route", "^audit$", dead_letter_exchange="", dead_letter_routing_key="dead")
+    full = definitions(queue("jobs"), queue("audit"), queue("dead"), queue("idle"),
+                       policies=[route, policy("cap", "^idle$", max_length=5)])
+    deploy(test, full)
+    test.fill([1], key="audit")
+    deploy(test, JOBS)
+    assert set(test.vhost.topology().policies) == {"route"}
+    assert queues(test) == {"jobs", "audit", "dead"} and take(test, "audit") == [1]
+    deploy(test, JOBS)
+    assert queues(test) == {"jobs"} and not test.vhost.topology().policies
+
+
+def removes_quorum_entries_and_their_policies(test):
+    def file(*names):
+        return entry("plain") + "".join(entry(name, queue_type="quorum", retry_attempts=0)
+                                        for name in names)
+
+    deploy(test, file("jobs", "audit"), "--policies")
+    test.fill([1], key="audit")
+    deploy(test, file("jobs"), "--policies")
+    deploy(test, file(), "--policies")
+    assert "audit" in test.vhost.topology().policies["lilyq-at-least-once"][0]
+    assert take(test, "audit") == [1]
+    deploy(test, file(), "--policies")
+    assert not test.vhost.topology().policies
+    assert not any("audit" in name or "jobs" in name for name in queues(test))
+
+
+def follows_an_entry_through_changes(test):
+    deploy(test, JOBS_ENTRY)
+    test.fill([0])
+    test.fill([1], "shop.retry.v2", "jobs.retry.2000ms")
+    renamed = entry("work", retry_attempts=1, renamed_from="jobs", exchange_name="store")
+    deploy(test, renamed)
+    topology = test.vhost.topology()
+    assert set(topology.queues) == {"work", "work.retry.v2.1000ms", "work.dlq.v2"}, topology
+    assert not any(name.startswith("shop") for name in topology.exchanges), topology
+    assert keys_of(test, "work") == {("store", "work")}, topology
+    assert sorted(take(test, "work")) == [0, 1]
+
+
+def orphans_nothing_after_a_kill(test, method):
+    deploy(test, JOBS)
+    more = definitions(queue("jobs"), queue("audit"))
+    if method == "delete":
+        deploy(test, more)
+    pending = [request(DELETE if method == "delete" else DECLARE, "audit"), signal.SIGKILL]
+    with relay.Relay(broker.setting("PORT"), Signal, test, pending) as proxy:
+        lilyq(test, JOBS if method == "delete" else more, "sync", "--yes", port=proxy.port,
+              status=-signal.SIGKILL)
+    broker.wait_until(lambda: ("audit" in queues(test)) == (method != "delete"), "it is done")
+    deploy(test, JOBS)
+    assert queues(test) == {"jobs"} and not any("audit" in line for line in listed(test))
+
+
+def lists_again_what_another_run_has_dropped(test):
+    """The other run finds the new queue listed but missing, and takes it for gone."""
+    deploy(test, JOBS)
+    save(test, "old.json", JOBS)
+    other = type(test.lilyq)(test.vhost, test.lilyq.directory)
+
+    def deploy_the_old_file():
+        other.require("sync", "--yes", "--owner", "shop", "old.json")
+        seen.append(listed(test))
+
+    seen = []
+    with relay.Relay(broker.setting("PORT"), Before, request(DECLARE, "audit") + b"\x02",
+                     [deploy_the_old_file]) as proxy:
+        lilyq(test, BOTH, "apply", port=proxy.port)
+    assert "queue audit" not in seen[0] and "queue audit" in listed(test)
+
+
+def takes_only_what_is_named(test, kind):
+    make = (lambda *names: "".join(map(entry, names))) if kind == "entries" else (
+        lambda *names: definitions(*map(queue, names), bindings=[
+            binding("shop", name, name) for name in names if name != "later"]))
+    deploy(test, make("jobs", "audit", "mail"))
+    last = make("jobs", "new", "later")
+    lilyq(test, last, "sync", "--yes", "--only", "new", "--only", "audit")
+    assert {name for name in queues(test) if "." not in name} == {"jobs", "mail", "new"}
+    assert {"queue mail", "queue new"} <= listed(test) and "queue later" not in listed(test)
+    deploy(test, last)
+    assert {name for name in queues(test) if "." not in name} == {"jobs", "new", "later"}
+
+
+def leaves_what_becomes_external(test):
+    keys = {"exchange_name": "log", "dead_letter_exchange": "log.dead",
+            "dead_letter_routing_key": "dead"}
+    deploy(test, JOBS_ENTRY + entry("audit", **keys))
+    before = test.vhost.topology()
+    deploy(test, JOBS_ENTRY + entry("audit", topology_ownership="external", **keys))
+    deploy(test, JOBS_ENTRY)
+    assert test.vhost.topology() == before and "queue audit" not in listed(test)
+
+
+def spares_the_entries_of_the_broker_file(test):
+    test.file.write_text("[broker:staging]\nowner = shop\n" + entry("mail", exchange_name="post"))
+    save(test, "d.json", JOBS)
+    test.lilyq.require("sync", "--yes", "--env", "staging", "lilyq.ini", "d.json")
+    before = test.vhost.topology()
+    lilyq(test, JOBS, "sync", "--yes", "--env", "staging", owner=None)
+    assert test.vhost.topology() == before and "queue mail" in listed(test)
+
+
+def hands_a_queue_to_another_owner(test):
+    theirs = definitions(queue("mail"), queue("audit", max_length=9))
+    deploy(test, BOTH)
+    test.fill([1], key="audit")
+    assert "owner 'shop' lists too" in words(deploy(test, theirs, owner="post").stderr)
+    before = test.vhost.topology()
+    renamed = definitions(queue("jobs"), {**queue("log"), "renamed_from": "audit"})
+    assert "owner 'post' lists it" in deploy(test, renamed, status=4).stderr
+    deploy(test, JOBS, "--owns-vhost", "--retire", "audit")
+    lilyq(test, JOBS, "sync", "--yes", "--owns-vhost", owner=None)
+    assert test.vhost.topology() == before and "queue audit" not in listed(test)
+    assert take(test, "audit") == [1]
+    deploy(test, definitions(queue("mail")), owner="post")
+    assert queues(test) == {"jobs", "mail"}
+
+
+def keeps_an_exchange_for_another_owner(test):
+    more = {**JOBS, "exchanges": [*JOBS["exchanges"], {"name": "news", "type": "fanout"}]}
+    theirs = {"queues": [queue("mail")], "bindings": [binding("news", "mail")]}
+    deploy(test, more)
+    deploy(test, theirs, owner="post")
+    assert "exchange 'news'" in deploy(test, JOBS).stderr
+    deploy(test, {"queues": [queue("mail")]}, owner="post")
+    lilyq(test, JOBS, "diff", status=3)
+    deploy(test, JOBS)
+    assert "news" not in test.vhost.topology().exchanges
+
+
+def keeps_an_empty_queue_that_an_application_has_bound(test):
+    deploy(test, BOTH)
+    test.vhost.channel.queue_bind("audit", "amq.topic", "tenant")
+    assert "--retire" in deploy(test, JOBS, status=3).stderr
+    deploy(test, JOBS, "--retire", "audit")
+    assert queues(test) == {"jobs"}
+
+
+def refuses_the_wrong_file(test):
+    wrong = definitions(queue("other"))
+    deploy(test, BOTH)
+    before = test.vhost.topology(), parts(test)
+    for command in ("sync", "--yes"), ("apply",), ("migrate",), ("prune", "--expect", "2"):
+        assert "'--force-owner'" in lilyq(test, wrong, *command, status=4).stderr
+    assert "in sync:" not in lilyq(test, wrong, "diff", status=3).stderr
+    assert (test.vhost.topology(), parts(test)) == before
+    deploy(test, wrong, "--rename", "jobs=other")
+    deploy(test, {"queues": []}, status=4)
+    deploy(test, {"queues": []}, "--force-owner")
+    assert not queues(test) and not listed(test)
+
+
+def deletes_nothing_beside_a_bad_list(test, cause):
+    fault = {"damaged": {"x-lilyq-lines": "queue jobs\n"}, "format 2": {"x-lilyq-format": "2"}}
+    deploy(test, BOTH)
+    deploy(test, definitions(queue("mail"), queue("spam")), owner="post")
+    add_part(test, "", **fault[cause])
+    before = test.vhost.topology()
+    for command, status in (("sync", "--yes"), 4), (("apply",), 4), (("diff",), 1):
+        assert cause in lilyq(test, JOBS, *command, status=status).stderr
+    assert cause in deploy(test, definitions(queue("mail")), owner="post", status=4).stderr
+    assert test.vhost.topology() == before
+    deploy(test, definitions(queue("mail"), queue("spam"), queue("news")), owner="post")
+
+
+def saved_steps_hold_the_owner(test):
+    deploy(test, BOTH)
+    save(test, "steps.json", lilyq(test, JOBS, "sync", "-n", "-ojson", status=3).stdout)
+    test.fill([1], key="audit")
+    lilyq(test, JOBS, "sync", "--steps", "steps.json", owner="post", status=2)
+    for _ in range(2):
+        lilyq(test, JOBS, "sync", "--steps", "steps.json", owner=None)
+    assert not keys_of(test, "audit") and take(test, "audit") == [1]
+
+
+def needs_only_the_printed_permissions(test):
+    def rights(*owner):
+        save(test, "e.ini", JOBS_ENTRY)
+        text = offline(test, "permissions", "--role", "deployer", *owner, "e.ini").stdout
+        found = json.loads(text)["permissions"][0]
+        return found["configure"], found["write"], found["read"]
+
+    with user(test, "management", *rights()) as login:
+        result = lilyq(test, JOBS_ENTRY, "apply", *login, status=1)
+        assert "cannot write the list of owner 'shop'" in result.stderr, result
+    assert not queues(test)
+    with user(test, "management", *rights("--owner", "shop")) as login:
+        lilyq(test, JOBS_ENTRY, "apply", *login)
+    assert "queue jobs" in listed(test)
+
+
+def follows_a_whole_file(test, command):
+    def document(*vhosts):
+        def place(items):
+            return [{**item, "vhost": vhost} for vhost in vhosts for item in items]
+
+        access = {"configure": "", "write": "", "read": ".*"}
+        return {"vhosts": [{"name": vhost} for vhost in vhosts],
+                "users": [{"name": vhost, "password": "a-secret", "tags": []} for vhost in vhosts],
+                "permissions": [{"user": vhost, "vhost": vhost, **access} for vhost in vhosts],
+                **{key: place(items) for key, items in JOBS.items()}}
+
+    def lines_in(vhost):
+        return "".join(item["arguments"].get("x-lilyq-lines", "")
+                       for item in broker.api("GET", f"bindings/{vhost}"))
+
+    owner = test.vhost.name
+    first, second, by_hand = (f"{owner}-{suffix}" for suffix in ("1", "2", "by-hand"))
+    try:
+        broker.api("PUT", f"users/{by_hand}", {"password": "a-secret", "tags": ""})
+        lilyq(test, JOBS, "apply", owner=owner)
+        lilyq(test, document(first, second), *command.split(), "--whole-file", owner=owner)
+        assert f"record user {second}\n" in lines_in(first) and "secret" not in lines_in(first)
+        result = lilyq(test, document(second), "diff", "--whole-file", owner=owner, status=3)
+        assert f"user '{first}': has left the file" in result.stdout, result.stdout
+        deploy(test, document(second), "--whole-file", owner=owner)
+        users = {item["name"] for item in broker.api("GET", "users")}
+        assert first not in users and {second, by_hand} <= users
+        assert not broker.api("GET", f"queues/{first}") and "jobs" not in lines_in(first)
+        assert queues(test) == {"jobs"}
+    finally:
+        for path in (f"vhosts/{first}", f"vhosts/{second}", f"users/{first}", f"users/{second}",
+                     f"users/{by_hand}"):
+            with contextlib.suppress(broker.SetupError):
+                broker.api("DELETE", path)
+
+
+def splits_a_long_list(test):
+    names = [f"{number:03}" + "x" * 200 for number in range(350)]
+
+    def document(count):
+        return {**JOBS, "bindings": [binding("shop", "jobs", key) for key in names[:count]]}
+
+    deploy(test, document(350))
+    assert len(parts(test)) == 2 and len(listed(test)) == 352
+    deploy(test, document(349))
+    assert len(parts(test)) == 2 and len(keys_of(test, "jobs")) == 349
+
+
+CASES = [
+    (keeps_format_1,),
+    *((writes_a_list_only_when_it_has_to, command) for command in ("sync", "apply", "migrate")),
+    (adopts_at_a_terminal_without_a_question,),
+    (records_nothing_without_the_api,),
+    *((case, kind) for kind in KINDS
+      for case in (retires_a_queue_and_follows_the_advice, shows_drift_to_a_reader_and_in_an_export,
+                   retires_a_queue_that_fills_before_it_is_unbound, takes_only_what_is_named)),
+    (refuses_a_removed_queue_with_consumers,),
+    (keeps_the_way_back_of_waiting_retries,),
+    (unbinds_a_queue_whose_delay_queue_is_empty,),
+    (keeps_the_policy_of_a_retired_queue,),
+    (removes_quorum_entries_and_their_policies,),
+    (follows_an_entry_through_changes,),
+    *((orphans_nothing_after_a_kill, method) for method in ("declare", "delete")),
+    (lists_again_what_another_run_has_dropped,),
+    (leaves_what_becomes_external,),
+    (spares_the_entries_of_the_broker_file,),
+    (hands_a_queue_to_another_owner,),
+    (keeps_an_exchange_for_another_owner,),
+    (keeps_an_empty_queue_that_an_application_has_bound,),
+    (refuses_the_wrong_file,),
+    *((deletes_nothing_beside_a_bad_list, cause) for cause in ("damaged", "format 2")),
+    (saved_steps_hold_the_owner,),
+    (needs_only_the_printed_permissions,),
+    *((follows_a_whole_file, command) for command in ("apply", "sync --yes")),
+    (splits_a_long_list,),
+]
+
+if __name__ == "__main__":
+    raise SystemExit(states.main(CASES))
