@@ -45,8 +45,9 @@ READS_SCRIPT := tests/conservation/reads.t
 ADVICE_SCRIPT := tests/conservation/definitions.t
 RECORDS_SCRIPT := tests/conservation/records.t
 LIVE_SCRIPT := tests/conservation/live.t
+OWNERS_SCRIPT := tests/conservation/owners.t
 BROKER_SCRIPTS += $(CONSERVATION_SCRIPT) $(READS_SCRIPT) $(ADVICE_SCRIPT) $(RECORDS_SCRIPT) \
-	$(LIVE_SCRIPT)
+	$(LIVE_SCRIPT) $(OWNERS_SCRIPT)
 CLUSTER_SCRIPTS := $(wildcard tests/cluster/*.t)
 BROKERS ?= 3.10 3.12 3.13 4.0 4.1 4.2 newest
 # The one that takes minutes starts first.
@@ -213,6 +214,8 @@ check-frameworks: ## test with real AMQP clients, frameworks and MCP clients
 
 # A hundred scenarios take about two minutes on each version.
 SCENARIOS ?= 100
+# A seed of OWNERS_SCRIPT is a history of twenty commits.
+HISTORIES ?= 24
 FIRST_SEED ?= 1
 CLUSTER_BROKERS ?= $(filter 3.13 4.2,$(BROKERS))
 check-conservation: ## count messages in SCENARIOS=100 random states on BROKERS="..."
@@ -222,9 +225,12 @@ check-conservation: ## count messages in SCENARIOS=100 random states on BROKERS=
 		tests/broker/versions $(BUILD) $(BROKERS) -- \
 		-c -t $$((900 + 10 * $(SCENARIOS))) $(CONSERVATION_SCRIPT) $(READS_SCRIPT) \
 		$(ADVICE_SCRIPT) $(RECORDS_SCRIPT) $(LIVE_SCRIPT) tests/sync/review.t
+	SEEDS=$(FIRST_SEED)-$$(($(FIRST_SEED) + $(HISTORIES) - 1)) \
+		tests/broker/versions $(BUILD) $(BROKERS) -- \
+		-c -t $$((900 + 120 * $(HISTORIES))) $(OWNERS_SCRIPT)
 	tests/broker/versions $(BUILD) $(CLUSTER_BROKERS) -- -c -t 3600 tests/conservation/cluster.t
 	NODES=3 SEEDS=1-20 tests/broker/versions $(BUILD) $(CLUSTER_BROKERS) -- -c -t 3600 \
-		$(ADVICE_SCRIPT) $(LIVE_SCRIPT)
+		$(ADVICE_SCRIPT) $(LIVE_SCRIPT) $(OWNERS_SCRIPT)
 
 # They mostly wait, so several run on one broker. Each version takes four minutes,
 # because the broker itself takes three.

@@ -1,0 +1,24 @@
+#!/bin/bash
+#
+# Two owners deploy a history of commits to one virtual host, each with the same
+# `sync --yes`. The broker follows the files, and no confirmed message is lost.
+# Each seed is one history; see owners_history.py.
+#
+#     [NODES=3] tests/conservation/owners.t [-l] [-v] [-j JOBS] [SEED | FIRST-LAST]...
+#
+# Without seeds it runs $SEEDS, or else the first commits of a few. With NODES=3, lilyq
+# connects through a balancer.
+# LILYQ names another program to test, and BROKER_ROOT another RabbitMQ.
+
+# shellcheck disable=SC2034 # for lib.sh and node.sh
+node_settings='collect_statistics_interval = 5000'
+# shellcheck disable=SC2034
+[[ ${NODES:-1} == 1 ]] || cluster_size=$NODES
+# shellcheck source=tests/broker/lib.sh
+. "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
+
+[[ -z ${cluster_size:-} ]] || export BROKER_NODES=$nodes
+export BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
+tap_done=true # owners_main.py prints the plan
+LILYQ=$lilyq BROKER_VERSION=$release \
+    /usr/bin/python3 -B "$root/tests/conservation/owners_main.py" "$@"
