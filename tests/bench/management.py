@@ -1,6 +1,7 @@
 """Measures how lilyq uses the management API. The limits are those for RabbitMQ 4.2.
 
-Exits with 1 if a figure is over its limit. Arguments choose among the parts: diff and connections.
+Exits with 1 if a figure is over its limit. Arguments choose among the parts: diff, owner and
+connections.
 """
 
 import contextlib
@@ -36,10 +37,16 @@ def urls(vhost: str, api_port: int) -> list[str]:
             "--management-url", f"http://{broker.HOST}:{api_port}"]
 
 
+def write_large(folder: Path) -> Path:
+    """Return a file of entries that have 4644 queues."""
+    file = folder / "large.ini"
+    file.write_bytes(subprocess.check_output([Path(__file__).with_name("generate"), "ceiling"]))
+    return file
+
+
 def diff(folder: Path) -> Iterator[tuple[str, float, float]]:
     """Compare diff of 4644 queues with one GET of their definitions, in turns."""
-    file, port = folder / "large.ini", broker.setting("API_PORT")
-    file.write_bytes(subprocess.check_output([Path(__file__).with_name("generate"), "ceiling"]))
+    file, port = write_large(folder), broker.setting("API_PORT")
     login = f"{broker.setting('USER')}:{broker.setting('PASSWORD')}"
     with broker.Vhost("bench") as vhost:
         words = ["-q", *urls(vhost.name, port), file]
@@ -50,6 +57,29 @@ def diff(folder: Path) -> Iterator[tuple[str, float, float]]:
     ours, theirs = (statistics.median(column) for column in zip(*pairs))
     yield (f"diff to GET: {ours:.3f} s, {theirs:.3f} s",
            statistics.median(a / b for a, b in pairs), 1.3)
+
+
+def owner(folder: Path) -> Iterator[tuple[str, float, float]]:
+    """Compare diff and a repeated apply of 4644 queues with an owner and without, in turns.
+
+    Each has its own vhost, since an owner's list makes the definitions larger for everybody.
+    """
+    file, port = write_large(folder), broker.setting("API_PORT")
+    with broker.Vhost("bench") as first, broker.Vhost("bench") as second:
+        owned = ["-q", "--owner", "bench", *urls(first.name, port), file]
+        plain = ["-q", *urls(second.name, port), file]
+        for words in owned, plain:
+            seconds(LILYQ, "apply", *words)
+        for name, command in ("diff", "diff"), ("apply again", "apply"):
+            pairs = []
+            for turn in range(PAIRS):
+                # Each goes first in turn, since a run may pay for the broker's work after the last.
+                order = -1 if turn % 2 else 1
+                times = [seconds(LILYQ, command, *words) for words in (owned, plain)[::order]]
+                pairs.append(times[::order])
+            with_owner, without = (statistics.median(column) for column in zip(*pairs))
+            yield (f"{name}, owner to none: {with_owner:.3f} s, {without:.3f} s",
+                   statistics.median(a / b for a, b in pairs), 1.1)
 
 
 def count_connections(file: Path, names: list[str]) -> dict[str, int]:
@@ -79,7 +109,7 @@ def connections(folder: Path) -> Iterator[tuple[str, float, float]]:
 
 def main() -> bool:
     """Measure the chosen parts, or all; return whether a figure is over its limit."""
-    parts = {part.__name__: part for part in (diff, connections)}
+    parts = {part.__name__: part for part in (diff, owner, connections)}
     missed = False
     with tempfile.TemporaryDirectory() as folder:
         for part in sys.argv[1:] or parts:
