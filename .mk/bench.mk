@@ -5,7 +5,7 @@ BENCH_BROKER_RUNS ?= 5
 BENCH_PROGRAMS := $(addprefix $(BUILD)/bench/,time_process phases sync take)
 
 # The commit that bench-instructions and check-compare compare with, and where it is built.
-LAST_RELEASE := 2a377984
+LAST_RELEASE := 6de8acc0
 RELEASE_TREE := $(BUILD)/release-$(LAST_RELEASE)
 
 .PHONY: bench bench-build bench-instructions bench-plan bench-broker

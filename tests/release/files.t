@@ -21,7 +21,7 @@ resume() {
     exits 0 "$2.jsonl is resumed"
 }
 
-for name in a433360 44a0f29 432fd86 59e909c8 cdc40787 2a377984; do
+for name in a433360 44a0f29 432fd86 59e909c8 cdc40787 2a377984 6de8acc0; do
     stored=$releases/$name
     run "$lilyq" plan "$stored/init.ini"
     exits 0 "$name: the file from 'init' is planned"
@@ -103,7 +103,7 @@ check_steps() {
         check_saved_steps $verb $verb-steps.json $verb.ini
         run "$lilyq" $verb --steps $verb-steps.json lilyq.ini
         exits 4 "$verb refuses them for another file"
-        like "$err" "step 1 .*'[^']*orders" 'and names the difference'
+        like "$err" "(step 1|would not) .*'[^']*orders" 'and names the difference'
     done
 }
 
@@ -163,7 +163,7 @@ check_selections() {
     is "$(events orders.dlq.v2)" '' 'with the remaining messages'
 }
 
-for name in 44a0f29 432fd86 59e909c8 cdc40787 2a377984; do
+for name in 44a0f29 432fd86 59e909c8 cdc40787 2a377984 6de8acc0; do
     diag "the files of $name"
     cp -r "$releases/$name" "$tmp" && cd "$tmp/$name" || exit
     unreplayed='3 4 5 5' # the events that the interrupted replays had not confirmed

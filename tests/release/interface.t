@@ -120,11 +120,13 @@ observe whole-conflict apply -o json --whole-file changed.json
 observe whole-update apply -o json --whole-file --update changed.json
 observe export export
 observe whole-export export --whole-file
+observe quorum-export export --to-quorum
 observe defined-different diff -o json migrate.json
 observe defined-conflict apply -o json migrate.json
 observe defined-migrate migrate -o json migrate.json
 observe defined-prune prune -n -o json --owns-vhost --only archive prune.json
 observe sync-unconfirmed sync --owns-vhost prune.json
+observe sync-retire sync -n -o json --retire archive prune.json
 observe sync-dry-run sync -n -o json --owns-vhost prune.json
 observe sync-refused sync --yes -o json --owns-vhost --max-deletions 0 prune.json
 observe sync sync --yes -o json --owns-vhost prune.json
@@ -148,7 +150,7 @@ if [[ -n ${RECORD:-} ]]; then
 fi
 
 list schemas "$root/man/schema" >schemas.txt
-for name in a433360 44a0f29 432fd86 59e909c8 cdc40787 2a377984; do
+for name in a433360 44a0f29 432fd86 59e909c8 cdc40787 2a377984 6de8acc0; do
     is "$(refused 2>&1 <"$releases/$name/flags.txt")" '' \
         "$name: every command, flag and choice is accepted"
     for stored in "$releases/$name"/{keys,exits,fields,schemas}.txt; do
@@ -156,7 +158,7 @@ for name in a433360 44a0f29 432fd86 59e909c8 cdc40787 2a377984; do
             "$name: everything in ${stored##*/} still holds"
     done
 done
-for name in 59e909c8 cdc40787 2a377984; do
+for name in 59e909c8 cdc40787 2a377984 6de8acc0; do
     is "$(grep -vxFf tools.txt "$releases/$name/tools.txt" 2>&1)" '' \
         "$name: every MCP tool takes the arguments that it took"
 done

@@ -95,3 +95,19 @@ start_billing() {
     must dlq restore --expect 6 --dlq billing --journal "$(mktemp -u -p "$tmp")" \
         --audit "$tmp/audit.jsonl" "$releases/$1/export.jsonl"
 }
+
+# Attaches a consumer to "billing" that keeps every message there; sets $consumer to its process.
+consume_billing() {
+    rm -f "$tmp/consuming"
+    /usr/bin/python3 "$releases/consume.py" "${LILYQ_URL/@/:$BROKER_PASSWORD@}" billing \
+        >"$tmp/consuming" &
+    consumer=$!
+    at_exit "kill $consumer 2>/dev/null"
+    wait_until 'the consumer has attached' test -s "$tmp/consuming"
+}
+
+# The type of the queue "billing".
+billing_type() {
+    api GET "definitions/$vhost" |
+        jq -r '.queues[] | select(.name == "billing").arguments["x-queue-type"]'
+}

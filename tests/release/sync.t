@@ -9,8 +9,10 @@ finishes() {
     local queue=billing scope=(--owns-vhost)
     [[ $case != rename ]] || queue=invoices
     [[ $case != whole-file ]] || scope=(--whole-file)
-    run "$lilyq" sync "${@:2}" "${options[@]}" "$case/new.json"
+    run "$lilyq" sync "${@:2}" "$case/new.json"
     exits 0 "$case: $1"
+    [[ -z $consumer ]] || { kill "$consumer" && wait "$consumer"; } 2>/dev/null
+    consumer=
     run "$lilyq" diff "${scope[@]}" "$case/new.json"
     exits 0 'the broker is as the file says'
     # Identical copies of one event may return once after a kill, and priorities reorder.
@@ -20,6 +22,19 @@ finishes() {
     is "$(api GET "policies/$vhost" | jq -r '.[].name')" billing 'or a temporary policy'
 }
 
+# Gives the broker the topology and the messages that the killed run of $case has left.
+restore_state() {
+    local file queue
+    release_vhost
+    api POST "definitions/$vhost" "@$case/killed.json"
+    for file in "$case"/*.jsonl; do
+        queue=${file##*/}
+        must dlq restore --expect "$(wc -l <"$file")" --dlq "${queue%.jsonl}" \
+            --journal "$(mktemp -u -p "$tmp")" "$file"
+    done
+}
+
+consumer=
 for stored in "$releases"/*/synced; do
     name=${stored%/*} name=${name##*/}
     diag "the files of $name"
@@ -32,19 +47,23 @@ for stored in "$releases"/*/synced; do
             run "$lilyq" sync --steps "$case/steps.json" policy/new.json
             exits 4 'saved steps allow no other change'
         fi
-        finishes 'the saved steps are taken' --steps "$case/steps.json"
+        # Later steps hold their options, but for one that speaks of the present moment.
+        repeated=("${options[@]}")
+        [[ $name == 2a377984 || $case == exchange ]] || repeated=()
+        finishes 'the saved steps are taken' --steps "$case/steps.json" "${repeated[@]}"
         run "$lilyq" sync --steps "$case/steps.json" "${options[@]}" "$case/new.json"
-        exits 0 'and the same command can run again'
+        exits 0 'and can be taken again, with the options of their dry run'
 
         [[ -f $case/killed.json ]] || continue
-        release_vhost
-        api POST "definitions/$vhost" "@$case/killed.json"
-        for file in "$case"/*.jsonl; do
-            queue=${file##*/}
-            must dlq restore --expect "$(wc -l <"$file")" --dlq "${queue%.jsonl}" \
-                --journal "$(mktemp -u -p "$tmp")" "$file"
-        done
-        finishes 'the killed run is finished' --yes
+        restore_state
+        if [[ $case == live ]]; then
+            run "$lilyq" sync --yes --live --attach-timeout 1s live/new.json
+            is "$status $(billing_type) $(events billing | tr ' ' '\n' | sort -u | xargs)" \
+                '5 classic 1 2 3 4 5' 'without a consumer, the recorded former queue is put back'
+            restore_state
+            consume_billing
+        fi
+        finishes 'the killed run is finished' --yes "${options[@]}"
     done
 done
 
