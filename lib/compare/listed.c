@@ -19,6 +19,7 @@ struct listed_search {
     struct lq_map known; /* by line, what lq_diff_all() calls unplanned */
     struct lq_own entries;
     struct lq_map old_names; /* of renamed queues, by their new names */
+    struct lq_map moving;    /* set of those old names: a rename ends them */
     struct lq_map renamed;   /* struct lq_logical, by its former name */
     /* By its source: a binding that an entry which stays has left behind. */
     struct lq_map entry_sources;
@@ -46,19 +47,15 @@ static const char *line_of(const struct lq_finding *finding,
                : "";
 }
 
-/* Fills in `left` and `planned`. What is external or spared has not left. */
+/* Fills in `left` and `planned`. What is external has not left. */
 static void find_left_lines(struct listed_search *search,
                             const struct lq_owner_list *list,
                             struct lq_line_set *planned)
 {
     const struct lq_topology *const plan = search->plan;
 
-    lq_plan_lines(plan, false, planned);
-    lq_plan_lines(plan, true, planned);
-    if (plan->spared) {
-        lq_plan_lines(plan->spared, false, planned);
-        lq_plan_lines(plan->spared, true, planned);
-    }
+    lq_plan_lines(plan, planned);
+    lq_external_lines(plan, search->live, planned);
     for (size_t i = 0; i < list->lines.items.count; ++i) {
         const char *const line = lq_array_pointer(&list->lines.items, i);
 
@@ -80,13 +77,25 @@ static void add_left(struct listed_search *search, struct lq_finding finding,
     /* a line of the present file would mislead */
     static const struct lq_place removed;
 
+    if ((finding.resource == LQ_QUEUE ||
+         (finding.binding && !finding.to_exchange)) &&
+        lq_map_get(&search->moving, finding.name)) {
+        return;
+    }
     finding.place = finding.logical ? NULL : &removed;
     finding.is_listed = true;
     lq_array_add(&search->found, &(struct listed_finding){line, finding},
                  search->arena);
 }
 
-/* Fills in `old_names` and `renamed`. */
+static void add_rename(struct listed_search *search, const char *old_name,
+                       const char *new_name)
+{
+    lq_map_keep(&search->old_names, new_name, old_name);
+    lq_map_keep(&search->moving, old_name, new_name);
+}
+
+/* Fills in `old_names`, `moving` and `renamed`. */
 static void find_renames(struct listed_search *search,
                          const struct lq_map *renames)
 {
@@ -95,13 +104,14 @@ static void find_renames(struct listed_search *search,
         const char *const old_name = lq_former_name(at, renames);
 
         if (old_name) {
-            lq_map_keep(&search->old_names, at->name, old_name);
+            add_rename(search, old_name, at->name);
         }
         if (old_name && at->logical && at->role == LQ_ROLE_MAIN) {
             lq_map_keep(&search->renamed, old_name, at->logical);
-            lq_map_keep(&search->old_names, at->logical->dead_letter_queue,
-                        lq_name_join(search->arena, old_name,
-                                     LQ_DEAD_LETTER_QUEUE_SUFFIX));
+            add_rename(search,
+                       lq_name_join(search->arena, old_name,
+                                    LQ_DEAD_LETTER_QUEUE_SUFFIX),
+                       at->logical->dead_letter_queue);
         }
     }
 }
@@ -152,7 +162,10 @@ static bool binding_has_left(const struct listed_search *search,
 {
     struct lq_live_binding former = *binding;
 
-    former.destination = binding->to_exchange ? NULL : lq_map_get(&search->old_names, binding->destination);
+    former.destination =
+        binding->to_exchange
+            ? NULL
+            : lq_map_get(&search->old_names, binding->destination);
     return lq_map_get(&search->left, line) ||
            (former.destination &&
             lq_map_get(&search->left,
@@ -219,7 +232,8 @@ static void find_exchanges_and_queues(struct listed_search *search)
             add_left(search,
                      (struct lq_finding){.code = LQ_QUEUE_ORPHANED,
                                          .logical = entry,
-                                         .role = entry ? LQ_ROLE_RETRY : LQ_ROLE_MAIN,
+                                         .role = entry ? LQ_ROLE_RETRY
+                                                       : LQ_ROLE_MAIN,
                                          .resource = LQ_QUEUE,
                                          .name = at->name,
                                          .counted = at->counted,
@@ -247,7 +261,8 @@ static void find_policies(struct listed_search *search)
 
         if (lq_map_get(&search->left, line) &&
             (!may_be_wanted ||
-             (known && known->code == LQ_OWN_POLICY_ORPHANED))) {
+             (known && known->code == LQ_OWN_POLICY_ORPHANED &&
+              !known->serves_others))) {
             add_left(search,
                      (struct lq_finding){.code = LQ_POLICY_ORPHANED,
                                          .resource = LQ_POLICY,
@@ -300,22 +315,22 @@ enum lq_status lq_diff_listed(const struct lq_topology *plan,
                               struct lq_diff *diff)
 {
     struct lq_arena *const arena = live->arena;
-    const struct lq_owner_list *const list =
-        lq_owner_list_of(live, plan->owner);
-    struct listed_search search = {
-        .plan = plan,
-        .live = live,
-        .arena = arena,
-        .diff = diff,
-        .old_names.arena = arena,
-        .renamed.arena = arena,
-        .left.arena = arena,
-        .known.arena = arena,
-        .entry_sources.arena = arena,
-        .found.item_size = sizeof(struct listed_finding)};
+    const struct lq_owner_list *const list = lq_list_of_plan(plan, live);
+    struct listed_search search = {.plan = plan,
+                                   .live = live,
+                                   .arena = arena,
+                                   .diff = diff,
+                                   .old_names.arena = arena,
+                                   .moving.arena = arena,
+                                   .renamed.arena = arena,
+                                   .left.arena = arena,
+                                   .known.arena = arena,
+                                   .entry_sources.arena = arena,
+                                   .found.item_size =
+                                       sizeof(struct listed_finding)};
     struct lq_line_set planned = lq_line_set_new(arena);
 
-    if (!list || list->fault) {
+    if (!list) {
         return LQ_OK;
     }
     find_left_lines(&search, list, &planned);
@@ -357,18 +372,36 @@ void lq_diff_make_note(struct lq_diff *diff, struct lq_finding *finding,
     finding->advice = NULL;
 }
 
-void lq_diff_spare_others(const char *owner, const struct lq_live *live,
-                          struct lq_diff *diff)
+/* Whether a binding of others takes or brings messages of the plan's entries.
+ */
+static bool meets_entry(const struct lq_topology *plan,
+                        const struct lq_finding *finding)
+{
+    bool meets =
+        finding->code == LQ_RETRY_FED || finding->code == LQ_DEAD_LETTERS_FED;
+
+    for (size_t i = 0;
+         !meets && lq_finding_is_foreign(finding) && i < plan->binding_count;
+         ++i) {
+        meets =
+            lq_str_equal(plan->bindings[i].source, finding->binding->source) &&
+            lq_str_equal(plan->bindings[i].routing_key,
+                         finding->binding->routing_key);
+    }
+    return meets;
+}
+
+void lq_diff_spare_others(const struct lq_topology *plan,
+                          const struct lq_live *live, struct lq_diff *diff)
 {
     for (size_t i = 0; i < diff->findings.count; ++i) {
         struct lq_finding *const at = lq_array_at(&diff->findings, i);
         const char *const other =
-            lq_finding_kind(at->code) == LILYQ_UNEXPECTED &&
-                    !lq_finding_is_foreign(at)
-                ? lq_finding_other_owner(at, live, owner)
+            lq_finding_kind(at->code) == LILYQ_UNEXPECTED
+                ? lq_finding_other_owner(at, live, plan->owner)
                 : NULL;
 
-        if (other) {
+        if (other && !meets_entry(plan, at)) {
             lq_diff_make_note(diff, at, LQ_OBJECT_OF_OTHER,
                               lq_format(live->arena, "owner '%s' lists it",
                                         lq_shown(live->arena, other)));
@@ -386,9 +419,15 @@ const char *lq_former_name(const struct lq_queue *queue,
 bool lq_queue_has_left(const struct lq_topology *plan,
                        const struct lq_live *live, const char *queue)
 {
-    return lq_owner_lists(live, plan->owner, LQ_LINE_QUEUE, queue) &&
-           !lq_other_owner(live, plan->owner,
-                           lq_line_of(LQ_LINE_QUEUE, queue, live->arena)) &&
-           !lq_queue_named(lq_whole(plan), queue) &&
-           !lq_queue_named(plan->spared, queue);
+    const struct lq_topology *const whole = lq_whole(plan);
+    const struct lq_owner_list *const list = lq_list_of_plan(whole, live);
+    const char *const line = lq_line_of(LQ_LINE_QUEUE, queue, live->arena);
+    bool has_left = list && lq_line_set_has(&list->lines, line) &&
+                    !lq_other_owner(live, plan->owner, line);
+
+    for (size_t i = 0; has_left && i < whole->queue_count; ++i) {
+        has_left = !lq_str_equal(whole->queues[i].name, queue) &&
+                   !lq_str_equal_or_null(whole->queues[i].renamed_from, queue);
+    }
+    return has_left;
 }

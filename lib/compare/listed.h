@@ -9,7 +9,8 @@
  * Each live object that only the owner lists, and that the plan lacks, gets the
  * finding that lq_change() gives it if an earlier file has it, with
  * `is_listed`. `renames` has former names of queues by their new names, or is
- * NULL: a renamed queue inherits the listed bindings. LQ_OK or LQ_NOMEM.
+ * NULL: a renamed queue has not left, and passes on its listed bindings. LQ_OK
+ * or LQ_NOMEM.
  */
 enum lq_status lq_diff_listed(const struct lq_topology *plan,
                               const struct lq_live *live,
@@ -25,14 +26,15 @@ const char *lq_finding_other_owner(const struct lq_finding *finding,
  * Makes notes of the findings that would have an object of another owner
  * deleted. A binding that takes or brings messages of an entry stays drift.
  */
-void lq_diff_spare_others(const char *owner, const struct lq_live *live,
-                          struct lq_diff *diff);
+void lq_diff_spare_others(const struct lq_topology *plan,
+                          const struct lq_live *live, struct lq_diff *diff);
 
 /* Turns a finding of `diff` into a note with that code and printable reason. */
 void lq_diff_make_note(struct lq_diff *diff, struct lq_finding *finding,
                        enum lq_finding_code code, const char *reason);
 
-/* The `renamed_from` of a queue, or else its name in such `renames`; or NULL. */
+/* The `renamed_from` of a queue, or else its name in such `renames`; or NULL.
+ */
 const char *lq_former_name(const struct lq_queue *queue,
                            const struct lq_map *renames);
 

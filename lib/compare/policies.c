@@ -105,7 +105,7 @@ static bool lists_names(const char *pattern)
     for (const char *at = pattern; *at; ++at) {
         if (*at == '\\' && at[1]) {
             ++at;
-        } else if (strchr(".*+[{", *at)) {
+        } else if (strchr(".*+{", *at) || (*at == '[' && at[1] == '^')) {
             return false;
         }
     }

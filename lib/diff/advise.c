@@ -22,11 +22,11 @@ struct adviser {
     const struct lq_advice *advice;
     struct lq_arena *arena;
     struct lq_diff *diff;
-    const char *vhost;       /* that the command has to name, or NULL */
-    struct lq_array renames; /* struct lq_rename */
-    struct lq_map left_out;  /* set of names: what is busy, or in conflict */
-    const char *const *only; /* the names that are not; NULL: everything */
-    struct lq_steps steps;   /* of prune */
+    const char *vhost;        /* that the command has to name, or NULL */
+    struct lq_array renames;  /* struct lq_rename */
+    struct lq_map left_out;   /* set of names: what is busy, or in conflict */
+    const char *const *only;  /* the names that are not; NULL: everything */
+    struct lq_steps steps;    /* of prune */
     struct lq_steps retained; /* as in struct lq_prune_case */
     struct lq_work work;
     bool sets_policies; /* which may end what other policies shadow */
@@ -367,7 +367,7 @@ static const char *advice_on_kept(const struct adviser *it,
     if (finding->is_listed && finding->resource == LQ_QUEUE) {
         return finding->consumers > 0
                    ? "the queue has consumers: stop them, or sync with "
-                     "'--retire QUEUE', which unbinds it while they empty it"
+                     "'--retire QUEUE' to let them empty it"
                    : "'lilyq sync --dry-run' says why the queue stays; "
                      "'--retire QUEUE' also removes bindings that others made";
     }
@@ -444,23 +444,9 @@ static bool ends_too(const struct adviser *it, const struct lq_finding *finding,
 
     if (lq_finding_kind(finding->code) == LILYQ_SHADOWED) {
         return lq_map_get(deleted, deletion_id(policy, it->arena)) ||
-               (!finding->by_operator &&
-                it->sets_policies);
+               (!finding->by_operator && it->sets_policies);
     }
     return finding->binding && goes_with_an_end(it, finding->binding, deleted);
-}
-
-/* Whether a finding is about a queue of the set of old names, or of its entry.
- */
-static bool is_of_renamed(const struct lq_finding *finding,
-                          const struct lq_map *renamed)
-{
-    size_t length = 0;
-
-    return lq_map_get(renamed, finding->name) ||
-           (lq_name_ends(finding->name, LQ_DEAD_LETTER_QUEUE_SUFFIX, &length) &&
-            lq_map_get(renamed,
-                       lq_strndup(renamed->arena, finding->name, length)));
 }
 
 /* Counts the steps, and tells each finding whether the command ends it. */
@@ -495,7 +481,9 @@ static void account(struct adviser *it)
             continue;
         }
         const char *const id = deletion_id(lq_deletion_of(at, NULL), it->arena);
-        const bool is_renamed = is_of_renamed(at, &renamed);
+        const bool is_renamed =
+            lq_map_get(&renamed, at->name) ||
+            lq_map_get(&renamed, lq_name_entry(at->name, it->arena));
         const bool retires = at->is_listed && lq_map_get(&retained, id);
         const bool ends =
             is_deployed(it, at) || lq_map_get(&deleted, id) || retires;
@@ -517,7 +505,8 @@ static void account(struct adviser *it)
     }
 }
 
-/* Says how to delete a binding at an entry that no file is known to have had. */
+/* Says how to delete a binding at an entry that no file is known to have had.
+ */
 static void advise_on_strays(struct lq_diff *diff, struct lq_arena *arena)
 {
     for (size_t i = 0; i < diff->findings.count; ++i) {

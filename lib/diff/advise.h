@@ -27,7 +27,7 @@ struct lq_advice {
     bool is_missing;                  /* the broker lacks the virtual host */
     bool owns_vhost;
     const struct lilyq_policy_options *policies; /* of entries; or NULL */
-    struct lq_map accepting; /* see lq_accepting_entries() */
+    struct lq_map accepting;   /* see lq_accepting_entries() */
     struct lq_arena *arena;    /* notes a lack of memory */
     struct lq_array *commands; /* struct lilyq_command, in the order to run */
     /* Private and zero at first. */

@@ -343,8 +343,9 @@ static enum lq_status compare_vhost(struct vhost_diff *job,
         status = check_compared(job);
     }
     if (status == LQ_OK && !job->owns_vhost) {
-        status = lq_diff_split_neighbours(lq_v2_part(job->whole), &drift->diff,
-                                          job->diags->arena, &drift->neighbours);
+        status =
+            lq_diff_split_neighbours(lq_v2_part(job->whole), &drift->diff,
+                                     job->diags->arena, &drift->neighbours);
     }
     return status == LQ_OK && job->live.lists.count > 0
                ? lq_diff_settle_owners(job->vhost, &job->live, job->owns_vhost,
@@ -555,8 +556,9 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
         lq_advise_whole_file(&advice, out);
     }
     if (status == LQ_OK && commands && known.readings.count > 0) {
-        lq_advise_owner(&(struct lq_owner_job){.wanted = wanted, .survey = &known},
-                        out, commands);
+        lq_advise_owner(
+            &(struct lq_owner_job){.wanted = wanted, .survey = &known}, out,
+            commands);
     }
     lq_client_close(request->survey ? NULL : survey.client);
     return status;

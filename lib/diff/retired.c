@@ -75,8 +75,9 @@ static void excuse(const struct prune_forecast *forecast, struct lq_diff *diff,
             diff, finding, LQ_QUEUE_RETIRED,
             queue->counted || queue->messages == 0
                 ? "retired"
-                : lq_format(live->arena, "retired; %s",
-                            lq_counted(live->arena, queue->messages, "message")));
+                : lq_format(
+                      live->arena, "retired; %s",
+                      lq_counted(live->arena, queue->messages, "message")));
     } else {
         lq_diff_make_note(diff, finding, LQ_OBJECT_NEEDED,
                           lq_format(live->arena, "is not deleted: %s",
@@ -112,7 +113,7 @@ enum lq_status lq_diff_settle_owners(const struct lq_vhost *vhost,
     const char *const owner = vhost->plan->owner;
     bool has_left = false;
 
-    lq_diff_spare_others(owner, live, diff);
+    lq_diff_spare_others(forecast.about.plan, live, diff);
     if (owner) {
         drop_known_neighbours(owner, live, &drift->neighbours);
     }
@@ -144,12 +145,13 @@ void lq_advise_retired(const struct lq_live *live, const char *name,
     const struct lq_live_queue *const queue = lq_live_queue(live, name);
     size_t number = 1; /* of the export, which needs a file of its own */
 
-    if (!queue || is_stream(queue) || (queue->counted && queue->messages == 0)) {
+    if (!queue || is_stream(queue) ||
+        (queue->counted && queue->messages == 0)) {
         return;
     }
     for (size_t i = 0; i < commands->count; ++i) {
-        number += lq_str_equal(((struct lilyq_command *)commands->items)[i].name,
-                               "dlq export");
+        number += lq_str_equal(
+            ((struct lilyq_command *)commands->items)[i].name, "dlq export");
     }
     const char *const words[] = {
         "--output-file",
@@ -183,14 +185,16 @@ const char *lq_retired_hint(const struct lq_live *live,
 {
     struct lq_arena *const arena = live->arena;
     const char *const name = lq_shown(arena, step->name);
-    const char *const word = lq_shown(arena, lq_shell_quoted(arena, step->name));
+    const char *const word =
+        lq_shown(arena, lq_shell_quoted(arena, step->name));
     const struct lq_live_queue *const queue = lq_live_queue(live, step->name);
 
     if (queue && is_stream(queue)) {
-        return lq_format(arena,
-                         "stream '%s' is retired; it cannot be proven empty, so "
-                         "delete it by hand",
-                         name);
+        return lq_format(
+            arena,
+            "stream '%s' is retired; it cannot be proven empty, so "
+            "delete it by hand",
+            name);
     }
     if (step->messages == 0) {
         return NULL;
@@ -201,11 +205,12 @@ const char *lq_retired_hint(const struct lq_live *live,
                            "retired queue '%s' has yet to return %s, so their "
                            "route stays bound: sync again when they are back",
                            name, messages)
-               : lq_format(arena,
-                           "retired queue '%s' keeps %s: 'lilyq dlq export "
-                           "--dlq %s' prints them, and 'lilyq dlq discard --dlq "
-                           "%s' empties the queue",
-                           name, messages, word, word);
+               : lq_format(
+                     arena,
+                     "retired queue '%s' keeps %s: 'lilyq dlq export "
+                     "--dlq %s' prints them, and 'lilyq dlq discard --dlq "
+                     "%s' empties the queue",
+                     name, messages, word, word);
 }
 
 void lq_advise_owner(const struct lq_owner_job *job,
@@ -223,6 +228,7 @@ void lq_advise_owner(const struct lq_owner_job *job,
             lq_array_add(&renamed, &at->name, diags->arena);
         }
     }
+    lq_owner_warn_spared(job);
     const char *const mismatch = lq_owner_mismatch(job, &renamed);
     if (mismatch) {
         lq_warning(diags, NULL, "sync refuses this input: %s", mismatch);

@@ -135,8 +135,8 @@ const char *lq_binding_line(const struct lq_binding *binding,
         arena);
 }
 
-void lq_plan_lines(const struct lq_topology *plan, bool external,
-                   struct lq_line_set *out)
+static void add_lines(const struct lq_topology *plan, bool external,
+                      struct lq_line_set *out)
 {
     struct lq_arena *const arena = out->index.arena;
 
@@ -163,6 +163,37 @@ void lq_plan_lines(const struct lq_topology *plan, bool external,
     for (size_t i = 0; !external && i < plan->policy_count; ++i) {
         lq_line_set_add(
             out, lq_line_of(LQ_LINE_POLICY, plan->policies[i].name, arena));
+    }
+}
+
+void lq_plan_lines(const struct lq_topology *plan, struct lq_line_set *out)
+{
+    add_lines(plan, false, out);
+}
+
+void lq_external_lines(const struct lq_topology *plan,
+                       const struct lq_live *live, struct lq_line_set *out)
+{
+    struct lq_arena *const arena = out->index.arena;
+    struct lq_map entries = {.arena = arena};
+
+    add_lines(plan, true, out);
+    for (size_t i = 0; i < plan->logical_count; ++i) {
+        if (lq_owner(&plan->logicals[i]) == LQ_EXTERNAL) {
+            lq_map_keep(&entries, plan->logicals[i].entry->name, plan);
+        }
+    }
+    for (size_t i = 0; entries.count > 0 && i < live->queues.count; ++i) {
+        const char *const name = lq_live_queue_at(live, i)->name;
+
+        if (!lq_map_get(&entries, lq_name_entry(name, arena))) {
+            continue;
+        }
+        lq_line_set_add(out, lq_line_of(LQ_LINE_QUEUE, name, arena));
+        for (const struct lq_live_binding *at = lq_live_bindings_to(live, name);
+             at; at = at->next) {
+            lq_line_set_add(out, lq_live_binding_line(at, arena));
+        }
     }
 }
 
@@ -265,6 +296,44 @@ const struct lq_owner_list *lq_owner_list_of(const struct lq_live *live,
     return find_list(live, owner);
 }
 
+bool lq_list_has_spared(const struct lq_topology *plan,
+                        const struct lq_owner_list *list)
+{
+    if (!plan->spared) {
+        return false;
+    }
+    struct lq_line_set planned = lq_line_set_new(list->lines.index.arena);
+    size_t length = 0;
+
+    lq_plan_lines(plan, &planned);
+    for (size_t i = 0; i < list->lines.items.count; ++i) {
+        const char *const line = lq_array_pointer(&list->lines.items, i);
+
+        /* every entry has a dead-letter queue */
+        if (lq_has_prefix(line, LQ_LINE_QUEUE " ") &&
+            lq_name_ends(line, LQ_DEAD_LETTER_QUEUE_SUFFIX, &length) &&
+            !lq_line_set_has(&planned, line)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const struct lq_owner_list *lq_list_of_plan(const struct lq_topology *plan,
+                                            const struct lq_live *live)
+{
+    const struct lq_owner_list *const list = find_list(live, plan->owner);
+    const bool is_only_named =
+        plan->listed &&
+        plan->exchange_count + plan->queue_count + plan->policy_count == 0;
+
+    return !list || list->fault || lq_list_has_spared(plan, list) ||
+                   (is_only_named &&
+                    !lq_line_set_has(&list->lines, LQ_LINE_WHOLE_FILE))
+               ? NULL
+               : list;
+}
+
 bool lq_owner_lists(const struct lq_live *live, const char *owner,
                     const char *kind, const char *name)
 {
@@ -299,10 +368,10 @@ struct lq_exchange lq_list_exchange(const char *owner, struct lq_arena *arena)
 
     /* It is not internal: 'rabbitmqctl export_definitions' would leave it out
        but keep its bindings, and the import of that file would fail. */
-    return (struct lq_exchange){
-        .name = lq_name_join(arena, LQ_OWNER_PREFIX, owner),
-        .arguments = &purpose,
-        .argument_count = 1};
+    return (struct lq_exchange){.name =
+                                    lq_name_join(arena, LQ_OWNER_PREFIX, owner),
+                                .arguments = &purpose,
+                                .argument_count = 1};
 }
 
 /* The routing keys of the parts of a list, which may be NULL, as one text. */

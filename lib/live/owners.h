@@ -19,7 +19,7 @@
 #define LQ_LINE_RECORD "record"
 /* Beside the line of a queue that has left the files, and that a sync kept. */
 #define LQ_LINE_RETIRED "retired"
-/* A line by itself: a whole file has deployed to this virtual host. */
+/* A line by itself: a whole file has deployed a topology in this vhost. */
 #define LQ_LINE_WHOLE_FILE "whole-file"
 
 /* A set of lines that remembers their order. */
@@ -43,7 +43,7 @@ struct lq_owner_list {
     const char *owner;
     struct lq_line_set lines;
     struct lq_array parts; /* const struct lq_live_binding * */
-    const char *fault; /* why it cannot be used, with the remedy; or NULL */
+    const char *fault;     /* why it cannot be used, with the remedy; or NULL */
 };
 
 /* Returns a line of these words; a byte that is no plain ASCII becomes %XX. */
@@ -60,12 +60,15 @@ const char *lq_live_binding_line(const struct lq_live_binding *binding,
 const char *lq_binding_line(const struct lq_binding *binding,
                             struct lq_arena *arena);
 
+/* Adds the lines of the objects that a plan declares. */
+void lq_plan_lines(const struct lq_topology *plan, struct lq_line_set *out);
+
 /*
- * Adds the lines of the objects that a plan declares or, with `external`, of
- * the exchanges, queues and bindings that it leaves to somebody else.
+ * Adds those of the objects that it leaves to somebody else. An external entry
+ * stands for all queues and bindings that `live` has under its name.
  */
-void lq_plan_lines(const struct lq_topology *plan, bool external,
-                   struct lq_line_set *out);
+void lq_external_lines(const struct lq_topology *plan,
+                       const struct lq_live *live, struct lq_line_set *out);
 
 /*
  * Take an exchange or binding that belongs to a list into `live->lists`, and
@@ -85,7 +88,20 @@ lq_owner_list_at(const struct lq_live *live, size_t index)
 const struct lq_owner_list *lq_owner_list_of(const struct lq_live *live,
                                              const char *owner);
 
-/* Whether that list has the line that lq_line_of() gives. */
+/*
+ * The list of a plan's owner, if what the plan lacks of it has left the files;
+ * else NULL. Not so if the list cannot be read, has entries whose file the run
+ * has not planned, or is of another file in a vhost that a whole file only
+ * names.
+ */
+const struct lq_owner_list *lq_list_of_plan(const struct lq_topology *plan,
+                                            const struct lq_live *live);
+
+/* Whether a list has entries, and the plan spares the entries of its files. */
+bool lq_list_has_spared(const struct lq_topology *plan,
+                        const struct lq_owner_list *list);
+
+/* Whether the list of an owner has the line that lq_line_of() gives. */
 bool lq_owner_lists(const struct lq_live *live, const char *owner,
                     const char *kind, const char *name);
 

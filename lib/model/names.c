@@ -289,3 +289,14 @@ bool lq_name_is_bucket_key(const char *key, const char *bucket, size_t length)
            strcmp(key + length + infix,
                   bucket + length + sizeof(BUCKET_INFIX) - 1) == 0;
 }
+
+const char *lq_name_entry(const char *queue, struct lq_arena *arena)
+{
+    size_t length = 0;
+    uint64_t delay = 0;
+
+    return lq_name_is_bucket(queue, &length, &delay) ||
+                   lq_name_ends(queue, LQ_DEAD_LETTER_QUEUE_SUFFIX, &length)
+               ? lq_strndup(arena, queue, length)
+               : queue;
+}

@@ -116,6 +116,9 @@ bool lq_name_is_migration_policy(const char *policy);
  */
 bool lq_name_is_bucket(const char *name, size_t *length, uint64_t *delay);
 
+/* The name of the entry of a bucket or DLQ; for any other queue, its own. */
+const char *lq_name_entry(const char *queue, struct lq_arena *arena);
+
 /*
  * Whether a binding key is that of a bucket; `length` is what
  * lq_name_is_bucket() finds in the bucket's name.

@@ -257,8 +257,9 @@ static void judge_stranger(struct lq_judge *judge,
     met.kind = (lq_name_is_bucket(queue->name, &length, &delay) &&
                 lq_own_entry(&judge->names, queue->name, length, &logical) ==
                     LQ_OWN_ENTRY) ||
-                       lq_owner_lists(judge->live, judge->names.plan->owner,
-                                      LQ_LINE_QUEUE, queue->name)
+                       (!lq_own_binding_to(&judge->names, queue->name) &&
+                        lq_owner_lists(judge->live, judge->names.plan->owner,
+                                       LQ_LINE_QUEUE, queue->name))
                    ? LQ_POLICY_LEFTOVER
                    : LQ_POLICY_STRANGER;
     if (judge->out[met.own].need == LQ_POLICY_UPDATE) {

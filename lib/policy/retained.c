@@ -46,7 +46,7 @@ static bool has_left(const struct lq_own *names, const struct lq_live *live,
         .role = lq_name_ends(name, LQ_DEAD_LETTER_QUEUE_SUFFIX, &length)
                     ? LQ_ROLE_DEAD_LETTER
                     : LQ_ROLE_MAIN};
-    return !lq_own_binding_to(names, name) &&
+    return !lq_own_binding_to(names, lq_name_entry(name, live->arena)) &&
            lq_owner_lists(live, names->plan->owner, LQ_LINE_QUEUE, name) &&
            !lq_other_owner(live, names->plan->owner,
                            lq_line_of(LQ_LINE_QUEUE, name, live->arena));

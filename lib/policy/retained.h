@@ -10,8 +10,9 @@
  * Like lq_own_policies_build(), for a broker that holds `live`. A quorum queue
  * of one of the plan's entries keeps the policy that it has for as long as it
  * exists: a former retry bucket, a migration's temporary queue, a queue that is
- * now planned as classic, or one that only the owner's list still has. RabbitMQ discards the dead letters that a queue
- * holds for a full target as soon as at-least-once stops applying to it.
+ * now planned as classic, or one that only the owner's list still has. RabbitMQ
+ * discards the dead letters that a queue holds for a full target as soon as
+ * at-least-once stops applying to it.
  */
 enum lq_status lq_own_policies_for(const struct lq_topology *plan,
                                    const struct lq_policy_wants *wants,

@@ -1,5 +1,6 @@
 #include "prune/find.h"
 
+#include "base/text.h"
 #include "compare/chosen.h"
 #include "compare/compare.h"
 #include "compare/defined.h"
@@ -42,12 +43,13 @@ static bool is_claimed(const struct lq_prune_case *about,
 
 /* Whether `only` names the entry of a finding, which the plan may lack. */
 static bool is_of_named_entry(const char *const *only,
-                              const struct lq_finding *finding)
+                              const struct lq_finding *finding,
+                              struct lq_arena *arena)
 {
     for (; *only; ++only) {
-        if (lq_is_queue_of(finding->name, *only) ||
+        if (lq_is_queue_of(finding->name, *only, arena) ||
             (!lq_finding_is_of_gone(finding) &&
-             lq_is_queue_of(finding->logical->entry->name, *only))) {
+             lq_str_equal(finding->logical->entry->name, *only))) {
             return true;
         }
     }
@@ -85,8 +87,10 @@ static struct lq_map find_retired(const struct lq_prune_case *about,
         const struct lq_finding *const at = lq_diff_at(files, i);
 
         if (at->is_listed && at->resource == LQ_QUEUE &&
-            (lq_left_queue_is_busy(about, lq_live_queue(live, at->name), false) ||
-             lq_was_retired(about, at->name) || lq_is_retired(about, at->name))) {
+            (lq_left_queue_is_busy(about, lq_live_queue(live, at->name),
+                                   false) ||
+             lq_was_retired(about, at->name) ||
+             lq_is_retired(about, at->name))) {
             lq_map_keep(&retired, at->name, at);
         }
     }
@@ -134,8 +138,9 @@ static enum lq_status find_all(const struct lq_prune_case *about,
                                     about->policies, &checked, &own);
     }
     if (status == LQ_OK) {
-        status = about->before ? lq_change_with_renames(about, arena, out)
-                               : lq_diff_all(plan, about->live, own, arena, out);
+        status = about->before
+                     ? lq_change_with_renames(about, arena, out)
+                     : lq_diff_all(plan, about->live, own, arena, out);
     }
     if (status == LQ_OK) {
         status = lq_diff_listed(plan, about->live, &about->renames, out);
@@ -143,7 +148,7 @@ static enum lq_status find_all(const struct lq_prune_case *about,
     if (status == LQ_OK) {
         lq_diff_mark_moved(&about->moved, out);
         lq_diff_mark_inherited(about, arena, out);
-        lq_diff_spare_others(plan->owner, about->live, out);
+        lq_diff_spare_others(plan, about->live, out);
     }
     return status;
 }
@@ -169,7 +174,7 @@ enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
         }
         if (!claimed && !lq_is_unwanted(at)) {
             lq_diff_add(entries, at, arena);
-        } else if (!only || is_of_named_entry(only, at)) {
+        } else if (!only || is_of_named_entry(only, at, arena)) {
             lq_diff_add(files, at, arena);
         }
     }

@@ -13,8 +13,8 @@ bool lq_needs_claim(const struct lq_finding *finding);
 
 /*
  * Finds what a diff with the same options calls left over. What entries that
- * stay have left goes to `entries`. The rest goes to `files`, with every retired
- * queue and its bindings. LQ_OK or LQ_NOMEM.
+ * stay have left goes to `entries`. The rest goes to `files`, with every
+ * retired queue and its bindings. LQ_OK or LQ_NOMEM.
  */
 enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
                                 struct lq_arena *arena, struct lq_diff *files,

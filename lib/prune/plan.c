@@ -86,13 +86,15 @@ static void check_left_migrations(const struct pruner *pruner)
             lq_original_name(lq_live_queue_at(live, i)->name, pruner->arena);
 
         if (name && lq_queue_has_left(pruner->about->plan, live, name) &&
-            !lq_map_get(&pruner->left.queues, lq_live_queue_at(live, i)->name)) {
+            !lq_map_get(&pruner->left.queues,
+                        lq_live_queue_at(live, i)->name)) {
             lq_array_add(&queues, &(struct lq_queue){.name = name},
                          pruner->arena);
         }
     }
-    check_migrations(pruner, &(struct lq_topology){.queues = queues.items,
-                                                   .queue_count = queues.count});
+    check_migrations(pruner,
+                     &(struct lq_topology){.queues = queues.items,
+                                           .queue_count = queues.count});
 }
 
 /* Adds an error for each binding by which others use what goes. */
@@ -299,10 +301,14 @@ static enum lq_status check(const struct pruner *pruner)
                  "policies, which may set dead-letter routes");
     }
     /* the steps so far are those for definitions */
+    struct lq_map drained = {.arena = pruner->arena};
     for (size_t i = 0; i < pruner->steps->items.count; ++i) {
         const struct lq_step *const step = lq_step_at(pruner->steps, i);
 
-        if (step->kind == LQ_STEP_DELETE_QUEUE) {
+        if (step->kind == LQ_STEP_DRAIN) {
+            lq_map_keep(&drained, step->name, step);
+        } else if (step->kind == LQ_STEP_DELETE_QUEUE &&
+                   !lq_map_get(&drained, step->name)) {
             check_queue(pruner,
                         &(struct lq_leftover){
                             .phase = LQ_LEFT_FAMILIES,

@@ -23,7 +23,8 @@ struct lq_map lq_moved_routes(const struct lq_topology *plan,
     struct lq_map moved = {.arena = live->arena};
 
     for (size_t i = 0;
-         !lq_owner_list_of(live, plan->owner) && i < diff->findings.count; ++i) {
+         !lq_owner_list_of(live, plan->owner) && i < diff->findings.count;
+         ++i) {
         const struct lq_finding *const at = lq_diff_at(diff, i);
 
         if (at->code == LQ_BINDING_MISSING &&

@@ -6,17 +6,10 @@
 #include "live/system.h"
 #include "policy/in_force.h"
 
-#include <string.h>
-
-bool lq_is_queue_of(const char *queue, const char *name)
+bool lq_is_queue_of(const char *queue, const char *name, struct lq_arena *arena)
 {
-    size_t length = 0; /* of the entry's name */
-    uint64_t delay = 0;
-
     return lq_str_equal(queue, name) ||
-           ((lq_name_is_bucket(queue, &length, &delay) ||
-             lq_name_ends(queue, LQ_DEAD_LETTER_QUEUE_SUFFIX, &length)) &&
-            length == strlen(name) && lq_has_prefix(queue, name));
+           lq_str_equal(lq_name_entry(queue, arena), name);
 }
 
 bool lq_was_retired(const struct lq_prune_case *about, const char *queue)
@@ -30,7 +23,7 @@ bool lq_is_retired(const struct lq_prune_case *about, const char *queue)
     struct lq_arena *const arena = about->live->arena;
 
     for (const char *rest = about->retire; rest;) {
-        if (lq_is_queue_of(queue, lq_next_part(&rest, "\n", arena))) {
+        if (lq_is_queue_of(queue, lq_next_part(&rest, "\n", arena), arena)) {
             return !lq_queue_named(lq_whole(about->plan), queue) &&
                    !lq_is_connection_queue(about->live, queue) &&
                    !lq_other_owner(about->live, about->plan->owner,

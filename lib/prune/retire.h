@@ -8,7 +8,8 @@
 #define LQ_RETIRED "it is retired"
 
 /* Whether a queue has that name, or is a bucket or DLQ of such an entry. */
-bool lq_is_queue_of(const char *queue, const char *name);
+bool lq_is_queue_of(const char *queue, const char *name,
+                    struct lq_arena *arena);
 
 /* Whether the owner's list says that an earlier run has retired a queue. */
 bool lq_was_retired(const struct lq_prune_case *about, const char *queue);

@@ -20,6 +20,9 @@
 
 #include <string.h>
 
+/* The longest TTL for which a run waits, rather than leave a route bound. */
+#define DRAIN_MILLIS 60000
+
 /* Such an object is no drift. */
 static const char system_object[] = "it belongs to a plugin or to lilyq";
 
@@ -38,6 +41,7 @@ struct unwanted_object {
     const struct lq_live_binding *binding;
     struct unwanted_object *next;
     enum deletion_turn turn;
+    bool drains;   /* the run waits until the messages of the queue expire */
     bool retained; /* it stays only for a retired queue or another owner */
 };
 
@@ -94,7 +98,10 @@ static void keep(struct unwanted_search *search, struct unwanted_object *object,
     if (object && !object->stays) {
         object->stays =
             name ? lq_format(search->arena, "%s '%s'", text, name) : text;
-        object->retained = search->retains;
+        /* others may use an exchange for good, and it holds no messages */
+        object->retained =
+            search->retains || (object->finding->is_listed &&
+                                object->finding->resource == LQ_EXCHANGE);
         search->changed = true;
     }
 }
@@ -220,9 +227,87 @@ static void keep_edge(struct unwanted_search *search,
 }
 
 /*
- * Retires the queues that have left their owner's files and may hold messages.
- * A retry has to return to its own queue, even if another subscriber gets it.
+ * Whether dead letters may take an edge. Without consumers, nothing sends the
+ * messages of a queue that has left the files to wait for a retry.
  */
+static bool may_be_taken(const struct unwanted_search *search,
+                         const struct lq_queue_edge *edge)
+{
+    const struct lq_queue_node *const from = edge->from;
+
+    return edge->to->purpose != LQ_PURPOSE_WAITING || from->ttl >= 0 ||
+           from->queue->consumers > 0 || !left_queue(search, from->queue->name);
+}
+
+/* Whether a waiting queue is empty soon after it is unbound, and stays so. */
+static bool can_drain(const struct unwanted_search *search,
+                      const struct lq_queue_node *node)
+{
+    bool can = node->purpose == LQ_PURPOSE_WAITING && node->out &&
+               node->queue->messages > 0 && node->queue->consumers == 0 &&
+               node->ttl >= 0 && node->ttl <= DRAIN_MILLIS;
+
+    for (const struct lq_queue_edge *at = node->in; at; at = at->next_in) {
+        can &= !may_be_taken(search, at);
+    }
+    for (const struct lq_queue_edge *at = node->out; at; at = at->next_out) {
+        can &= at->to->purpose != LQ_PURPOSE_WAITING;
+    }
+    return can;
+}
+
+/* Keeps the waiting queues through which consumers retry, with both routes. */
+static void keep_retries(struct unwanted_search *search,
+                         const struct lq_queue_node *node)
+{
+    static const char why[] = "consumers may still retry messages of queue";
+
+    for (const struct lq_queue_edge *at = node->in; at; at = at->next_in) {
+        const char *const name = at->from->queue->name;
+        struct unwanted_object *const waiting = left_queue(search, name);
+
+        if (waiting && at->from->purpose == LQ_PURPOSE_WAITING) {
+            keep(search, waiting, why, node->queue->name);
+            keep_bindings_to(search, name, why, node->queue->name);
+            keep_edge(search, at);
+        }
+    }
+}
+
+/*
+ * Retires a queue that has left its owner's files, if it may hold messages. A
+ * retry has to return to its own queue, even if another subscriber gets it too.
+ */
+static void retire_left_queue(struct unwanted_search *search,
+                              const struct lq_queue_node *node,
+                              struct unwanted_object *object)
+{
+    const bool waits = node->purpose == LQ_PURPOSE_WAITING;
+
+    if (node->queue->consumers > 0) {
+        keep_retries(search, node);
+    } else if (!lq_left_queue_is_busy(search->about, node->queue, waits)) {
+        return;
+    }
+    object->drains = !object->stays && can_drain(search, node);
+    if (!object->drains && (!object->stays || object->retained)) {
+        object->stays = NULL;
+        keep(search, object, LQ_RETIRED, NULL);
+    }
+    for (const struct lq_queue_edge *at = node->out; at && waits;
+         at = at->next_out) {
+        struct unwanted_object *const target =
+            left_queue(search, at->to->queue->name);
+
+        if (target && object->drains) {
+            keep(search, target, LQ_RETIRED, NULL);
+        } else if (target) {
+            keep_edge(search, at);
+        }
+    }
+}
+
+/* Does that for all such queues, and refuses those that are in use. */
 static void retire_left_queues(struct unwanted_search *search,
                                struct lq_diags *diags)
 {
@@ -231,30 +316,17 @@ static void retire_left_queues(struct unwanted_search *search,
         const struct lq_live_queue *const queue = node->queue;
         struct unwanted_object *const object = left_queue(search, queue->name);
 
-        if (!object || (object->stays && !object->retained)) {
-            continue;
-        }
-        if (lq_left_queue_is_refused(search->about, queue)) {
+        if (object && lq_left_queue_is_refused(search->about, queue)) {
             lq_error(diags, NULL,
                      "queue '%s' has left the file, but has %s: stop the "
-                     "application, or add '--retire %s' to unbind the queue "
-                     "while the application empties it",
+                     "application, or add '--retire %s' to let it empty the "
+                     "queue",
                      queue->name,
                      lq_counted(search->arena, queue->consumers, "consumer"),
                      lq_shell_quoted(search->arena, queue->name));
         }
-        if (!lq_left_queue_is_busy(search->about, queue,
-                                   node->purpose == LQ_PURPOSE_WAITING) &&
-            queue->consumers == 0) {
-            continue;
-        }
-        object->stays = NULL;
-        keep(search, object, LQ_RETIRED, NULL);
-        for (const struct lq_queue_edge *at = node->out;
-             at && node->purpose == LQ_PURPOSE_WAITING; at = at->next_out) {
-            if (left_queue(search, at->to->queue->name)) {
-                keep_edge(search, at);
-            }
+        if (object) {
+            retire_left_queue(search, node, object);
         }
     }
 }
@@ -299,7 +371,8 @@ static bool serves_left_queues(const struct unwanted_search *search,
 
 /*
  * Retains the policies that only serve such queues: first all of them, and once
- * it is known which queues stay (`settled`), the policies of those queues.
+ * it is known which queues stay (`settled`), the policies of those queues. The
+ * rest go last, since a queue may get a message until it is deleted.
  */
 static void retain_policies(struct unwanted_search *search, bool settled)
 {
@@ -311,6 +384,7 @@ static void retain_policies(struct unwanted_search *search, bool settled)
 
         if (object && object->finding->is_listed) {
             object->retained = serves_left_queues(search, policy, settled);
+            object->turn = object->retained ? TURN_LAST : object->turn;
             object->stays =
                 object->retained ? "it applies to a retired queue" : NULL;
         }
@@ -352,7 +426,8 @@ static void keep_foreign_objects(struct unwanted_search *search)
     }
 }
 
-/* Keeps what nobody has agreed to delete, of the owner's objects or the rest. */
+/* Keeps what nobody has agreed to delete, of the owner's objects or the rest.
+ */
 static void keep_unreviewed(struct unwanted_search *search, bool of_owner)
 {
     for (size_t i = 0; i < search->count; ++i) {
@@ -449,19 +524,6 @@ static bool is_same_key(struct lq_routing_key a, struct lq_routing_key b)
     return a.is_pattern == b.is_pattern && lq_str_equal(a.text, b.text);
 }
 
-/*
- * Whether dead letters may take an edge. Without consumers, nothing sends the
- * messages of a queue that has left the files to wait for a retry.
- */
-static bool may_be_taken(const struct unwanted_search *search,
-                         const struct lq_queue_edge *edge)
-{
-    const struct lq_queue_node *const from = edge->from;
-
-    return edge->to->purpose != LQ_PURPOSE_WAITING || from->ttl >= 0 ||
-           from->queue->consumers > 0 || !left_queue(search, from->queue->name);
-}
-
 /* Finds the queues that may have messages, or get those as dead letters. */
 static void find_occupied(struct unwanted_search *search)
 {
@@ -473,7 +535,8 @@ static void find_occupied(struct unwanted_search *search)
         count = set->count;
         for (size_t i = 0; i < search->before.count; ++i) {
             const struct lq_queue_node *const node = &search->before.nodes[i];
-            bool occupied = !node->queue->counted || node->queue->messages > 0 ||
+            bool occupied = !node->queue->counted ||
+                            node->queue->messages > 0 ||
                             (node->queue->consumers > 0 &&
                              left_queue(search, node->queue->name));
 
@@ -669,7 +732,7 @@ static bool is_unused(const struct unwanted_search *search,
     return queue && queue->retained &&
            lq_graph_node(&search->before, feed->owner)->purpose ==
                LQ_PURPOSE_WAITING &&
-           !lq_map_get(&search->occupied, feed->owner);
+           (queue->drains || !lq_map_get(&search->occupied, feed->owner));
 }
 
 /* Routes come last: they are judged with the exchanges that are sure to stay.
@@ -694,11 +757,12 @@ static enum lq_status run_round(struct unwanted_search *search,
         const char *const name = search->after.nodes[i].queue->name;
         const struct lq_queue_node *const node =
             lq_graph_node(&search->before, name);
+        const struct unwanted_object *const left = left_queue(search, name);
 
         keep(search, find(search, LQ_EXCHANGE, node->exchange),
              "it is the dead-letter exchange of queue", name);
         if (node->exchange && !node->key && search->count > 0 &&
-            lq_map_get(&search->occupied, name)) {
+            lq_map_get(&search->occupied, name) && !(left && left->drains)) {
             keep_waiting_keys(search, node);
         }
     }
@@ -765,9 +829,9 @@ static void add_retained(const struct unwanted_search *search,
             : NULL;
 
     step.why = object->stays;
-    step.messages = node ? node->queue->messages : 0;
-    step.role = node && node->purpose == LQ_PURPOSE_WAITING ? LQ_ROLE_RETRY
-                                                            : step.role;
+    step.messages = node && !object->drains ? node->queue->messages : 0;
+    step.role =
+        node && node->purpose == LQ_PURPOSE_WAITING ? LQ_ROLE_RETRY : step.role;
     if (search->about->retained) {
         lq_steps_add(search->about->retained, &step, search->arena);
     }
@@ -817,7 +881,7 @@ static int compare_priorities(const void *left, const void *right)
 
 /* The least priority first, so that no policy that goes comes into force. */
 static void add_policy_steps(const struct unwanted_search *search,
-                             struct lq_steps *steps)
+                             enum deletion_turn turn, struct lq_steps *steps)
 {
     struct lq_live_policy *const *const all = search->live->policies.items;
     struct lq_array list = {.item_size = sizeof(struct lq_live_policy)};
@@ -826,9 +890,12 @@ static void add_policy_steps(const struct unwanted_search *search,
         const struct unwanted_object *const object =
             find(search, LQ_POLICY, all[i]->name);
 
-        if (object && object->retained) {
+        if (!object || object->turn != turn) {
+            continue;
+        }
+        if (object->retained) {
             add_retained(search, object);
-        } else if (object) {
+        } else {
             lq_array_add(&list, all[i], search->arena);
         }
     }
@@ -837,34 +904,60 @@ static void add_policy_steps(const struct unwanted_search *search,
         lq_steps_add(steps,
                      &(struct lq_step){
                          .kind = LQ_STEP_DELETE_POLICY,
+                         .late = turn == TURN_LAST,
                          .name = ((struct lq_live_policy *)list.items)[i].name},
                      search->arena);
     }
 }
 
+static void add_drains(const struct unwanted_search *search,
+                       struct lq_steps *steps)
+{
+    for (size_t i = 0; i < search->before.count; ++i) {
+        const struct lq_queue_node *const node = &search->before.nodes[i];
+        const struct unwanted_object *const object =
+            left_queue(search, node->queue->name);
+
+        if (object && object->drains) {
+            struct lq_step step = step_of(search, object->finding);
+
+            step.kind = LQ_STEP_DRAIN;
+            step.role = LQ_ROLE_RETRY;
+            step.messages = node->queue->messages;
+            step.least_millis = step.delay_millis = (uint64_t)node->ttl;
+            lq_steps_add(steps, &step, search->arena);
+        }
+    }
+}
+
 /*
- * A waiting queue of the owner goes before its route back, and that route before
- * the queue that it leads to: publishers may use the same binding.
+ * A waiting queue of the owner goes before its route back, and that route
+ * before the queue that it leads to: publishers may use the same binding.
  */
 static void add_all_steps(struct unwanted_search *search,
                           struct lq_diags *diags, struct lq_steps *steps)
 {
     for (size_t i = 0; i < search->before.count; ++i) {
         const struct lq_queue_node *const node = &search->before.nodes[i];
+        struct unwanted_object *const object =
+            find(search, LQ_QUEUE, node->queue->name);
 
-        put_off(find(search, LQ_QUEUE, node->queue->name),
-                turn_after(search, node));
-        if (node->exchange && goes(search, LQ_QUEUE, node->queue->name)) {
+        put_off(object, turn_after(search, node));
+        if (node->exchange && object && (!object->stays || object->drains)) {
             mark_late(search, node);
         }
     }
-    add_policy_steps(search, steps);
+    add_policy_steps(search, TURN_FIRST, steps);
     for (enum deletion_turn turn = TURN_FIRST; turn <= TURN_LAST; ++turn) {
+        if (turn == TURN_AFTER_WAITING) {
+            add_drains(search, steps);
+        }
         add_steps(search, LQ_QUEUE, turn, diags, steps);
         add_steps(search, LQ_BINDING, turn, diags, steps);
         /* an exchange without bindings confirms what it drops */
         add_steps(search, LQ_EXCHANGE, turn, diags, steps);
     }
+    add_policy_steps(search, TURN_LAST, steps);
 }
 
 /* The broker without the policies that go. */
@@ -940,6 +1033,7 @@ enum lq_status lq_unwanted_risks(const struct lq_steps *steps, bool of_operator,
                                  struct lq_array *deleted, struct lq_array *out)
 {
     static const struct lq_topology nothing;
+    size_t late = 0; /* the last ones, whose queues are gone by then */
 
     lq_array_init(deleted, sizeof(struct lq_policy));
     lq_array_init(out, sizeof(struct lq_policy_risk));
@@ -959,12 +1053,13 @@ enum lq_status lq_unwanted_risks(const struct lq_steps *steps, bool of_operator,
                              .pattern = "(?!)",
                              .apply_to = "all"},
                          arena);
+            late += step->late;
         }
     }
-    return deleted->count > 0
-               ? lq_policy_list_risks(&(struct lq_own_policies){NULL,
-                                                                deleted->items,
-                                                                deleted->count},
-                                      of_operator, &nothing, live, arena, out)
+    return deleted->count > late
+               ? lq_policy_list_risks(
+                     &(struct lq_own_policies){NULL, deleted->items,
+                                               deleted->count - late},
+                     of_operator, &nothing, live, arena, out)
                : lq_arena_status(arena, LQ_OK);
 }

@@ -36,10 +36,11 @@ struct lq_step lq_deletion_of(const struct lq_finding *finding,
  *  - a retired queue that is in use, and the way back of its retries;
  *  - a stream, an exclusive queue, a system object, and what a shovel names.
  *
- * A queue that has left its owner's files is retired if it may hold messages.
- * It and what stays only for it, or for another owner, are `retained` without a
- * warning. Such a queue with consumers gets an error, unless it was retired
- * before.
+ * A queue that has left its owner's files is retired if it may hold messages,
+ * unless they expire into another queue within a minute. It, what stays only
+ * for it or for another owner, and such an exchange that stays, are `retained`
+ * without a warning. Such a queue with consumers gets an error, unless it was
+ * retired before.
  *
  * It does not ask whether another queue to delete is empty. LQ_OK or LQ_NOMEM.
  */

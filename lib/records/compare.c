@@ -217,7 +217,7 @@ bool lq_is_kept_access(const struct lq_records_job *job,
 struct user_places {
     struct lq_map kept;
     struct lq_map further;
-    struct lq_map of_others; /* by user: an owner that lists a record of it */
+    struct lq_map needed; /* by user, with an owner: a record of others */
 };
 
 /*
@@ -242,25 +242,44 @@ static bool judge_listed(const struct lq_records_job *job,
 {
     const struct lq_record *const record = differ->record;
     const char *const line = lq_record_line(record, differ->arena);
-    const char *const other =
-        record->kind == LQ_RECORD_USER
-            ? lq_map_get(&places->of_others, lq_record_user(record))
-            : NULL;
+    const char *const user = lq_record_user(record);
+    const struct lq_record *const need = record->kind == LQ_RECORD_USER
+                                             ? lq_map_get(&places->needed, user)
+                                             : NULL;
 
     if (lq_broker_other_owner(job->lists, line)) {
         return true;
     }
     if (!lq_broker_lists_own(job->lists, line)) {
-        return other != NULL;
+        return need && lq_broker_other_owner(
+                           job->lists, lq_record_line(need, differ->arena));
     }
-    if (other) {
+    if (need) {
         add(differ, LILYQ_NOTE, "undefined",
-            lq_format(differ->arena,
-                      "has left the file, but owner '%s' needs it", other));
+            lq_format(differ->arena, "has left the file, but the %s needs it",
+                      lq_record_label(need, differ->arena)));
+    } else if ((record->kind == LQ_RECORD_USER ||
+                record->kind == LQ_RECORD_PERMISSION) &&
+               lq_own_password(job, user)) {
+        add(differ, LILYQ_NOTE, "undefined",
+            "has left the file, but is the run's own access");
     } else {
         add(differ, LILYQ_UNEXPECTED, "orphaned", "has left the file");
     }
     return true;
+}
+
+/* Whether a record of a user is another owner's, or of others' vhosts. */
+static bool is_of_others(const struct lq_records_job *job,
+                         const struct lq_record *record)
+{
+    const char *const line = lq_record_line(record, job->diags->arena);
+
+    return lq_broker_other_owner(job->lists, line) ||
+           (record->kind == LQ_RECORD_PERMISSION &&
+            !lq_records_vhost(job->wanted, record->vhost) &&
+            !lq_map_get(&job->wanted->by_id, record->id) &&
+            !lq_broker_lists_own(job->lists, line));
 }
 
 /*
@@ -305,18 +324,13 @@ static void judge_extras(const struct lq_records_job *job,
 {
     struct user_places places = {.further.arena = differ->arena,
                                  .kept.arena = differ->arena,
-                                 .of_others.arena = differ->arena};
+                                 .needed.arena = differ->arena};
 
     for (size_t i = 0; i < job->live->items.count; ++i) {
         const struct lq_record *const record = lq_record_at(job->live, i);
-        const char *const other =
-            job->lists && lq_record_user(record)
-                ? lq_broker_other_owner(job->lists,
-                                        lq_record_line(record, differ->arena))
-                : NULL;
 
-        if (other) {
-            lq_map_keep(&places.of_others, lq_record_user(record), other);
+        if (job->lists && lq_record_user(record) && is_of_others(job, record)) {
+            lq_map_keep(&places.needed, lq_record_user(record), record);
         }
         if (record->kind == LQ_RECORD_PERMISSION) {
             lq_map_keep(lq_is_kept_access(job, record) ? &places.kept

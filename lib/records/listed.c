@@ -28,12 +28,12 @@ static enum lq_status fetch_parts(struct lq_management *api,
 {
     struct lq_arena *const arena = diags->arena;
     struct lq_response response;
-    enum lq_status status = lq_management_get(
-        api,
-        lq_format(arena, "exchanges/%s/%s/bindings/source",
-                  lq_url_encode(arena, live->vhost),
-                  lq_url_encode(arena, exchange)),
-        &response);
+    enum lq_status status =
+        lq_management_get(api,
+                          lq_format(arena, "exchanges/%s/%s/bindings/source",
+                                    lq_url_encode(arena, live->vhost),
+                                    lq_url_encode(arena, exchange)),
+                          &response);
 
     status = status == LQ_OK ? lq_management_expect(api, &response) : status;
     return status == LQ_OK

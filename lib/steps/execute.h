@@ -36,7 +36,8 @@ struct lq_execution {
     uint64_t attach_millis;
     /* A refused step stops no other queue, and buckets are not waited for. */
     bool rollback;
-    /* A message in a queue that `may_retire` ends the steps without an error. */
+    /* A message in a queue that `may_retire` ends the steps without an error.
+     */
     bool may_stop;
     /* Results, valid whatever the status. */
     size_t done;    /* steps; from the first on, but for those of handovers */

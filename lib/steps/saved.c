@@ -3,9 +3,9 @@
 #include "apply/policy_order.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "policy/own_policies.h"
 #include "json/check.h"
 #include "json/dump.h"
-#include "policy/own_policies.h"
 
 #include <string.h>
 

@@ -46,7 +46,7 @@ struct lq_step {
     const struct lq_binding *binding;   /* to be bound or unbound, else NULL */
     const struct lq_record *record; /* to set or delete; `name` is its label */
     const char *vhost; /* of a topology's step in a whole file; else NULL */
-    const struct lq_logical *logical;   /* whose it is; NULL: no entry's */
+    const struct lq_logical *logical; /* whose it is; NULL: no entry's */
     /* The planned queue that a migration declares, binds or replaces; or NULL.
      */
     const struct lq_queue *planned;
@@ -55,8 +55,8 @@ struct lq_step {
     const char
         *why; /* why it is needed, printable; NULL: as the steps before */
     const char *default_type; /* for a `queue` without a type; NULL: classic */
-    uint64_t messages;      /* that the queue held when this was derived */
-    uint64_t least_millis;  /* that it takes if nothing more arrives */
+    uint64_t messages;        /* that the queue held when this was derived */
+    uint64_t least_millis;    /* that it takes if nothing more arrives */
     /*
      * A move: both queues were bound for a moment, so that what arrived then is
      * in the other one too.
@@ -72,7 +72,7 @@ struct lq_step {
     bool prunes;         /* it is of the deletion of what is left over */
     bool may_retire;     /* deletes a queue that stays if it gets a message */
     bool takes_key;      /* binds a key that the next deletions unbind */
-    bool late;           /* sets a policy that has waited for its routes */
+    bool late;           /* of a policy that has waited for routes or queues */
     /* the temporary queue of a replaced queue, or the reverse; else NULL */
     const char *partner;
     const struct lq_queue *replacement; /* of a deleted queue, or NULL */

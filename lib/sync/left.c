@@ -84,10 +84,9 @@ static void list_retained(struct lq_steps_run *run,
 
     for (size_t i = 0; i < part->retained.items.count; ++i) {
         const struct lq_step *const step = lq_step_at(&part->retained, i);
-        const char *const hint =
-            step->kind == LQ_STEP_DELETE_QUEUE
-                ? lq_retired_hint(part->about.live, step)
-                : NULL;
+        const char *const hint = step->kind == LQ_STEP_DELETE_QUEUE
+                                     ? lq_retired_hint(part->about.live, step)
+                                     : NULL;
 
         lq_changes_keep(&run->plan.changes, step,
                         lq_format(arena, "do not %s: %s",

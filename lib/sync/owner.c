@@ -106,17 +106,19 @@ void lq_run_check_others(struct lq_steps_run *run)
             live ? lq_other_owner(live, run->wanted.owner, line)
                  : lq_broker_other_owner(lists, line);
         if (other && deletes) {
-            lq_error(diags, NULL,
-                     "cannot %s: owner '%s' lists it; first remove it from that "
-                     "owner's file, and deploy that",
-                     change->text, other);
+            lq_error(
+                diags, NULL,
+                "cannot %s: owner '%s' lists it; first remove it from that "
+                "owner's file, and deploy that",
+                change->text, other);
         } else if (other) {
             lq_warning(diags, NULL,
                        "the run will %s, which owner '%s' lists too; that "
                        "owner's next sync may change it back",
                        change->text, other);
         }
-        for (size_t k = 0; deletes && k < (live ? 1 : lists->vhosts.count); ++k) {
+        for (size_t k = 0; deletes && k < (live ? 1 : lists->vhosts.count);
+             ++k) {
             check_readable(live ? live : lq_array_pointer(&lists->vhosts, k),
                            &checked, diags);
         }
@@ -141,7 +143,8 @@ enum lq_status lq_run_record_before(struct lq_steps_run *run)
             struct lq_binding former = *step->binding;
 
             former.destination = lq_old_queue(step->replaced)->name;
-            if (lq_line_set_has(&list->lines, lq_binding_line(&former, arena))) {
+            if (lq_line_set_has(&list->lines,
+                                lq_binding_line(&former, arena))) {
                 lq_owner_add_line(&run->owner, step->vhost,
                                   lq_binding_line(step->binding, arena));
             }

@@ -248,7 +248,8 @@ enum lq_status lq_plan_part(struct lq_steps_run *run, struct lq_run_part *part,
     enum lq_status status = LQ_OK;
 
     lq_array_init(&part->steps.items, sizeof(struct lq_step));
-    part->kept = part->retained = part->binds = part->last_policies = part->steps;
+    part->kept = part->retained = part->binds = part->last_policies =
+        part->steps;
     if (!part->vhost.all) {
         status = lq_prune_records_plan(&run->survey, run->plan.against,
                                        &part->about, earlier, &part->steps);
@@ -416,8 +417,9 @@ static enum lq_status add_deletions(struct lq_steps_run *run,
     part->about.retained = &part->retained;
     part->about.owns_vhost &= !pair->has_left;
     if (run->apply && vhost->all && lq_run_reading(run, vhost)) {
-        part->about.moved = lq_moved_routes(vhost->all, lq_run_reading(run, vhost),
-                                            &run->drift->diff, vhost->name);
+        part->about.moved =
+            lq_moved_routes(vhost->all, lq_run_reading(run, vhost),
+                            &run->drift->diff, vhost->name);
     }
     part->about.former =
         migrated ? &migrated->migration->migration.routes.before : NULL;
@@ -444,8 +446,8 @@ static enum lq_status plan_prune(struct lq_steps_run *run)
 
     if (!run->wanted.records) {
         return add_deletions(
-            run, &(struct lq_vhost_pair){run->wanted.first,
-                                         against ? against->plan : NULL, false});
+            run, &(struct lq_vhost_pair){
+                     run->wanted.first, against ? against->plan : NULL, false});
     }
     if (!run->plan.source) {
         run->plan.source = run->plan.report.broker =
@@ -615,8 +617,7 @@ enum lq_status lq_run_plan(struct lq_steps_run *run)
     }
     if (status == LQ_OK && run->apply) {
         status = plan_sync(run);
-    } else if (status == LQ_OK &&
-               (status = lq_run_check_owner(run)) == LQ_OK) {
+    } else if (status == LQ_OK && (status = lq_run_check_owner(run)) == LQ_OK) {
         status = run->migrate ? add_migration(run, &run->wanted.first)
                               : plan_prune(run);
     }

@@ -135,9 +135,8 @@ static bool is_retired(const struct route_check *check,
 {
     const char *const name = node->queue->name;
 
-    return check->deletions &&
-           (lq_is_retired(&check->deletions->about, name) ||
-            lq_map_get(&check->retained, name));
+    return check->deletions && (lq_is_retired(&check->deletions->about, name) ||
+                                lq_map_get(&check->retained, name));
 }
 
 /*
@@ -228,17 +227,6 @@ static enum lq_status check_backlog(struct route_check *check,
     return status;
 }
 
-/* Whether a binding leads to a bucket or dead-letter queue of an entry. */
-static bool is_inner_route(const struct lq_binding *binding)
-{
-    size_t length = 0;
-    uint64_t delay = 0;
-
-    return lq_name_is_bucket(binding->destination, &length, &delay) ||
-           lq_name_ends(binding->destination, LQ_DEAD_LETTER_QUEUE_SUFFIX,
-                        &length);
-}
-
 static enum lq_status check_vhost(struct route_check *check, const char *vhost,
                                   const struct lq_live *before)
 {
@@ -283,9 +271,11 @@ static enum lq_status check_vhost(struct route_check *check, const char *vhost,
     for (size_t i = 0; i < steps->items.count; ++i) {
         const struct lq_step *const step = lq_step_at(steps, i);
 
-        /* the deletion of an exchange, or of a bucket, has a risk of its own */
+        /* the deletion of an exchange, or of a bucket, has a risk of its own;
+           and nobody publishes to the DLQ of a removed entry */
         if (step->kind == LQ_STEP_UNBIND && step->role != LQ_ROLE_RETRY &&
-            !(run->wanted.owner && is_inner_route(step->binding)) &&
+            !(run->wanted.owner &&
+              !lq_str_equal(lq_name_entry(step->name, arena), step->name)) &&
             lq_str_equal_or_null(step->vhost, vhost) &&
             lq_live_exchange(&after, step->binding->source) &&
             lq_loses_publishers(routes, step->binding)) {

@@ -192,7 +192,8 @@ static enum lq_status try_deletions(struct lq_steps_run *run,
                : status;
 }
 
-/* A queue that has left its owner's files may get a message until it is unbound.
+/* A queue that has left its owner's files may get a message until it is
+ * unbound.
  */
 static enum lq_status take_deletions(struct lq_steps_run *run,
                                      struct lq_run_part *part)
@@ -249,6 +250,33 @@ static enum lq_status compare_again(struct lq_steps_run *run)
     }
 }
 
+/*
+ * Takes the deleted queues out of the patterns of the entries' policies. The
+ * broker is in sync, so that has no effect on any queue.
+ */
+static enum lq_status narrow_policies(struct lq_steps_run *run)
+{
+    struct lq_steps writes = {.items.item_size = sizeof(struct lq_step)};
+    enum lq_status status = lq_run_read(run);
+
+    lq_map_init(&run->migrated, run->diags->arena);
+    if (status == LQ_OK) {
+        status = lq_apply_check(run->apply, run->diags, &run->applied,
+                                &run->applying);
+    }
+    if (status == LQ_OK) {
+        lq_list_applied(run, &writes);
+    }
+    for (size_t i = 0; i < writes.items.count; ++i) {
+        const struct lq_policy *const policy = lq_step_at(&writes, i)->policy;
+
+        if (!policy || policy->kind == LQ_POLICY_DEFINED) {
+            return status;
+        }
+    }
+    return writes.items.count > 0 ? lq_apply_write(run->applying) : status;
+}
+
 enum lq_status lq_run_take(struct lq_steps_run *run)
 {
     const bool any_steps = run->plan.report.steps > 0;
@@ -269,6 +297,11 @@ enum lq_status lq_run_take(struct lq_steps_run *run)
     }
     if (status == LQ_OK && run->apply && (any_steps || run->owner.wrote)) {
         status = compare_again(run);
+    }
+    if (status == LQ_OK && run->apply && run->wanted.owner &&
+        run->owner.policies && run->plan.report.queues > 0 &&
+        lq_diff_drift(&run->drift->diff) == 0) {
+        status = narrow_policies(run);
     }
     /* LQ_INVALID would say that nothing was changed */
     return status == LQ_INVALID && has_written(run) ? LQ_REFUSED : status;

@@ -162,10 +162,10 @@ struct lq_array lq_vhost_pairs(const struct lq_wanted *wanted,
     struct lq_map index = {.arena = arena};
 
     for (const struct lq_vhost *at = &wanted->first; at; at = at->next) {
-        lq_array_add(&pairs,
-                     &(struct lq_vhost_pair){*at, several ? nothing : before,
-                                             false},
-                     arena);
+        lq_array_add(
+            &pairs,
+            &(struct lq_vhost_pair){*at, several ? nothing : before, false},
+            arena);
     }
     if (!nothing) {
         return pairs;
@@ -190,10 +190,10 @@ struct lq_array lq_vhost_pairs(const struct lq_wanted *wanted,
         const char *const name = at->vhost ? at->vhost : home;
 
         if (!lq_map_get(&index, name)) {
-            lq_array_add(&pairs,
-                         &(struct lq_vhost_pair){lq_vhost_of(nothing, name), at,
-                                                 false},
-                         arena);
+            lq_array_add(
+                &pairs,
+                &(struct lq_vhost_pair){lq_vhost_of(nothing, name), at, false},
+                arena);
         }
     }
     return pairs;

@@ -51,13 +51,13 @@ static enum lq_status store_over_amqp(struct lq_client *client,
             (struct lq_request){LQ_DECLARE_EXCHANGE, {.exchange = &exchange}});
     }
     for (size_t i = 0; status == LQ_OK && i < parts->count; ++i) {
-        status = send_request(client, change->owner,
-                              (struct lq_request){
-                                  LQ_BIND_QUEUE,
-                                  {.binding = lq_array_at(parts, i)}});
+        status = send_request(
+            client, change->owner,
+            (struct lq_request){LQ_BIND_QUEUE,
+                                {.binding = lq_array_at(parts, i)}});
     }
-    for (size_t i = 0;
-         status == LQ_OK && change->replaces && i < change->present->parts.count;
+    for (size_t i = 0; status == LQ_OK && change->replaces &&
+                       i < change->present->parts.count;
          ++i) {
         const struct lq_binding *const part = lq_planned_binding_of(
             lq_array_pointer(&change->present->parts, i), arena);
@@ -84,9 +84,9 @@ static enum lq_status import_parts(const struct lq_client *client,
     for (size_t i = 0; i < parts->count; ++i) {
         const struct lq_binding *const part = lq_array_at(parts, i);
         json_t *const item = json_pack(
-            "{ssssssssssso}", "vhost", client->vhost, "source", part->source, "destination",
-            part->destination, "destination_type", "exchange", "routing_key",
-            part->routing_key, "arguments",
+            "{ssssssssssso}", "vhost", client->vhost, "source", part->source,
+            "destination", part->destination, "destination_type", "exchange",
+            "routing_key", part->routing_key, "arguments",
             lq_arguments_json(part->arguments, part->argument_count));
 
         lq_arena_note(arena, json_array_append_new(bindings, item) == 0
@@ -94,16 +94,18 @@ static enum lq_status import_parts(const struct lq_client *client,
                                  : LQ_NOMEM);
     }
     const char *const body = lq_json_print(
-        json_pack("{s[{sssssssbsbsbso}]sO}", "exchanges", "vhost", client->vhost, "name", exchange.name,
-                  "type", lq_exchange_type(&exchange), "durable", true,
-                  "auto_delete", false, "internal", false, "arguments",
-                  lq_arguments_json(exchange.arguments, exchange.argument_count),
-                  "bindings", bindings),
+        json_pack(
+            "{s[{sssssssbsbsbso}]sO}", "exchanges", "vhost", client->vhost,
+            "name", exchange.name, "type", lq_exchange_type(&exchange),
+            "durable", true, "auto_delete", false, "internal", false,
+            "arguments",
+            lq_arguments_json(exchange.arguments, exchange.argument_count),
+            "bindings", bindings),
         JSON_COMPACT, arena);
     const enum lq_status status =
-        arena->failed
-            ? LQ_NOMEM
-            : lq_management_post(client->management, "definitions", body, &response);
+        arena->failed ? LQ_NOMEM
+                      : lq_management_post(client->management, "definitions",
+                                           body, &response);
     return status == LQ_OK ? lq_management_accept(client->management, &response)
                            : status;
 }
@@ -117,9 +119,8 @@ static struct lq_map keys_of(const struct lq_array *parts, bool are_live,
     for (size_t i = 0; i < parts->count; ++i) {
         lq_map_keep(
             &keys,
-            are_live
-                ? ((struct lq_live_binding **)parts->items)[i]->routing_key
-                : ((struct lq_binding *)parts->items)[i].routing_key,
+            are_live ? ((struct lq_live_binding **)parts->items)[i]->routing_key
+                     : ((struct lq_binding *)parts->items)[i].routing_key,
             parts);
     }
     return keys;
@@ -151,7 +152,7 @@ static enum lq_status delete_parts(const struct lq_client *client,
                                                    "routing_key", "")) != NULL;
     }
     for (size_t i = 0;
-         status == LQ_OK && found >= new.count && i < json_array_size(list);
+         status == LQ_OK && found >= new.count &&i < json_array_size(list);
          ++i) {
         const json_t *const item = json_array_get(list, i);
 

@@ -1,7 +1,7 @@
 /*
- * Runs of one owner may overlap, and take no lock. A run writes new parts before
- * it removes parts that it has read, and afterwards checks that the list still
- * has every object that the run knows of.
+ * Runs of one owner may overlap, and take no lock. A run writes new parts
+ * before it removes parts that it has read, and afterwards checks that the list
+ * still has every object that the run knows of.
  */
 #include "vhosts/owner.h"
 
@@ -16,7 +16,7 @@
 
 /* Readings that may still lack a write: another node of the API may lag. */
 #define MOST_ROUNDS 5
-#define FIRST_PAUSE_MILLIS 150
+#define FIRST_PAUSE_MILLIS 150U
 /* Each addition is a part; at so many more than its size needs, they merge. */
 #define SPARE_PARTS 16
 #define LINES_PER_PART 500
@@ -73,10 +73,11 @@ static bool shares_queue(const struct lq_topology *plan,
     for (size_t i = 0; !shares && i < plan->queue_count; ++i) {
         const struct lq_queue *const at = &plan->queues[i];
 
-        shares = lq_owner_lists(live, plan->owner, LQ_LINE_QUEUE, at->name) ||
-                 (at->renamed_from && lq_owner_lists(live, plan->owner,
-                                                     LQ_LINE_QUEUE,
-                                                     at->renamed_from));
+        shares = (at->ownership != LQ_EXTERNAL &&
+                  lq_owner_lists(live, plan->owner, LQ_LINE_QUEUE, at->name)) ||
+                 (at->renamed_from &&
+                  lq_owner_lists(live, plan->owner, LQ_LINE_QUEUE,
+                                 at->renamed_from));
     }
     for (size_t i = 0; !shares && renames && i < renames->count; ++i) {
         shares = lq_owner_lists(live, plan->owner, LQ_LINE_QUEUE,
@@ -85,22 +86,26 @@ static bool shares_queue(const struct lq_topology *plan,
     return shares;
 }
 
-/* Adds the listed queues that are not retired, and not known to be gone. */
+/* Adds the listed queues that are not retired, external or known to be gone. */
 static void list_serving(const struct lq_owner_list *list,
+                         const struct lq_topology *plan,
                          const struct lq_live *live, struct lq_array *out)
 {
     struct lq_arena *const arena = live->arena;
     struct lq_line_set present = lq_line_set_new(arena);
+    struct lq_line_set external = lq_line_set_new(arena);
 
+    lq_external_lines(plan, live, &external);
     for (size_t i = 0; i < live->queues.count; ++i) {
-        lq_line_set_add(&present, lq_line_of(LQ_LINE_QUEUE,
-                                             lq_live_queue_at(live, i)->name,
-                                             arena));
+        lq_line_set_add(
+            &present,
+            lq_line_of(LQ_LINE_QUEUE, lq_live_queue_at(live, i)->name, arena));
     }
     for (size_t i = 0; i < list->lines.items.count; ++i) {
         const char *const line = lq_array_pointer(&list->lines.items, i);
 
-        if (!lq_has_prefix(line, LQ_LINE_QUEUE " ")) {
+        if (!lq_has_prefix(line, LQ_LINE_QUEUE " ") ||
+            lq_line_set_has(&external, line)) {
             continue;
         }
         const char *const name = line + strlen(LQ_LINE_QUEUE " ");
@@ -130,9 +135,10 @@ const char *lq_owner_mismatch(const struct lq_owner_job *job,
         if (list && shares_queue(pair->now.all, live, renames)) {
             return NULL;
         }
-        if (list) {
+        if (list &&
+            (lq_list_of_plan(pair->now.all, live) || pair->now.all->spared)) {
             arena = live->arena;
-            list_serving(list, live, &serving);
+            list_serving(list, pair->now.all, live, &serving);
         }
     }
     lq_array_sort(&serving, lq_compare_names);
@@ -145,6 +151,21 @@ const char *lq_owner_mismatch(const struct lq_owner_job *job,
                            "add '--force-owner'",
                            owner, lq_counted(arena, serving.count, "queue"),
                            (const char *)lq_array_pointer(&serving, 0));
+}
+
+void lq_owner_warn_spared(const struct lq_owner_job *job)
+{
+    const struct lq_vhost *const vhost = &job->wanted->first;
+    const struct lq_live *const live = reading_of(job->survey, vhost);
+    const struct lq_owner_list *const list =
+        live ? lq_owner_list_of(live, job->wanted->owner) : NULL;
+
+    if (list && lq_list_has_spared(vhost->all, list)) {
+        lq_warning(job->survey->records.diags, NULL,
+                   "what has left the files is not found: owner '%s' has also "
+                   "deployed entries, so name their file too",
+                   list->owner);
+    }
 }
 
 enum lq_status lq_owner_check(const struct lq_owner_job *job,
@@ -168,9 +189,10 @@ enum lq_status lq_owner_check(const struct lq_owner_job *job,
         }
         diags->vhost = NULL;
     }
-    const char *const mismatch =
-        status == LQ_OK && !job->forces ? lq_owner_mismatch(job, renames)
-                                        : NULL;
+    lq_owner_warn_spared(job);
+    const char *const mismatch = status == LQ_OK && !job->forces
+                                     ? lq_owner_mismatch(job, renames)
+                                     : NULL;
     if (mismatch) {
         lq_error(diags, NULL, "%s", mismatch);
         status = LQ_REFUSED;
@@ -245,9 +267,10 @@ static struct lq_line_set list_present(const struct list_update *update,
     }
     add_binding_lines(live, &out);
     for (size_t i = 0; i < live->policies.count; ++i) {
-        lq_line_set_add(
-            &out, lq_line_of(LQ_LINE_POLICY,
-                             lq_live_policy_at(&live->policies, i)->name, arena));
+        lq_line_set_add(&out,
+                        lq_line_of(LQ_LINE_POLICY,
+                                   lq_live_policy_at(&live->policies, i)->name,
+                                   arena));
     }
     lq_records_lines(&update->job->survey->live, &out);
     return out;
@@ -309,9 +332,10 @@ static void add_remaining(const struct list_update *update,
                                lq_line_set_new(arena),
                                lq_line_set_new(arena),
                                !has_backup(live)};
+    bool has_topology = false;
 
-    lq_plan_lines(update->vhost->all, false, &judge.planned);
-    lq_plan_lines(update->vhost->all, true, &judge.external);
+    lq_plan_lines(update->vhost->all, &judge.planned);
+    lq_external_lines(update->vhost->all, live, &judge.external);
     for (size_t i = 0; update->job->creates && i < judge.planned.items.count;
          ++i) {
         const char *const line = lq_array_pointer(&judge.planned.items, i);
@@ -335,9 +359,10 @@ static void add_remaining(const struct list_update *update,
             stays_listed(&judge, subject) &&
             (subject == line || !lq_line_set_has(&judge.planned, subject))) {
             lq_line_set_add(out, line);
+            has_topology |= !lq_has_prefix(line, LQ_LINE_RECORD " ");
         }
     }
-    if (out->items.count > 0 &&
+    if (has_topology &&
         lq_line_set_has(&update->state->seen, LQ_LINE_WHOLE_FILE)) {
         lq_line_set_add(out, LQ_LINE_WHOLE_FILE);
     }
@@ -367,10 +392,9 @@ static struct lq_list_change find_change(const struct list_update *update,
     const char *const owner = update->job->wanted->owner;
     const struct lq_owner_list *const list = lq_owner_list_of(live, owner);
     const struct lq_line_set *const held = list ? &list->lines : NULL;
-    struct lq_list_change change = {
-        .owner = owner,
-        .present = list,
-        .lines = lacking(&update->required, held)};
+    struct lq_list_change change = {.owner = owner,
+                                    .present = list,
+                                    .lines = lacking(&update->required, held)};
     struct lq_line_set target = lq_line_set_new(update->arena);
 
     /* the usual run finds the list as its file, and needs no more work */
@@ -385,12 +409,11 @@ static struct lq_list_change find_change(const struct list_update *update,
     add_all(&target, &update->required);
     add_remaining(update, live, &target);
     change.lines = lacking(&target, held);
-    change.replaces =
-        may_remove && held &&
-        (lacking(held, &target).count > 0 ||
-         (change.lines.count > 0 &&
-          list->parts.count >
-              SPARE_PARTS + target.items.count / LINES_PER_PART));
+    change.replaces = may_remove && held &&
+                      (lacking(held, &target).count > 0 ||
+                       (change.lines.count > 0 &&
+                        list->parts.count >
+                            SPARE_PARTS + target.items.count / LINES_PER_PART));
     change.lines = change.replaces ? target.items : change.lines;
     return change;
 }
@@ -406,7 +429,7 @@ static enum lq_status find_required(struct list_update *update,
     enum lq_status status = LQ_OK;
 
     if (job->creates) {
-        lq_plan_lines(update->vhost->plan, false, required);
+        lq_plan_lines(update->vhost->plan, required);
         status = lq_own_policies_on(update->vhost->entries, live, job->policies,
                                     job->survey->client->diags, &own);
     }
@@ -414,11 +437,11 @@ static enum lq_status find_required(struct list_update *update,
         lq_line_set_add(required, lq_line_of(LQ_LINE_POLICY, own->list[i].name,
                                              update->arena));
     }
-    if (job->creates && has_records) {
-        lq_records_lines(job->wanted->records, required);
-    }
     if (job->wanted->records && required->items.count > 0) {
         lq_line_set_add(required, LQ_LINE_WHOLE_FILE);
+    }
+    if (job->creates && has_records) {
+        lq_records_lines(job->wanted->records, required);
     }
     add_all(required, &update->state->added);
     add_all(&update->state->seen, &update->state->added);
@@ -442,7 +465,7 @@ static enum lq_status update_list(struct list_update *update,
 
     for (unsigned round = 0; status == LQ_OK; ++round) {
         if (round > 0 || !reading) {
-            lq_sleep(round > 1 ? FIRST_PAUSE_MILLIS << (round - 1) : 0);
+            lq_sleep(round > 1 ? FIRST_PAUSE_MILLIS << (round - 1) : 0U);
             status = lq_live_fetch(
                 client, &(struct lq_live_wants){.policies = true}, &live);
         }
@@ -455,7 +478,8 @@ static enum lq_status update_list(struct list_update *update,
         if (status != LQ_OK) {
             break;
         }
-        /* runs with different files would undo each other's removals for ever */
+        /* runs with different files would undo each other's removals for ever
+         */
         const struct lq_list_change change = find_change(
             update, &live, round == 0 && lq_list_may_replace(survey, owner));
         if (change.lines.count == 0 && !change.replaces) {

@@ -36,9 +36,10 @@ enum lq_status lq_owner_check_list(const struct lq_live *live,
 const char *lq_owner_mismatch(const struct lq_owner_job *job,
                               const struct lq_array *renames);
 
-/*
- * Both checks, for a run that will write. LQ_OK, or LQ_REFUSED with errors.
- */
+/* Warns if the list has entries, and their file has only named the broker. */
+void lq_owner_warn_spared(const struct lq_owner_job *job);
+
+/* All three, for a run that will write. LQ_OK, or LQ_REFUSED with errors. */
 enum lq_status lq_owner_check(const struct lq_owner_job *job,
                               const struct lq_array *renames) LQ_CHECK;
 
@@ -52,7 +53,7 @@ void lq_owner_add_line(struct lq_owner_job *job, const char *vhost,
 enum lq_record_time {
     LQ_BEFORE_WRITES, /* skips the vhosts that the broker lacks */
     LQ_AFTER_VHOSTS,  /* those vhosts have been created since */
-    LQ_AFTER_WRITES   /* reads the broker again, as other runs may have written */
+    LQ_AFTER_WRITES /* reads the broker again, as other runs may have written */
 };
 
 /*

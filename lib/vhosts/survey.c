@@ -1,5 +1,6 @@
 #include "vhosts/survey.h"
 
+#include "base/text.h"
 #include "live/cluster.h"
 #include "live/defaults.h"
 #include "live/object.h"
@@ -62,6 +63,18 @@ enum lq_status lq_survey_again(struct lq_survey *survey)
                : LQ_OK;
 }
 
+/* A file for a single vhost may have the same owner as the whole file. */
+static bool is_of_whole_file(const struct lq_owner_list *list)
+{
+    for (size_t i = 0; i < list->lines.items.count; ++i) {
+        if (lq_has_prefix(lq_array_pointer(&list->lines.items, i),
+                          LQ_LINE_RECORD " ")) {
+            return true;
+        }
+    }
+    return lq_line_set_has(&list->lines, LQ_LINE_WHOLE_FILE);
+}
+
 struct lq_array lq_survey_pairs(const struct lq_survey *survey,
                                 const struct lq_wanted *wanted,
                                 const struct lq_earlier *earlier)
@@ -80,10 +93,8 @@ struct lq_array lq_survey_pairs(const struct lq_survey *survey,
             lq_array_pointer(&survey->lists.vhosts, i);
         const struct lq_owner_list *const list =
             lq_owner_list_of(live, wanted->owner);
-        /* a file for a single vhost may have the same owner */
         const struct lq_topology *const plan =
-            list && !lq_map_get(&named, live->vhost) &&
-                    lq_line_set_has(&list->lines, LQ_LINE_WHOLE_FILE)
+            list && !lq_map_get(&named, live->vhost) && is_of_whole_file(list)
                 ? lq_clone(arena, &nothing, sizeof(nothing))
                 : NULL;
 

@@ -116,8 +116,8 @@ static enum lq_status add_definitions(struct lq_wanted *wanted,
 }
 
 /*
- * Returns copies of a list of plans, and of their v2 parts, that have the owner;
- * NULL when out of memory.
+ * Returns copies of a list of plans, and of their v2 parts, that have the
+ * owner; NULL when out of memory.
  */
 static const struct lq_topology *with_owner(const struct lq_topology *list,
                                             const char *owner,
@@ -126,7 +126,8 @@ static const struct lq_topology *with_owner(const struct lq_topology *list,
     const struct lq_topology **link = &list;
 
     while (*link) {
-        struct lq_topology *const copy = lq_alloc_array(arena, 2, sizeof(*copy));
+        struct lq_topology *const copy =
+            lq_alloc_array(arena, 2, sizeof(*copy));
 
         if (!copy) {
             return NULL;

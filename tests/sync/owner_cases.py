@@ -204,9 +204,12 @@ def shows_drift_to_a_reader_and_in_an_export(test, kind):
     assert not any("audit" in name for name in queues(test) | listed(test))
 
 
-def refuses_a_removed_queue_with_consumers(test):
+def refuses_a_removed_queue_with_consumers(test, cause):
     deploy(test, BOTH)
-    test.fill([0], key="audit")
+    if cause == "a message":
+        test.fill([0], key="audit")
+    else:
+        test.vhost.channel.queue_bind("audit", "amq.topic", "tenant")
     test.vhost.channel.basic_consume("audit", lambda *_: None)
     before = test.vhost.topology(), parts(test)
     more = definitions(queue("jobs"), queue("new"))
@@ -246,15 +249,25 @@ def keeps_the_way_back_of_waiting_retries(test):
     assert take(test, "audit") == [1]
 
 
-def unbinds_a_queue_whose_delay_queue_is_empty(test):
+def waits_for_the_retries_of_a_short_bucket(test):
+    deploy(test, JOBS_ENTRY + entry("audit", retry_attempts=1, retry_backoff_millis=4000))
+    test.fill([1], "shop.retry.v2", "audit.retry.4000ms")
+    deploy(test, JOBS_ENTRY)
+    assert {name for name in queues(test) if "audit" in name} == {"audit", "audit.dlq.v2"}
+    assert not keys_of(test, "audit") and take(test, "audit") == [1]
+
+
+def unbinds_a_queue_that_has_a_delay_queue(test, waiting):
+    delay = policy("delay", "^wait$", message_ttl=4000, dead_letter_exchange="shop",
+                   dead_letter_routing_key="audit")
     full = definitions(
         queue("jobs"), queue("audit", dead_letter_exchange="", dead_letter_routing_key="wait"),
-        queue("wait", message_ttl=5000, dead_letter_exchange="shop",
-              dead_letter_routing_key="audit"), bindings=BOTH["bindings"])
+        queue("wait"), bindings=BOTH["bindings"], policies=[delay])
     deploy(test, full)
-    test.fill([1], key="audit")
+    test.fill([0], key="audit")
+    test.fill(range(1, 1 + waiting), "", "wait")
     deploy(test, JOBS)
-    assert not keys_of(test, "audit") and take(test, "audit") == [1]
+    assert not keys_of(test, "audit") and take(test, "audit") == list(range(1 + waiting))
     deploy(test, JOBS)
     assert queues(test) == {"jobs"}
 
@@ -272,6 +285,38 @@ def keeps_the_policy_of_a_retired_queue(test):
     assert queues(test) == {"jobs"} and not test.vhost.topology().policies
 
 
+def keeps_the_policy_of_a_queue_that_fills_before_it_is_unbound(test):
+    route = policy("route", "^audit$", dead_letter_exchange="", dead_letter_routing_key="jobs")
+    deploy(test, definitions(queue("jobs"), queue("audit", message_ttl=3000), policies=[route]))
+    with relay.Relay(broker.setting("PORT"), Before, request(UNBIND, "audit", "shop"),
+                     [lambda: test.fill([7], key="audit")]) as proxy:
+        lilyq(test, JOBS, "sync", "--yes", port=proxy.port)
+    broker.wait_until(lambda: test.vhost.ready("audit") == 0, "the message has expired")
+    broker.wait_until(lambda: test.vhost.ready("jobs") == 1, "it is dead-lettered")
+
+
+def keeps_the_retries_of_an_entry_that_is_retired_with_consumers(test):
+    deploy(test, ENTRIES)
+    test.vhost.channel.basic_consume("audit", lambda *_: None)
+    before = test.vhost.topology()
+    deploy(test, JOBS_ENTRY, "--retire", "audit")
+    assert test.vhost.topology() == before
+    test.vhost.reconnect()
+    broker.wait_until(lambda: test.vhost.channel.queue_declare(
+        "audit", passive=True).method.consumer_count == 0, "the consumer has left")
+    deploy(test, JOBS_ENTRY)
+    assert not any("audit" in name for name in queues(test))
+
+
+def removes_no_queue_that_is_to_be_renamed(test):
+    deploy(test, ENTRIES)
+    before = test.vhost.topology()
+    renamed = JOBS_ENTRY + entry("log", retry_attempts=2, renamed_from="audit")
+    lilyq(test, renamed, "sync", "--yes", "--only", "audit", status=2)
+    lilyq(test, renamed, "prune", "--expect", "2", status=4)
+    assert test.vhost.topology() == before
+
+
 def removes_quorum_entries_and_their_policies(test):
     def file(*names):
         return entry("plain") + "".join(entry(name, queue_type="quorum", retry_attempts=0)
@@ -286,6 +331,17 @@ def removes_quorum_entries_and_their_policies(test):
     deploy(test, file(), "--policies")
     assert not test.vhost.topology().policies
     assert not any("audit" in name or "jobs" in name for name in queues(test))
+
+
+def takes_deleted_queues_out_of_the_policies(test):
+    def file(*numbers):
+        return "".join(entry(f"jobs{number}", queue_type="quorum") for number in numbers)
+
+    deploy(test, file(1), "--policies")
+    first = test.vhost.topology()
+    deploy(test, file(1, 3), "--policies")
+    deploy(test, file(1), "--policies")
+    assert test.vhost.topology() == first
 
 
 def follows_an_entry_through_changes(test):
@@ -347,11 +403,13 @@ def takes_only_what_is_named(test, kind):
 
 def leaves_what_becomes_external(test):
     keys = {"exchange_name": "log", "dead_letter_exchange": "log.dead",
-            "dead_letter_routing_key": "dead"}
-    deploy(test, JOBS_ENTRY + entry("audit", **keys))
+            "dead_letter_routing_key": "dead", "queue_type": "quorum"}
+    deploy(test, JOBS_ENTRY + entry("audit", retry_attempts=2, **keys), "--policies")
     before = test.vhost.topology()
-    deploy(test, JOBS_ENTRY + entry("audit", topology_ownership="external", **keys))
-    deploy(test, JOBS_ENTRY)
+    external = entry("audit", topology_ownership="external", retry_attempts=1, **keys)
+    assert "'--force-owner'" in deploy(test, external, status=4).stderr
+    deploy(test, JOBS_ENTRY + external, "--policies")
+    deploy(test, JOBS_ENTRY, "--policies")
     assert test.vhost.topology() == before and "queue audit" not in listed(test)
 
 
@@ -360,7 +418,9 @@ def spares_the_entries_of_the_broker_file(test):
     save(test, "d.json", JOBS)
     test.lilyq.require("sync", "--yes", "--env", "staging", "lilyq.ini", "d.json")
     before = test.vhost.topology()
-    lilyq(test, JOBS, "sync", "--yes", "--env", "staging", owner=None)
+    test.file.write_text(test.file.read_text().replace("routing_key = mail", "routing_key = new"))
+    assert "name their file too" in lilyq(test, JOBS, "sync", "--yes", "--env", "staging",
+                                          owner=None).stderr
     assert test.vhost.topology() == before and "queue mail" in listed(test)
 
 
@@ -390,6 +450,23 @@ def keeps_an_exchange_for_another_owner(test):
     lilyq(test, JOBS, "diff", status=3)
     deploy(test, JOBS)
     assert "news" not in test.vhost.topology().exchanges
+
+
+def leaves_an_exchange_that_a_team_without_an_owner_uses(test):
+    other = entry("other", exchange_name="store")
+    deploy(test, JOBS_ENTRY + other)
+    deploy(test, entry("theirs"), owner=None)
+    deploy(test, other)
+    deploy(test, entry("theirs"), owner=None)
+    assert "jobs" not in queues(test)
+
+
+def ignores_a_former_key_of_another_owner(test):
+    deploy(test, JOBS_ENTRY)
+    deploy(test, entry("mail"), owner="post")
+    lilyq(test, entry("letters", renamed_from="mail"), "migrate", owner="post")
+    assert ("shop.dlx.v2", "mail") in keys_of(test, "letters.dlq.v2")
+    deploy(test, JOBS_ENTRY)
 
 
 def keeps_an_empty_queue_that_an_application_has_bound(test):
@@ -459,9 +536,11 @@ def follows_a_whole_file(test, command):
             return [{**item, "vhost": vhost} for vhost in vhosts for item in items]
 
         access = {"configure": "", "write": "", "read": ".*"}
+        own = {"user": broker.setting("USER"), **dict.fromkeys(access, ".*")}
         return {"vhosts": [{"name": vhost} for vhost in vhosts],
                 "users": [{"name": vhost, "password": "a-secret", "tags": []} for vhost in vhosts],
-                "permissions": [{"user": vhost, "vhost": vhost, **access} for vhost in vhosts],
+                "permissions": [*({"user": vhost, "vhost": vhost, **access} for vhost in vhosts),
+                                *place([own]), {"user": second, "vhost": owner, **access}],
                 **{key: place(items) for key, items in JOBS.items()}}
 
     def lines_in(vhost):
@@ -480,7 +559,7 @@ def follows_a_whole_file(test, command):
         deploy(test, document(second), "--whole-file", owner=owner)
         users = {item["name"] for item in broker.api("GET", "users")}
         assert first not in users and {second, by_hand} <= users
-        assert not broker.api("GET", f"queues/{first}") and "jobs" not in lines_in(first)
+        assert not broker.api("GET", f"queues/{first}") and "queue" not in lines_in(first)
         assert queues(test) == {"jobs"}
     finally:
         for path in (f"vhosts/{first}", f"vhosts/{second}", f"users/{first}", f"users/{second}",
@@ -509,11 +588,18 @@ CASES = [
     *((case, kind) for kind in KINDS
       for case in (retires_a_queue_and_follows_the_advice, shows_drift_to_a_reader_and_in_an_export,
                    retires_a_queue_that_fills_before_it_is_unbound, takes_only_what_is_named)),
-    (refuses_a_removed_queue_with_consumers,),
+    *((refuses_a_removed_queue_with_consumers, cause) for cause in ("a message", "a binding")),
+    (waits_for_the_retries_of_a_short_bucket,),
+    (keeps_the_policy_of_a_queue_that_fills_before_it_is_unbound,),
+    (keeps_the_retries_of_an_entry_that_is_retired_with_consumers,),
+    (removes_no_queue_that_is_to_be_renamed,),
+    (leaves_an_exchange_that_a_team_without_an_owner_uses,),
+    (ignores_a_former_key_of_another_owner,),
     (keeps_the_way_back_of_waiting_retries,),
-    (unbinds_a_queue_whose_delay_queue_is_empty,),
+    *((unbinds_a_queue_that_has_a_delay_queue, waiting) for waiting in (0, 2)),
     (keeps_the_policy_of_a_retired_queue,),
     (removes_quorum_entries_and_their_policies,),
+    (takes_deleted_queues_out_of_the_policies,),
     (follows_an_entry_through_changes,),
     *((orphans_nothing_after_a_kill, method) for method in ("declare", "delete")),
     (lists_again_what_another_run_has_dropped,),
