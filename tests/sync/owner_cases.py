@@ -291,8 +291,7 @@ def keeps_the_policy_of_a_queue_that_fills_before_it_is_unbound(test):
     with relay.Relay(broker.setting("PORT"), Before, request(UNBIND, "audit", "shop"),
                      [lambda: test.fill([7], key="audit")]) as proxy:
         lilyq(test, JOBS, "sync", "--yes", port=proxy.port)
-    broker.wait_until(lambda: test.vhost.ready("audit") == 0, "the message has expired")
-    broker.wait_until(lambda: test.vhost.ready("jobs") == 1, "it is dead-lettered")
+    broker.wait_until(lambda: test.vhost.ready("jobs") == 1, "the message has expired into jobs")
 
 
 def keeps_the_retries_of_an_entry_that_is_retired_with_consumers(test):

@@ -1,0 +1,197 @@
+/* Turns the result of a search into steps, in an order that loses no message.
+ */
+#include "prune/search.h"
+
+#include "prune/unwanted.h"
+
+#include <string.h>
+
+/* When a queue that goes is deleted: before the objects of that turn. */
+static enum deletion_turn turn_after(const struct unwanted_search *search,
+                                     const struct lq_queue_node *node)
+{
+    return node->purpose == LQ_PURPOSE_WAITING &&
+                   lq_search_left_queue(search, node->queue->name)
+               ? TURN_AFTER_WAITING
+               : TURN_LAST;
+}
+
+static void put_off(struct unwanted_object *object, enum deletion_turn turn)
+{
+    if (object && object->turn < turn) {
+        object->turn = turn;
+    }
+}
+
+/* A queue may get a message until it is deleted, and then stays. */
+static void mark_late(const struct unwanted_search *search,
+                      const struct lq_queue_node *node)
+{
+    const enum deletion_turn turn = turn_after(search, node);
+    struct lq_router *const router = search->before.router;
+    struct unwanted_object *at = NULL;
+
+    (void)lq_router_route(router, node->exchange,
+                          node->key ? LQ_EXACT_KEY(node->key) : LQ_ANY_KEY);
+    for (size_t i = 0; (at = lq_search_next_passed(search, at, &i));) {
+        put_off(at, turn);
+    }
+    for (size_t i = 0; lq_router_passed(router, i); ++i) {
+        put_off(
+            lq_search_find(search, LQ_EXCHANGE, lq_router_passed(router, i)),
+            turn);
+    }
+}
+
+static struct lq_step step_of(const struct unwanted_search *search,
+                              const struct lq_finding *finding)
+{
+    const struct lq_queue_node *const node =
+        finding->resource == LQ_QUEUE
+            ? lq_graph_node(&search->before, finding->name)
+            : NULL;
+    struct lq_step step = lq_deletion_of(finding, search->about->vhost);
+
+    step.role = node && node->purpose == LQ_PURPOSE_DLQ ? LQ_ROLE_DEAD_LETTER
+                                                        : LQ_ROLE_MAIN;
+    step.type = node && lq_queue_is(node, "quorum") ? LQ_QUORUM : LQ_CLASSIC;
+    step.may_retire = node && finding->is_listed;
+    return step;
+}
+
+static void add_retained(const struct unwanted_search *search,
+                         const struct unwanted_object *object)
+{
+    struct lq_step step = step_of(search, object->finding);
+    const struct lq_queue_node *const node =
+        step.kind == LQ_STEP_DELETE_QUEUE
+            ? lq_graph_node(&search->before, step.name)
+            : NULL;
+
+    step.why = object->stays;
+    step.messages = node && !object->drains ? node->queue->messages : 0;
+    step.role =
+        node && node->purpose == LQ_PURPOSE_WAITING ? LQ_ROLE_RETRY : step.role;
+    if (search->about->retained) {
+        lq_steps_add(search->about->retained, &step, search->arena);
+    }
+}
+
+static void add_steps(const struct unwanted_search *search,
+                      enum lq_resource resource, enum deletion_turn turn,
+                      struct lq_diags *diags, struct lq_steps *steps)
+{
+    for (size_t i = 0; i < search->count; ++i) {
+        const struct unwanted_object *const object = &search->objects[i];
+
+        /* an earlier file may have what the broker lacks */
+        if (object->finding->resource != resource || object->turn != turn ||
+            (resource == LQ_BINDING
+                 ? !object->binding
+                 : !lq_map_get(resource == LQ_QUEUE
+                                   ? &search->live->queue_index
+                                   : &search->live->exchange_index,
+                               object->finding->name))) {
+            continue;
+        }
+        struct lq_step step = step_of(search, object->finding);
+        if (!object->stays) {
+            lq_steps_add(steps, &step, search->arena);
+        } else if (object->retained) {
+            add_retained(search, object);
+        } else {
+            struct lq_prune_case about = *search->about;
+
+            about.kept = object->is_system ? NULL : about.kept;
+            lq_prune_keep(&about, &step, object->stays, diags);
+        }
+    }
+}
+
+static int compare_priorities(const void *left, const void *right)
+{
+    const struct lq_live_policy *const a = left;
+    const struct lq_live_policy *const b = right;
+
+    if (a->priority != b->priority) {
+        return a->priority < b->priority ? -1 : 1;
+    }
+    return strcmp(a->name, b->name);
+}
+
+/* The least priority first, so that no policy that goes comes into force. */
+static void add_policy_steps(const struct unwanted_search *search,
+                             enum deletion_turn turn, struct lq_steps *steps)
+{
+    struct lq_live_policy *const *const all = search->live->policies.items;
+    struct lq_array list = {.item_size = sizeof(struct lq_live_policy)};
+
+    for (size_t i = 0; i < search->live->policies.count; ++i) {
+        const struct unwanted_object *const object =
+            lq_search_find(search, LQ_POLICY, all[i]->name);
+
+        if (!object || object->turn != turn) {
+            continue;
+        }
+        if (object->retained) {
+            add_retained(search, object);
+        } else {
+            lq_array_add(&list, all[i], search->arena);
+        }
+    }
+    lq_array_sort(&list, compare_priorities);
+    for (size_t i = 0; i < list.count; ++i) {
+        lq_steps_add(steps,
+                     &(struct lq_step){
+                         .kind = LQ_STEP_DELETE_POLICY,
+                         .late = turn == TURN_LAST,
+                         .name = ((struct lq_live_policy *)list.items)[i].name},
+                     search->arena);
+    }
+}
+
+static void add_drains(const struct unwanted_search *search,
+                       struct lq_steps *steps)
+{
+    for (size_t i = 0; i < search->before.count; ++i) {
+        const struct lq_queue_node *const node = &search->before.nodes[i];
+        const struct unwanted_object *const object =
+            lq_search_left_queue(search, node->queue->name);
+
+        if (object && object->drains) {
+            struct lq_step step = step_of(search, object->finding);
+
+            step.kind = LQ_STEP_DRAIN;
+            step.role = LQ_ROLE_RETRY;
+            step.messages = node->queue->messages;
+            step.least_millis = step.delay_millis = (uint64_t)node->ttl;
+            lq_steps_add(steps, &step, search->arena);
+        }
+    }
+}
+
+void lq_search_add_steps(struct unwanted_search *search, struct lq_diags *diags,
+                         struct lq_steps *steps)
+{
+    for (size_t i = 0; i < search->before.count; ++i) {
+        const struct lq_queue_node *const node = &search->before.nodes[i];
+        struct unwanted_object *const object =
+            lq_search_find(search, LQ_QUEUE, node->queue->name);
+
+        put_off(object, turn_after(search, node));
+        if (node->exchange && object && (!object->stays || object->drains)) {
+            mark_late(search, node);
+        }
+    }
+    add_policy_steps(search, TURN_FIRST, steps);
+    for (enum deletion_turn turn = TURN_FIRST; turn <= TURN_LAST; ++turn) {
+        if (turn == TURN_AFTER_WAITING) {
+            add_drains(search, steps);
+        }
+        add_steps(search, LQ_QUEUE, turn, diags, steps);
+        add_steps(search, LQ_BINDING, turn, diags, steps);
+        /* an exchange without bindings confirms what it drops */
+        add_steps(search, LQ_EXCHANGE, turn, diags, steps);
+    }
+    add_policy_steps(search, TURN_LAST, steps);
+}
