@@ -310,7 +310,7 @@ const struct command cmd_diff = {
         "\n"
         "A FILE may be a RabbitMQ definitions file. A further binding to one "
         "of its queues, or between its objects, is drift; other objects only "
-        "with --owns-vhost.\n"
+        "if the file's owner has deployed them, or with --owns-vhost.\n"
         "\n"
         "A comment on or above the header of an entry accepts the bindings of "
         "others that take messages from it or bring it some:\n"

@@ -193,8 +193,10 @@ const struct command cmd_prune = {
              "exchange only when nothing else uses it.\n"
              "\n"
              "A removed entry or a former key of a main queue may just as well "
-             "be somebody else's. Both stay unless --against names the earlier "
-             "file that had them.\n"
+             "be somebody else's. Both stay unless the owner's list or the "
+             "earlier file of --against has them, or --owns-vhost claims the "
+             "virtual host. An owner's removed queue with messages is unbound, "
+             "and kept until it is empty.\n"
              "\n"
              "With a definitions file it deletes the bindings, queues, "
              "exchanges and policies that 'lilyq diff' with the same options "
@@ -212,7 +214,7 @@ const struct command cmd_prune = {
              "\n"
              "It needs the management API: --management-url, or [broker] "
              "management_url in the file.",
-    .examples = "  lilyq prune --dry-run --against before.ini\n",
+    .examples = "  lilyq prune --dry-run\n",
     .common = {"dry-run", "owner", "against", "expect", "management-url"},
     .operands = OPERAND_FILES,
     .options = {steps_options, options, owner_deploy_options,
