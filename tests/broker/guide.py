@@ -22,7 +22,8 @@ from shop import run_cases
 
 COUNT = 12  # dead letters: more than the guide's canary
 SECTIONS = guide_text.sections()
-ENTRY = SECTIONS["Entries"].files[0]
+OWNED_ENTRY = SECTIONS["Entries"].files[0]
+ENTRY = OWNED_ENTRY.partition("[broker]")[0]
 PROGRAMS = {"cat", "env", "export", "git", "lilyq", "sed"}
 # The commands that install or build, and what runs or checks each.
 ELSEWHERE = {
@@ -133,6 +134,10 @@ class Reader:
                     script, line, output)
             followed.add(command)
 
+    def commit(self):
+        self.prepare("git init -q && git config user.name a && git config user.email a@example.org"
+                     " && git add definitions.json && git commit -qm topology")
+
     def publish(self, count, exchange, key):
         for number in range(count):
             self.channel.basic_publish(exchange, key, str(number))
@@ -150,9 +155,9 @@ class Reader:
 DONE, FOUND, IN_SYNC = (0, ""), (3, ""), (0, "in sync")
 
 
-def write_definitions(reader, **members):
+def write_definitions(reader, owner=None, **members):
     """Write a topology with a policy; `members` go into each of its objects."""
-    reader.write("definitions.json", json.dumps({
+    reader.write("definitions.json", json.dumps(({"lilyq_owner": owner} if owner else {}) | {
         kind: [item | members for item in items] for kind, items in {
             "exchanges": [{"name": "shop", "type": "topic"}, {"name": "dlx", "type": "fanout"}],
             "queues": [{"name": "orders", "arguments": {"x-queue-type": "classic"}},
@@ -161,6 +166,27 @@ def write_definitions(reader, **members):
                          {"source": "dlx", "destination": "dead"}],
             "policies": [{"name": "dead", "pattern": "^orders([.]new)?$", "apply-to": "queues",
                           "definition": {"dead-letter-exchange": "dlx"}}]}.items()}))
+
+
+def remove_subscriber(reader):
+    """Deploy a queue `mail` with five messages, and commit a file without it."""
+    path = reader.shop.directory / "definitions.json"
+    without = path.read_text()
+    topology = json.loads(without)
+    topology["queues"].append({"name": "mail"})
+    topology["bindings"].append({"source": "shop", "destination": "mail", "routing_key": "order.*"})
+    path.write_text(json.dumps(topology))
+    reader.commit()
+    reader.prepare("lilyq sync --yes")
+    reader.publish(5, "shop", "order.new")
+    path.write_text(without)
+    reader.commit()
+
+
+def check_subscriber_is_back(reader):
+    """It has kept its five messages, and gets new messages again."""
+    reader.publish(1, "shop", "order.new")
+    assert reader.holds("mail") == [*range(5), 0]
 
 
 def consume_orders(shop, handled, done):
@@ -184,7 +210,7 @@ def the_first_screen(shop):
     reader, handled, done = Reader(shop), [], threading.Event()
     broker.api("PUT", f"users/{shop.user}",
                {"password": broker.setting("PASSWORD"), "tags": "administrator"})
-    write_definitions(reader)
+    write_definitions(reader, "shop")
     reader.prepare("lilyq apply")
     reader.publish(5, "shop", "order.new")
     consumer = threading.Thread(target=consume_orders, args=(shop, handled, done))
@@ -206,10 +232,12 @@ def the_readme_for_definitions(shop):
     reader, heading = Reader(shop), "A definitions file"
     write_definitions(reader)
     reader.prepare("lilyq apply && rm definitions.json")
-    reader.follow(heading, DONE, DONE, part=slice(2))
+    reader.follow(heading, DONE, DONE, IN_SYNC, part=slice(3))
     reader.edit("definitions.json", "order.*", "order.#")
-    reader.follow(heading, (0, "orders"), (3, "order.#"), IN_SYNC, DONE, DONE, DONE,
-                  part=slice(2, None))
+    reader.follow(heading, (0, "orders"), (3, "order.#"), IN_SYNC, part=slice(3, 6))
+    remove_subscriber(reader)
+    reader.follow(heading, IN_SYNC, DONE, IN_SYNC, DONE, DONE, DONE, part=slice(6, None))
+    check_subscriber_is_back(reader)
 
 
 def the_cycle(shop):
@@ -219,6 +247,13 @@ def the_cycle(shop):
     reader.follow("THE CYCLE", DONE, part=slice(1))
     reader.edit("definitions.json", "order.*", "order.#")
     reader.follow("THE CYCLE", (0, "orders"), (3, "order.#"), IN_SYNC, part=slice(1, None))
+    remove_subscriber(reader)
+    reader.follow("Removing a subscriber", IN_SYNC)
+    reader.publish(3, "shop", "order.new")
+    reader.follow("Undoing a deployment", DONE, IN_SYNC)
+    check_subscriber_is_back(reader)
+    reader.prepare("git revert --no-edit HEAD && lilyq sync")
+    assert "mail" not in reader.queues()
 
 
 def the_readme_for_entries(shop):
@@ -247,7 +282,7 @@ def deploy_by_pipeline(reader, change):
 
 def a_pipeline_for_entries(shop):
     reader = Reader(shop)
-    reader.write("lilyq.ini", ENTRY)
+    reader.write("lilyq.ini", OWNED_ENTRY)
     deploy_by_pipeline(reader, lambda: reader.edit("lilyq.ini", "attempts = 3", "attempts = 2"))
     assert "orders.created.retry.v2.4000ms" not in reader.queues()
 
@@ -260,9 +295,20 @@ def a_pipeline_for_definitions(shop):
         reader.edit("definitions.json", "order.*", "order.#")
 
     reader = Reader(shop)
-    write_definitions(reader)
+    write_definitions(reader, "shop")
     deploy_by_pipeline(reader, change)
     assert reader.holds("orders") == list(range(5))
+
+
+def a_pipeline_removes_and_reverts(shop):
+    reader, heading, merged = Reader(shop), "CONTINUOUS INTEGRATION", slice(2, None)
+    write_definitions(reader, "shop")
+    remove_subscriber(reader)
+    reader.follow(heading, DONE, (0, "retired"), IN_SYNC, part=merged)
+    reader.follow("Check for drift each night", DONE)
+    reader.prepare("git revert --no-edit HEAD")
+    reader.follow(heading, DONE, (0, "bind"), IN_SYNC, part=merged)
+    check_subscriber_is_back(reader)
 
 
 def a_pull_request_that_loses_messages(shop):
@@ -303,13 +349,13 @@ def environments(shop):
 
 def new_delays(shop):
     reader = Reader(shop)
-    reader.write("lilyq.ini", ENTRY)
-    reader.prepare("lilyq apply && git init -q -b main && git add lilyq.ini &&"
-                   "git -c user.name=a -c user.email=a@example.org commit -qm entry")
+    reader.write("lilyq.ini", OWNED_ENTRY)
+    reader.prepare("lilyq apply")
     reader.edit("lilyq.ini", "attempts = 3", "attempts = 5\nretry_backoff_millis = 3000")
-    reader.follow("CHANGING A PLAN", DONE, FOUND)
-    reader.follow("New delays", DONE, FOUND, DONE)
-    reader.prepare("lilyq diff")
+    reader.follow("New delays", DONE, part=slice(1))
+    assert "orders.created.retry.v2.1000ms" in reader.queues()
+    reader.follow("New delays", IN_SYNC, part=slice(1, None))
+    assert "orders.created.retry.v2.1000ms" not in reader.queues()
 
 
 def new_bounds(shop):
@@ -324,7 +370,7 @@ def new_bounds(shop):
 
 def a_new_name(shop):
     reader = Reader(shop)
-    write_definitions(reader)
+    write_definitions(reader, "shop")
     reader.prepare("lilyq apply")
     reader.publish(5, "shop", "order.new")
     reader.edit("definitions.json", '"orders"', '"orders.new"')
@@ -348,7 +394,7 @@ def quorum_queues(shop):
         "definition": keys | ({"ha-mode": "all"} if has_mirrors else {})})
     reader.publish(5, "", "lazy")
     before = reader.queues()
-    reader.follow("FROM MIRRORED TO QUORUM QUEUES", DONE, DONE, DONE, FOUND, IN_SYNC)
+    reader.follow("FROM MIRRORED TO QUORUM QUEUES", DONE, IN_SYNC, DONE, DONE, FOUND, IN_SYNC)
     after = shop.vhost.topology()
     assert after.queues == before | {
         "orders": {"x-queue-type": "quorum"}, "dead": {"x-queue-type": "quorum"},
@@ -379,8 +425,6 @@ def incident_without_a_file(shop, kind):
                  dead_letter_routing_key="orders.dead")
     fail_orders(shop, "", "orders", "orders.dead")
     lint, listing = (0, "0 errors"), (0, "orders.dead")
-    reader.follow("AN INCIDENT WITHOUT A FILE", DONE, DONE, lint, listing, (0, "rejected"),
-                  (3, f"would replay {COUNT}"))
     reader.follow("Dead-letter queues", listing, (0, "rejected"), (0, f"replayed {COUNT}"), lint)
     assert [len(shop.take(queue)) for queue in ("orders.dead", "orders")] == [0, COUNT]
 
@@ -418,7 +462,8 @@ CASES = [an_incident_with_a_quorum_entry, an_incident_with_a_classic_entry, the_
          quorum_queues, a_pipeline_for_definitions, a_pipeline_for_entries, new_bounds,
          new_delays, a_new_name, environments, the_readme_for_definitions, the_readme_for_entries,
          an_incident_with_classic_queues, an_incident_with_quorum_queues, the_cycle,
-         a_pull_request_that_loses_messages, a_review_while_consumers_run]
+         a_pipeline_removes_and_reverts, a_pull_request_that_loses_messages,
+         a_review_while_consumers_run]
 
 
 def main(names):

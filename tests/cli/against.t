@@ -239,14 +239,15 @@ for option in definitions=new.json url=amqp://h management-url=http://h \
     exits 2 "--${option%%=*} does not go with it"
 done
 
-# The example of the guide.
+# New delays for the entry of the README.
 mkdir readme && cd readme || exit
 awk '/^```ini$/ { on = !seen++; next } /^```/ { on = 0 } on' "$root/README.md" \
     >before.ini
 sed 's/^retry_attempts = 3/retry_attempts = 5\nretry_backoff_millis = 3000/' \
     before.ini >lilyq.ini
 run "$lilyq" diff --against before.ini
-is "$err" "$(example lilyq-guide.7 'lilyq diff --against') --yes --max-deletions 6" \
-    'the guide shows what a change takes, but for the consent of a script'
+is "$err" 'lilyq: a change: 10 new, 6 left behind, compared with before.ini
+lilyq: to bring the broker in sync: lilyq sync --against before.ini --yes --max-deletions 6' \
+    'the last lines say what a change takes'
 
 done_testing

@@ -77,7 +77,7 @@ while IFS= read -r -d '' command; do
     diag "\$ $command"$'\n'"$err"
     [[ $command != *--to-quorum* ]] || has "$err" ha-mode 'export names the mirroring'
 done < <(commands)
-is "${statuses[*]}" '0 0 0 3 0' 'only the dry run finds something'
+is "${statuses[*]}" '0 0 0 0 3 0' 'only the dry run finds something'
 ok 'the publisher is still connected' kill -0 "$publisher"
 has "$err" 'closing connection' 'the consumer was running'
 pika 'channel.basic_publish("", "mail", "hello")'
