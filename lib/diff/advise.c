@@ -492,7 +492,10 @@ static void account(struct adviser *it)
         it->work.is_partial |= lq_finding_kind(at->code) < LILYQ_UNVERIFIED &&
                                !is_renamed && !ends &&
                                !ends_too(it, at, &deleted);
-        if (at->advice) {
+        /* the usual advice warns that another file may have the entry */
+        if (at->advice ||
+            (it->work.claims && !at->is_listed && !lq_is_unwanted(at) &&
+             lq_finding_mender(at) == LILYQ_MENDS_PRUNE)) {
             continue;
         }
         if (is_renamed) {

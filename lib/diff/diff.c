@@ -353,6 +353,19 @@ static enum lq_status compare_vhost(struct vhost_diff *job,
                : status;
 }
 
+/* Keeps the findings that the user asks about, and advises on them. */
+static void advise_vhost(struct vhost_diff *job, struct lq_advice *advice)
+{
+    sift(job, &advice->accepting);
+    advice->vhost = job->vhost;
+    advice->live = job->live.arena ? &job->live : NULL;
+    advice->owns_vhost = job->owns_vhost;
+    lq_advise_diff(advice, &job->drift);
+    if (job->request->survey) {
+        lq_suggest_renames(&job->drift, &job->live, job->diags->arena);
+    }
+}
+
 static void join_findings(const struct vhost_diff *job,
                           const struct lq_array *from, struct lq_array *to)
 {
@@ -522,21 +535,14 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
         lq_survey_enter(&survey, pair->now.name);
         status = compare_vhost(&job, &survey, pair->before);
         if (status == LQ_OK) {
-            sift(&job, &advice.accepting);
-            advice.vhost = job.vhost;
-            advice.live = job.live.arena ? &job.live : NULL;
             advice.before = pair->before;
-            advice.owns_vhost = job.owns_vhost;
             advice.is_missing = !lq_survey_has_vhost(&survey);
-            lq_advise_diff(&advice, &job.drift);
+            advise_vhost(&job, &advice);
         }
         if (wanted->owner && job.live.arena) {
             known.home = job.live.vhost;
             lq_map_keep(&known.readings, job.live.vhost,
                         lq_clone(diags->arena, &job.live, sizeof(job.live)));
-        }
-        if (status == LQ_OK && request->survey) {
-            lq_suggest_renames(&job.drift, &job.live, diags->arena);
         }
         if (pair->now.name) {
             join(&job, out);

@@ -56,7 +56,7 @@ static enum lq_status store_over_amqp(struct lq_client *client,
             (struct lq_request){LQ_BIND_QUEUE,
                                 {.binding = lq_array_at(parts, i)}});
     }
-    for (size_t i = 0; status == LQ_OK && change->replaces &&
+    for (size_t i = 0; status == LQ_OK && change->replaces && change->present &&
                        i < change->present->parts.count;
          ++i) {
         const struct lq_binding *const part = lq_planned_binding_of(

@@ -144,13 +144,14 @@ const char *lq_owner_mismatch(const struct lq_owner_job *job,
     lq_array_sort(&serving, lq_compare_names);
     return serving.count == 0
                ? NULL
-               : lq_format(arena,
-                           "owner '%s' has deployed %s, such as '%s', but the "
-                           "input has none of them and renames none: check the "
-                           "file and the owner's name; to remove all of them, "
-                           "add '--force-owner'",
-                           owner, lq_counted(arena, serving.count, "queue"),
-                           (const char *)lq_array_pointer(&serving, 0));
+               : lq_format(
+                     arena,
+                     "owner '%s' has deployed %s, such as '%s', but the input "
+                     "has none of them: check the file and the owner's name; "
+                     "then add '--rename OLD=NEW' for a renamed queue, or "
+                     "'--force-owner' to deploy it as it is",
+                     owner, lq_counted(arena, serving.count, "queue"),
+                     (const char *)lq_array_pointer(&serving, 0));
 }
 
 void lq_owner_warn_spared(const struct lq_owner_job *job)
