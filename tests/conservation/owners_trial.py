@@ -376,6 +376,8 @@ class Trial:
             if not deployed.begun:
                 required |= deployed.required
                 continue
+            required -= {each for each in self.foreign  # it may be on a temporary queue
+                         if isinstance(each, Binding) and each.destination in deployed.versions}
             begun = set().union(*map(objects_in, deployed.begun))
             allowed |= deployed.owner.with_policies(begun, broker.version())
             # What an unfinished run makes for itself has the name of one of its queues.
