@@ -7,7 +7,7 @@ import broker
 from messages import Ledger
 from owners_files import Binding, Exchange, objects_in, queues_of, renames_of, routes_of
 
-QUIET = 30  # seconds after which a message that is on no delay queue counts as lost
+QUIET = 30  # seconds that a message may take to return from a short delay
 
 
 class Deployed:

@@ -15,7 +15,7 @@ import live_apps
 from advice import DRIFT
 from owners_files import (LONG_DELAY, Binding, Coverage, Exchange, Policy, Queue,
                           exported_objects, frozen, objects_in, queues_of, renames_of)
-from owners_history import SHARED
+from owners_history import SHARED, UNFINISHED
 from owners_model import Deployed, Messages
 from owners_runs import Run
 from program import DONE, PARTLY, REFUSED
@@ -46,7 +46,6 @@ class Trial:
         self.foreign = set()  # the objects that no owner has made
         self.foreign_routes = {}
         self.held = set()  # the long delay queues that hold messages
-        self.delayed = set()  # the short delay queues that may hold messages
         self.applications = contextlib.ExitStack()  # closing it stops the publisher
         self.commit = None
         self.log, self.problems = [], []
@@ -160,12 +159,10 @@ class Trial:
             route, home = subscriber.dlq_route, queue
         elif queue in subscriber.delays:
             route = subscriber.delays[queue][1]
-            if subscriber.delay != LONG_DELAY:
-                self.delayed.add(queue)
-            elif is_leaving and commit.way not in ("kill", "apply", "migrate", "only"):
+            if subscriber.delay == LONG_DELAY:
+                if not is_leaving or commit.way in UNFINISHED:
+                    return  # a replacement would wait for the delay
                 self.held.add(queue)
-            else:  # a replacement would wait for the delay
-                return
         if not self.messages.fill(f"the backlog of '{queue}' at commit {commit.number}",
                                   route, home, BACKLOG):
             self.fail("route", f"{route} leads to no queue")
@@ -331,24 +328,9 @@ class Trial:
             self.complain("refusal", f"only beside the other owner: {refused.result}")
         return run
 
-    def await_delays(self, runs):
-        """Wait for short delays. A removed queue that had messages takes another sync."""
-        ready = self.ready()
-        for run in runs:
-            deployed = self.deployed[run.owner]
-            delayed = self.delayed & deployed.versions.keys()
-            self.delayed -= delayed
-            for queue in delayed & ready.keys():
-                broker.wait_until(lambda queue=queue: not self.vhost.ready(queue), "delays end")
-            if delayed & ready.keys() - queues_of(run.file).keys():
-                self.totals["syncs after a delay"] += 1
-                self.check_messages(runs)
-                self.sync(run.owner, run.file)
-
     def verify(self, runs):
         """Check the broker after the finished syncs of one owner or of both."""
         self.totals["syncs"] += len(runs)
-        self.await_delays(runs)
         ready, found = self.ready(), exported_objects(self.export(), self.names)
         for run in runs:
             deployed = self.deployed[run.owner]
