@@ -69,3 +69,15 @@ enum lq_inflate_result lq_inflate(struct lq_bytes data, size_t limit,
     }
     return result;
 }
+
+struct lq_bytes lq_deflate(struct lq_bytes data, struct lq_arena *arena)
+{
+    uLongf length = compressBound(data.length);
+    uint8_t *const bytes = lq_alloc(arena, length);
+
+    if (!bytes || compress(bytes, &length, data.at, data.length) != Z_OK) {
+        lq_arena_note(arena, LQ_NOMEM);
+        length = 0;
+    }
+    return (struct lq_bytes){bytes, length};
+}

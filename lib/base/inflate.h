@@ -1,4 +1,4 @@
-/* Decompresses gzip and deflate data with zlib. */
+/* Decompresses gzip and deflate data, and compresses, with zlib. */
 #ifndef LQ_BASE_INFLATE_H
 #define LQ_BASE_INFLATE_H
 
@@ -20,5 +20,8 @@ bool lq_inflate_has_header(struct lq_bytes data);
  */
 enum lq_inflate_result lq_inflate(struct lq_bytes data, size_t limit,
                                   struct lq_arena *arena, struct lq_bytes *out);
+
+/* Returns `data` as zlib data (RFC 1950); no bytes when out of memory. */
+struct lq_bytes lq_deflate(struct lq_bytes data, struct lq_arena *arena);
 
 #endif

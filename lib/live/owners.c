@@ -1,6 +1,8 @@
 #include "live/owners.h"
 
+#include "base/base64.h"
 #include "base/buffer.h"
+#include "base/inflate.h"
 #include "base/sha256.h"
 #include "base/text.h"
 #include "live/planned.h"
@@ -13,11 +15,16 @@
  * type an export and an import keep. */
 #define FORMAT_KEY "x-lilyq-format"
 #define LINES_KEY "x-lilyq-lines"
+#define PACKED_KEY "x-lilyq-packed" /* in place of LINES_KEY: zlib, base64 */
 #define DIGEST_KEY "x-lilyq-sha256"
 #define FORMAT 1U
 
 /* A bind must fit into one frame, which has 128 KiB by default. */
 #define PART_BYTES 60000U
+/* Longer lines are packed, since every reading of the vhost carries them. */
+#define MOST_PLAIN_BYTES 8000U
+/* A packed part that unpacks to more is damaged. */
+#define MOST_UNPACKED_BYTES (1U << 20U)
 /* The hexadecimal digits of a digest in a routing key or a line. */
 #define SHORT_DIGEST 24
 
@@ -239,28 +246,50 @@ static const char *text_of(const struct lq_live_binding *part, const char *key)
     return value && value->type == LQ_LIVE_STRING ? value->text : "";
 }
 
-/* Why a part cannot be read, with the remedy; NULL if it can. */
-static const char *fault_of(const struct lq_live_binding *part,
-                            struct lq_arena *arena)
+/* A copy of the lines of a part of this format; NULL if they are damaged. */
+static char *lines_of(const struct lq_live_binding *part,
+                      struct lq_arena *arena)
+{
+    const char *const packed = text_of(part, PACKED_KEY);
+    const char *const stored = *packed ? packed : text_of(part, LINES_KEY);
+    struct lq_bytes bytes = lq_bytes_of(stored);
+
+    if (!lq_str_equal(text_of(part, DIGEST_KEY), digest_of(stored, arena)) ||
+        (*packed && (!lq_base64_read(packed, arena, &bytes) ||
+                     lq_inflate(bytes, MOST_UNPACKED_BYTES, arena, &bytes) !=
+                         LQ_INFLATE_OK))) {
+        return NULL;
+    }
+    return lq_copy(arena, (const char *)bytes.at, bytes.length);
+}
+
+/* Adds the lines of a part to a list, or else sets the list's `fault`. */
+static void read_part(const struct lq_live_binding *part,
+                      struct lq_owner_list *list, struct lq_arena *arena)
 {
     uint64_t format = 0;
 
     if (lq_parse_u64(text_of(part, FORMAT_KEY), &format) == LQ_NUMBER_OK &&
         format > FORMAT) {
-        return lq_format(arena,
-                         "has format %s, and this lilyq reads format %u: use a "
-                         "later release",
-                         text_of(part, FORMAT_KEY), FORMAT);
+        list->fault =
+            lq_format(arena,
+                      "has format %s, and this lilyq reads format %u: use a "
+                      "later release",
+                      text_of(part, FORMAT_KEY), FORMAT);
+        return;
     }
-    if (format == FORMAT &&
-        lq_str_equal(text_of(part, DIGEST_KEY),
-                     digest_of(text_of(part, LINES_KEY), arena))) {
-        return NULL;
+    char *line = format == FORMAT ? lines_of(part, arena) : NULL;
+    if (!line) {
+        list->fault = lq_format(
+            arena,
+            "is damaged: delete the binding with key '%s' of exchange "
+            "'%s'; the owner's next deployment lists its file again",
+            part->routing_key, part->source);
     }
-    return lq_format(arena,
-                     "is damaged: delete the binding with key '%s' of exchange "
-                     "'%s'; the owner's next deployment lists its file again",
-                     part->routing_key, part->source);
+    for (char *end = NULL; line && (end = strchr(line, '\n')); line = end + 1) {
+        *end = '\0';
+        lq_line_set_add(&list->lines, line);
+    }
 }
 
 bool lq_live_take_list_binding(struct lq_live *live,
@@ -280,12 +309,8 @@ bool lq_live_take_list_binding(struct lq_live *live,
     }
     lq_live_order(&binding->arguments);
     lq_array_add(&list->parts, &binding, arena);
-    list->fault = list->fault ? list->fault : fault_of(binding, arena);
-    const char *const text = list->fault ? "" : text_of(binding, LINES_KEY);
-    char *line = lq_copy(arena, text, strlen(text));
-    for (char *end = NULL; line && (end = strchr(line, '\n')); line = end + 1) {
-        *end = '\0';
-        lq_line_set_add(&list->lines, line);
+    if (!list->fault) {
+        read_part(binding, list, arena);
     }
     return true;
 }
@@ -394,10 +419,14 @@ static struct lq_binding part_of(const char *exchange, const char *text,
                                  const char *former_keys,
                                  struct lq_arena *arena)
 {
-    const char *const digest = digest_of(text, arena);
+    const struct lq_bytes bytes = lq_bytes_of(text);
+    const bool packs = bytes.length > MOST_PLAIN_BYTES;
+    const char *const stored =
+        packs ? lq_base64(lq_deflate(bytes, arena), arena) : text;
+    const char *const digest = digest_of(stored, arena);
     const struct lq_argument arguments[] = {
         {FORMAT_KEY, LQ_LONGSTR, lq_format(arena, "%u", FORMAT), 0},
-        {LINES_KEY, LQ_LONGSTR, text, 0},
+        {packs ? PACKED_KEY : LINES_KEY, LQ_LONGSTR, stored, 0},
         {DIGEST_KEY, LQ_LONGSTR, digest, 0}};
 
     return (struct lq_binding){
