@@ -2,6 +2,7 @@
 #include "sync/run.h"
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "prune/records.h"
 #include "prune/vhost.h"
 #include "render/steps.h"
@@ -192,9 +193,7 @@ static enum lq_status try_deletions(struct lq_steps_run *run,
                : status;
 }
 
-/* A queue that has left its owner's files may get a message until it is
- * unbound.
- */
+/* A queue that has left the files may get a message until it is unbound. */
 static enum lq_status take_deletions(struct lq_steps_run *run,
                                      struct lq_run_part *part)
 {
@@ -250,10 +249,21 @@ static enum lq_status compare_again(struct lq_steps_run *run)
     }
 }
 
-/*
- * Takes the deleted queues out of the patterns of the entries' policies. The
- * broker is in sync, so that has no effect on any queue.
- */
+/* Whether all drift, if any, is in the patterns of the entries' policies. */
+static bool differs_in_patterns_only(const struct lq_diff *diff)
+{
+    size_t patterns = 0;
+
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(diff, i);
+
+        patterns += at->code == LQ_OWN_POLICY_DIFFERENT &&
+                    lq_str_equal_or_null(at->field, "pattern");
+    }
+    return patterns == lq_diff_drift(diff);
+}
+
+/* Takes the deleted queues out of the patterns of the entries' policies. */
 static enum lq_status narrow_policies(struct lq_steps_run *run)
 {
     struct lq_steps writes = {.items.item_size = sizeof(struct lq_step)};
@@ -274,7 +284,13 @@ static enum lq_status narrow_policies(struct lq_steps_run *run)
             return status;
         }
     }
-    return writes.items.count > 0 ? lq_apply_write(run->applying) : status;
+    if (writes.items.count == 0) {
+        return status;
+    }
+    status = lq_apply_write(run->applying);
+    return status == LQ_OK && lq_diff_drift(&run->drift->diff) > 0
+               ? compare_again(run)
+               : status;
 }
 
 enum lq_status lq_run_take(struct lq_steps_run *run)
@@ -300,7 +316,7 @@ enum lq_status lq_run_take(struct lq_steps_run *run)
     }
     if (status == LQ_OK && run->apply && run->wanted.owner &&
         run->owner.policies && run->plan.report.queues > 0 &&
-        lq_diff_drift(&run->drift->diff) == 0) {
+        differs_in_patterns_only(&run->drift->diff)) {
         status = narrow_policies(run);
     }
     /* LQ_INVALID would say that nothing was changed */

@@ -479,8 +479,7 @@ static enum lq_status update_list(struct list_update *update,
         if (status != LQ_OK) {
             break;
         }
-        /* runs with different files would undo each other's removals for ever
-         */
+        /* runs with different files would undo each other's removals */
         const struct lq_list_change change = find_change(
             update, &live, round == 0 && lq_list_may_replace(survey, owner));
         if (change.lines.count == 0 && !change.replaces) {

@@ -1,5 +1,6 @@
 """Deployments with an owner, side by side. Prints TAP."""
 
+import base64
 import contextlib
 import hashlib
 import json
@@ -8,6 +9,7 @@ import pty
 import shlex
 import signal
 import subprocess
+import zlib
 
 import jsonschema
 from migrate import DECLARE, DELETE, UNBIND, Signal, binding, definitions, policy, queue
@@ -51,9 +53,20 @@ def parts(test, name=LIST):
                   if item["source"] == name)
 
 
+def lines_of(arguments):
+    if "x-lilyq-packed" in arguments:
+        return zlib.decompress(base64.b64decode(arguments["x-lilyq-packed"])).decode()
+    return arguments["x-lilyq-lines"]
+
+
 def listed(test, name=LIST):
-    return {line for _, arguments in parts(test, name)
-            for line in arguments["x-lilyq-lines"].splitlines()}
+    return {line for _, arguments in parts(test, name) for line in lines_of(arguments).splitlines()}
+
+
+def packed(data):
+    """Return the arguments of a part that has these bytes as its packed lines."""
+    text = base64.b64encode(data)
+    return {"x-lilyq-packed": text.decode(), "x-lilyq-sha256": hashlib.sha256(text).hexdigest()}
 
 
 def add_part(test, lines, name=LIST, **arguments):
@@ -343,6 +356,22 @@ def takes_deleted_queues_out_of_the_policies(test):
     assert test.vhost.topology() == first
 
 
+def narrows_a_policy_beside_that_of_another_owner(test):
+    def deploy_as(owner, *names):
+        file = "".join(entry(name, queue_type="quorum", retry_attempts=0) for name in names)
+        lilyq(test, file, "sync", "--yes", "--policies", "--policy-name", owner, owner=owner)
+
+    deploy_as("shop", "a", "b")
+    deploy_as("post", "p", "q")
+    test.fill([1], key="b")
+    deploy_as("shop", "a")
+    deploy_as("shop", "a", "q")
+    assert take(test, "b") == [1]
+    deploy_as("shop", "a", "q")
+    assert "b" not in queues(test)
+    assert "b" not in test.vhost.topology().policies["lilyq-shop-at-least-once"][0]
+
+
 def follows_an_entry_through_changes(test):
     deploy(test, JOBS_ENTRY)
     test.fill([0])
@@ -491,7 +520,8 @@ def refuses_the_wrong_file(test):
 
 
 def deletes_nothing_beside_a_bad_list(test, cause):
-    fault = {"damaged": {"x-lilyq-lines": "queue jobs\n"}, "format 2": {"x-lilyq-format": "2"}}
+    fault = {"damaged": {"x-lilyq-lines": "queue jobs\n"}, "format 2": {"x-lilyq-format": "2"},
+             "is damaged": packed(zlib.compress(b"queue jobs\n")[:-1])}
     deploy(test, BOTH)
     deploy(test, definitions(queue("mail"), queue("spam")), owner="post")
     add_part(test, "", **fault[cause])
@@ -575,6 +605,9 @@ def splits_a_long_list(test):
 
     deploy(test, document(350))
     assert len(parts(test)) == 2 and len(listed(test)) == 352
+    for _, arguments in parts(test):
+        assert arguments == {"x-lilyq-format": "1",
+                             **packed(base64.b64decode(arguments["x-lilyq-packed"]))}
     deploy(test, document(349))
     assert len(parts(test)) == 2 and len(keys_of(test, "jobs")) == 349
 
@@ -599,6 +632,7 @@ CASES = [
     (keeps_the_policy_of_a_retired_queue,),
     (removes_quorum_entries_and_their_policies,),
     (takes_deleted_queues_out_of_the_policies,),
+    (narrows_a_policy_beside_that_of_another_owner,),
     (follows_an_entry_through_changes,),
     *((orphans_nothing_after_a_kill, method) for method in ("declare", "delete")),
     (lists_again_what_another_run_has_dropped,),
@@ -608,7 +642,8 @@ CASES = [
     (keeps_an_exchange_for_another_owner,),
     (keeps_an_empty_queue_that_an_application_has_bound,),
     (refuses_the_wrong_file,),
-    *((deletes_nothing_beside_a_bad_list, cause) for cause in ("damaged", "format 2")),
+    *((deletes_nothing_beside_a_bad_list, cause)
+      for cause in ("damaged", "is damaged", "format 2")),
     (saved_steps_hold_the_owner,),
     (needs_only_the_printed_permissions,),
     *((follows_a_whole_file, command) for command in ("apply", "sync --yes")),
