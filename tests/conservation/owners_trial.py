@@ -28,7 +28,8 @@ TEMPORARY = ".lilyq-migrate"
 REFUSALS = {"consumers": r"consumer", "unrelated file": r"--force-owner",
             "unfinished migration": r"unfinished|not finished|lilyq-migrate",
             "dead-letter route": r"dead-letter", "apply cannot replace": r"conflict",
-            "binding outside --only": r"is missing, and may replace"}
+            "binding outside --only": r"is missing, and may replace",
+            "retired queue returns changed": r"has no binding"}
 
 
 class Failure(Exception):
@@ -251,7 +252,10 @@ class Trial:
         deployed, planned, ready = self.deployed[run.owner], queues_of(run.file), self.ready()
         former = {new: old for old, new in renames_of(run.file).items()}
         known = deployed.versions.keys() & ready.keys()
+        present = exported_objects(self.export(), ())
+        bound = {each.destination for each in present if isinstance(each, Binding)}
         found = {
+            "retired queue returns changed": known & {*planned, *former.values()} - bound,
             "unrelated file": known if known and not known & {*planned, *former.values()} else (),
             "unfinished migration": {queue for queue in deployed.versions
                                      if queue + TEMPORARY in ready and queue not in planned},
@@ -264,11 +268,10 @@ class Trial:
             wanted = objects_in(run.file)
             names = {each.name for each in wanted if isinstance(each, (Queue, Policy))}
             found["apply cannot replace"] = names & {
-                each[0] for each in exported_objects(self.export(), ()) - wanted}
+                each[0] for each in present - wanted}
         if "--only" in run.command:
             found["binding outside --only"] = {
-                each.destination
-                for each in objects_in(run.file) - exported_objects(self.export(), ())
+                each.destination for each in objects_in(run.file) - present
                 if isinstance(each, Binding) and each.destination not in run.command}
         return {kind: queues for kind, queues in found.items() if queues}
 
@@ -311,6 +314,9 @@ class Trial:
             remedied.add(kind)
             if kind == "unrelated file":
                 command += ("--force-owner",)
+            elif kind == "retired queue returns changed":
+                self.applications.close()
+                command += ("--publishers-stopped",)
             elif kind == "unfinished migration":
                 self.attempt(owner, next(each for each in reversed(earlier)
                                          if causes[kind] <= queues_of(each).keys()), *SYNC)
