@@ -7,6 +7,7 @@
 #include "live/shovel.h"
 
 #include "../plan/fixture.h"
+#include "prune/find.h"
 
 /* JSON, with apostrophes for quotes. */
 #define FILE_OF(exchanges, queues, bindings, policies)                         \
