@@ -1,45 +1,98 @@
-/* Turns the result of a search into steps, in an order that loses no message.
- */
+/* Turns the result of a search into steps, in an order that loses nothing. */
 #include "prune/search.h"
 
+#include "base/text.h"
 #include "prune/unwanted.h"
 
 #include <string.h>
 
-/* When a queue that goes is deleted: before the objects of that turn. */
-static enum deletion_turn turn_after(const struct unwanted_search *search,
-                                     const struct lq_queue_node *node)
+static bool is_listed_waiting(const struct unwanted_search *search,
+                              const struct lq_queue_node *node)
 {
     return node->purpose == LQ_PURPOSE_WAITING &&
-                   lq_search_left_queue(search, node->queue->name)
-               ? TURN_AFTER_WAITING
-               : TURN_LAST;
+           lq_search_left_queue(search, node->queue->name);
 }
 
-static void put_off(struct unwanted_object *object, enum deletion_turn turn)
+/* Returns whether that has changed the turn. `object` may be NULL. */
+static bool put_off(struct unwanted_object *object, enum deletion_turn turn)
 {
-    if (object && object->turn < turn) {
+    const bool changes = object && object->turn < turn;
+
+    if (changes) {
         object->turn = turn;
     }
+    return changes;
 }
 
-/* A queue may get a message until it is deleted, and then stays. */
-static void mark_late(const struct unwanted_search *search,
-                      const struct lq_queue_node *node)
+/*
+ * Whether a binding at the dead-letter exchanges of a queue that goes is
+ * removed after the queue. A listed queue is first unbound, if that is safe:
+ * the broker deletes a quorum queue even if a message has just arrived.
+ */
+static bool outlasts(const struct unwanted_search *search,
+                     const struct lq_live_binding *binding,
+                     const struct lq_queue_node *node)
 {
-    const enum deletion_turn turn = turn_after(search, node);
-    struct lq_router *const router = search->before.router;
-    struct unwanted_object *at = NULL;
+    const char *const name = node->queue->name;
 
-    (void)lq_router_route(router, node->exchange,
-                          node->key ? LQ_EXACT_KEY(node->key) : LQ_ANY_KEY);
+    return !lq_search_left_queue(search, name) ||
+           ((binding->to_exchange ||
+             !lq_str_equal(binding->destination, name)) &&
+            (!node->key || lq_search_may_pass(search, binding, node->key)));
+}
+
+/*
+ * Puts off the dead-letter route of a queue that goes in `turn`: the queue may
+ * get a message until then, and stay. Returns whether a queue was put off.
+ */
+static bool put_off_route(const struct unwanted_search *search,
+                          const struct lq_queue_node *node,
+                          enum deletion_turn turn)
+{
+    struct lq_router *const router = search->before.router;
+    const struct lq_routing routing =
+        lq_router_route(router, node->exchange,
+                        node->key ? LQ_EXACT_KEY(node->key) : LQ_ANY_KEY);
+    struct unwanted_object *at = NULL;
+    bool changed = false;
+
     for (size_t i = 0; (at = lq_search_next_passed(search, at, &i));) {
-        put_off(at, turn);
+        put_off(outlasts(search, at->binding, node) ? at : NULL, turn);
     }
     for (size_t i = 0; lq_router_passed(router, i); ++i) {
         put_off(
             lq_search_find(search, LQ_EXCHANGE, lq_router_passed(router, i)),
             turn);
+    }
+    for (size_t i = 0; turn < TURN_LAST && i < routing.count; ++i) {
+        const char *const name = routing.items[i].queue->name;
+        const struct lq_queue_node *const target =
+            lq_graph_node(&search->before, name);
+
+        if (target != node && !is_listed_waiting(search, target)) {
+            changed |= put_off(lq_search_left_queue(search, name), turn + 1);
+        }
+    }
+    return changed;
+}
+
+/* Gives each object its turn. In a turn, the queues go first. */
+static void find_turns(const struct unwanted_search *search)
+{
+    for (bool changed = true; changed;) {
+        changed = false;
+        for (size_t i = 0; i < search->before.count; ++i) {
+            const struct lq_queue_node *const node = &search->before.nodes[i];
+            struct unwanted_object *const object =
+                lq_search_find(search, LQ_QUEUE, node->queue->name);
+
+            put_off(object, is_listed_waiting(search, node) ? TURN_AFTER_WAITING
+                                                            : TURN_LATE);
+            if (node->exchange && object &&
+                (!object->stays || object->drains)) {
+                changed |= put_off_route(search, node, object->turn);
+            }
+        }
     }
 }
 
@@ -173,16 +226,7 @@ static void add_drains(const struct unwanted_search *search,
 void lq_search_add_steps(struct unwanted_search *search, struct lq_diags *diags,
                          struct lq_steps *steps)
 {
-    for (size_t i = 0; i < search->before.count; ++i) {
-        const struct lq_queue_node *const node = &search->before.nodes[i];
-        struct unwanted_object *const object =
-            lq_search_find(search, LQ_QUEUE, node->queue->name);
-
-        put_off(object, turn_after(search, node));
-        if (node->exchange && object && (!object->stays || object->drains)) {
-            mark_late(search, node);
-        }
-    }
+    find_turns(search);
     add_policy_steps(search, TURN_FIRST, steps);
     for (enum deletion_turn turn = TURN_FIRST; turn <= TURN_LAST; ++turn) {
         if (turn == TURN_AFTER_WAITING) {

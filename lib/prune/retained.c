@@ -49,7 +49,8 @@ static bool can_drain(const struct unwanted_search *search,
 {
     bool can = node->purpose == LQ_PURPOSE_WAITING && node->out &&
                node->queue->messages > 0 && node->queue->consumers == 0 &&
-               node->ttl >= 0 && node->ttl <= DRAIN_MILLIS;
+               node->ttl >= 0 && node->ttl <= DRAIN_MILLIS &&
+               !lq_search_is_fed_by_other_owner(search, node->queue->name);
 
     for (const struct lq_queue_edge *at = node->in; at; at = at->next_in) {
         can &= !lq_search_may_take(search, at);

@@ -1,5 +1,7 @@
 #include "prune/search.h"
 
+#include "base/text.h"
+#include "live/owners.h"
 #include "live/planned.h"
 
 struct unwanted_object *lq_search_find(const struct unwanted_search *search,
@@ -67,4 +69,38 @@ lq_search_next_passed(const struct unwanted_search *search,
                           lq_router_passed(router, (*exchange)++));
     }
     return next;
+}
+
+bool lq_search_may_pass(const struct unwanted_search *search,
+                        const struct lq_live_binding *binding, const char *key)
+{
+    const struct lq_routing_key keys =
+        lq_binding_keys(search->before.router, binding);
+
+    return keys.is_pattern
+               ? lq_topic_match(keys.text, LQ_EXACT_KEY(key)) != LQ_MATCH_NO
+               : lq_str_equal(keys.text, key);
+}
+
+bool lq_search_is_of_other_owner(const struct unwanted_search *search,
+                                 const struct lq_live_binding *binding)
+{
+    const char *const owner = search->about->plan->owner;
+
+    return owner && search->live->lists.count > 1 &&
+           lq_other_owner(search->live, owner,
+                          lq_live_binding_line(binding, search->arena));
+}
+
+bool lq_search_is_fed_by_other_owner(const struct unwanted_search *search,
+                                     const char *queue)
+{
+    bool is_fed = false;
+
+    for (const struct lq_live_binding *at =
+             lq_live_bindings_to(search->live, queue);
+         at && !is_fed; at = at->next) {
+        is_fed = lq_search_is_of_other_owner(search, at);
+    }
+    return is_fed;
 }

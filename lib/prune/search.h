@@ -1,5 +1,4 @@
-/* The search of prune/unwanted.h for what has to stay; private to this folder.
- */
+/* The search of prune/unwanted.h for what stays; private to this folder. */
 #ifndef LQ_PRUNE_SEARCH_H
 #define LQ_PRUNE_SEARCH_H
 
@@ -12,7 +11,10 @@ enum deletion_turn {
     TURN_FIRST,
     /* the messages of a waiting queue that the owner lists may pass it */
     TURN_AFTER_WAITING,
-    TURN_LAST /* the dead letters of any other queue that goes may pass it */
+    TURN_LATE, /* the dead letters of any other queue that goes may pass it */
+    /* A listed queue goes a turn after the queues that dead-letter to it. A
+       cycle ends in the last turn. */
+    TURN_LAST = TURN_LATE + 4
 };
 
 struct unwanted_object {
@@ -69,6 +71,18 @@ void lq_search_keep_bindings(struct unwanted_search *search, const char *queue,
 struct unwanted_object *
 lq_search_next_passed(const struct unwanted_search *search,
                       const struct unwanted_object *last, size_t *exchange);
+
+/* Whether a message with this routing key may pass a binding. */
+bool lq_search_may_pass(const struct unwanted_search *search,
+                        const struct lq_live_binding *binding, const char *key);
+
+/* Whether the plan has an owner, and another owner lists a binding. */
+bool lq_search_is_of_other_owner(const struct unwanted_search *search,
+                                 const struct lq_live_binding *binding);
+
+/* Whether that holds for a binding to a queue. */
+bool lq_search_is_fed_by_other_owner(const struct unwanted_search *search,
+                                     const char *queue);
 
 /*
  * retained.c: whether dead letters may take an edge. Without consumers, nothing

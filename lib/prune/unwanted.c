@@ -8,7 +8,6 @@
 #include "base/text.h"
 #include "compare/defined.h"
 #include "graph/change.h"
-#include "live/owners.h"
 #include "live/planned.h"
 #include "live/system.h"
 #include "prune/feed.h"
@@ -191,17 +190,6 @@ static enum lq_status build_after(const struct unwanted_search *search,
     return lq_live_take_steps(out, &steps);
 }
 
-/* Whether another owner lists a binding at an object of the plan's owner. */
-static bool is_of_other_owner(const struct unwanted_search *search,
-                              const struct lq_live_binding *binding)
-{
-    const char *const owner = search->about->plan->owner;
-
-    return owner && search->live->lists.count > 1 &&
-           lq_other_owner(search->live, owner,
-                          lq_live_binding_line(binding, search->arena));
-}
-
 /* Deleting an end of a binding would delete the binding. */
 static void keep_ends(struct unwanted_search *search)
 {
@@ -211,7 +199,7 @@ static void keep_ends(struct unwanted_search *search)
 
         if (*at->source && !lq_name_is_road(at->source) &&
             !binding_goes(search, at) &&
-            (search->retains || !is_of_other_owner(search, at))) {
+            (search->retains || !lq_search_is_of_other_owner(search, at))) {
             lq_search_keep(
                 search, lq_search_find(search, LQ_EXCHANGE, at->source),
                 at->to_exchange ? "that would delete its binding to exchange"
@@ -246,11 +234,6 @@ static void check_exchange(struct unwanted_search *search,
             "the broker would delete with it the auto-delete exchange",
             exchange->name);
     }
-}
-
-static bool is_same_key(struct lq_routing_key a, struct lq_routing_key b)
-{
-    return a.is_pattern == b.is_pattern && lq_str_equal(a.text, b.text);
 }
 
 /* Finds the queues that may have messages, or get those as dead letters. */
@@ -290,9 +273,7 @@ static bool is_needed(const struct unwanted_search *search,
         lq_binding_keys(search->before.router, binding);
 
     if (!feed->key.is_pattern) {
-        return keys.is_pattern
-                   ? lq_topic_match(keys.text, feed->key) != LQ_MATCH_NO
-                   : is_same_key(keys, feed->key);
+        return lq_search_may_pass(search, binding, feed->key.text);
     }
     return lq_topic_match(keys.text, feed->key) != LQ_MATCH_NO &&
            !lq_is_routed(&search->after, feed->exchange, keys);
@@ -319,6 +300,11 @@ static bool is_former_key(const struct lq_prune_case *about, const char *queue,
     }
     return old && lq_str_equal_or_null(old->key, key) &&
            !lq_str_equal(old->queue->name, key);
+}
+
+static bool is_same_key(struct lq_routing_key a, struct lq_routing_key b)
+{
+    return a.is_pattern == b.is_pattern && lq_str_equal(a.text, b.text);
 }
 
 /*
@@ -396,12 +382,14 @@ static void keep_waiting_keys(struct unwanted_search *search,
     feed.key = LQ_ANY_KEY;
     feed.why = "dead letters may have its key until no message is left in or "
                "on the way to queue";
-    keep_route(search, &feed, node);
+    /* a retired queue is unbound, so nothing tells the keys of its messages */
+    keep_route(search, &feed,
+               lq_search_left_queue(search, node->queue->name) ? NULL : node);
 }
 
 /*
- * Whether a feed is that of a retained waiting queue which stays empty. Its
- * route back would also bring the publishers' messages to the retired queue.
+ * Whether a feed is that of a retained waiting queue which stays empty, and its
+ * route back would also bring the publishers' messages to a retired queue.
  */
 static bool is_unused(const struct unwanted_search *search,
                       const struct lq_feed *feed)
@@ -411,9 +399,22 @@ static bool is_unused(const struct unwanted_search *search,
             ? lq_search_left_queue(search, feed->owner)
             : NULL;
 
-    return queue && queue->retained &&
-           lq_graph_node(&search->before, feed->owner)->purpose ==
-               LQ_PURPOSE_WAITING &&
+    if (!queue || !queue->retained) {
+        return false;
+    }
+    const struct lq_queue_node *const node =
+        lq_graph_node(&search->before, feed->owner);
+    const struct unwanted_object *const exchange =
+        lq_search_find(search, LQ_EXCHANGE, feed->exchange);
+    bool feeds_retired = false;
+
+    for (const struct lq_queue_edge *at = node->out; at; at = at->next_out) {
+        feeds_retired |=
+            lq_search_left_queue(search, at->to->queue->name) != NULL;
+    }
+    return feeds_retired && node->purpose == LQ_PURPOSE_WAITING &&
+           !(exchange && exchange->finding->is_listed) &&
+           !lq_search_is_fed_by_other_owner(search, feed->owner) &&
            (queue->drains || !lq_map_get(&search->occupied, feed->owner));
 }
 
@@ -422,7 +423,6 @@ static bool is_unused(const struct unwanted_search *search,
 static enum lq_status run_round(struct unwanted_search *search,
                                 struct lq_live *after)
 {
-
     keep_ends(search);
     search->changed = false;
     if (build_after(search, after) != LQ_OK ||

@@ -6,6 +6,7 @@ import hashlib
 import json
 import os
 import pty
+import re
 import shlex
 import signal
 import subprocess
@@ -75,6 +76,12 @@ def add_part(test, lines, name=LIST, **arguments):
     test.vhost.channel.exchange_declare(name, durable=True,
                                         arguments={"x-internal-purpose": "lilyq-owner"})
     test.vhost.channel.exchange_bind(name, name, "by-hand", arguments)
+
+
+def reject(test, source, target):
+    """Reject the only message of a queue, and wait until the dead letter is in the target."""
+    test.vhost.channel.basic_reject(test.vhost.channel.basic_get(source)[0].delivery_tag, False)
+    broker.wait_until(lambda: test.vhost.ready(target) == 1, "the dead letter has arrived")
 
 
 def queues(test):
@@ -255,8 +262,7 @@ def keeps_the_way_back_of_waiting_retries(test):
     assert "has yet to return 1 message" in words(deploy(test, file()).stderr)
     assert keys_of(test, "audit") == {("shop", "audit")}
     bucket = "audit.retry.v2.300000ms"
-    test.vhost.channel.basic_reject(test.vhost.channel.basic_get(bucket)[0].delivery_tag, False)
-    broker.wait_until(lambda: test.vhost.ready("audit") == 1, "the retry is back")
+    reject(test, bucket, "audit")
     deploy(test, file())
     assert not keys_of(test, "audit") and bucket not in queues(test)
     assert take(test, "audit") == [1]
@@ -283,6 +289,77 @@ def unbinds_a_queue_that_has_a_delay_queue(test, waiting):
     assert not keys_of(test, "audit") and take(test, "audit") == list(range(1 + waiting))
     deploy(test, JOBS)
     assert queues(test) == {"jobs"}
+
+
+def keeps_the_route_of_a_retired_delay_queue_without_a_key(test):
+    wait = queue("wait", message_ttl=300000, dead_letter_exchange="shop")
+    deploy(test, definitions(queue("jobs"), queue("audit"), wait,
+                             bindings=[*BOTH["bindings"], binding("amq.direct", "wait", "audit")]))
+    test.fill([1], "amq.direct", "audit")
+    deploy(test, JOBS)
+    deploy(test, JOBS)
+    reject(test, "wait", "audit")
+    assert not keys_of(test, "wait") and take(test, "audit") == [1]
+    deploy(test, JOBS)
+    assert queues(test) == {"jobs"}
+
+
+def with_delay(target, *more):
+    """Return a file whose queue 'wait' returns its messages through an exchange of their own."""
+    wait = queue("wait", message_ttl=500, dead_letter_exchange="back", dead_letter_routing_key="x")
+    document = definitions(queue("jobs"), *more)
+    return {**document, "queues": [*document["queues"], wait],
+            "exchanges": [*document["exchanges"], {**document["exchanges"][0], "name": "back"}],
+            "bindings": [*document["bindings"], binding("back", target, "x")]}
+
+
+def keeps_the_route_through_an_empty_delay_queue(test, target):
+    deploy(test, with_delay(target, queue("audit", dead_letter_exchange="",
+                                          dead_letter_routing_key="wait")))
+    test.fill([1], key="audit")
+    deploy(test, JOBS)
+    deploy(test, JOBS)
+    assert ("shop", "audit") not in keys_of(test, "audit")
+    reject(test, "audit", target)
+    assert take(test, target) == [1]
+    deploy(test, JOBS)
+    assert queues(test) == {"jobs"}
+
+
+def keeps_the_route_of_a_delay_queue_that_another_owner_feeds(test):
+    wait = queue("wait", message_ttl=500, dead_letter_exchange="shop",
+                 dead_letter_routing_key="audit")
+    deploy(test, definitions(queue("jobs"), queue("audit"), wait, bindings=BOTH["bindings"]))
+    deploy(test, {"queues": [queue("mail")], "bindings": [binding("amq.direct", "wait", "later")]},
+           owner="post")
+    deploy(test, JOBS)
+    test.fill([1], "amq.direct", "later")
+    broker.wait_until(lambda: test.vhost.ready("audit") == 1, "the message has come back")
+
+
+def unbinds_each_queue_before_it_goes(test):
+    """The dead letters of a queue pass the exchange that feeds it, and go on to a third queue."""
+    def leading_to(key):
+        return {"queue_type": "quorum", "dead_letter_exchange": "shop",
+                "dead_letter_routing_key": key}
+
+    deploy(test, definitions(queue("jobs"), queue("work", **leading_to("dead")),
+                             queue("dead", **leading_to("attic")), queue("attic")))
+    steps = json.loads(lilyq(test, JOBS, "sync", "-n", "-ojson", status=3).stdout)["steps"]
+    assert [re.match(r"(\w+) queue '(\w+)'", step["text"]).groups() for step in steps] == [
+        (verb, name) for name in ("work", "dead", "attic") for verb in ("unbind", "delete")], steps
+    deploy(test, JOBS)
+    assert queues(test) == {"jobs"}
+
+
+def keeps_the_dead_letter_queue_of_one_of_many_that_fills(test):
+    work = queue("work", dead_letter_exchange="", dead_letter_routing_key="dead")
+    deploy(test, definitions(queue("jobs"), work, queue("dead"),
+                             *(queue(f"more{number}") for number in range(14))))
+    with relay.Relay(broker.setting("PORT"), Before, request(UNBIND, "work", "shop"),
+                     [lambda: test.fill([7], key="work")]) as proxy:
+        deploy(test, JOBS, port=proxy.port)
+    assert queues(test) == {"jobs", "work", "dead"}
 
 
 def keeps_the_policy_of_a_retired_queue(test):
@@ -629,6 +706,11 @@ CASES = [
     (ignores_a_former_key_of_another_owner,),
     (keeps_the_way_back_of_waiting_retries,),
     *((unbinds_a_queue_that_has_a_delay_queue, waiting) for waiting in (0, 2)),
+    (keeps_the_route_of_a_retired_delay_queue_without_a_key,),
+    *((keeps_the_route_through_an_empty_delay_queue, target) for target in ("jobs", "audit")),
+    (keeps_the_route_of_a_delay_queue_that_another_owner_feeds,),
+    (unbinds_each_queue_before_it_goes,),
+    (keeps_the_dead_letter_queue_of_one_of_many_that_fills,),
     (keeps_the_policy_of_a_retired_queue,),
     (removes_quorum_entries_and_their_policies,),
     (takes_deleted_queues_out_of_the_policies,),
