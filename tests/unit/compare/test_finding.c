@@ -101,6 +101,9 @@ static const char *const code_names[CODE_COUNT] = {
     "policy-unplanned",
     "default-queue-type-different",
     "operator-policy-in-force",
+    "queue-retired",
+    "object-still-needed",
+    "object-of-other-owner",
 };
 
 static void keeps_the_names_that_programs_rely_on(void **state)
