@@ -64,13 +64,14 @@ static bool put_off_route(const struct unwanted_search *search,
             lq_search_find(search, LQ_EXCHANGE, lq_router_passed(router, i)),
             turn);
     }
-    for (size_t i = 0; turn < TURN_LAST && i < routing.count; ++i) {
+    for (size_t i = 0; i < routing.count; ++i) {
         const char *const name = routing.items[i].queue->name;
         const struct lq_queue_node *const target =
             lq_graph_node(&search->before, name);
 
         if (target != node && !is_listed_waiting(search, target)) {
-            changed |= put_off(lq_search_left_queue(search, name), turn + 1);
+            changed |= put_off(lq_search_left_queue(search, name),
+                               turn < TURN_LAST ? turn + 1 : turn);
         }
     }
     return changed;

@@ -352,6 +352,15 @@ def unbinds_each_queue_before_it_goes(test):
     assert queues(test) == {"jobs"}
 
 
+def deletes_no_queue_of_a_long_chain_before_its_source(test):
+    names = [f"link{number}" for number in range(8)]
+    deploy(test, definitions(queue("jobs"), queue(names[-1]), *(
+        queue(name, dead_letter_exchange="", dead_letter_routing_key=target)
+        for name, target in zip(names, names[1:]))))
+    steps = json.loads(lilyq(test, JOBS, "sync", "-n", "-ojson", status=3).stdout)["steps"]
+    assert [step["name"] for step in steps if step["kind"] == "delete-queue"] == names, steps
+
+
 def keeps_the_dead_letter_queue_of_one_of_many_that_fills(test):
     work = queue("work", dead_letter_exchange="", dead_letter_routing_key="dead")
     deploy(test, definitions(queue("jobs"), work, queue("dead"),
@@ -387,6 +396,10 @@ def keeps_the_policy_of_a_queue_that_fills_before_it_is_unbound(test):
 def keeps_the_retries_of_an_entry_that_is_retired_with_consumers(test):
     deploy(test, ENTRIES)
     test.vhost.channel.basic_consume("audit", lambda *_: None)
+    # The comparison at the end of a sync knows consumers only from the statistics.
+    listing = f"queues/{test.vhost.name}?columns=name,consumers"
+    broker.wait_until(lambda: any(each.get("consumers") for each in broker.api("GET", listing)),
+                      "the statistics show the consumer")
     before = test.vhost.topology()
     deploy(test, JOBS_ENTRY, "--retire", "audit")
     assert test.vhost.topology() == before
@@ -710,6 +723,7 @@ CASES = [
     *((keeps_the_route_through_an_empty_delay_queue, target) for target in ("jobs", "audit")),
     (keeps_the_route_of_a_delay_queue_that_another_owner_feeds,),
     (unbinds_each_queue_before_it_goes,),
+    (deletes_no_queue_of_a_long_chain_before_its_source,),
     (keeps_the_dead_letter_queue_of_one_of_many_that_fills,),
     (keeps_the_policy_of_a_retired_queue,),
     (removes_quorum_entries_and_their_policies,),
