@@ -269,12 +269,12 @@ static bool is_needed(const struct unwanted_search *search,
                       const struct lq_feed *feed,
                       const struct lq_live_binding *binding)
 {
-    const struct lq_routing_key keys =
-        lq_binding_keys(search->before.router, binding);
-
     if (!feed->key.is_pattern) {
         return lq_search_may_pass(search, binding, feed->key.text);
     }
+    const struct lq_routing_key keys =
+        lq_binding_keys(search->before.router, binding);
+
     return lq_topic_match(keys.text, feed->key) != LQ_MATCH_NO &&
            !lq_is_routed(&search->after, feed->exchange, keys);
 }

@@ -141,18 +141,19 @@ static enum lq_status delete_parts(const struct lq_client *client,
         lq_format(arena, "bindings/%s/e/%s/e/%s",
                   lq_url_encode(arena, client->vhost), name, name);
     const struct lq_map old = keys_of(&change->present->parts, true, arena);
-    const struct lq_map new = keys_of(written, false, arena);
+    const struct lq_map added = keys_of(written, false, arena);
     json_t *list = NULL;
     size_t found = 0;
     enum lq_status status =
         lq_management_json(client->management, path, LQ_JSON_REQUIRED, &list);
 
     for (size_t i = 0; i < json_array_size(list); ++i) {
-        found += lq_map_get(&new, lq_json_get_text(json_array_get(list, i),
-                                                   "routing_key", "")) != NULL;
+        found +=
+            lq_map_get(&added, lq_json_get_text(json_array_get(list, i),
+                                                "routing_key", "")) != NULL;
     }
     for (size_t i = 0;
-         status == LQ_OK && found >= new.count &&i < json_array_size(list);
+         status == LQ_OK && found >= added.count && i < json_array_size(list);
          ++i) {
         const json_t *const item = json_array_get(list, i);
 

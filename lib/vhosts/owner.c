@@ -136,7 +136,7 @@ const char *lq_owner_mismatch(const struct lq_owner_job *job,
             return NULL;
         }
         if (list &&
-            (lq_list_of_plan(pair->now.all, live) || pair->now.all->spared)) {
+            (pair->now.all->spared || lq_list_of_plan(pair->now.all, live))) {
             arena = live->arena;
             list_serving(list, pair->now.all, live, &serving);
         }
