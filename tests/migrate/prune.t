@@ -60,11 +60,36 @@ shows_a_dry_run() {
     sed -i 's/retry_attempts = 3/retry_attempts = 5\nretry_backoff_millis = 3000/' lilyq.ini
     apply -q
     prune --dry-run
-    has "$out" "4  wait until queue 'orders.created.retry.v2.1000ms' is empty" \
-        'a dry run waits for the former buckets once all three are unbound'
-    has "$out" 'consumers with the former configuration stop' 'and names the risk'
-    has "$err" "to delete 3 bindings, 3 queues, use '--expect 3 --max-steps 9'" \
-        'and the options that agree'
+    is "$out"$'\n'"${err//"127.0.0.1:$BROKER_PORT vhost '$vhost'"/"rabbit:5672 vhost '/'"}" \
+        "$(cat <<'END'
+      1  unbind queue 'orders.created.retry.v2.1000ms' from exchange
+         'orders.retry.v2' with key 'orders.created.retry.1000ms'; the plan no
+         longer has this delay
+      2  unbind queue 'orders.created.retry.v2.2000ms' from exchange
+         'orders.retry.v2' with key 'orders.created.retry.2000ms'; the plan no
+         longer has this delay
+      3  unbind queue 'orders.created.retry.v2.4000ms' from exchange
+         'orders.retry.v2' with key 'orders.created.retry.4000ms'; the plan no
+         longer has this delay
+      4  wait until queue 'orders.created.retry.v2.1000ms' is empty
+      5  wait until queue 'orders.created.retry.v2.2000ms' is empty
+      6  wait until queue 'orders.created.retry.v2.4000ms' is empty
+      7  delete queue 'orders.created.retry.v2.1000ms'
+      8  delete queue 'orders.created.retry.v2.2000ms'
+      9  delete queue 'orders.created.retry.v2.4000ms'
+
+What to know
+  ! consumers with the former configuration stop at their next retry, so restart
+    them first: 3 queues, 'orders.created.retry.v2.1000ms',
+    'orders.created.retry.v2.2000ms' and 'orders.created.retry.v2.4000ms'
+  ! stop publishers that use the default exchange; what they send to a queue by
+    name is lost while the queue is deleted: 3 queues,
+    'orders.created.retry.v2.1000ms', 'orders.created.retry.v2.2000ms' and
+    'orders.created.retry.v2.4000ms'
+lilyq: would take 9 steps on rabbit:5672 vhost '/'
+lilyq: to delete 3 bindings, 3 queues, use '--expect 3 --max-steps 9'
+END
+        )" 'a dry run prints the steps, the risks and the options that agree'
 }
 
 changes_delays classic

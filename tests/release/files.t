@@ -98,12 +98,15 @@ check_journals() {
 }
 
 check_steps() {
+    local opening='step 1'
+    # Later steps list their changes, and are compared by these.
+    [[ $name == @(44a0f29|432fd86|59e909c8|cdc40787|2a377984) ]] || opening='would not'
     refill
     for verb in migrate prune; do
         check_saved_steps $verb $verb-steps.json $verb.ini
         run "$lilyq" $verb --steps $verb-steps.json lilyq.ini
         exits 4 "$verb refuses them for another file"
-        like "$err" "(step 1|would not) .*'[^']*orders" 'and names the difference'
+        like "$err" "$opening .*'[^']*orders" 'and names the difference'
     done
 }
 
