@@ -198,6 +198,12 @@ enum lilyq_option {
     /* 0 or 1: with LILYQ_OPTION_OWNS_VHOST, lilyq_prune() and lilyq_sync() also
      * delete the entries that the files lack, and further bindings of entries */
     LILYQ_OPTION_PRUNE_ENTRIES,
+    /* 0 or 1: lilyq_sync() is a dry run that only reads the management API, and
+     * leaves out the checks that need AMQP or a permission */
+    LILYQ_OPTION_PREVIEW,
+    /* 0 or 1: lilyq_export() of planned definitions keeps their passwords and
+     * password hashes */
+    LILYQ_OPTION_KEEP_PASSWORDS,
 };
 
 /*
