@@ -126,10 +126,11 @@ observe defined-conflict apply -o json migrate.json
 observe defined-migrate migrate -o json migrate.json
 observe defined-prune prune -n -o json --owns-vhost --only archive prune.json
 observe sync-unconfirmed sync --owns-vhost prune.json
-observe sync-retire sync -n -o json --retire archive prune.json
-observe sync-dry-run sync -n -o json --owns-vhost prune.json
+# To retire a missing queue gives a warning on every broker, and so fills "warnings".
+observe sync-retire sync -n -o json --retire archive --retire missing prune.json
+observe sync-dry-run sync -n -o json --owns-vhost --retire missing prune.json
 observe sync-refused sync --yes -o json --owns-vhost --max-deletions 0 prune.json
-observe sync sync --yes -o json --owns-vhost prune.json
+observe sync sync --yes -o json --owns-vhost --retire missing prune.json
 observe sync-whole sync -n -o json --whole-file whole.json
 
 mcp tools/list '{}' >tools.json
