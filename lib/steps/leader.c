@@ -55,6 +55,10 @@ static enum lq_status count_led(const struct lq_session *session,
         status = status == LQ_LOST ? LQ_OK : status;
         lq_consumer_close(consumer);
     }
+    /* silence is an answer, but any other failure needs its reason */
+    for (size_t i = 0; i < unheard.items.count && status != LQ_OK; ++i) {
+        lq_error(session->diags, NULL, "%s", lq_diags_at(&unheard, i)->text);
+    }
     lq_arena_free(&scratch);
     if (keepalive.status != LQ_OK) {
         return keepalive.status;
