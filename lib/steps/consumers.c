@@ -88,9 +88,10 @@ static enum lq_status add_closing(struct lq_session *session, const char *name,
         status =
             lq_management_find_tag(session->management, "administrator", &lack);
     }
+    /* also said of a connection that has just gone, whose user is unknown */
     if (lack && *lack) {
-        lq_session_refuse(session, "only an administrator may close %s: %s",
-                          closing->text, lack);
+        lq_session_busy(session, "only an administrator may close %s: %s",
+                        closing->text, lack);
     }
     return status;
 }
@@ -157,7 +158,7 @@ static enum lq_status check_dependent(struct lq_session *session,
         }
     }
     if (closing) {
-        lq_session_refuse(
+        lq_session_busy(
             session,
             "closing %s would delete queue '%s', which is exclusive or "
             "auto-delete and has messages: wait until it is empty",

@@ -169,10 +169,11 @@ static enum lq_status find_connections(const struct lq_stage *stage,
         lq_map_keep(&queues, queue, stage->steps[i].replaced);
         run->consumers = lq_max(run->consumers, run->depth.consumers);
         if (lq_consumers_of(out, queue) < run->depth.consumers) {
-            status = lq_session_refuse(session, LQ_UNLISTED_TEXT, queue);
+            status = lq_session_busy(session, LQ_UNLISTED_TEXT, queue);
         }
     }
-    return status == LQ_OK ? lq_closings_find(session, &queues, out) : status;
+    status = status == LQ_OK ? lq_closings_find(session, &queues, out) : status;
+    return status == LQ_OK && *session->busy ? LQ_REFUSED : status;
 }
 
 /* Closes the connections, and notes them in the handover. */
@@ -246,7 +247,8 @@ static bool should_close_last(const struct lq_stage *stage)
 
 /*
  * Replaces the queues that are left. All reading comes before the closing: a
- * client that is back before the deletion makes the attempt fail.
+ * client that is back before the deletion makes the attempt fail, with the
+ * reason in `session->busy`. Clears `*may_retry` if this must be the last.
  */
 static enum lq_status attempt(const struct lq_stage *stage, bool *may_retry)
 {
@@ -268,7 +270,6 @@ static enum lq_status attempt(const struct lq_stage *stage, bool *may_retry)
             lq_array_add(&deletions, &deletion, arena);
         }
     }
-    *may_retry = status != LQ_OK;
     /* a client that was back too early has bound the old queue again */
     if (status == LQ_OK && stage->steps->handover->closings > 0) {
         status = unbind_again(stage);
@@ -310,20 +311,25 @@ enum lq_status lq_hand_over(const struct lq_stage *stage)
 {
     struct lq_session *const session = stage->execution->session;
     struct lq_handover *const handover = stage->steps->handover;
-    const struct lq_diags before = *session->diags;
+    const size_t errors = session->diags->error_count;
     enum lq_status status = lq_await_consumption(stage);
-    bool may_retry = false;
+    bool may_retry = true;
+    const char *busy = NULL;
 
     if (status != LQ_OK || handover->due > 0) {
         return status;
     }
+    session->busy = &busy;
     status = attempt(stage, &may_retry);
+    session->busy = NULL;
     handover->began = lq_now_millis();
-    if (status != LQ_REFUSED || ++handover->attempts == MAX_ATTEMPTS ||
-        !may_retry) {
+    if (status != LQ_REFUSED || !busy) {
         return status;
     }
-    lq_diags_rewind(session->diags, &before);
+    if (++handover->attempts == MAX_ATTEMPTS || !may_retry ||
+        session->diags->error_count > errors) {
+        return lq_session_refuse(session, "%s", busy);
+    }
     handover->due = handover->began + RETRY_MILLIS;
     return LQ_OK;
 }
@@ -351,11 +357,12 @@ static enum lq_status restore(struct lq_execution *execution,
                               const struct lq_step *step)
 {
     struct lq_session *const session = execution->session;
-    const struct lq_diags before = *session->diags;
+    const size_t errors = session->diags->error_count;
     const struct lq_stage stage = {execution, step, 1};
     struct lq_deletion deletion = lq_queue_deletion(execution, step);
     enum lq_status status = lq_guard_bindings(&stage);
     unsigned attempts = 0;
+    const char *busy = NULL;
 
     /*
      * As in vacate(), if the queue can have only ready messages. An earlier run
@@ -369,10 +376,12 @@ static enum lq_status restore(struct lq_execution *execution,
         status == LQ_OK ? lq_deletions_prepare(session, &deletion, 1) : status;
     if (status == LQ_OK) {
         do {
-            lq_diags_rewind(session->diags, &before);
+            busy = NULL;
+            session->busy = ++attempts < RESTORE_ATTEMPTS ? &busy : NULL;
             status = put_back(&stage, &deletion);
-        } while (status == LQ_REFUSED && ++attempts < RESTORE_ATTEMPTS &&
-                 !execution->unverified);
+        } while (status == LQ_REFUSED && busy && !execution->unverified &&
+                 session->diags->error_count == errors);
+        session->busy = NULL;
     }
     status = status == LQ_OK ? lq_leader_settle(session) : status;
     return lq_worse(

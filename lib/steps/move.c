@@ -647,7 +647,7 @@ enum lq_status lq_move_late(struct lq_execution *execution,
     const enum lq_status status = lq_move_step(execution, &move);
     run->depth.classic = classic; /* so the broker still guards the deletion */
     return status == LQ_OK && run->by_name > by_name
-               ? lq_session_refuse(
+               ? lq_session_busy(
                      execution->session,
                      "somebody publishes to queue '%s' by name, through the "
                      "default exchange, which cannot be redirected: stop that "

@@ -35,18 +35,21 @@ static enum lq_status refresh(struct lq_session *session,
     return status;
 }
 
-/* The status of a request that was run with `status`; a denial is an error. */
+/* The status of a request that was run with `status`; a denial refuses. */
 static enum lq_status judge(struct lq_session *session,
                             struct lq_request request,
                             const struct lq_answer *answer,
                             enum lq_status status)
 {
-    return answer->kind == LQ_DENIED
-               ? lq_worse(status, lq_session_refuse(
-                                      session, "%s",
-                                      lq_reason_text(&request, answer,
-                                                     session->diags->arena)))
-               : status;
+    if (answer->kind != LQ_DENIED) {
+        return status;
+    }
+    const char *const reason =
+        lq_reason_text(&request, answer, session->diags->arena);
+    /* the queue is in use or not empty, or a client has declared it first */
+    return lq_worse(status, answer->code == 406
+                                ? lq_session_busy(session, "%s", reason)
+                                : lq_session_refuse(session, "%s", reason));
 }
 
 static enum lq_status delete_if_empty(struct lq_session *session,
@@ -67,12 +70,12 @@ static enum lq_status delete_if_empty(struct lq_session *session,
     }
     lq_depth_update(depth, &depth->totals, &stats, depth->read_at);
     if (depth->consumers > deletion->consumers) {
-        return lq_session_refuse(
-            session, "queue '%s' was not deleted: it has a consumer",
-            depth->queue);
+        return lq_session_busy(session,
+                               "queue '%s' was not deleted: it has a consumer",
+                               depth->queue);
     }
     if (deletion->never_bound ? depth->total.value > 0 : !depth->empty) {
-        return lq_session_refuse(
+        return lq_session_busy(
             session, "queue '%s' was not deleted: it holds %s", depth->queue,
             lq_depth_text(depth, session->diags->arena));
     }

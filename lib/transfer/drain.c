@@ -199,9 +199,9 @@ static enum lq_status check_source(struct drain_round *round)
     }
     if (stats.consumers > 1) {
         drain->end = LQ_DRAIN_IN_USE;
-        return lq_session_refuse(
-            session, "somebody else has begun to consume queue '%s'",
-            drain->from);
+        return lq_session_busy(session,
+                               "somebody else has begun to consume queue '%s'",
+                               drain->from);
     }
     if (round->received >= round->goal) {
         done = stats.ready == 0 ||
@@ -468,8 +468,8 @@ static enum lq_status subscribe(const struct drain_round *round)
                                       &answer);
 
     return status == LQ_OK && answer.kind != LQ_DONE
-               ? lq_session_refuse(session, "cannot take over queue '%s': %s",
-                                   from, answer.shown ? answer.shown : "")
+               ? lq_session_busy(session, "cannot take over queue '%s': %s",
+                                 from, answer.shown ? answer.shown : "")
                : status;
 }
 
@@ -545,9 +545,9 @@ enum lq_status lq_drain_run(struct lq_drain *drain)
     drain->end = LQ_DRAIN_FAILED;
     if (status == LQ_OK && stats.consumers > 0) {
         drain->end = LQ_DRAIN_IN_USE;
-        return lq_session_refuse(drain->session,
-                                 "queue '%s' has a consumer: stop it first",
-                                 drain->from);
+        return lq_session_busy(drain->session,
+                               "queue '%s' has a consumer: stop it first",
+                               drain->from);
     }
     if (status == LQ_OK && stats.ready > 0) {
         status = run_round(drain, stats.ready, &left);

@@ -68,6 +68,21 @@ enum lq_status lq_session_refuse(struct lq_session *session, const char *format,
     return LQ_REFUSED;
 }
 
+enum lq_status lq_session_busy(struct lq_session *session, const char *format,
+                               ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    const char *const text = lq_vformat(session->diags->arena, format, args);
+    va_end(args);
+    if (!session->busy) {
+        return lq_session_refuse(session, "%s", text);
+    }
+    *session->busy = text;
+    return LQ_REFUSED;
+}
+
 static void add_option(struct lq_session *session, const char *option)
 {
     struct lq_arena *const arena = session->diags->arena;

@@ -54,8 +54,10 @@ struct lq_session {
     /* Set on demand. */
     const char *lock; /* the lock queue declared last, or NULL */
     size_t binds;     /* calls of lq_session_note_bind() */
-    size_t refused;   /* errors added by lq_session_refuse() */
-    size_t liftable;  /* those of them that `remedy.options` lift */
+    /* Set by a caller that can try again: see lq_session_busy(). Or NULL. */
+    const char **busy;
+    size_t refused;  /* errors added by lq_session_refuse() */
+    size_t liftable; /* those of them that `remedy.options` lift */
     struct lq_run_remedy remedy;
     /* Set by a caller who can follow the routes of `live`; else NULL. */
     const struct lq_queue_graph *graph;
@@ -129,6 +131,13 @@ enum lq_status lq_session_unlock(struct lq_session *session) LQ_CHECK;
 /* Adds an error, made printable, and counts it. Returns LQ_REFUSED. */
 enum lq_status lq_session_refuse(struct lq_session *session, const char *format,
                                  ...) __attribute__((format(printf, 2, 3)));
+
+/*
+ * The same for a refusal that lasts only while a client uses a queue. If `busy`
+ * is set, the reason is stored there and is no error.
+ */
+enum lq_status lq_session_busy(struct lq_session *session, const char *format,
+                               ...) __attribute__((format(printf, 2, 3)));
 
 /*
  * The same for an obstacle that an option lifts, such as "--expect 7": words of

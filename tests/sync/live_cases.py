@@ -460,6 +460,24 @@ def refuses_a_user_who_may_not_close(test):
     assert "only an administrator may close connection 'shop-7'" in said, said
 
 
+class NoClosing(relay.Link):
+    """A gateway before the API that forbids closing a connection."""
+
+    def forward(self, side, data):
+        if data.startswith(b"DELETE /api/connections"):
+            side, data = relay.SERVER, b"HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n"
+        super().forward(side, data)
+
+
+def keeps_the_queue_of_a_consumer_that_cannot_be_closed(test):
+    deploy(test, typed("classic"))
+    with traffic(test, Worker(test)), relay.Relay(broker.setting("API_PORT"), NoClosing) as proxy:
+        test.lilyq.ports["API_PORT"] = proxy.port
+        said = run(test, typed("quorum"), *LIVE, status=5).stderr
+    assert "(403)" in said and said.count("closing connection") == 1, said
+    assert type_of(test) == "classic"
+
+
 def names_a_publisher_that_sends_by_name(test):
     deploy(test, typed("classic"))
     with traffic(test, Worker(test), route=("", "jobs")):
@@ -494,6 +512,7 @@ CASES = [
     (refuses_a_shorter_ttl_behind_a_backlog,),
     (refuses_a_rename,),
     (refuses_a_user_who_may_not_close,),
+    (keeps_the_queue_of_a_consumer_that_cannot_be_closed,),
     (names_a_publisher_that_sends_by_name,),
 ]
 if broker.version() < (4, 0):  # later brokers do not show it
