@@ -10,6 +10,8 @@
 /*
  * Whether a queue belongs to a connection or, as those of Celery and
  * MassTransit do, deletes itself in both ways, or in one with a random name.
+ * A queue that soon expires counts too, as Symfony's delay queues do, unless an
+ * owner lists it: a sync of an export without it would then delete it.
  */
 bool lq_is_worker_queue(const struct lq_live *live, const char *name);
 

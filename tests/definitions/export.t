@@ -58,18 +58,26 @@ api PUT "users/$user" "{\"password\":\"$user_password\",\"tags\":\"management\"}
 LILYQ_PASSWORD=$user_password run "$lilyq" export --url "$user_url" "${managed[@]}"
 is "$out" "$(<first.json)" 'a user who is no administrator gets the same bytes'
 
-workers=(events.3f2b8c1e-77aa-4c0d-9b1e-5d6f7a8b9c0d host.pidbox)
+workers=(events.3f2b8c1e-77aa-4c0d-9b1e-5d6f7a8b9c0d host.pidbox brief delay)
+delay='"x-message-ttl": 7200000, "x-expires": 7210000'
+declare_queue brief '{"durable": true, "arguments": {"x-expires": 300000}}'
+declare_queue delay "{\"durable\": true, \"arguments\": {$delay, \"x-dead-letter-exchange\": \"z\"}}"
+declare_queue lasting "{\"durable\": true, \"arguments\": {$delay}}"
+api POST "bindings/$vhost/e/z/q/delay" '{}'
 declare_queue "${workers[0]}" '{"durable": true, "auto_delete": true}'
 declare_queue "${workers[1]}" '{"durable": true, "auto_delete": true, "arguments": {"x-expires": 900000}}'
 declare_queue fixed '{"durable": true, "auto_delete": true}'
 api POST "bindings/$vhost/e/z/q/${workers[0]}" '{}'
 run "$lilyq" export --url "$url" "${managed[@]}"
-is "$(jq -c '[.queues[].name], (.bindings | length)' <<<"$out")" $'["fixed","plain","work"]\n3' \
+is "$(jq -c '[.queues[].name], (.bindings | length)' <<<"$out")" $'["fixed","lasting","plain","work"]\n3' \
     "workers' temporary queues are left out, but not every one that deletes itself"
 for queue in "${workers[@]}"; do
     has "$err" "queue '$queue' of vhost '$vhost' is left out" 'with a warning'
 done
 api DELETE "queues/$vhost/fixed"
+api DELETE "queues/$vhost/lasting"
+on_broker sync -n --owns-vhost first.json
+exits 0 'sync leaves them alone'
 
 declare_queue work.lilyq-migrate '{"durable": true}'
 run "$lilyq" export --url "$url" "${managed[@]}"
@@ -86,6 +94,11 @@ new_vhost
 imported "$(<first.json)"
 is "$("$lilyq" export -q --url "$url" "${managed[@]}" | anywhere -)" "$(anywhere first.json)" \
     "the broker's import of an export gives the same bytes"
+
+echo '{"lilyq_owner": "shop", "queues": [{"name": "brief", "arguments": {"x-expires": 300000}}]}' >brief.json
+on_broker sync --yes brief.json
+on_broker export
+has "$out" '"brief"' 'a queue that soon expires is exported if an owner has deployed it'
 
 rabbitmqctl() {
     node_ctl "$@" >>ctl.out
