@@ -217,8 +217,12 @@ static void check_value(struct validation *check,
         const struct lq_version edge = removed ? range.before : range.since;
 
         refuse(check, found.first->key,
-               lq_format(check->arena, "is no policy key %s RabbitMQ %u.%u",
-                         removed ? "since" : "before", edge.major, edge.minor));
+               lq_format(check->arena, "is no policy key %s RabbitMQ %u.%u%s",
+                         removed ? "since" : "before", edge.major, edge.minor,
+                         lq_str_equal(value->key, "ha-mode")
+                             ? " ('lilyq export --to-quorum FILE' converts "
+                               "mirrored queues)"
+                             : ""));
         return;
     }
     const char *const fault =

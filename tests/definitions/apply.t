@@ -35,7 +35,8 @@ refused 2 'policies need a preflight' "$(policy p idle 0 '"max-length": 1')"
 refused 4 "does not know the key 'typo'" \
     "$(policy a none 1 'expires: 1') | $(policy b none 0 'typo: 1')" "${managed[@]}"
 if at_least 4.0; then
-    refused 4 "'ha-mode' is no policy key since RabbitMQ 4.0" "$(policy p . 0 '"ha-mode": "all"')" "${managed[@]}"
+    refused 4 "'ha-mode' is no policy key since RabbitMQ 4.0 ('lilyq export --to-quorum" \
+        "$(policy p . 0 '"ha-mode": "all"')" "${managed[@]}"
 fi
 
 pika 'channel.queue_declare("other", durable=True, arguments={"x-queue-type": "quorum", "a\0b": 1})
