@@ -18,8 +18,15 @@ static const struct option_row quorum_option = {
             "suit them; "
             "from FILE, if one is named"};
 
+static const struct option_row passwords_option = {
+    .name = "keep-passwords",
+    .sets = LILYQ_OPTION_KEEP_PASSWORDS,
+    .help = "with --whole-file, print the passwords, hashes and URI logins of "
+            "FILE"};
+
 static const struct option_row *const options[] = {
-    &option_printed_owner, &quorum_option, &whole_option, &option_env, NULL};
+    &option_printed_owner, &quorum_option, &whole_option,
+    &passwords_option,     &option_env,    NULL};
 
 static enum exit_code run_command(struct invocation *invocation)
 {
@@ -66,7 +73,7 @@ static enum exit_code run_command(struct invocation *invocation)
     if (code == EXIT_DONE) {
         code = output_rendered(invocation, status);
     }
-    if (code == EXIT_DONE && whole) {
+    if (code == EXIT_DONE && whole && !from_file) {
         report_warning(invocation,
                        "passwords and the credentials of URIs are left out; "
                        "lilyq-whole-file(7) shows how to give them as "

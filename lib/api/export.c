@@ -8,6 +8,8 @@ enum lilyq_status lilyq_export(struct lilyq *run,
                                const struct lilyq_sink *sink)
 {
     const bool to_quorum = lq_option_number(run, LILYQ_OPTION_TO_QUORUM);
+    const bool keep_passwords =
+        lq_option_number(run, LILYQ_OPTION_KEEP_PASSWORDS);
     const struct lq_topology *const plan = lq_session_plan(run);
     struct lq_client *client = NULL;
     enum lq_status status = LQ_OK;
@@ -16,12 +18,16 @@ enum lilyq_status lilyq_export(struct lilyq *run,
     if (to_quorum && !connection) {
         status =
             plan && !lq_has_v2_part(plan)
-                ? lq_export_plan(plan, run->wanted.records, true, &run->diags,
-                                 sink)
+                ? lq_export_files(&run->wanted, keep_passwords, &run->diags,
+                                  sink)
                 : lq_error(
                       &run->diags, NULL,
                       "'--to-quorum' converts definitions files only; in a "
                       "queue entry, set 'queue_type = quorum'");
+    } else if (keep_passwords) {
+        status = lq_error(&run->diags, NULL,
+                          "'--keep-passwords' needs '--to-quorum' and a file: "
+                          "a broker's passwords are never printed");
     } else if (connection && lq_has_management(connection)) {
         status = lq_client_open(connection, hooks, &run->diags, &client);
         if (status == LQ_OK) {

@@ -10,6 +10,7 @@
 #include "live/object.h"
 #include "live/planned.h"
 #include "live/source.h"
+#include "live/status.h"
 #include "live/system.h"
 #include "model/names.h"
 #include "records/records.h"
@@ -25,8 +26,9 @@ struct export_job {
     struct lq_client *client;
     bool whole; /* every virtual host, and the records */
     bool to_quorum;
-    struct lq_records records;   /* if `whole` */
-    struct lq_topology topology; /* the first of those that were read */
+    struct lq_quorum_source source; /* if `to_quorum` */
+    struct lq_records records;      /* if `whole` */
+    struct lq_topology topology;    /* the first of those that were read */
 };
 
 /* A live object, and the text that it is sorted by. */
@@ -36,8 +38,8 @@ struct sorted_object {
 };
 
 #define LEFT_TO_WORKER                                                         \
-    "'%s' of vhost '%s' is left out: it deletes itself, and seems to be one "  \
-    "worker's"
+    "'%s' of vhost '%s' is left out: it deletes itself, and a worker seems "   \
+    "to declare it on demand"
 
 static void take_exchanges(const struct lq_live *live, struct lq_diags *diags,
                            struct lq_topology *out)
@@ -232,6 +234,11 @@ static enum lq_status read_vhost(struct export_job *job,
         /* a file with a default gives that to its queues, even "classic" */
         live.default_queue_type = "classic";
     }
+    if (status == LQ_OK && job->to_quorum) {
+        status = lq_live_ask_shovels(client->management, &live);
+        lq_map_keep(&job->source.readings, live.vhost,
+                    lq_clone(job->arena, &live, sizeof(live)));
+    }
     if (status != LQ_OK) {
         return status;
     }
@@ -243,14 +250,19 @@ static enum lq_status read_vhost(struct export_job *job,
         lq_warning(job->diags, NULL,
                    "policies are left out: this user may not see them");
     }
+    if (live.shovels_denied) {
+        lq_warning(
+            job->diags, NULL,
+            "this user may not see shovels, whose queues must stay classic");
+    }
     *out = (struct lq_topology){.vhost = live.vhost, .listed = true};
     take_exchanges(&live, job->diags, out);
     take_queues(&live, job->diags, out);
     take_bindings(&live, out);
     take_policies(&live.policies, job->arena, &out->policies,
                   &out->policy_count);
-    if (!record && live.operator_policies.count > 0 &&
-        (job->to_quorum || is_overridden(*out, &live))) {
+    if (live.operator_policies.count > 0 &&
+        (job->to_quorum || (!record && is_overridden(*out, &live)))) {
         take_policies(&live.operator_policies, job->arena,
                       &out->operator_policies, &out->operator_policy_count);
     }
@@ -318,20 +330,59 @@ static enum lq_status read_broker(void *data)
 {
     struct export_job *const job = data;
 
+    lq_map_init(&job->source.readings, job->arena);
     return job->whole ? read_whole(job) : read_vhost(job, NULL, &job->topology);
 }
 
-enum lq_status lq_export_plan(const struct lq_topology *plan,
-                              const struct lq_records *records, bool to_quorum,
-                              struct lq_diags *diags,
-                              const struct lilyq_sink *sink)
+/* Writes a plan with its records or NULL; converted, if it has a `source`. */
+static enum lq_status write_plan(const struct lq_topology *plan,
+                                 const struct lq_records *records,
+                                 const struct lq_quorum_source *source,
+                                 struct lq_diags *diags,
+                                 const struct lilyq_sink *sink)
 {
     json_t *const lists = records ? lq_records_document(records, diags->arena)
                                   : list_operator_policies(plan, diags->arena);
 
-    return lq_whole_definitions_render(
-        to_quorum ? lq_convert_to_quorum(plan, lists, diags) : plan,
-        plan->owner, lists, NULL, sink);
+    plan = source ? lq_convert_to_quorum(plan, source, lists, diags) : plan;
+    return diags->arena->failed ? LQ_NOMEM
+                                : lq_whole_definitions_render(
+                                      plan, plan->owner, lists, NULL, sink);
+}
+
+enum lq_status lq_export_files(const struct lq_wanted *wanted,
+                               bool keep_passwords, struct lq_diags *diags,
+                               const struct lilyq_sink *sink)
+{
+    const struct lq_records_input input = {
+        wanted->definitions.files, wanted->definitions.count,
+        LQ_RECORDS_EARLIER, wanted->home_vhost};
+    struct lq_quorum_source source = {0};
+    struct lq_records *const records = &source.records;
+
+    if (!wanted->records) {
+        /* the records are not written, so their mistakes do not matter */
+        struct lq_diags ignored;
+
+        lq_diags_init(&ignored, diags->arena);
+        lq_arena_note(diags->arena, lq_records_read(&input, &ignored, records));
+        return write_plan(wanted->first.plan, NULL, &source, diags, sink);
+    }
+    *records = *wanted->records;
+    records->printed = LQ_LOGINS_ALL;
+    if (!keep_passwords) {
+        const json_t *const all = lq_records_document(records, diags->arena);
+
+        records->printed = LQ_LOGINS_REFERENCES;
+        if (!json_equal(all, lq_records_document(records, diags->arena))) {
+            lq_warning(diags, NULL,
+                       "passwords and the credentials of URIs are left out "
+                       "unless the password is ${env:NAME}, so these logins "
+                       "fail on a new broker, and RabbitMQ's import erases "
+                       "them; to keep them, add '--keep-passwords'");
+        }
+    }
+    return write_plan(wanted->first.plan, records, &source, diags, sink);
 }
 
 enum lq_status lq_export(struct lq_client *client, bool whole, bool to_quorum,
@@ -351,7 +402,7 @@ enum lq_status lq_export(struct lq_client *client, bool whole, bool to_quorum,
     }
     job.topology.owner = owner;
     return status == LQ_OK
-               ? lq_export_plan(&job.topology, whole ? &job.records : NULL,
-                                to_quorum, job.diags, sink)
+               ? write_plan(&job.topology, whole ? &job.records : NULL,
+                            to_quorum ? &job.source : NULL, job.diags, sink)
                : status;
 }

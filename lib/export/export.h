@@ -2,7 +2,7 @@
 #ifndef LQ_EXPORT_EXPORT_H
 #define LQ_EXPORT_EXPORT_H
 
-#include "records/records.h"
+#include "vhosts/wanted.h"
 
 /*
  * Writes what a broker holds as a definitions file: the client's virtual host,
@@ -16,12 +16,12 @@ enum lq_status lq_export(struct lq_client *client, bool whole, bool to_quorum,
                          const struct lilyq_sink *sink) LQ_CHECK;
 
 /*
- * The same for a plan of definitions files, with its owner, and their records
- * or NULL. LQ_OK, LQ_IO or LQ_NOMEM.
+ * Writes planned definitions files after lq_convert_to_quorum(), with their
+ * owner and any records. Those keep their ${env:NAME} references, and with
+ * `keep_passwords` all secrets. LQ_OK, LQ_IO or LQ_NOMEM.
  */
-enum lq_status lq_export_plan(const struct lq_topology *plan,
-                              const struct lq_records *records, bool to_quorum,
-                              struct lq_diags *diags,
-                              const struct lilyq_sink *sink) LQ_CHECK;
+enum lq_status lq_export_files(const struct lq_wanted *wanted,
+                               bool keep_passwords, struct lq_diags *diags,
+                               const struct lilyq_sink *sink) LQ_CHECK;
 
 #endif

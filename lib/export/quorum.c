@@ -6,9 +6,17 @@
 #include "model/arguments.h"
 #include "model/names.h"
 #include "model/violations.h"
-#include "policy/in_force.h"
+#include "policy/replaceable.h"
+#include "steps/deployed.h"
 
 #include <string.h>
+
+/* A virtual host before or after the conversion. */
+struct vhost_state {
+    struct lq_topology plan;
+    struct lq_live live;         /* of `plan`, with its operator policies */
+    struct lq_policies policies; /* of `live` */
+};
 
 /* Whether only classic queues use a policy key, or its argument. */
 static bool is_classic_key(const char *key)
@@ -20,10 +28,12 @@ static bool is_classic_key(const char *key)
 
 /*
  * Replaces the arguments of a queue or the keys of a policy by those for quorum
- * queues. Returns what is lost, such as ", ha-mode, queue-mode"; or "".
+ * queues. A table that is not `for_quorum` keeps its overflow and queue-mode.
+ * Returns what is lost, such as ", ha-mode, queue-mode"; or "".
  */
 static const char *convert_table(const struct lq_argument **table,
-                                 size_t *count, struct lq_arena *arena)
+                                 size_t *count, bool for_quorum,
+                                 struct lq_arena *arena)
 {
     struct lq_array kept = {.item_size = sizeof(**table)};
     const char *lost = "";
@@ -31,7 +41,8 @@ static const char *convert_table(const struct lq_argument **table,
     for (size_t i = 0; i < *count; ++i) {
         struct lq_argument item = (*table)[i];
 
-        if (is_classic_key(item.key)) {
+        if (is_classic_key(item.key) &&
+            (for_quorum || !lq_str_equal(item.key, "queue-mode"))) {
             lost = lq_format(arena, "%s, %s", lost, item.key);
             continue;
         }
@@ -39,7 +50,7 @@ static const char *convert_table(const struct lq_argument **table,
             item.text = "quorum";
         }
         /* with this overflow, a quorum queue drops its oldest messages */
-        if (lq_is_listed("overflow, x-overflow", item.key) &&
+        if (for_quorum && lq_is_listed("overflow, x-overflow", item.key) &&
             lq_str_equal_or_null(item.text, "reject-publish-dlx")) {
             item.text = "reject-publish";
             lost = lq_format(arena,
@@ -64,103 +75,162 @@ static bool is_of_entry(const struct lq_live *live, const char *name)
                                             LQ_DEAD_LETTER_QUEUE_SUFFIX));
 }
 
-/* Converts a classic queue, or says why it stays one. Whether it did. */
-static bool convert_queue(struct lq_queue *queue, const struct lq_live *live,
-                          struct lq_diags *diags)
+/* Why sync would not replace the queue of that name by `quorum`, or NULL. */
+static const char *find_obstacle(struct lq_replace_query *query,
+                                 const struct lq_queue *quorum)
 {
-    struct lq_arena *const arena = diags->arena;
-    struct lq_queue quorum = *queue;
+    const char *const name = quorum->name;
+    const struct lq_array violations = lq_queue_violations(
+        lq_newest_version(), quorum, "quorum", query->arena);
+    const struct lq_array found =
+        lq_rename_obstacles(query, quorum, name, false);
+    const struct lq_obstacle *const obstacles = found.items;
+    const char *reason = lq_violations_text(&violations, query->arena);
 
-    (void)lq_planned_set_type(&quorum, "quorum", arena);
-    const char *const lost =
-        convert_table(&quorum.arguments, &quorum.argument_count, arena);
-    struct lq_array violations =
-        lq_queue_violations(lq_newest_version(), &quorum, "quorum", arena);
-    const char *obstacle = lq_violations_text(&violations, arena);
-    if (lq_is_system_queue(live, queue->name)) {
-        obstacle = "a plugin declares it";
-    } else if (is_of_entry(live, queue->name)) {
-        obstacle = "it belongs to a queue entry; set 'queue_type' there";
+    if (lq_is_system_queue(query->live, name)) {
+        return "a plugin declares it";
     }
-    if (obstacle) {
-        lq_warning(diags, queue->place,
-                   "queue '%s' stays classic, without mirrors: %s", queue->name,
-                   obstacle);
-        return false;
+    if (is_of_entry(query->live, name)) {
+        return "it belongs to a queue entry; set 'queue_type' there";
     }
-    if (*lost) {
-        lq_warning(diags, queue->place, "queue '%s' loses%s", queue->name,
-                   lost + 1);
+    for (const struct lq_live_binding *at =
+             lq_live_bindings_to(query->live, name);
+         at; at = at->next) {
+        if (!lq_arguments_are_exact(&at->arguments, false)) {
+            return "the management API does not report the arguments of its "
+                   "bindings exactly";
+        }
     }
-    *queue = quorum;
-    return true;
+    for (size_t i = 0; !reason && i < found.count; ++i) {
+        if (obstacles[i].refuses) {
+            reason = lq_format(query->arena, "it %s", obstacles[i].reason);
+        }
+    }
+    return reason;
 }
 
-/* `extended` has the names of those that are to apply to all types of queue. */
-static void convert_policies(struct lq_topology *plan,
-                             const struct lq_map *extended,
-                             struct lq_diags *diags)
+/*
+ * Fills in a state from its `plan`, for a broker of that version or NULL. The
+ * arena notes a lack of memory.
+ */
+static void read_state(struct vhost_state *state, const char *version,
+                       struct lq_arena *arena)
 {
+    struct lq_live *const live = &state->live;
+
+    lq_arena_note(arena, lq_live_of(&state->plan, arena, live));
+    live->version = version;
+    for (size_t i = 0; i < state->plan.operator_policy_count; ++i) {
+        struct lq_policy policy = state->plan.operator_policies[i];
+
+        if (state->plan.converted) {
+            convert_table(&policy.keys, &policy.key_count, false, arena);
+        }
+        struct lq_live_policy *const item = lq_live_policy_of(&policy, arena);
+        if (item && policy.key_count) {
+            lq_arena_note(arena, lq_live_add_policy(
+                                     live, &live->operator_policies, item));
+        }
+    }
+    lq_arena_note(arena, lq_policies_init(&state->policies, live, arena));
+}
+
+/* The policy that a queue has in a state, or NULL. */
+static const struct lq_live_policy *policy_of(const struct vhost_state *state,
+                                              const struct lq_queue *queue)
+{
+    return lq_policies_find(&state->policies,
+                            lq_target_of_type(lq_queue_type_name(queue)),
+                            queue->name)
+        .policy.policy;
+}
+
+/* Whether the pattern of a policy may match a quorum queue of a plan. */
+static bool matches_quorum(const struct lq_policy *policy,
+                           const struct lq_topology *plan,
+                           struct lq_arena *arena)
+{
+    struct lq_regex *const pattern = lq_regex_compile(policy->pattern, arena);
+
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        if (lq_queue_is_quorum(&plan->queues[i]) &&
+            lq_regex_match(pattern, plan->queues[i].name) != LQ_MATCH_NO) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * Gives `plan` the policies of `before`, as they suit its queues. Warns of lost
+ * keys unless `diags` is NULL.
+ */
+static void convert_policies(const struct vhost_state *before,
+                             struct lq_topology *plan, struct lq_diags *diags)
+{
+    struct lq_arena *const arena = before->live.arena;
     struct lq_array kept = {.item_size = sizeof(struct lq_policy)};
+    struct lq_map extended = {.arena = arena}; /* set of their names */
+    struct lq_map of_classic = extended; /* those of queues that stay classic */
 
-    for (size_t i = 0; i < plan->policy_count; ++i) {
-        struct lq_policy policy = plan->policies[i];
+    for (size_t i = 0; i < plan->queue_count && !arena->failed; ++i) {
+        const struct lq_live_policy *const own =
+            policy_of(before, &before->plan.queues[i]);
+        const struct lq_live_policy *const next =
+            policy_of(before, &plan->queues[i]);
+
+        if (own && !lq_queue_is_quorum(&plan->queues[i])) {
+            lq_map_keep(&of_classic, own->name, plan);
+        }
+        /* a policy follows its queue, unless one for quorum queues awaits it */
+        if (own && own != next && own->scope == LQ_LIVE_CLASSIC_QUEUES &&
+            !(next && next->scope == LQ_LIVE_QUORUM_QUEUES)) {
+            lq_map_keep(&extended, own->name, plan);
+        }
+    }
+    for (size_t i = 0; i < before->plan.policy_count; ++i) {
+        struct lq_policy policy = before->plan.policies[i];
+
+        if (lq_map_get(&extended, policy.name)) {
+            policy.apply_to = "queues";
+        }
+        const bool for_quorum =
+            !lq_map_get(&of_classic, policy.name) ||
+            (!lq_str_equal(policy.apply_to, "classic_queues") &&
+             matches_quorum(&policy, plan, arena));
         const char *const lost =
-            convert_table(&policy.keys, &policy.key_count, diags->arena);
+            convert_table(&policy.keys, &policy.key_count, for_quorum, arena);
 
-        if (*lost) {
+        if (diags && *lost) {
             lq_warning(diags, policy.place, "policy '%s' loses%s%s",
                        policy.name, lost + 1,
                        policy.key_count ? "" : ", and is left out");
         }
-        if (lq_map_get(extended, policy.name)) {
-            policy.apply_to = "queues";
-        }
         if (policy.key_count) {
-            lq_array_add(&kept, &policy, diags->arena);
+            lq_array_add(&kept, &policy, arena);
         }
     }
     plan->policies = kept.items;
     plan->policy_count = kept.count;
 }
 
-/* Prepares the policies of a plan; the arena notes a lack of memory. */
-static void read_policies(const struct lq_topology *plan, struct lq_live *live,
-                          struct lq_arena *arena, struct lq_policies *out)
+/* Names the arguments that each queue has `lost`, and its new policy. */
+static void warn_of_changes(const struct vhost_state *before,
+                            const struct vhost_state *after,
+                            const char *const *lost, struct lq_diags *diags)
 {
-    lq_arena_note(arena, lq_live_of(plan, arena, live));
-    lq_arena_note(arena, lq_policies_init(out, live, arena));
-}
-
-/* The policy of a queue that has that type, or NULL. */
-static const struct lq_live_policy *
-policy_of(const struct lq_policies *policies, const char *type,
-          const char *queue)
-{
-    return lq_policies_find(policies, lq_target_of_type(type), queue)
-        .policy.policy;
-}
-
-/*
- * A policy may come into force because it has lost the keys for which a queue
- * ignored it, or because one of a higher priority is left out.
- */
-static void warn_of_new_policies(const struct lq_topology *plan,
-                                 const struct lq_policies *before,
-                                 struct lq_diags *diags)
-{
-    struct lq_live live;
-    struct lq_policies after;
-
-    read_policies(plan, &live, diags->arena, &after);
-    for (size_t i = 0; i < plan->queue_count && !diags->arena->failed; ++i) {
-        const struct lq_queue *const queue = &plan->queues[i];
+    for (size_t i = 0; i < before->plan.queue_count; ++i) {
+        const struct lq_queue *const queue = &after->plan.queues[i];
         const struct lq_live_policy *const was =
-            policy_of(before, lq_live_queue(before->live, queue->name)->type,
-                      queue->name);
-        const struct lq_live_policy *const will =
-            policy_of(&after, lq_queue_type_name(queue), queue->name);
+            policy_of(before, &before->plan.queues[i]);
+        const struct lq_live_policy *const will = policy_of(after, queue);
 
+        if (lost[i] && *lost[i]) {
+            lq_warning(diags, queue->place, "queue '%s' loses%s", queue->name,
+                       lost[i] + 1);
+        }
+        /* it has lost the keys for which the queue ignored it, or a policy of a
+           higher priority is left out */
         if (will && !(was && lq_str_equal(was->name, will->name))) {
             lq_warning(diags, queue->place,
                        "queue '%s' comes under policy '%s', which is not in "
@@ -170,41 +240,73 @@ static void warn_of_new_policies(const struct lq_topology *plan,
     }
 }
 
-/* Returns how many queues it has converted. */
-static size_t convert_vhost(struct lq_topology *plan, struct lq_diags *diags)
+/*
+ * Converts every classic queue, and takes that back where sync would refuse.
+ * Returns how many queues it has converted.
+ */
+static size_t convert_vhost(struct lq_topology *plan,
+                            const struct lq_quorum_source *source,
+                            struct lq_diags *diags)
 {
     struct lq_arena *const arena = diags->arena;
-    struct lq_array queues = {.item_size = sizeof(struct lq_queue)};
-    struct lq_map extended = {.arena = arena};
-    struct lq_live live;
-    struct lq_policies before;
+    struct vhost_state before = {.plan = *plan};
+    struct vhost_state after = before;
+    const struct lq_live *const reading =
+        plan->vhost ? lq_map_get(&source->readings, plan->vhost) : NULL;
+    struct lq_replace_query query = {.live = reading ? reading : &before.live,
+                                     .before = &before.policies,
+                                     .after = &after.policies,
+                                     .publishers_stopped = true,
+                                     .arena = arena};
+    struct lq_queue *const queues =
+        lq_alloc_array(arena, plan->queue_count, sizeof(*queues));
+    /* for each queue, the result of convert_table(); NULL: it stays as it is */
+    const char **const lost =
+        lq_alloc_array(arena, plan->queue_count, sizeof(*lost));
     size_t count = 0;
 
-    read_policies(plan, &live, arena, &before);
+    read_state(&before, query.live->version, arena);
+    lq_live_take_shovels(&before.live, &source->records);
     for (size_t i = 0; i < plan->queue_count && !arena->failed; ++i) {
-        struct lq_queue queue = plan->queues[i];
-        const char *const type = lq_live_queue(&live, queue.name)->type;
+        struct lq_queue *const queue = &queues[i];
 
-        if (queue.ownership != LQ_EXTERNAL && lq_str_equal(type, "classic") &&
-            convert_queue(&queue, &live, diags)) {
-            const struct lq_live_policy *const own =
-                policy_of(&before, type, queue.name);
-            const struct lq_live_policy *const next =
-                policy_of(&before, "quorum", queue.name);
-
-            /* its policy follows it, unless one for quorum queues awaits it */
-            if (own && own->scope == LQ_LIVE_CLASSIC_QUEUES &&
-                !(next && next->scope == LQ_LIVE_QUORUM_QUEUES)) {
-                lq_map_keep(&extended, own->name, plan);
-            }
+        *queue = plan->queues[i];
+        if (queue->ownership != LQ_EXTERNAL &&
+            lq_str_equal(lq_live_queue(&before.live, queue->name)->type,
+                         "classic")) {
+            (void)lq_planned_set_type(queue, "quorum", arena);
+            lost[i] = convert_table(&queue->arguments, &queue->argument_count,
+                                    true, arena);
             ++count;
         }
-        lq_array_add(&queues, &queue, arena);
     }
-    plan->queues = queues.items;
-    plan->queue_count = queues.count;
-    convert_policies(plan, &extended, diags);
-    warn_of_new_policies(plan, &before, diags);
+    after.plan.queues = queues;
+    after.plan.listed = after.plan.converted = true;
+    /* obstacles depend on the new policies, and those on what stays classic */
+    for (size_t asked = SIZE_MAX; count < asked && !arena->failed;) {
+        asked = count;
+        convert_policies(&before, &after.plan, NULL);
+        read_state(&after, query.live->version, arena);
+        for (size_t i = 0; i < plan->queue_count && !arena->failed; ++i) {
+            const char *const obstacle =
+                lost[i] ? find_obstacle(&query, &queues[i]) : NULL;
+
+            if (obstacle) {
+                lq_warning(diags, queues[i].place,
+                           "queue '%s' stays classic, without mirrors: %s",
+                           queues[i].name, obstacle);
+                queues[i] = plan->queues[i];
+                lost[i] = NULL;
+                --count;
+            }
+        }
+    }
+    if (arena->failed) {
+        return 0;
+    }
+    convert_policies(&before, &after.plan, diags);
+    warn_of_changes(&before, &after, lost, diags);
+    *plan = after.plan;
     return count;
 }
 
@@ -239,9 +341,10 @@ static void convert_operator_policies(json_t *parameters,
     }
 }
 
-const struct lq_topology *lq_convert_to_quorum(const struct lq_topology *first,
-                                               json_t *records,
-                                               struct lq_diags *diags)
+const struct lq_topology *
+lq_convert_to_quorum(const struct lq_topology *first,
+                     const struct lq_quorum_source *source, json_t *records,
+                     struct lq_diags *diags)
 {
     const bool several = first->next;
     struct lq_topology *copy = NULL;
@@ -251,8 +354,7 @@ const struct lq_topology *lq_convert_to_quorum(const struct lq_topology *first,
          *link && (copy = lq_clone(diags->arena, *link, sizeof(*copy)));
          link = &copy->next) {
         diags->vhost = several ? copy->vhost : NULL;
-        count += convert_vhost(copy, diags);
-        copy->listed = copy->converted = true;
+        count += convert_vhost(copy, source, diags);
         *link = copy;
     }
     diags->vhost = NULL;

@@ -3,18 +3,25 @@
 #define LQ_EXPORT_QUORUM_H
 
 #include "base/diag.h"
-#include "model/topology.h"
-#include "json/value.h"
+#include "records/records.h"
+
+/* What a topology does not show, but may keep a queue from being replaced. */
+struct lq_quorum_source {
+    struct lq_map readings;    /* of a broker: struct lq_live, by vhost */
+    struct lq_records records; /* of files, for their shovels */
+};
 
 /*
  * Converts the queues and policies of each virtual host in a list, and the
  * operator policies among the "parameters" of `records`, which may be NULL. A
- * queue without x-queue-type counts as classic. Warns of each queue that stays
- * classic, and of what changes in behaviour. Returns a new list to be rendered
- * as definitions; the arena of `diags` notes a lack of memory.
+ * queue without x-queue-type counts as classic, and one that sync would refuse
+ * to replace stays so. Warns of each queue that stays classic, and of what
+ * changes in behaviour. Returns a new list to be rendered as definitions; the
+ * arena of `diags` notes a lack of memory.
  */
-const struct lq_topology *lq_convert_to_quorum(const struct lq_topology *first,
-                                               json_t *records,
-                                               struct lq_diags *diags);
+const struct lq_topology *
+lq_convert_to_quorum(const struct lq_topology *first,
+                     const struct lq_quorum_source *source, json_t *records,
+                     struct lq_diags *diags);
 
 #endif

@@ -95,6 +95,10 @@ struct lq_record_match lq_record_match(const struct lq_records_job *job,
  */
 const char *lq_uri_host(const char *authority);
 
+/* secret.c: as lq_without_secrets(), but the copy has the `kept` logins. */
+json_t *lq_with_logins(const char *key, const json_t *value,
+                       enum lq_logins kept, struct lq_arena *arena);
+
 /* secret.c: whether a text is ${env:NAME} as a whole. */
 bool lq_is_reference(const char *text);
 

@@ -1,4 +1,4 @@
-/* Records and findings as text and JSON, without secrets. */
+/* Records and findings as text and JSON. */
 
 #include "records/kind.h"
 
@@ -6,11 +6,12 @@
 #include "json/dump.h"
 
 static void copy_members(json_t *to, const struct lq_record *record,
-                         const char *const *keys, struct lq_arena *arena)
+                         const char *const *keys, enum lq_logins kept,
+                         struct lq_arena *arena)
 {
     for (; *keys; ++keys) {
-        json_t *const value = lq_without_secrets(
-            *keys, json_object_get(record->fields, *keys), arena);
+        json_t *const value = lq_with_logins(
+            *keys, json_object_get(record->fields, *keys), kept, arena);
 
         if (value) {
             lq_set_member(to, *keys, json_incref(value), arena);
@@ -42,25 +43,35 @@ static void tidy_settings(json_t *settings)
 
 /* Appends a record to its list, in the spelling that an import reads. */
 static json_t *add_element(json_t *document, const struct lq_record *record,
-                           struct lq_arena *arena)
+                           enum lq_logins kept, struct lq_arena *arena)
 {
     const struct lq_kind_row *const row = &lq_record_kinds[record->kind];
     json_t *const element = lq_json_keep(json_object(), arena);
 
-    copy_members(element, record, row->keys, arena);
+    copy_members(element, record, row->keys, kept, arena);
     if (row->component) {
         lq_set_member(element, "component", json_string(row->component), arena);
     }
     if (record->kind == LQ_RECORD_VHOST) {
         copy_members(object_at(element, "metadata", arena), record,
-                     row->members, arena);
+                     row->members, kept, arena);
         tidy_settings(json_object_get(element, "metadata"));
     } else if (record->kind == LQ_RECORD_VHOST_LIMIT) {
         lq_set_member(element, "name", json_string("limits"), arena);
     } else {
         copy_members(row->component ? object_at(element, "value", arena)
                                     : element,
-                     record, row->members, arena);
+                     record, row->members, kept, arena);
+    }
+    if (kept != LQ_LOGINS_NONE) {
+        /* a valid user has a password or a hash, never both */
+        if (kept == LQ_LOGINS_ALL ||
+            lq_is_reference(lq_record_text(record, "password")) ||
+            lq_is_reference(lq_record_text(record, "password_hash"))) {
+            copy_members(element, record, row->secrets, kept, arena);
+        }
+        copy_members(element, record, (const char *const[]){"literal", NULL},
+                     kept, arena);
     }
     if (json_array_append(json_object_get(document, row->list), element)) {
         lq_arena_note(arena, LQ_NOMEM);
@@ -88,16 +99,18 @@ json_t *lq_records_document(const struct lq_records *records,
                           "limits", arena);
         } else if (record->kind == LQ_RECORD_VHOST_LIMIT) {
             values = lq_map_get(&limits, record->vhost);
-            values = values ? values
-                            : lq_map_keep(&limits, record->vhost,
-                                          object_at(add_element(document,
-                                                                record, arena),
-                                                    "value", arena));
+            values = values
+                         ? values
+                         : lq_map_keep(
+                               &limits, record->vhost,
+                               object_at(add_element(document, record,
+                                                     records->printed, arena),
+                                         "value", arena));
         } else if (record->kind == LQ_RECORD_USER) {
             lq_map_keep(&users, lq_record_text(record, "name"),
-                        add_element(document, record, arena));
+                        add_element(document, record, records->printed, arena));
         } else {
-            add_element(document, record, arena);
+            add_element(document, record, records->printed, arena);
         }
         if (values) {
             lq_set_member(values, lq_record_text(record, "name"),
@@ -113,7 +126,8 @@ json_t *lq_record_members(const struct lq_record *record,
 {
     json_t *const members = lq_json_keep(json_object(), arena);
 
-    copy_members(members, record, lq_record_kinds[record->kind].members, arena);
+    copy_members(members, record, lq_record_kinds[record->kind].members,
+                 LQ_LOGINS_NONE, arena);
     return members;
 }
 
@@ -139,7 +153,7 @@ json_t *lq_record_json(const struct lq_record *record, struct lq_arena *arena)
     json_t *const object =
         lq_json_keep(json_pack("{ss}", "resource", row->resource), arena);
 
-    copy_members(object, record, row->keys, arena);
+    copy_members(object, record, row->keys, LQ_LOGINS_NONE, arena);
     return object;
 }
 

@@ -5,7 +5,8 @@
  *
  * diff reads both sides and compares them. apply goes on: it checks the run
  * and each vhost, writes the early records, declares the topologies, and
- * writes the late ones. No text or JSON made here contains a secret.
+ * writes the late ones. No text or JSON made here contains a secret, except
+ * with LQ_LOGINS_ALL.
  */
 
 #ifndef LQ_RECORDS_RECORDS_H
@@ -42,12 +43,20 @@ struct lq_record {
     size_t index; /* among the records that it was read with */
 };
 
+/* What output keeps of passwords, hashes and the credentials of URIs. */
+enum lq_logins {
+    LQ_LOGINS_NONE,
+    LQ_LOGINS_REFERENCES, /* those whose secret is ${env:NAME}, unresolved */
+    LQ_LOGINS_ALL /* as they are written; never for a broker's records */
+};
+
 /* Records by kind, then by key. They live in the arena. */
 struct lq_records {
     struct lq_array items; /* struct lq_record * */
     struct lq_map by_id;
-    unsigned shown; /* a bit for each kind that the source lists */
-    bool earlier;   /* they are of LQ_RECORDS_EARLIER */
+    unsigned shown;         /* a bit for each kind that the source lists */
+    bool earlier;           /* they are of LQ_RECORDS_EARLIER */
+    enum lq_logins printed; /* by lq_records_document() */
 };
 
 static inline const struct lq_record *
@@ -222,8 +231,8 @@ const char *lq_record_label(const struct lq_record *record,
 /*
  * The lists of a definitions file, sorted: "vhosts", "users", "permissions",
  * "topic_permissions", "parameters" and "global_parameters". Users have no
- * password and URIs no credentials. What a file
- * leaves out in this way is neither compared nor changed.
+ * password and URIs no credentials, beyond those that are `printed`. What a
+ * file leaves out in this way is neither compared nor changed.
  */
 json_t *lq_records_document(const struct lq_records *records,
                             struct lq_arena *arena);

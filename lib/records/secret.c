@@ -15,6 +15,7 @@
 #include <string.h>
 
 #define REFERENCE "${env:"
+#define REFERENCE_PATTERN "(\\$\\{env:[^}:/@= ]+\\})"
 #define SALT_BYTES 4
 
 struct secret_merge {
@@ -152,65 +153,93 @@ const char *lq_uri_host(const char *authority)
     return host;
 }
 
-/* A URI without its user, its password, and the password of its TLS key. */
-static const char *bare_uri(const char *text, struct lq_arena *arena)
+/*
+ * A URI without its login and the password of its TLS key. With `references`,
+ * either stays if its password has only references. A user name never stays
+ * alone, because that login would differ from the broker's.
+ */
+static const char *strip_uri(const char *text, bool references,
+                             struct lq_arena *arena)
 {
+    static const char login[] =
+        "^://((" REFERENCE_PATTERN "|[^:])*+:)?" REFERENCE_PATTERN "+@$";
+    static const char key[] = "^.password=" REFERENCE_PATTERN "+(&|$)";
     const char *const scheme = strstr(text, "://");
-    const char *found = NULL;
 
     if (!scheme) {
         return text;
     }
-    text = lq_format(arena, "%.*s://%s", (int)(scheme - text), text,
-                     lq_uri_host(scheme + 3));
-    while ((found = strstr(text, "?password=")) ||
-           (found = strstr(text, "&password="))) {
-        const char *const next = strchr(found + 1, '&');
+    const char *const host = lq_uri_host(scheme + 3);
+    if (!references ||
+        lq_matches(login, lq_strndup(arena, scheme, (size_t)(host - scheme)),
+                   arena) != LQ_MATCH_YES) {
+        text = lq_format(arena, "%.*s://%s", (int)(scheme - text), text, host);
+    }
+    for (const char *at = text; (at = strpbrk(at, "?&"));) {
+        const char *const next = strchr(at + 1, '&');
 
-        text = lq_format(arena, "%.*s%s", (int)(found - text) + !!next, text,
-                         next ? next + 1 : "");
+        if (!lq_has_prefix(at + 1, "password=") ||
+            (references && lq_matches(key, at, arena) == LQ_MATCH_YES)) {
+            ++at;
+        } else {
+            at = text = lq_format(arena, "%.*s%s", (int)(at - text) + !!next,
+                                  text, next ? next + 1 : "");
+        }
     }
     return text;
 }
 
+static const char *bare_uri(const char *text, struct lq_arena *arena)
+{
+    return strip_uri(text, false, arena);
+}
+
 /* NOLINTNEXTLINE(misc-no-recursion): no deeper than LQ_JSON_DEPTH_MAX */
-static void strip(const char *key, json_t *value, struct lq_arena *arena)
+static void strip(const char *key, json_t *value, bool references,
+                  struct lq_arena *arena)
 {
     const char *const text = json_string_value(value);
     const char *name = NULL;
     json_t *member = NULL;
     void *next = NULL;
 
-    if (text && json_string_set_nocheck(value, is_uri_key(key) &&
-                                                       !strstr(text, "://") &&
-                                                       !lq_is_reference(text)
-                                                   ? "***"
-                                                   : bare_uri(text, arena))) {
+    if (text && json_string_set_nocheck(
+                    value, is_uri_key(key) && !strstr(text, "://") &&
+                                   !lq_is_reference(text)
+                               ? "***"
+                               : strip_uri(text, references, arena))) {
         lq_arena_note(arena, LQ_NOMEM);
     }
     for (size_t i = 0; i < json_array_size(value); ++i) {
-        strip(key, json_array_get(value, i), arena);
+        strip(key, json_array_get(value, i), references, arena);
     }
     json_object_foreach_safe(value, next, name, member)
     {
-        if (is_password(name, member)) {
+        if (is_password(name, member) &&
+            !(references && lq_is_reference(json_string_value(member)))) {
             json_object_del(value, name);
         } else {
-            strip(name, member, arena);
+            strip(name, member, references, arena);
         }
     }
+}
+
+json_t *lq_with_logins(const char *key, const json_t *value,
+                       enum lq_logins kept, struct lq_arena *arena)
+{
+    json_t *const copy =
+        value ? lq_json_keep(json_deep_copy(value), arena) : NULL;
+
+    if (kept != LQ_LOGINS_ALL && lq_str_equal(key, "value")) {
+        strip(key, copy, kept == LQ_LOGINS_REFERENCES, arena);
+    }
+    return copy;
 }
 
 json_t *lq_without_secrets(const char *key, const json_t *value,
                            struct lq_arena *arena)
 {
-    json_t *const copy =
-        value ? lq_json_keep(json_deep_copy(value), arena) : NULL;
-
-    if (lq_str_equal(key, "value")) {
-        strip(key, copy, arena);
-    }
-    return copy;
+    return lq_with_logins(key, value, LQ_LOGINS_NONE, arena);
 }
 
 /* `uri` with the login of `other`, if that is to its server as its user. */

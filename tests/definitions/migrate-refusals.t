@@ -81,6 +81,12 @@ api POST "bindings/$vhost/e/out/q/outbox" '{"routing_key": "theirs"}'
 api POST "bindings/$vhost/e/amq.topic/q/idle" '{"routing_key": "audit"}'
 moved=(brief hashed federated shovelled named parked temporary capped)
 fill 5 "${moved[@]}" passing
+run "$lilyq" export --to-quorum --url "$url" "${managed[@]}"
+echo "$out" >quorum.json
+is "$(grep -o "[a-z]*' stays classic" <<<"$err" | cut -d "'" -f 1 | xargs)" \
+    'capped federated hashed idle outbox session shovelled' 'export converts no queue that is refused'
+run "$lilyq" sync -n --publishers-stopped --url "$url" "${managed[@]}" quorum.json
+exits 3 'so sync takes its file'
 change='(.queues[] | select(.name != "outbox" and .name != "fails").arguments)
     += {"x-max-length-bytes": 100000} | .exchanges[2].type = "fanout"
     | (.queues[] | select(.name == "passing")).auto_delete = true'

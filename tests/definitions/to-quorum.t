@@ -86,6 +86,55 @@ hasnt "$out$err" s3cret-word 'but no password'
 convert --vhost a whole.json
 shows '[.queues[].vhost, .users]' '["a",null]' 'one vhost can be chosen'
 
+jq -n '{queues: [{name: ("free", "from", "to", "fed", "hashed", "capped", "exposed", "void", "long" * 62)},
+        {name: "idle", arguments: {"x-expires": 9000}}],
+    exchanges: [{name: "ring", type: "x-consistent-hash"}],
+    bindings: [{source: "ring", destination: "hashed", routing_key: "1"},
+        {source: "amq.headers", destination: "void", arguments: {k: "undefined"}}],
+    policies: [{name: "fed", pattern: "^fed", definition: {"federation-upstream-set": "all"}},
+        {name: "idle", pattern: "^idle", "apply-to": "classic_queues",
+         definition: {"ha-mode": "all", "queue-mode": "lazy", overflow: "reject-publish-dlx"}},
+        {name: "upper", pattern: "^exposed", priority: 1, definition: {"ha-mode": "all"}},
+        {name: "lower", pattern: "^exposed", definition: {expires: 9000}}],
+    parameters: [{component: "shovel", name: "s",
+            value: {"src-uri": "amqp://", "src-queue": "from", "dest-uri": "${env:URI}", "dest-queue": "to"}},
+        {component: "operator_policy", name: "cap",
+            value: {pattern: "^capped[.]", definition: {"ha-mode": "all", expires: 9000}}}]}' >refused.json
+for scope in --vhost=/ --whole-file; do
+    convert "$scope" refused.json
+    shows "$types | [length, with_entries(select(.value))]" '[10,{"free":"quorum"}]' \
+        "what sync would refuse stays classic with $scope"
+done
+for reason in from:source to:destination fed:federated hashed:x-consistent-hash capped:operator \
+    exposed:9000 idle:9000 void:bindings long:suffix; do
+    like "$(grep -F "${reason%:*}' stays" <<<"$err")" "mirrors: .*${reason#*:}" "with the reason for ${reason%:*}"
+done
+shows "$by_name .policies | by_name([.[\"apply-to\"], .definition]).idle" \
+    '["classic_queues",{"overflow":"reject-publish-dlx","queue-mode":"lazy"}]' 'its policy loses only the mirrors'
+
+cat >logins.json <<'END'
+{"users": [{"name": "a", "tags": [], "password": "${env:SET}"},
+    {"name": "b", "tags": [], "password_hash": "${env:UNSET}", "hashing_algorithm": "rabbit_password_hashing_sha512"},
+    {"name": "c", "tags": [], "password": "${s3cret}", "literal": true},
+    {"name": "d", "tags": [], "password_hash": "s3crets3crets3crets3crets3crets3crets3crets3cret"}],
+ "parameters": [{"vhost": "/", "component": "federation-upstream", "name": "u", "value": {"uri": [
+    "${env:SET}", "amqp://app:${env:SET}@a", "amqps://${env:U}:${env:P}@${env:H}?password=${env:K}&depth=1",
+    "amqps://app:${env:P}@b?password=s3cret${env:K}", "amqps://${env:U}:s3cret@c?password=${env:K}",
+    "amqp://app:s3cret${env:P}@d", "amqp://app:s3cret:${env:P}@e"]}}],
+ "global_parameters": [{"name": "g", "value": {"password": "s3cret", "token": "${env:SET}"}}]}
+END
+SET=s3cret convert --whole-file logins.json
+kept='[.users[:2], .parameters[0].value.uri[:3], .global_parameters[0].value.token]'
+shows "$kept" "$(jq -cS "$kept" logins.json)" 'references stay, unresolved'
+# shellcheck disable=SC2016 # for lilyq
+shows '.parameters[0].value.uri[3:]' '["amqps://app:${env:P}@b","amqps://c?password=${env:K}","amqp://d","amqp://e"]' \
+    'a login goes if any of its password is written out'
+hasnt "$out$err" s3cret 'no secret is printed'
+has "$err" "add '--keep-passwords'" 'a warning names the option'
+SET=s3cret convert --whole-file --keep-passwords logins.json
+shows '{users, parameters, global_parameters}' "$(jq -cS . logins.json)" 'which keeps all logins as they are written'
+hasnt "$err" 'left out' 'without that warning'
+
 queue orders >entries.ini
 convert entries.ini
 like "$status $out$err" "^2 .*set 'queue_type = quorum'" 'entries are refused'
@@ -93,6 +142,8 @@ run "$lilyq" export classic.json
 like "$status $out$err" "^2 .*only with '--to-quorum'" 'and so is a file without the option'
 
 new_vhost
+on_broker export --to-quorum --whole-file --keep-passwords
+like "$status $out$err" "^2 lilyq: '--keep-passwords' needs" "a broker's passwords are refused"
 mirrors='"ha-mode": "all", "ha-sync-mode": "automatic"'
 at_least 4.0 && mirrors='"queue-mode": "lazy"'
 declare_queue jobs '{"durable": true, "arguments": {"x-queue-mode": "lazy"}}'
