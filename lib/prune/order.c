@@ -6,11 +6,28 @@
 
 #include <string.h>
 
-static bool is_listed_waiting(const struct unwanted_search *search,
-                              const struct lq_queue_node *node)
+/*
+ * Whether a listed waiting queue goes before the other queues. A queue that
+ * dead-letters to it may get a message, stay, and need it. It then goes first
+ * only if its route back must be unbound early: publishers may use an exchange
+ * that stays, and the broker deletes a quorum queue even with a new message.
+ */
+static bool goes_first(const struct unwanted_search *search,
+                       const struct lq_queue_node *node)
 {
-    return node->purpose == LQ_PURPOSE_WAITING &&
-           lq_search_left_queue(search, node->queue->name);
+    if (node->purpose != LQ_PURPOSE_WAITING ||
+        !lq_search_left_queue(search, node->queue->name)) {
+        return false;
+    }
+    for (const struct lq_queue_edge *at = node->out; at && *node->exchange;
+         at = at->next_out) {
+        if (lq_search_left_queue(search, at->to->queue->name) &&
+            (lq_queue_is(at->to, "quorum") ||
+             !lq_search_goes(search, LQ_EXCHANGE, node->exchange))) {
+            return true;
+        }
+    }
+    return !node->in;
 }
 
 /* Returns whether that has changed the turn. `object` may be NULL. */
@@ -69,7 +86,7 @@ static bool put_off_route(const struct unwanted_search *search,
         const struct lq_queue_node *const target =
             lq_graph_node(&search->before, name);
 
-        if (target != node && !is_listed_waiting(search, target)) {
+        if (target != node && !goes_first(search, target)) {
             changed |= put_off(lq_search_left_queue(search, name),
                                turn < TURN_LAST ? turn + 1 : turn);
         }
@@ -87,8 +104,8 @@ static void find_turns(const struct unwanted_search *search)
             struct unwanted_object *const object =
                 lq_search_find(search, LQ_QUEUE, node->queue->name);
 
-            put_off(object, is_listed_waiting(search, node) ? TURN_AFTER_WAITING
-                                                            : TURN_LATE);
+            put_off(object,
+                    goes_first(search, node) ? TURN_AFTER_WAITING : TURN_LATE);
             if (node->exchange && object &&
                 (!object->stays || object->drains)) {
                 changed |= put_off_route(search, node, object->turn);

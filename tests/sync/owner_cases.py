@@ -361,6 +361,16 @@ def deletes_no_queue_of_a_long_chain_before_its_source(test):
     assert [step["name"] for step in steps if step["kind"] == "delete-queue"] == names, steps
 
 
+def keeps_the_delay_queue_of_a_queue_that_fills(test, target):
+    deploy(test, with_delay(target, queue("audit", dead_letter_exchange="",
+                                          dead_letter_routing_key="wait")))
+    with relay.Relay(broker.setting("PORT"), Before, request(UNBIND, "audit", "shop"),
+                     [lambda: test.fill([7], key="audit")]) as proxy:
+        deploy(test, JOBS, port=proxy.port)
+    assert "wait" in queues(test)
+    reject(test, "audit", target)
+
+
 def keeps_the_dead_letter_queue_of_one_of_many_that_fills(test):
     work = queue("work", dead_letter_exchange="", dead_letter_routing_key="dead")
     deploy(test, definitions(queue("jobs"), work, queue("dead"),
@@ -725,6 +735,7 @@ CASES = [
     (unbinds_each_queue_before_it_goes,),
     (deletes_no_queue_of_a_long_chain_before_its_source,),
     (keeps_the_dead_letter_queue_of_one_of_many_that_fills,),
+    *((keeps_the_delay_queue_of_a_queue_that_fills, target) for target in ("jobs", "audit")),
     (keeps_the_policy_of_a_retired_queue,),
     (removes_quorum_entries_and_their_policies,),
     (takes_deleted_queues_out_of_the_policies,),
