@@ -11,24 +11,36 @@
 /* The longest TTL for which a run waits, rather than leave a route bound. */
 #define DRAIN_MILLIS 60000
 
-/* Keeps the bindings by which the messages of one queue reach another. */
-static void keep_edge(struct unwanted_search *search,
-                      const struct lq_queue_edge *edge)
+/*
+ * Keeps the routes by which the messages of a waiting queue, with such a key,
+ * return to queues that have left the files.
+ */
+static void keep_returns(struct unwanted_search *search,
+                         const struct lq_queue_node *from,
+                         struct lq_routing_key key)
 {
+    static const char why[] = "messages may still come from queue";
+    struct unwanted_object *at = NULL;
     const struct lq_routing routing =
-        lq_router_route(search->before.router, edge->from->exchange, edge->key);
+        lq_router_route(search->before.router, from->exchange, key);
+    bool returns = false;
 
     for (size_t i = 0; i < routing.count; ++i) {
-        const struct lq_destination *const at = &routing.items[i];
+        struct unwanted_object *const target =
+            lq_search_left_queue(search, routing.items[i].queue->name);
 
-        if (at->queue == edge->to->queue) {
-            lq_search_keep(
-                search,
-                at->binding ? lq_search_find(search, LQ_BINDING,
-                                             lq_live_binding_id(at->binding,
-                                                                search->arena))
-                            : lq_search_find(search, LQ_QUEUE, at->queue->name),
-                "messages may still come from queue", edge->from->queue->name);
+        returns |= target != NULL;
+        if (!routing.items[i].binding) {
+            lq_search_keep(search, target, why, from->queue->name);
+        }
+    }
+    for (size_t i = 0;
+         returns && (at = lq_search_next_passed(search, at, &i));) {
+        if ((at->binding->to_exchange ||
+             lq_search_left_queue(search, at->binding->destination)) &&
+            (key.is_pattern ||
+             lq_search_may_pass(search, at->binding, key.text))) {
+            lq_search_keep(search, at, why, from->queue->name);
         }
     }
 }
@@ -75,7 +87,7 @@ static void keep_retries(struct unwanted_search *search,
         if (waiting && at->from->purpose == LQ_PURPOSE_WAITING) {
             lq_search_keep(search, waiting, why, node->queue->name);
             lq_search_keep_bindings(search, name, why, node->queue->name);
-            keep_edge(search, at);
+            keep_returns(search, at->from, at->key);
         }
     }
 }
@@ -100,16 +112,16 @@ static void retire_left_queue(struct unwanted_search *search,
         object->stays = NULL;
         lq_search_keep(search, object, LQ_RETIRED, NULL);
     }
-    for (const struct lq_queue_edge *at = node->out; at && waits;
+    for (const struct lq_queue_edge *at = node->out; at && object->drains;
          at = at->next_out) {
-        struct unwanted_object *const target =
-            lq_search_left_queue(search, at->to->queue->name);
-
-        if (target && object->drains) {
-            lq_search_keep(search, target, LQ_RETIRED, NULL);
-        } else if (target) {
-            keep_edge(search, at);
-        }
+        lq_search_keep(search,
+                       lq_search_left_queue(search, at->to->queue->name),
+                       LQ_RETIRED, NULL);
+    }
+    /* once it is unbound, nothing tells the keys of its messages */
+    if (waits && !object->drains) {
+        keep_returns(search, node,
+                     node->key ? LQ_EXACT_KEY(node->key) : LQ_ANY_KEY);
     }
 }
 

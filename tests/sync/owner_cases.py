@@ -371,6 +371,20 @@ def keeps_the_delay_queue_of_a_queue_that_fills(test, target):
     reject(test, "audit", target)
 
 
+def returns_a_retry_that_another_subscriber_gets_too(test, route):
+    staying = [binding("shop", "jobs", "audit")]
+    back = [binding("shop", "audit", "audit")] if route == "directly" else [
+        binding("shop", "amq.fanout", "audit", kind="exchange"), binding("amq.fanout", "audit")]
+    wait = queue("wait", message_ttl=300000, dead_letter_exchange="shop")
+    deploy(test, definitions(queue("jobs"), queue("audit"), wait,
+                             bindings=[*staying, *back, binding("amq.direct", "wait", "audit")]))
+    test.fill([1], "amq.direct", "audit")
+    for _ in range(2):
+        deploy(test, definitions(queue("jobs"), bindings=staying))
+    assert keys_of(test, "audit")
+    reject(test, "wait", "audit")
+
+
 def keeps_the_dead_letter_queue_of_one_of_many_that_fills(test):
     work = queue("work", dead_letter_exchange="", dead_letter_routing_key="dead")
     deploy(test, definitions(queue("jobs"), work, queue("dead"),
@@ -736,6 +750,8 @@ CASES = [
     (deletes_no_queue_of_a_long_chain_before_its_source,),
     (keeps_the_dead_letter_queue_of_one_of_many_that_fills,),
     *((keeps_the_delay_queue_of_a_queue_that_fills, target) for target in ("jobs", "audit")),
+    *((returns_a_retry_that_another_subscriber_gets_too, route)
+      for route in ("directly", "through two exchanges")),
     (keeps_the_policy_of_a_retired_queue,),
     (removes_quorum_entries_and_their_policies,),
     (takes_deleted_queues_out_of_the_policies,),
