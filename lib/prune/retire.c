@@ -42,11 +42,29 @@ bool lq_left_queue_is_busy(const struct lq_prune_case *about,
             lq_was_retired(about, queue->name));
 }
 
+/*
+ * Whether a queue has a binding that no owner lists. A retired queue has then
+ * been put back in service, by a run without the owner or by an application.
+ */
+static bool has_unlisted_binding(const struct lq_live *live, const char *queue)
+{
+    for (const struct lq_live_binding *at = lq_live_bindings_to(live, queue);
+         at; at = at->next) {
+        if (*at->source && !lq_is_system_binding(live, at) &&
+            !lq_other_owner(live, NULL,
+                            lq_live_binding_line(at, live->arena))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool lq_left_queue_is_refused(const struct lq_prune_case *about,
                               const struct lq_live_queue *queue)
 {
-    return queue->consumers > 0 && !lq_was_retired(about, queue->name) &&
-           !lq_is_retired(about, queue->name);
+    return queue->consumers > 0 && !lq_is_retired(about, queue->name) &&
+           (!lq_was_retired(about, queue->name) ||
+            has_unlisted_binding(about->live, queue->name));
 }
 
 enum lq_status lq_retire_check(const struct lq_prune_case *about,

@@ -240,6 +240,16 @@ def refuses_a_removed_queue_with_consumers(test, cause):
     assert "audit" in queues(test) and not keys_of(test, "audit")
 
 
+def refuses_a_retired_queue_that_is_in_service_again(test):
+    deploy(test, BOTH)
+    test.fill([0], key="audit")
+    deploy(test, JOBS)
+    deploy(test, BOTH, owner=None)
+    test.vhost.channel.basic_consume("audit", lambda *_: None)
+    assert "'--retire audit'" in deploy(test, JOBS, status=4).stderr
+    assert keys_of(test, "audit")
+
+
 def retires_a_queue_that_fills_before_it_is_unbound(test, kind):
     both, jobs = KINDS[kind]
     deploy(test, both)
@@ -735,6 +745,7 @@ CASES = [
       for case in (retires_a_queue_and_follows_the_advice, shows_drift_to_a_reader_and_in_an_export,
                    retires_a_queue_that_fills_before_it_is_unbound, takes_only_what_is_named)),
     *((refuses_a_removed_queue_with_consumers, cause) for cause in ("a message", "a binding")),
+    (refuses_a_retired_queue_that_is_in_service_again,),
     (waits_for_the_retries_of_a_short_bucket,),
     (keeps_the_policy_of_a_queue_that_fills_before_it_is_unbound,),
     (keeps_the_retries_of_an_entry_that_is_retired_with_consumers,),
