@@ -221,19 +221,30 @@ class Trial:
 
     def sync_side_by_side(self, commits):
         """Both owners deploy at once. A refusal is judged when its run is repeated alone."""
-        leaving = set().union(*(self.deployed[each.owner].leaving(each.file) for each in commits))
+        ours, theirs = (self.deployed[each.owner].leaving(each.file) for each in commits)
         coming = set().union(*(objects_in(each.file) - objects_in(self.deployed[each.owner].file)
                                for each in commits))
         runs = [self.begin(each.owner, each.file, *SYNC) for each in commits]
         self.run(*runs)
         self.totals["runs at once"] += len(runs)
-        if leaving & coming and any(run.status in (DRIFT, PARTLY) for run in runs):
+        if (ours | theirs) & coming and any(run.status in (DRIFT, PARTLY) for run in runs):
             # One of them may delete an exchange just as the other begins to use it.
             self.totals["races for an exchange"] += 1
             return [self.sync(run.owner, run.file) for run in runs]
+        # If both drop an exchange, each sees that the other lists it, and neither review has its
+        # deletion. It must be the only drift, and the next syncs must delete it.
+        unreviewed = {f"exchange '{each.name}'"
+                      for each in ours & theirs & exported_objects(self.export(), ())}
         for run in runs:
-            if run.status not in (DONE, REFUSED):
+            drift = set(re.findall(r"^  [-+~] (\D.*?)(?:: |$)",
+                                   run.result.stderr.rpartition("lilyq: synced")[2], re.MULTILINE))
+            if run.status not in (DONE, REFUSED) and not (
+                    run.status == DRIFT and drift and drift <= unreviewed):
                 self.fail("status", f"exit {run.status} beside the other owner's run")
+        if unreviewed:
+            self.totals["exchanges dropped by both"] += len(unreviewed)
+            return [self.sync(run.owner, run.file, run if run.status == REFUSED else None)
+                    for run in runs]
         return [run if run.status == DONE else self.sync(run.owner, run.file, run) for run in runs]
 
     def sync_twice(self, owner, file):
