@@ -22,7 +22,7 @@ WAYS = {"advice": (risks.Scenario, functools.partial(advice.judge, operator_clas
                    "1-9 11"),
         "sync": (sync.Scenario, functools.partial(advice.judge, operator_class=sync.Operator),
                  "10 21 27"),
-        "routes": (services.Scenario, routes.judge, "6 8 12 14 19")}
+        "routes": (services.Scenario, routes.judge, "5 10 14 18 19")}
 
 
 def main():

@@ -4,6 +4,9 @@ Afterwards every message is rejected or expires, until it comes to a dead-letter
 gone round. None that had a way out may get lost. The run may refuse, with nothing changed,
 unless the edit is safe. If the file drops a publisher's key or a queue's dead-letter exchange,
 a warning of the dry run excuses the losses that follow from it.
+
+The queues of retries.py get no consumer until the retries have expired, so that limits and TTLs
+take effect. An edit that puts only later retries at risk must pass, with a warning.
 """
 
 import collections
@@ -18,10 +21,13 @@ from pathlib import Path
 
 import advice
 import broker
+import main
+import retries
 from advice import DRIFT
 from balancer import balanced
-from main import Verdict, comment, counts
+from main import comment, counts
 from program import DONE, REFUSED, Lilyq
+from routing import Routing
 from services import DELAY
 
 BACKLOG = 2  # messages for each key
@@ -29,6 +35,8 @@ INTERVAL = 0.1  # seconds between published messages
 MOMENT = 3  # seconds for which a key may lead to two queues, on a busy machine
 QUIET = 15  # seconds with empty queues, after which a missing message is lost
 LOSS = r"\b(drop|los[est]|discard|no route|no queue|unroutable|dead-letter.exchange)"
+
+Verdict = collections.namedtuple("Verdict", (*main.Verdict._fields, "lost"))
 
 
 class Traffic(advice.Traffic):
@@ -46,9 +54,9 @@ class Traffic(advice.Traffic):
             self.times[next(reversed(self.confirmed))] = time.monotonic()
         return is_confirmed
 
-    def fill(self):
-        """Publish the backlog, that of the delay queues last."""
-        routes = self.scenario.backlog * BACKLOG
+    def fill(self, more=()):
+        """Publish the backlog and `more`, that of the delay queues last."""
+        routes = [*self.scenario.backlog * BACKLOG, *more]
         for route in sorted(routes, key=lambda each: "delay" in each.queue):
             broker.wait_until(functools.partial(self.publish, route, True), f"{route} is open")
         self.backlog = set(self.confirmed)
@@ -59,13 +67,20 @@ class Traffic(advice.Traffic):
     def reject_all(self, is_excused):
         """Empty the queues, and wait for the messages whose loss is not excused."""
         self.vhost.reconnect()
-        channel, queues = self.vhost.channel, self.vhost.topology().queues
-        for queue, arguments in queues.items():
-            if not (self.scenario.awaits_expiry and "x-message-ttl" in arguments):
+        deployed = Routing(broker.api("GET", f"definitions/{self.vhost.name}"))
+        channel, queues, postponed = self.vhost.channel, deployed.queues, []
+        for queue in queues:
+            if queue.startswith(retries.WORK):
+                if not deployed.expires_soon(queue):
+                    postponed.append(queue)
+            elif not (self.scenario.awaits_expiry and deployed.expires_soon(queue)):
                 channel.basic_consume(queue, functools.partial(self._receive, queue))
         start = last_busy = time.monotonic()
         while time.monotonic() - last_busy < QUIET:
             count = sum(map(len, self.seen.values()))
+            while postponed and not self.vhost.ready(retries.DELAY_QUEUE):
+                queue = postponed.pop()
+                channel.basic_consume(queue, functools.partial(self._receive, queue))
             channel.connection.sleep(0.5)
             if any(map(self.vhost.ready, queues)) or count != sum(map(len, self.seen.values())):
                 last_busy = time.monotonic()
@@ -80,7 +95,8 @@ class Traffic(advice.Traffic):
         has_gone_round = any((death["queue"], death["reason"]) == (queue, "rejected")
                              for death in (properties.headers or {}).get("x-death", ()))
         route = self.confirmed.get(number)
-        if ".dlq" in queue or has_gone_round or not route or not self.scenario.had_way_out(route):
+        is_end = ".dlq" in queue or queue.startswith(retries.WORK)
+        if is_end or has_gone_round or not route or not self.scenario.had_way_out(route):
             self.arrived.add(number)
             channel.basic_ack(method.delivery_tag)
         else:
@@ -101,6 +117,7 @@ class Deployment:
         self.warnings = []  # of the dry run
         self.results = []
         self.problems = []
+        self.lost = 0  # messages, without an excuse
 
     def play(self):
         """Return the status of the run."""
@@ -109,11 +126,11 @@ class Deployment:
             Path(lilyq.directory, f"{name}.json").write_text(json.dumps(document, indent=1))
         lilyq.require("apply", "old.json")
         before = advice.export(lilyq.vhost)
-        traffic.fill()
         with balanced(lilyq) if broker.nodes() else contextlib.nullcontext():
-            if scenario.unbound or scenario.without_exchange:
+            if scenario.unbound or scenario.without_exchange or scenario.risks_later_retries:
+                traffic.fill()
                 self.review()
-                traffic.fill()  # the delay queues again
+            traffic.fill(scenario.retries.messages())
             with traffic.flowing(self.published_routes(), INTERVAL):
                 self.results.append(result := lilyq.run("sync", "--yes", *self.options))
                 time.sleep(1)  # publishers also try the routes that the run left
@@ -149,6 +166,13 @@ class Deployment:
 
     def judge_end(self, result, before):
         scenario = self.scenario
+        if scenario.risks_later_retries:
+            if result.status != DONE:
+                yield "later retries", "no retry waits, so the edit must pass"
+            elif not any(f"'{name}'" in text for text in self.warnings
+                         for name in (retries.DELAY_QUEUE, retries.TARGET)
+                         if re.search(f"{LOSS}|expire|reject", text)):
+                yield "later retries", "the dry run names no queue that will lose them"
         if result.status == REFUSED:
             if changed := before ^ advice.export(self.lilyq.vhost):
                 yield "refusal", f"it changed {sorted(changed)}"
@@ -167,6 +191,7 @@ class Deployment:
         for number in sorted(traffic.lost()):
             if not self.is_excused(number):
                 route, seen = traffic.confirmed[number], traffic.seen.get(number)
+                self.lost += 1
                 check = "backlog" if number in traffic.backlog else "published"
                 lost[check][f"with key '{route.key}' to '{route.queue}' "
                             f"({f'rejected in {seen[-1]!r}' if seen else 'never seen'})"] += 1
@@ -199,15 +224,18 @@ def judge(scenario):
     return Verdict(scenario, outcome, deployment.problems, [
         *(f"the file cuts off key '{each.key}' in '{each.queue}'" for each in scenario.cut_off),
         *deployment.warnings, *deployment.results,
-        f"{len(deployment.traffic.confirmed)} confirmed; took {time.monotonic() - start:.0f} s"])
+        f"{len(deployment.traffic.confirmed)} confirmed; took {time.monotonic() - start:.0f} s"],
+        deployment.lost)
 
 
 def summarize(verdicts):
-    """Print how many seeds passed, and how many edits of each kind were refused."""
+    """Print how many seeds passed, the lost messages, and the refusals of each kind of edit."""
     if verdicts:
         drawn = collections.Counter(each.scenario.safety for each in verdicts)
         refused = collections.Counter(each.scenario.safety for each in verdicts
                                       if each.outcome == "refused")
         comment(f"routes: {sum(not each.problems for each in verdicts)} of {len(verdicts)} passed; "
+                f"lost {sum(each.lost for each in verdicts)} messages "
+                f"in {sum(each.lost > 0 for each in verdicts)} seeds; "
                 "refused: " + ", ".join(f"{refused[kind]} of {count} {kind}"
                                         for kind, count in sorted(drawn.items())))

@@ -1,10 +1,13 @@
 """Where RabbitMQ sends a message under a definitions file, worked out without lilyq.
 
-It knows direct, fanout and topic exchanges, the default exchange, and dead-letter settings
-from arguments and policies. In a topic binding, only `*` is special.
+It knows direct, fanout and topic exchanges, the default exchange, and dead-letter settings,
+limits and TTLs from arguments and policies. No queue may get a limit or TTL from both.
+In a topic binding, only `*` is special.
 """
 
 import re
+
+HOUR = 3600000  # milliseconds; a queue with a shorter TTL does not keep a message
 
 
 def matches(kind, pattern, key):
@@ -38,6 +41,29 @@ class Routing:
 
     def dead_letters(self, queue):
         return self.setting(queue, "dead-letter-exchange") is not None
+
+    def expires_soon(self, queue):
+        ttl = self.setting(queue, "message-ttl")
+        return ttl is not None and ttl < HOUR
+
+    def has_room(self, queue, count, size):
+        """Whether the queue can hold `count` messages of `size` bytes.
+
+        Either overflow mode loses the excess, since nobody sends a rejected dead letter again.
+        """
+        return all(limit is None or needed <= limit for needed, limit in (
+            (count, self.setting(queue, "max-length")),
+            (count * size, self.setting(queue, "max-length-bytes"))))
+
+    def ends_of_expiry(self, queue, key, passed=()):
+        """Return the queues in which a message stays if nobody consumes it."""
+        if not self.expires_soon(queue):
+            return {queue}
+        if queue in passed or not self.dead_letters(queue):
+            return set()
+        new_key = self.setting(queue, "dead-letter-routing-key") or key
+        return {end for target in self.targets(self.setting(queue, "dead-letter-exchange"), new_key)
+                for end in self.ends_of_expiry(target, new_key, (*passed, queue))}
 
     def dropped_at(self, queue, key, passed=()):
         """Return the queue from which a message that is rejected again and again finds no route.

@@ -1,7 +1,7 @@
 """Draws services with dead-letter routes, and edits their keys, exchanges and names together.
 
-A service has a work queue and a dead-letter queue, and may have a delay queue. routing.py
-decides whether the edit is safe, and routes.py deploys it.
+A service has a work queue and a dead-letter queue, and may have a delay queue. retries.py adds
+limits and TTLs. routing.py decides whether the edit is safe, and routes.py deploys it.
 """
 
 import copy
@@ -9,6 +9,7 @@ import random
 import re
 from dataclasses import dataclass
 
+import retries
 from edits import Route, binding, exchange, policy, queue
 from routing import Routing
 
@@ -140,6 +141,11 @@ class Scenario:
         self.moved_key = None
         self.edits = list(dict.fromkeys([EDITS[seed % len(EDITS)],
                                          *rng.sample(COMMON_EDITS, rng.randint(1, 3))]))
+        # Two seeds in five put retries at risk, and make no other edit: its refusal would
+        # hide theirs, and its duration would let them expire first.
+        hazard = seed // 5 * 2 + seed % 5 if seed % 5 < 2 else None
+        if hazard is not None:
+            self.edits = []
         for edit in self.edits:
             edit(self)
         self.scope = rng.choice([["--owns-vhost"]] * 2 + [["--against", "old.json"]] * 2 + [[]])
@@ -157,9 +163,10 @@ class Scenario:
                 for entrance in self.service.entrances]
         self._add_untouched_queue(before[0])
         self._work_out_routes(before)
+        self._add_limits(before, hazard)
 
     def __str__(self):
-        words = [edit.__name__.replace("_", " ") for edit in self.edits]
+        words = [edit.__name__.replace("_", " ") for edit in self.edits] + [str(self.retries)]
         return (f"seed {self.seed}: {', '.join(words)}; "
                 f"{' '.join(['sync --yes', *self.scope[:1]])}; {self.safety}")
 
@@ -170,7 +177,7 @@ class Scenario:
     def _add_untouched_queue(self, host):
         """Add a queue that shares the edited service's dead-letter queue, which it may forget."""
         source = self.rng.choice(["", "shared.dlx", "shared.dlx", "shared.dlx"])
-        is_forgotten = not self.keeps_dead_letters and self.rng.random() < 0.2
+        is_forgotten = self.edits and not self.keeps_dead_letters and self.rng.random() < 0.2
         by_name = {} if source else {"x-dead-letter-routing-key": host.dead.name}
         for document, target in (self.old, host.dead.name), (self.new, self.names[host.dead.name]):
             document["exchanges"] += [exchange(name, "direct")
@@ -187,7 +194,7 @@ class Scenario:
         left = [each for each in self.old["policies"]
                 if each["name"] not in named and not self.scope]
         self.before = old = Routing(self.old)
-        self.after = new = Routing({**self.new, "policies": self.new["policies"] + left})
+        new = Routing({**self.new, "policies": self.new["policies"] + left})
         # A backlog has every key that can lead into its queue, so lilyq need not guess.
         ways_in = {(each["source"], each["routing_key"].replace("*", "eu"))
                    for each in self.old["bindings"] if each["routing_key"]}
@@ -219,6 +226,25 @@ class Scenario:
             for each in (old, new) for name, arguments in each.queues.items())
         self.safety = ("unsafe" if self.cut_off or expires_into_gap else
                        "lossy by design" if self.unbound or self.without_exchange else "safe")
+
+    def _add_limits(self, services, hazard):
+        """Give the dead-letter queues roomy settings, and add the edit of retries.py."""
+        rng = random.Random(f"limits {self.seed}")
+        for service in services:
+            if rng.random() < 0.5:
+                settings, _ = rng.choice(list(retries.ROOMY.values()))
+                by_policy = retries.some_keys(rng, settings)
+                retries.configure(self.old, service.dead.name, settings, by_policy)
+                retries.configure(self.new, self.names[service.dead.name], settings, by_policy)
+        self.retries = retries.Redirection(rng, DELAY, hazard)
+        self.retries.add_to(self.old, is_edited=False)
+        self.retries.add_to(self.new, is_edited=True)
+        self.names.update(self.retries.names)
+        self.before = Routing(self.old)
+        is_kept = self.retries.is_kept(Routing(self.new))
+        self.risks_later_retries = not is_kept and not self.retries.count
+        if not is_kept:
+            self.safety = "unsafe" if self.retries.count else "lossy by design"
 
     def had_way_out(self, route):
         return (self.before.dead_letters(route.queue)
