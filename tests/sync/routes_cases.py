@@ -3,6 +3,8 @@
 import hashlib
 import json
 
+import loss_cases
+from loss_cases import SYNC, reject_all, with_exchanges
 from migrate import DELETE, UNBIND, binding, bindings_of, definitions, policy, queue, run
 from migrate_counts import Before
 from plan_cases import writes_nothing
@@ -12,14 +14,6 @@ import broker
 import relay
 import states
 from fixture import entry
-
-SYNC = ("sync", "--yes")
-
-
-def with_exchanges(document, **types):
-    document["exchanges"] += [{"name": name, "type": kind, "durable": True}
-                              for name, kind in types.items()]
-    return document
 
 
 def failures(exchange, *keys, name="jobs", **arguments):
@@ -33,12 +27,6 @@ def failures(exchange, *keys, name="jobs", **arguments):
 def risks(test, document, *arguments):
     saved = run(test, document, "sync", "-n", "-o", "json", *arguments, status=3).stdout
     return {risk["code"]: risk["text"] for risk in json.loads(saved)["risks"]}
-
-
-def reject_all(test, name, count):
-    test.vhost.reconnect()
-    for _ in range(count):
-        test.vhost.channel.basic_reject(test.vhost.channel.basic_get(name)[0].delivery_tag, False)
 
 
 def refuses_to_strand_a_key_and_takes_both_remedies(test, name):
@@ -347,4 +335,4 @@ CASES = [
 ]
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(CASES))
+    raise SystemExit(states.main(CASES + loss_cases.CASES))
