@@ -100,11 +100,11 @@ def judges_every_way_to_send_retries_to(test, destination, kind="fanout"):
 def loses_no_retry_to_a_moved_binding(test):
     deploy(test, retries({"max_length": LIMIT}))
     test.fill(range(WAITING), "later")
-    result = attempt(test, retries({"max_length": LIMIT}, "binding"), *SYNC)
+    result = attempt(test, retries({"max_length": LIMIT}, "binding"), *SYNC, *AGAINST)
     assert result.status in (3, 4), result
     reject_all(test, "delay", WAITING)
     broker.wait_until(lambda: test.vhost.ready("jobs") == WAITING, "the retries have arrived")
-    run(test, retries({"max_length": LIMIT}, "binding"), *SYNC)
+    run(test, retries({"max_length": LIMIT}, "binding"), *SYNC, *AGAINST)
     assert ("due", "", "{}") not in bindings_of(test)
 
 
@@ -115,17 +115,18 @@ def counts_the_backlog_of_the_queue_that_gets_the_retries(test, way):
     test.fill(range(WAITING), "later")
     test.fill(range(2), "other")
     after = retries(arguments, way)
-    result = attempt(test, after, "sync", "-n", "-o", "json")
+    result = attempt(test, after, "sync", "-n", "-o", "json", *AGAINST)
     assert verdict_of(result, way) == "passes", result
     test.fill(range(3), "other")
-    assert_advice(writes_nothing(test, after, *SYNC), 3, "next")
-    writes_nothing(test, after, *SYNC, "--expect", "2")
-    run(test, after, *SYNC, "--expect", "3")
+    assert_advice(writes_nothing(test, after, *SYNC, *AGAINST), 3, "next")
+    writes_nothing(test, after, *SYNC, *AGAINST, "--expect", "2")
+    run(test, after, *SYNC, *AGAINST, "--expect", "3")
 
 
 def warnings_about(test, document, name):
     """Return the risks and warnings of a dry run that name a queue."""
-    saved = json.loads(run(test, document, "sync", "-n", "-o", "json", status=3).stdout)
+    result = run(test, document, "sync", "-n", "-o", "json", *AGAINST, status=3)
+    saved = json.loads(result.stdout)
     texts = [*(risk["text"] for risk in saved["risks"]), *saved.get("warnings", ())]
     return "\n".join(text for text in texts if f"'{name}'" in text)
 
@@ -135,7 +136,7 @@ def only_warns_if_no_retry_waits(test):
     after = retries({"message_ttl": 1000}, "binding")
     said = warnings_about(test, after, "next")
     assert re.search("drop|los[est]|expire", said), f"no loss in 'next' is named: {said}"
-    run(test, after, *SYNC)
+    run(test, after, *SYNC, *AGAINST)
 
 
 def refuses_to_rename_a_queue_to_which_retries_return_by_name(test):
