@@ -126,7 +126,7 @@ $(UNGUARDED): $(BUILD)/obj/tests/migrate/unguarded.o $(CLI_OBJECTS) $(BUILD)/lib
 	@mkdir -p $(@D)
 	$(call say,LINK,$@)$(CC) $(LDFLAGS) -o $@ $^ $(DEP_LIBS) $(TOML_LIBS) -lm \
 		-Wl,--wrap=lq_queue_violations,--wrap=lq_capacity_check,--wrap=lq_capacity_measured \
-		-Wl,--wrap=lq_temporary_needs_policy
+		-Wl,--wrap=lq_temporary_needs_policy,--wrap=lq_losses_find
 
 $(GOLDEN_TESTS:%.c=$(BUILD)/%): $(GOLDEN_PARTS:%.c=$(BUILD)/obj/%.o)
 

@@ -82,13 +82,16 @@ static enum lq_status read_request(struct lilyq *run, struct lq_steps_run *job,
 
         job->migrate->attach_millis = millis ? (uint64_t)millis : ATTACH_MILLIS;
     }
+    status = lq_worse(status,
+                      lq_drop_consent_read(
+                          job->migrate
+                              ? lq_option_text(run, LILYQ_OPTION_EXPECT_DROPPED)
+                              : NULL,
+                          &run->diags, &job->consent));
     if (job->migrate) {
         job->migrate->policies = run->migrate_policies;
-        job->migrate->expect_dropped =
-            lq_option_text(run, LILYQ_OPTION_EXPECT_DROPPED);
         job->migrate->publishers_stopped =
             lq_option_number(run, LILYQ_OPTION_PUBLISHERS_STOPPED);
-        job->migrate->dropped = &job->dropped;
         job->migrate->dry_run = job->options->dry_run;
         status = lq_worse(
             status, lq_renames_read(lq_option_text(run, LILYQ_OPTION_RENAMES),
@@ -293,7 +296,7 @@ enum lilyq_status lilyq_sync(struct lilyq *run,
     apply.wanted = &job.early;
     apply.survey = &job.survey;
     apply.owner = &job.owner;
-    apply.dropped = &job.dropped;
+    apply.consent = &job.consent;
     apply.migrated = &job.migrated;
     status = run_steps(run, "sync", &job, out);
     run->compared = job.plan.compared;

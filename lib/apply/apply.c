@@ -29,9 +29,8 @@ struct lq_apply_run {
     struct lq_survey *survey;
     struct lq_owner_job owner; /* has no `survey` if apply keeps no list */
     struct lq_policy_wants own_policies; /* if the request has `policies` */
-    struct lq_drop_consent consent;
+    struct lq_drop_consent consent;      /* unless the request has one */
     struct lq_backlogs backlogs;
-    uint64_t dropped;    /* messages that the writes of all vhosts may drop */
     uint64_t durable_at; /* as in struct lq_apply_options */
     bool conflict;       /* in the check, or in a write */
     bool wrote;          /* to a topology or a policy */
@@ -254,10 +253,12 @@ static enum lq_status guard_vhost(struct lq_apply_run *run,
         if (status == LQ_OK) {
             status = lq_policy_job_plan(policies, plan, live);
         }
-        if (status == LQ_OK) {
-            status = lq_policy_guard(policies, NULL);
         }
-    }
+        /* a sync checks its whole plan */
+        if (status == LQ_OK && !request->consent) {
+            status =
+                lq_policy_guard(policies, records, plan, live, &run->consent);
+        }
     if (status == LQ_OK && policies->policies) {
         report->policies = policies->policies;
         report->policy_outcomes = policies->outcomes;
@@ -266,12 +267,11 @@ static enum lq_status guard_vhost(struct lq_apply_run *run,
             lq_policy_job_leave_pending(policies);
         }
     }
-    if (status == LQ_OK && records->wanted &&
-        lq_survey_has_vhost(run->survey)) {
-        status = lq_operator_policy_guard(records, policies, plan, live);
-    }
     return status == LQ_OK && records->wanted
-               ? lq_parameter_guard(records, &policies->consent, plan, live)
+               ? lq_parameter_guard(records,
+                                    request->consent ? request->consent
+                                                     : &run->consent,
+                                    &run->backlogs, plan, live)
                : status;
 }
 
@@ -306,7 +306,6 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
         (struct lq_policy_job){.topology = job->vhost->entries,
                                .diags = run->diags,
                                .client = client,
-                               .consent = run->consent,
                                .updates = run->request->survey != NULL};
     status = client->management
                  ? lq_survey_read(run->survey, plan, &wants, &job->live)
@@ -317,10 +316,6 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
     if (records) {
         job->options.durable_at = &run->durable_at;
         run->backlogs.client = client;
-        job->policies.consent.backlogs = &run->backlogs;
-    }
-    if (records && !run->consent.counted) {
-        job->policies.consent.counted = &run->dropped;
     }
     if (status == LQ_OK && records &&
         (exists || !lq_topology_is_empty(plan) ||
@@ -337,7 +332,7 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
     status = lq_worse(lq_job_check(&job->topology),
                       job->policies.conflict ? LQ_REFUSED : LQ_OK);
     if (status == LQ_OK && !records && job->policies.order.count > 0) {
-        status = lq_policy_require_tag(&job->policies);
+        status = lq_policy_require_tag(client, "set");
     }
     if (client->management && !job->options.is_migrated) {
         lq_warn_unfinished(lq_v2_part(plan), &job->live, run->diags);
@@ -499,15 +494,7 @@ static enum lq_status each_vhost(struct lq_apply_run *run,
 /* LQ_REFUSED if the checks have found anything in the way. */
 static enum lq_status refuse_conflicts(struct lq_apply_run *run)
 {
-    const char *const advice =
-        run->dropped > 0
-            ? lq_drop_advice(&run->consent, run->dropped, run->diags->arena)
-            : NULL;
-
-    if (advice) {
-        run->conflict = true;
-        (void)lq_error(run->diags, NULL, "%s", advice);
-    }
+    run->conflict |= !lq_drop_consent_check(&run->consent, run->diags);
     run->conflict |= run->survey->records.conflict;
     run->report->cause = run->conflict ? LILYQ_CAUSE_CONFLICT : LILYQ_NO_CAUSE;
     return run->conflict ? LQ_REFUSED : LQ_OK;
@@ -604,11 +591,8 @@ enum lq_status lq_apply_check(const struct lq_apply_request *request,
     if (!run || !survey) {
         return LQ_NOMEM;
     }
-    *run = (struct lq_apply_run){.request = request,
-                                 .diags = diags,
-                                 .report = report,
-                                 .survey = survey,
-                                 .consent.counted = request->dropped};
+    *run = (struct lq_apply_run){
+        .request = request, .diags = diags, .report = report, .survey = survey};
     *out = run;
     if (begin(run) != LQ_OK) {
         return LQ_NOMEM;

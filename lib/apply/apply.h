@@ -5,6 +5,7 @@
 #include "apply/over_http.h"
 #include "apply/policies.h"
 #include "apply/topology.h"
+#include "loss/consent.h"
 #include "vhosts/owner.h"
 
 struct lq_apply_request {
@@ -25,7 +26,7 @@ struct lq_apply_request {
      */
     const struct lq_map *migrated;
     struct lq_owner_job *owner; /* that sync checks, and records before apply */
-    uint64_t *dropped; /* `counted` of the consent; sync judges the sum */
+    struct lq_drop_consent *consent; /* sync judges its sum */
 };
 
 /* What `migrated` of a request has for a vhost, or NULL. */

@@ -93,6 +93,7 @@ static void add_link(struct lq_backlogs *backlogs, const json_t *exchange,
     } else if (!lq_str_equal(source, link.exchange)) {
         queue = lq_format(arena, "%s:%s", queue, link.exchange);
     }
+    link.id = id_of(link.upstream, queue, arena);
     link.waiting = count_queue(backlogs, vhost, queue);
     if (!lq_str_equal(lq_json_get_text(member, mode, text_of(value, mode)),
                       "never")) {

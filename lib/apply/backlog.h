@@ -15,6 +15,7 @@ struct lq_link_backlog {
     const char *vhost;    /* in which the link or shovel is defined */
     const char *exchange; /* that is federated; NULL for a shovel */
     const char *upstream; /* of a link */
+    const char *id;       /* of a link, within its vhost; else NULL */
     const char *text;     /* "the link of ..., which deletes ...", printable */
     struct lq_count messages; /* at most */
     struct lq_count waiting;  /* for a link, even if it keeps its queue */

@@ -17,6 +17,12 @@ void lq_policy_job_refuse(struct lq_policy_job *job, size_t index,
 
     lq_error(job->diags, policy->place, "policy '%s': %s; %s", policy->name,
              reason, advice);
+    lq_policy_job_mark_conflict(job, index, reason);
+}
+
+void lq_policy_job_mark_conflict(struct lq_policy_job *job, size_t index,
+                                 const char *reason)
+{
     if (!job->steps[index].conflict) {
         job->steps[index].conflict = reason;
         job->outcomes[index] =

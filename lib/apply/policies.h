@@ -8,26 +8,13 @@
 #include "policy/conflict.h"
 #include "policy/own_policies.h"
 
-struct lq_backlogs;
-
-/* How many messages the user agrees that the writes of a run drop. */
-struct lq_drop_consent {
-    bool given;
-    uint64_t least;
-    uint64_t most;
-    uint64_t *counted; /* the sum of all vhosts so far; NULL: there is one */
-    struct lq_backlogs *backlogs; /* of all vhosts; NULL: there is one */
-};
-
 /* Policies to be set on a broker; results live in the arena of `diags`. */
 struct lq_policy_job {
     /* set by the caller */
     const struct lq_topology *topology;
     struct lq_diags *diags;
     struct lq_client *client;
-    struct lq_drop_consent consent;
     bool updates; /* a policy of the files may change, even without `wants` */
-    bool deletes; /* the policies are to go: only for apply/policy_guard.h */
     /* set by lq_policy_job_compare() */
     const struct lq_own_policies *policies;
     struct lq_policy_step *steps;
@@ -37,7 +24,8 @@ struct lq_policy_job {
     size_t defined_count; /* the first of `policies` are of definitions files */
     /* set by lq_policy_job_plan(); without it, they are set as listed */
     struct lq_policy_order order;
-    struct lq_array risks; /* struct lq_policy_risk */
+    struct lq_live
+        after; /* with the plan; zeroed: they concern nothing that exists */
 };
 
 /*
@@ -53,13 +41,17 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
                                      const struct lq_policy_wants *wants,
                                      const struct lq_live *live) LQ_CHECK;
 
-/* Reports a conflict of the policy at `index`, and notes the first. */
+/* Notes a conflict of the policy at `index`, unless it has one. */
+void lq_policy_job_mark_conflict(struct lq_policy_job *job, size_t index,
+                                 const char *reason);
+
+/* The same, and reports it. */
 void lq_policy_job_refuse(struct lq_policy_job *job, size_t index,
                           const char *reason, const char *advice);
 
 /*
- * After the comparison: finds the order and the risks of the writes on a broker
- * that holds `live`, and is to get `plan`. Warns where a file's policy
+ * After the comparison: finds the order and the result of the writes on a
+ * broker that holds `live`, and is to get `plan`. Warns where a file's policy
  * displaces another, or is outranked. LQ_OK or LQ_NOMEM.
  */
 enum lq_status lq_policy_job_plan(struct lq_policy_job *job,

@@ -1,7 +1,7 @@
 #include "apply/policy_order.h"
 
-#include "apply/policy_risk.h"
 #include "base/text.h"
+#include "policy/risk.h"
 
 #include <stdlib.h>
 

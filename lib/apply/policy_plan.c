@@ -2,7 +2,6 @@
 
 #include "apply/policies.h"
 
-#include "apply/policy_risk.h"
 #include "base/text.h"
 #include "model/names.h"
 #include "policy/during.h"
@@ -149,5 +148,8 @@ enum lq_status lq_policy_job_plan(struct lq_policy_job *job,
         }
     }
     warn_displaced(job, &transition);
-    return lq_arena_status(arena, lq_policy_risks(&transition, &job->risks));
+    if (transition.objects.count > 0) {
+        job->after = transition.after;
+    }
+    return lq_arena_status(arena, LQ_OK);
 }

@@ -1,6 +1,5 @@
 #include "diff/advise.h"
 
-#include "apply/policy_risk.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "compare/advice.h"
@@ -9,6 +8,7 @@
 #include "diff/renames.h"
 #include "live/owners.h"
 #include "live/planned.h"
+#include "loss/loss.h"
 #include "migrate/rename.h"
 #include "policy/replaceable.h"
 #include "prune/find.h"
@@ -264,20 +264,9 @@ static void add_sync(const struct adviser *it)
 /* Leaves out the queues and policies whose deletion could lose messages. */
 static bool find_busy(struct adviser *it, const struct lq_live *live)
 {
-    struct lq_array deleted;
-    struct lq_array risks;
+    struct lq_map policies = {.arena = it->arena};
     bool found = false;
 
-    lq_arena_note(it->arena, lq_unwanted_risks(&it->steps, false, live,
-                                               it->arena, &deleted, &risks));
-    for (size_t i = 0; i < risks.count; ++i) {
-        const struct lq_policy_risk *const risk = lq_array_at(&risks, i);
-
-        if (risk->parts &&
-            risk->parts->queue->messages > (risk->in_bytes ? 0 : risk->most)) {
-            found = lq_map_keep(&it->left_out, risk->policy->name, it);
-        }
-    }
     for (size_t i = 0; i < it->steps.items.count; ++i) {
         const struct lq_step *const step = lq_step_at(&it->steps, i);
         const struct lq_live_queue *const queue =
@@ -287,6 +276,26 @@ static bool find_busy(struct adviser *it, const struct lq_live *live)
 
         if (queue && (queue->messages > 0 || queue->consumers > 0)) {
             found = lq_map_keep(&it->left_out, step->name, it);
+        }
+        if (step->kind == LQ_STEP_DELETE_POLICY && !step->late) {
+            lq_map_keep(&policies, step->name, it);
+        }
+    }
+    if (policies.count == 0) {
+        return found;
+    }
+    struct lq_vhost_change change = lq_vhost_change_of(live, NULL, it->arena);
+    const struct lq_live after =
+        lq_live_without_policies(live, &policies, it->arena);
+
+    lq_vhost_change_add(&change, &after);
+    const struct lq_array losses = lq_losses_find(&change);
+
+    for (size_t i = 0; i < losses.count; ++i) {
+        const struct lq_message_loss *const loss = lq_array_at(&losses, i);
+
+        if (loss->cause.policy && lq_loss_size(&change, loss).value > 0) {
+            found = lq_map_keep(&it->left_out, loss->cause.policy, it);
         }
     }
     return found;

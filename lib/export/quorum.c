@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "live/planned.h"
 #include "live/system.h"
+#include "loss/loss.h"
 #include "model/arguments.h"
 #include "model/names.h"
 #include "model/violations.h"
@@ -306,6 +307,13 @@ static size_t convert_vhost(struct lq_topology *plan,
     }
     convert_policies(&before, &after.plan, diags);
     warn_of_changes(&before, &after, lost, diags);
+    struct lq_vhost_change change =
+        lq_vhost_change_of(&before.live, NULL, arena);
+
+    lq_vhost_change_add(&change, &after.live);
+    const struct lq_array losses = lq_losses_find(&change);
+
+    lq_losses_warn(&losses, diags);
     *plan = after.plan;
     return count;
 }

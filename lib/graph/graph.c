@@ -1,11 +1,16 @@
 #include "graph/graph.h"
 
+#include "base/quantity.h"
 #include "base/text.h"
+#include "graph/follow.h"
 #include "graph/purpose.h"
 #include "model/names.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+/* A walk with more hops becomes partial. */
+#define MOST_HOPS 1024
 
 struct lq_queue_node *lq_graph_node(const struct lq_queue_graph *graph,
                                     const char *queue)
@@ -29,8 +34,14 @@ static const char *type_of(const struct lq_live *live,
                : queue->type;
 }
 
+static void read_settings(struct lq_queue_node *node)
+{
+    node->exchange = lq_queue_text(node, "x-dead-letter-exchange");
+    node->key = lq_queue_text(node, "x-dead-letter-routing-key");
+    node->ttl = lq_queue_number(node, "x-message-ttl");
+}
+
 static void add_node(struct lq_queue_graph *graph,
-                     const struct lq_policies *policies,
                      const struct lq_live_queue *queue)
 {
     struct lq_queue_node *const node = &graph->nodes[graph->count++];
@@ -44,10 +55,25 @@ static void add_node(struct lq_queue_graph *graph,
     if (lq_queue_is(node, "stream")) {
         return; /* a stream never dead-letters */
     }
-    node->facts = lq_facts_of_live(queue, policies);
-    node->exchange = lq_queue_text(node, "x-dead-letter-exchange");
-    node->key = lq_queue_text(node, "x-dead-letter-routing-key");
-    node->ttl = lq_queue_number(node, "x-message-ttl");
+    node->facts = lq_facts_of_live(queue, &graph->policies);
+    read_settings(node);
+}
+
+struct lq_queue_node lq_node_under(const struct lq_queue_graph *graph,
+                                   const struct lq_queue_node *node,
+                                   bool of_operator,
+                                   const struct lq_live_policy *policy)
+{
+    struct lq_queue_node copy = *node;
+    struct lq_in_force *const in_force = &copy.facts.in_force;
+
+    copy.facts.target = lq_target_of_type(node->type);
+    *in_force = lq_policies_find(&graph->policies, copy.facts.target,
+                                 node->queue->name);
+    *(of_operator ? &in_force->operator_policy : &in_force->policy) =
+        (struct lq_winner){.policy = policy};
+    read_settings(&copy);
+    return copy;
 }
 
 static int compare_queues(const void *left, const void *right)
@@ -58,21 +84,23 @@ static int compare_queues(const void *left, const void *right)
     return strcmp((*a)->name, (*b)->name);
 }
 
-static enum lq_status add_nodes(struct lq_queue_graph *graph,
-                                const struct lq_policies *policies)
+static enum lq_status add_nodes(struct lq_queue_graph *graph)
 {
     const size_t count = graph->live->queues.count;
     const struct lq_live_queue **const sorted = lq_clone(
         graph->arena, graph->live->queues.items, count * sizeof(void *));
 
     graph->nodes = lq_alloc_array(graph->arena, count, sizeof(*graph->nodes));
+    graph->most_hops = lq_min_size(4 * count + 1, MOST_HOPS);
+    graph->hops =
+        lq_alloc_array(graph->arena, graph->most_hops, sizeof(*graph->hops));
     if (!sorted || !graph->nodes ||
         lq_map_reserve(&graph->index, count) != LQ_OK) {
         return LQ_NOMEM;
     }
     qsort(sorted, count, sizeof(void *), compare_queues);
     for (size_t i = 0; i < count; ++i) {
-        add_node(graph, policies, sorted[i]);
+        add_node(graph, sorted[i]);
     }
     return lq_arena_status(graph->arena, LQ_OK);
 }
@@ -192,14 +220,12 @@ enum lq_status lq_queue_graph_build(const struct lq_live *live,
                                     struct lq_arena *arena,
                                     struct lq_queue_graph *out)
 {
-    struct lq_policies policies;
-
     *out = (struct lq_queue_graph){.live = live, .arena = arena};
     lq_map_init(&out->index, arena);
-    if (lq_policies_init(&policies, live, arena) == LQ_OK) {
-        out->router = lq_router_new(live, &policies, arena);
+    if (lq_policies_init(&out->policies, live, arena) == LQ_OK) {
+        out->router = lq_router_new(live, &out->policies, arena);
     }
-    if (!out->router || add_nodes(out, &policies) != LQ_OK) {
+    if (!out->router || add_nodes(out) != LQ_OK) {
         return LQ_NOMEM;
     }
     route_all(out, false);

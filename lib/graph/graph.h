@@ -38,6 +38,7 @@ struct lq_queue_node {
     unsigned hints;                  /* enum lq_name_hint */
     enum lq_queue_purpose purpose;
     const struct lq_queue_node *named_after; /* of a DLQ; or NULL */
+    size_t hop;                              /* private to graph/follow.c */
 };
 
 struct lq_queue_graph {
@@ -47,6 +48,9 @@ struct lq_queue_graph {
     struct lq_queue_node *nodes; /* by name */
     size_t count;
     struct lq_map index; /* the same nodes */
+    struct lq_policies policies;
+    struct lq_hop *hops; /* room for a walk of graph/follow.h */
+    size_t most_hops;
 };
 
 /*
@@ -63,6 +67,15 @@ enum lq_status lq_queue_graph_build(const struct lq_live *live,
 /* The node of a queue, or NULL. */
 struct lq_queue_node *lq_graph_node(const struct lq_queue_graph *graph,
                                     const char *queue);
+
+/*
+ * A copy of a node on which that policy, or operator policy, is in force; NULL
+ * stands for none. Its edges are the node's.
+ */
+struct lq_queue_node lq_node_under(const struct lq_queue_graph *graph,
+                                   const struct lq_queue_node *node,
+                                   bool of_operator,
+                                   const struct lq_live_policy *policy);
 
 /* The keys that its routes bring to a queue, as struct lq_routing_key. */
 struct lq_array lq_queue_keys(const struct lq_queue_graph *graph,

@@ -2,25 +2,12 @@
 #include "lint/vhost.h"
 
 #include "base/text.h"
+#include "graph/follow.h"
 
 #include <string.h>
 
-/* One message is followed through at most this many queues. */
-#define HOPS_MAX 64
-
-/* A queue that a message certainly arrives in. */
-struct hop {
-    const struct lq_queue_node *node;
-    struct lq_routing_key key; /* that it arrives with */
-    const struct hop *previous;
-};
-
-/* The queues that the copies of one message pass, nearest first. */
-struct trace {
-    struct hop hops[HOPS_MAX]; /* the first is where it starts */
-    size_t count;
-    const struct hop *closing; /* dead-letters to the start again; or NULL */
-};
+/* So many narrower keys are tried for one retry. */
+#define KEYS_MAX 64
 
 static const char *name_of(const struct lq_queue_node *node)
 {
@@ -160,74 +147,29 @@ static void check_routed(struct lq_vhost_lint *lint,
     }
 }
 
-static void add_hop(struct trace *trace, struct hop hop)
-{
-    if (hop.node == trace->hops[0].node && !trace->closing) {
-        trace->closing = hop.previous;
-    }
-    for (size_t i = 0; i < trace->count; ++i) {
-        if (trace->hops[i].node == hop.node) {
-            return;
-        }
-    }
-    if (trace->count < HOPS_MAX) {
-        trace->hops[trace->count++] = hop;
-    }
-}
-
-static void dead_letter(const struct lq_queue_graph *graph, struct trace *trace,
-                        const struct hop *hop)
-{
-    const struct lq_routing_key key =
-        hop->node->key ? LQ_EXACT_KEY(hop->node->key) : hop->key;
-    const struct lq_routing routing =
-        lq_router_route(graph->router, hop->node->exchange, key);
-
-    for (size_t i = 0; i < routing.count; ++i) {
-        if (routing.items[i].certain) {
-            add_hop(
-                trace,
-                (struct hop){lq_graph_node(graph, routing.items[i].queue->name),
-                             key, hop});
-        }
-    }
-}
-
-/* Follows a dead letter of `start` through the queues that `passes` selects. */
-static void follow(const struct lq_queue_graph *graph, struct hop start,
-                   bool (*passes)(const struct lq_queue_node *node),
-                   struct trace *out)
-{
-    out->hops[0] = start;
-    out->count = 1;
-    out->closing = NULL;
-    for (size_t i = 0; i < out->count; ++i) {
-        const struct lq_queue_node *const node = out->hops[i].node;
-
-        if (i == 0 || (passes(node) && lq_vhost_is_known(node))) {
-            dead_letter(graph, out, &out->hops[i]);
-        }
-    }
-}
-
 static bool is_waiting(const struct lq_queue_node *node)
 {
     return node->purpose == LQ_PURPOSE_WAITING;
 }
 
+static bool is_known_waiting(const struct lq_queue_node *node)
+{
+    return is_waiting(node) && lq_vhost_is_known(node);
+}
+
 static bool expires_messages(const struct lq_queue_node *node)
 {
-    return node->exchange && node->ttl >= 0;
+    return node->exchange && node->ttl >= 0 && lq_vhost_is_known(node);
 }
 
 /* Returns the next work queue from `first` on that a waiting queue feeds. */
-static const struct hop *next_subscriber(const struct trace *trace,
-                                         const struct hop *first)
+static const struct lq_hop *next_subscriber(const struct lq_walk *trace,
+                                            const struct lq_hop *first)
 {
-    for (const struct hop *hop = first; hop < trace->hops + trace->count;
+    for (const struct lq_hop *hop = first; hop < trace->hops + trace->count;
          ++hop) {
         if (hop->node->purpose == LQ_PURPOSE_WORK && hop->previous &&
-            is_waiting(hop->previous->node)) {
+            !hop->repeats && is_waiting(hop->previous->node)) {
             return hop;
         }
     }
@@ -241,10 +183,9 @@ static bool check_retry(struct lq_vhost_lint *lint,
 {
     struct lq_arena *const arena = lint->graph->arena;
     const struct lq_queue_node *owner = NULL;
-    struct trace trace;
-
-    follow(lint->graph, (struct hop){node, key, NULL}, is_waiting, &trace);
-    const struct hop *other = next_subscriber(&trace, trace.hops);
+    const struct lq_walk trace =
+        lq_follow(lint->graph, node, key, is_known_waiting, true);
+    const struct lq_hop *other = next_subscriber(&trace, trace.hops);
     if (other && is_waiting(node)) {
         owner = other->node;
         other = next_subscriber(&trace, other + 1);
@@ -278,10 +219,10 @@ static void check_narrower(struct lq_vhost_lint *lint,
     struct lq_router *const router = lint->graph->router;
     const struct lq_routing routing =
         lq_router_route(router, waiting->exchange, key);
-    struct lq_routing_key keys[HOPS_MAX];
+    struct lq_routing_key keys[KEYS_MAX];
     size_t count = 0;
 
-    for (size_t i = 0; i < routing.count && count < HOPS_MAX; ++i) {
+    for (size_t i = 0; i < routing.count && count < KEYS_MAX; ++i) {
         if (!routing.items[i].certain && routing.items[i].binding) {
             keys[count] = lq_binding_keys(router, routing.items[i].binding);
             count += lq_topic_match(key.text, keys[count]) == LQ_MATCH_YES;
@@ -326,11 +267,12 @@ static void check_retries(struct lq_vhost_lint *lint,
 }
 
 /* "'a' -> 'b' -> 'a'" */
-static const char *cycle_text(struct lq_arena *arena, const struct trace *trace)
+static const char *cycle_text(struct lq_arena *arena,
+                              const struct lq_walk *trace)
 {
     const char *text = lq_format(arena, "'%s'", name_of(trace->hops[0].node));
 
-    for (const struct hop *hop = trace->closing; hop; hop = hop->previous) {
+    for (const struct lq_hop *hop = trace->closing; hop; hop = hop->previous) {
         text = lq_format(arena, "'%s' -> %s", name_of(hop->node), text);
     }
     return text;
@@ -339,11 +281,11 @@ static const char *cycle_text(struct lq_arena *arena, const struct trace *trace)
 /* A cycle of TTLs is reported once, for a queue with consumers if it has one.
  */
 static bool belongs_elsewhere(const struct lq_vhost_lint *lint,
-                              const struct trace *trace)
+                              const struct lq_walk *trace)
 {
     const struct lq_queue_node *const start = trace->hops[0].node;
 
-    for (const struct hop *hop = trace->closing; hop && start->ttl >= 0;
+    for (const struct lq_hop *hop = trace->closing; hop && start->ttl >= 0;
          hop = hop->previous) {
         if (lq_vhost_reported(lint, hop->node, LQ_LINT_CYCLE) ||
             (is_waiting(start) && !is_waiting(hop->node))) {
@@ -369,7 +311,7 @@ static const char *automatic_cause(const struct lq_queue_node *node)
 
 static void report_cycle(struct lq_vhost_lint *lint,
                          const struct lq_queue_node *node,
-                         const struct trace *trace)
+                         const struct lq_walk *trace)
 {
     struct lq_arena *const arena = lint->graph->arena;
     const char *const cause = automatic_cause(node);
@@ -396,7 +338,6 @@ static void check_cycles(struct lq_vhost_lint *lint,
                          const struct lq_queue_node *node)
 {
     const char *last = NULL;
-    struct trace trace;
 
     for (const struct lq_queue_edge *edge = node->out; edge;
          edge = edge->next_out) {
@@ -404,8 +345,9 @@ static void check_cycles(struct lq_vhost_lint *lint,
             !has_new_key(edge, &last)) {
             continue;
         }
-        follow(lint->graph, (struct hop){node, edge->key, NULL},
-               expires_messages, &trace);
+        const struct lq_walk trace =
+            lq_follow(lint->graph, node, edge->key, expires_messages, true);
+
         /* What a DLQ drops by dead-lettering to itself is its retention. */
         if (trace.closing && !belongs_elsewhere(lint, &trace) &&
             !(trace.closing->node == node && inherits_exchange(node))) {

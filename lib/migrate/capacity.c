@@ -3,7 +3,6 @@
 #include "base/quantity.h"
 #include "base/shell.h"
 #include "base/text.h"
-#include "migrate/routes.h"
 #include "policy/risk.h"
 #include "policy/transition.h"
 #include "steps/execute.h"
@@ -47,8 +46,9 @@ struct demand {
     bool blocks;     /* a source cannot be deleted until the inflow is taken */
 };
 
-struct lq_backlog *lq_flows_backlog(struct lq_flows *flows, const char *name,
-                                    bool is_own)
+/* Finds or adds a queue's backlog. NULL: missing, or out of memory. */
+static struct lq_backlog *backlog_of(struct lq_flows *flows, const char *name,
+                                     bool is_own)
 {
     struct lq_live_queue *const queue = lq_live_queue(flows->input->live, name);
     struct lq_backlog *backlog = lq_map_get(&flows->backlog_index, name);
@@ -143,8 +143,7 @@ static void add_replaced(struct lq_flows *flows, struct lq_replaced *item)
     }
     for (size_t i = 0; i < LQ_HOLDER_COUNT; ++i) {
         const struct lq_queue *const queue = item->planned[i];
-        struct lq_backlog *const backlog =
-            lq_flows_backlog(flows, queue->name, true);
+        struct lq_backlog *const backlog = backlog_of(flows, queue->name, true);
 
         if (backlog) {
             backlog->is_deleted =
@@ -206,9 +205,9 @@ static void add_sources(struct lq_flows *flows, struct dlx_target *target,
         struct lq_backlog *const backlog =
             at->from == last || at->from == node
                 ? NULL
-                : lq_flows_backlog(flows, at->from->queue->name,
-                                   is_bucket_of(at->from->queue->name,
-                                                target->planned->group));
+                : backlog_of(flows, at->from->queue->name,
+                             is_bucket_of(at->from->queue->name,
+                                          target->planned->group));
 
         last = at->from;
         if (backlog && !has_source(target, known, backlog)) {
@@ -225,7 +224,7 @@ static void add_target(struct lq_flows *flows, const struct lq_queue *planned,
                        const struct lq_replaced *item)
 {
     struct dlx_target *const target =
-        lq_flows_backlog(flows, planned->name, true) || item
+        backlog_of(flows, planned->name, true) || item
             ? lq_array_push(&flows->targets, flows->arena)
             : NULL;
 
@@ -275,7 +274,6 @@ enum lq_status lq_flows_find(const struct lq_migration_input *input,
             add_target(out, queue, item);
         }
     }
-    lq_routes_add_backlogs(out);
     return lq_arena_status(arena, LQ_OK);
 }
 
@@ -528,35 +526,6 @@ static void check_consumed(const struct demand *demand, struct lq_diags *diags)
     }
 }
 
-/*
- * A shorter TTL expires a backlog into the dead-letter queue of its group while
- * consumers are stopped.
- */
-static void check_shorter_ttl(const struct lq_flows *flows,
-                              const struct demand *source,
-                              struct lq_diags *diags)
-{
-    const char *const name = source->target->planned->locked;
-    const struct lq_live_queue *const live =
-        lq_live_queue(flows->input->live, name);
-    const struct lq_queue *queue = flows->input->plan->queues;
-    struct demand demand = {
-        .target = source->target,
-        .name = name,
-        .backlog = {live ? live->messages : 0, live ? live->bytes : 0, 0},
-        .inflow = {source->backlog.messages + source->inflow.messages,
-                   source->backlog.bytes + source->inflow.bytes, 0}};
-
-    while (!lq_str_equal(queue->name, name)) {
-        ++queue;
-    }
-    demand.after = lq_limits_of_planned(queue, &flows->migration->future);
-    if (demand.inflow.messages > 0 &&
-        lq_loses_when_full(&demand.after, false)) {
-        (void)refuse_excess(&demand, true, true, diags);
-    }
-}
-
 /* A delay queue that loses its TTL would keep the messages that it holds. */
 static void check_delay(const struct lq_flows *flows,
                         const struct demand *demand, struct lq_diags *diags)
@@ -709,8 +678,7 @@ static struct demand check_room(const struct lq_flows *flows,
     const bool is_renamed = item && item->renames;
     const char *const name =
         is_renamed ? lq_old_queue(item)->name : target->planned->name;
-    const struct lq_backlog *const own =
-        lq_map_get(&flows->backlog_index, name);
+    struct lq_backlog *const own = lq_map_get(&flows->backlog_index, name);
     struct lq_backlog *const *const sources = target->sources.items;
     struct demand demand = {.target = target,
                             .name = name,
@@ -736,7 +704,12 @@ static struct demand check_room(const struct lq_flows *flows,
     }
     /* a blocked wait ends in a rollback, which puts the entry in service */
     demand.blocks &= !lq_map_get(&flows->unfinished, target->planned->group);
+    const size_t errors = diags->error_count;
+
     check_limits(flows, &demand, diags);
+    if (own) {
+        own->overflows = diags->error_count > errors;
+    }
     if (own && item && lq_old_queue(item) && demand.backlog.messages > 0) {
         check_unread(&demand, own, diags);
         check_delay(flows, &demand, diags);
@@ -762,10 +735,6 @@ static void check_target(const struct lq_flows *flows,
     }
     if (item && lq_old_queue(item)) {
         check_outage(flows, &demand, diags);
-    }
-    if (has_dlq && demand.after.ttl_millis <= LQ_EXPIRY_HORIZON_MILLIS &&
-        demand.after.ttl_millis < demand.before.ttl_millis) {
-        check_shorter_ttl(flows, &demand, diags);
     }
     if (item && !item->live[LQ_TEMPORARY]) {
         check_lossy(&demand, LQ_ORIGINAL, diags);
@@ -799,6 +768,71 @@ static void mark_growth(const struct lq_flows *flows, const char *queue)
         own && own->grows && most_bytes(own) > own->old_max_bytes;
 }
 
+static struct lq_waiting *describe(const struct lq_flows *flows,
+                                   const struct lq_backlog *backlog)
+{
+    struct lq_waiting *const waiting =
+        lq_waiting_in(flows->change, backlog->queue->name);
+
+    waiting->overflows = backlog->overflows;
+    waiting->keys = backlog->keys;
+    waiting->is_read = waiting->sized = backlog->keys.count > 0;
+    waiting->has_all_keys = waiting->is_read && backlog->held == 0;
+    waiting->bytes = backlog->queue->bytes;
+    return waiting;
+}
+
+void lq_flows_describe(struct lq_flows *flows,
+                       const struct lq_vhost_change *change,
+                       struct lq_drop_consent *consent)
+{
+    flows->change = change;
+    flows->consent = consent;
+    for (size_t i = 0; i < flows->backlogs.count; ++i) {
+        const struct lq_backlog *const backlog =
+            lq_array_pointer(&flows->backlogs, i);
+        const struct lq_replaced *const item =
+            lq_map_get(&flows->migration->replaced_index, backlog->queue->name);
+        struct lq_waiting *const waiting = describe(flows, backlog);
+
+        if (item && lq_old_queue(item) == backlog->queue) {
+            waiting->way = backlog->is_moved ? LQ_MOVE
+                           : item->planned[LQ_ORIGINAL]->role == LQ_ROLE_RETRY
+                               ? LQ_DRAIN
+                               : LQ_CONSUME;
+            waiting->new_name = item->planned[LQ_ORIGINAL]->name;
+        }
+    }
+}
+
+/* Judges again where the messages of a moved backlog go, now with their keys.
+ */
+static void check_moved_keys(const struct lq_flows *flows,
+                             const struct lq_backlog *own,
+                             struct lq_diags *diags)
+{
+    struct lq_waiting *const waiting = describe(flows, own);
+
+    /* without a count, no loss names the queue */
+    if (!waiting->text) {
+        return;
+    }
+    const struct lq_array losses = lq_losses_find(flows->change);
+
+    waiting->messages = own->queue->messages;
+    waiting->text = lq_counted(flows->arena, waiting->messages, "message");
+    for (size_t i = 0; i < losses.count; ++i) {
+        struct lq_message_loss *const loss = lq_array_at(&losses, i);
+
+        /* check_room() has the sizes of the queues that messages move to */
+        if ((loss->kind == LQ_LOSS_LENGTH || loss->kind == LQ_LOSS_BYTES) &&
+            lq_map_get(&flows->migration->replaced_index, loss->queue)) {
+            loss->parts.count = 0;
+        }
+    }
+    lq_losses_judge(flows->change, &losses, flows->consent, diags);
+}
+
 enum lq_status lq_capacity_measured(struct lq_flows *flows, const char *queue,
                                     const struct lq_inspection *moved,
                                     struct lq_session *session)
@@ -816,7 +850,7 @@ enum lq_status lq_capacity_measured(struct lq_flows *flows, const char *queue,
     lq_backlog_update(own, moved);
     mark_growth(flows, queue);
     (void)check_room(flows, target, session->diags);
-    (void)lq_routes_check(flows, own, session->diags);
+    check_moved_keys(flows, own, session->diags);
     return session->diags->error_count > errors ? LQ_REFUSED : LQ_OK;
 }
 

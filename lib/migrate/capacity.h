@@ -2,9 +2,8 @@
 #ifndef LQ_MIGRATE_CAPACITY_H
 #define LQ_MIGRATE_CAPACITY_H
 
-#include "graph/graph.h"
+#include "loss/loss.h"
 #include "migrate/plan.h"
-#include "transfer/inspect.h"
 
 /* What a queue holds. The message count is that of `queue`. */
 struct lq_backlog {
@@ -14,8 +13,8 @@ struct lq_backlog {
     bool has_amqp10;  /* messages with a sign of AMQP 1.0 */
     bool is_moved;    /* lilyq publishes its messages again */
     bool to_quorum;   /* they move to a quorum queue */
-    bool needs_size;  /* they may expire into a replaced queue, or get another
-                         route */
+    bool needs_size;  /* they may expire into a replaced queue */
+    bool overflows;   /* it was refused for lack of room */
     bool is_measured; /* as far as it can be; no earlier refusal stopped that */
     bool grows;    /* its messages count for more bytes once they are moved */
     uint64_t held; /* at-least-once dead letters among the messages */
@@ -50,6 +49,8 @@ struct lq_flows {
     struct lq_map unfinished;    /* groups that have a temporary queue */
     struct lq_queue_graph graph;
     uint64_t run_millis; /* for which consumers may stay stopped */
+    const struct lq_vhost_change *change; /* of lq_flows_describe() */
+    struct lq_drop_consent *consent;
 };
 
 /* `input->policies` must be set. LQ_OK or LQ_NOMEM. */
@@ -58,9 +59,13 @@ enum lq_status lq_flows_find(const struct lq_migration_input *input,
                              struct lq_arena *arena,
                              struct lq_flows *out) LQ_CHECK;
 
-/* Finds or adds a queue's backlog. NULL: missing, or out of memory. */
-struct lq_backlog *lq_flows_backlog(struct lq_flows *flows, const char *name,
-                                    bool is_own);
+/*
+ * Tells the check for loss what becomes of the backlogs, and what reading them
+ * has shown. Borrows both for lq_capacity_measured(). `flows` may be zeroed.
+ */
+void lq_flows_describe(struct lq_flows *flows,
+                       const struct lq_vhost_change *change,
+                       struct lq_drop_consent *consent);
 
 /*
  * Adds an error for each queue that would lack room, or expire its backlog.

@@ -9,7 +9,6 @@
 
 #define LISTING_MILLIS 15000 /* for the API to show a new consumer */
 #define POLL_MILLIS 500
-#define WORK_MILLIS 100 /* that consumers are assumed to need for a message */
 
 /*
  * Gives each queue with consumers a handover, and lists the consumers once the
@@ -95,7 +94,7 @@ static void check_queue(const struct lq_migrate_job *job,
     /* as many messages may arrive meanwhile, and all get the TTL at once */
     if (item->limits[LQ_ORIGINAL].ttl_millis <
         lq_min(item->former.ttl_millis,
-               item->handover->messages * WORK_MILLIS)) {
+               item->handover->messages * LQ_WORK_MILLIS)) {
         lq_session_refuse(
             job->session,
             "queue '%s' has a backlog, and what arrives behind it could expire "

@@ -80,15 +80,6 @@ static void warn_of_type(const struct lq_queue_facts *before,
                          "their own levels since"
                        : "");
     }
-    if (after->target == LQ_TARGET_QUORUM &&
-        lq_str_equal_or_null(lq_setting_of(after, "x-overflow").text,
-                             "reject-publish-dlx")) {
-        lq_warning(diags, place,
-                   "queue '%s' will drop its oldest messages when it is full: "
-                   "quorum queues ignore reject-publish-dlx, so use "
-                   "reject-publish",
-                   name);
-    }
     if (lq_setting_of(before, "x-delivery-limit").number == 0 &&
         !lq_setting_of(before, "x-dead-letter-exchange").text) {
         lq_warning(diags, place,

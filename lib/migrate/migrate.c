@@ -1,7 +1,6 @@
 #include "migrate/migrate.h"
 
 #include "apply/policy_guard.h"
-#include "apply/policy_risk.h"
 #include "base/text.h"
 #include "live/defaults.h"
 #include "live/status.h"
@@ -9,7 +8,6 @@
 #include "migrate/handovers.h"
 #include "migrate/lapses.h"
 #include "migrate/preflight.h"
-#include "migrate/routes.h"
 #include "steps/replicas.h"
 
 /* Reads what decides whether the new queues can be declared. */
@@ -48,14 +46,13 @@ enum lq_status lq_migrate_compare_policies(struct lq_migrate_job *job,
     job->policies = (struct lq_policy_job){.topology = job->vhost->entries,
                                            .updates = job->request->syncs,
                                            .diags = job->session->diags,
-                                           .client = job->session->client,
-                                           .consent = job->input.consent};
+                                           .client = job->session->client};
     return lq_policy_job_compare(&job->policies, plan, job->request->policies,
                                  live);
 }
 
 /*
- * Judges and orders the policies as apply does. Those that need no new route
+ * Compares and orders the policies as apply does. Those that need no new route
  * are the first steps, so that no queue is declared without them.
  */
 static enum lq_status plan_policies(struct lq_migrate_job *job)
@@ -75,7 +72,7 @@ static enum lq_status plan_policies(struct lq_migrate_job *job)
         status = lq_policy_job_plan(&job->policies, plan, live);
     }
     if (status == LQ_OK && order->count > 0) {
-        status = lq_policy_require_tag(&job->policies);
+        status = lq_policy_require_tag(job->session->client, "set");
     }
     if (status != LQ_OK) {
         return status;
@@ -100,60 +97,6 @@ static enum lq_status plan_policies(struct lq_migrate_job *job)
     job->future =
         lq_live_with_policies(live, written.items, written.count, arena);
     return lq_arena_status(arena, LQ_OK);
-}
-
-/*
- * Whether a risk is only that of an old queue, which keeps its former policy:
- * the new queue gets another value for that key, or another dead-letter route.
- * Nor is a route a risk if the key of each message was read, and keeps a route.
- */
-static bool is_averted(const struct lq_migrate_job *job,
-                       const struct lq_policy_risk *risk)
-{
-    const struct lq_migration *const migration = &job->migration;
-    struct lq_arena *const arena = job->session->diags->arena;
-    const struct lq_live_queue *const old = risk->parts->queue;
-    const struct lq_replaced *const item =
-        lq_map_get(&migration->replaced_index, old->name);
-    const char *const argument = lq_format(arena, "x-%s", risk->key);
-    const struct lq_backlog *const backlog =
-        lq_map_get(&job->flows.backlog_index, old->name);
-    struct lq_queue_facts facts[2];
-    struct lq_setting values[2];
-
-    if (risk->by_key && lq_has_all_keys(backlog) &&
-        lq_routes_check(&job->flows, backlog, NULL) == 0) {
-        return true;
-    }
-    if (!lq_map_get(&migration->policy_of, old->name)) {
-        return false;
-    }
-    if (!item) {
-        return true;
-    }
-    facts[0] = lq_facts_of_live(old, &migration->future);
-    facts[1] =
-        lq_facts_of_planned(item->planned[LQ_ORIGINAL], &migration->future);
-    values[0] = lq_setting_of(&facts[0], argument);
-    values[1] = lq_setting_of(&facts[1], argument);
-    return values[0].number != values[1].number ||
-           (lq_str_equal(risk->key, "dead-letter-routing-key") &&
-            lq_rerouted_by(&facts[0], &facts[1])) ||
-           !lq_str_equal_or_null(values[0].text, values[1].text);
-}
-
-static void drop_averted_risks(struct lq_migrate_job *job)
-{
-    struct lq_array *const risks = &job->policies.risks;
-    struct lq_policy_risk *const list = risks->items;
-    size_t kept = 0;
-
-    for (size_t i = 0; i < risks->count; ++i) {
-        if (list[i].exchange || !is_averted(job, &list[i])) {
-            list[kept++] = list[i];
-        }
-    }
-    risks->count = kept;
 }
 
 /*
@@ -278,10 +221,6 @@ static enum lq_status plan_queues(struct lq_migrate_job *job)
     if (status == LQ_OK) {
         status = check(job);
     }
-    if (status == LQ_OK && job->policies.policies) {
-        drop_averted_risks(job);
-        status = lq_policy_guard(&job->policies, job->session);
-    }
     if (status == LQ_OK) {
         status = lq_migration_plan(&job->input, arena, &job->migration);
     }
@@ -341,21 +280,17 @@ enum lq_status lq_migrate_plan(struct lq_migrate_job *job)
     const struct lq_migrate_request *const request = job->request;
     const size_t errors = job->session->diags->error_count;
 
-    job->input = (struct lq_migration_input){
-        .plan = job->vhost->plan,
-        .live = &job->session->live,
-        .no_lock = !job->holder,
-        .consent.counted = request->dropped,
-        .publishers_stopped = request->publishers_stopped};
+    job->input = (struct lq_migration_input){.plan = job->vhost->plan,
+                                             .live = &job->session->live,
+                                             .no_lock = !job->holder,
+                                             .publishers_stopped =
+                                                 request->publishers_stopped};
     job->exchanges = (struct lq_exchange_changes){
         .session = job->session,
         .input = &job->input,
         .removes_extras = request->syncs && request->publishers_stopped};
-    enum lq_status status = lq_drop_consent_read(
-        request->expect_dropped, job->session->diags, &job->input.consent);
-    if (status == LQ_OK) {
-        status = read_limits(job);
-    }
+    enum lq_status status = read_limits(job);
+
     if (status == LQ_OK) {
         status = lq_exchanges_plan(&job->exchanges, job->steps);
     }

@@ -10,8 +10,6 @@
 
 struct lq_migrate_request {
     const struct lq_policy_wants *policies; /* lilyq's own; NULL: none */
-    const char *expect_dropped;             /* see lq_drop_consent_read() */
-    uint64_t *dropped; /* `counted` of struct lq_drop_consent */
     bool publishers_stopped;
     uint64_t attach_millis; /* as in struct lq_execution; 0: not live */
     /*

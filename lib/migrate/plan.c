@@ -5,6 +5,7 @@
 #include "compare/compare.h"
 #include "compare/defined.h"
 #include "live/planned.h"
+#include "loss/route.h"
 #include "migrate/policies.h"
 #include "policy/during.h"
 #include "policy/transition.h"
@@ -65,16 +66,18 @@ static bool is_delay_queue(const struct lq_queue_node *node)
 }
 
 /* Whether only the present route delivers what a short delay holds. */
-static bool must_drain(const struct lq_graph_change *routes,
+static bool must_drain(const struct lq_migration *migration,
                        const struct lq_queue_node *old, const char *new_name)
 {
-    const struct lq_queue_node *const new =
-        lq_graph_node(&routes->after, new_name);
-    const struct lq_array keys = lq_queue_keys(&routes->before, old);
+    struct lq_route_change route = {
+        &migration->before, old, &migration->after,
+        .will = lq_graph_node(&migration->after, new_name)};
+    const struct lq_array keys = lq_queue_keys(route.before, old);
 
     return old->purpose == LQ_PURPOSE_WAITING && old->ttl >= 0 &&
            old->ttl <= LQ_EXPIRY_HORIZON_MILLIS && !old->queue->consumed &&
-           new &&new->exchange &&lq_stranded_key(routes, old, new, &keys);
+           route.will && route.will->exchange &&
+           lq_route_worsens(&route, keys.items, keys.count, true);
 }
 
 /*
@@ -90,14 +93,13 @@ static enum lq_role live_role(const struct planner *planner,
         live, lq_name_join(arena, queue->name, LQ_TEMPORARY_SUFFIX));
     const char *const old_name =
         lq_map_get(&planner->input->renames, queue->name);
-    const struct lq_graph_change *const routes = &planner->out->routes;
     const struct lq_queue_node *const old =
-        lq_graph_node(&routes->before, old_name ? old_name : queue->name);
+        lq_graph_node(&planner->out->before, old_name ? old_name : queue->name);
 
     if (temporary
             ? lq_live_argument(&temporary->arguments, "x-message-ttl") != NULL
             : old && (is_delay_queue(old) ||
-                      must_drain(routes, old, queue->name))) {
+                      must_drain(planner->out, old, queue->name))) {
         return LQ_ROLE_RETRY;
     }
     return old && old->purpose == LQ_PURPOSE_DLQ ? LQ_ROLE_DEAD_LETTER
@@ -610,7 +612,7 @@ static void replace_queues(const struct planner *planner)
     lq_insert_policy_deletions(out, start, planner->arena);
 }
 
-/* Prepares the migration's `present`, `future` and `routes`. LQ_OK or LQ_NOMEM.
+/* Prepares the migration's `present`, `future` and graphs. LQ_OK or LQ_NOMEM.
  */
 static enum lq_status find_states(const struct planner *planner)
 {
@@ -627,8 +629,9 @@ static enum lq_status find_states(const struct planner *planner)
     *future = lq_live_without_migration_policies(
         input->policies ? input->policies->live : input->live, arena);
     deployed->policies = future->policies;
-    if (lq_graph_change_build(input->live, deployed, arena,
-                              &planner->out->routes) != LQ_OK) {
+    if (lq_queue_graph_build(input->live, arena, &planner->out->before) !=
+            LQ_OK ||
+        lq_queue_graph_build(deployed, arena, &planner->out->after) != LQ_OK) {
         return LQ_NOMEM;
     }
     return lq_worse(

@@ -4,7 +4,7 @@
 
 #include "apply/policies.h"
 #include "compare/finding.h"
-#include "graph/change.h"
+#include "graph/graph.h"
 #include "migrate/replace.h"
 #include "policy/in_force.h"
 
@@ -21,7 +21,6 @@ struct lq_migration_input {
     bool publishers_stopped; /* those that send by name, says the user */
     struct lq_map renames;   /* the name of a live queue, by its planned name */
     struct lq_map handovers; /* struct lq_handover, by the name of a queue */
-    struct lq_drop_consent consent; /* for backlogs that lose their route */
     /* Steps that set policies which existing objects get; or NULL. */
     const struct lq_steps *late_policies;
     /* The set of the exchanges whose bindings those need; or NULL. */
@@ -53,7 +52,8 @@ struct lq_migration {
     struct lq_policies present; /* before the run */
     struct lq_policies future;  /* after it, without those of policy/during.h */
     /* The routes likewise; a renamed queue has both names after the run. */
-    struct lq_graph_change routes;
+    struct lq_queue_graph before;
+    struct lq_queue_graph after;
     struct lq_steps steps;
     struct lq_array replaced;     /* struct lq_replaced * */
     struct lq_map replaced_index; /* the same, by name and old name */

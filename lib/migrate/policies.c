@@ -52,11 +52,8 @@ static bool is_at_risk(const struct lq_live_queue *queue,
                        const struct lq_queue_facts *now,
                        const struct lq_queue_facts *then)
 {
-    const struct lq_queue_limits before = lq_limits_of(now);
-    const struct lq_queue_limits after = lq_limits_of(then);
-
     return (queue->messages > 0 || !queue->counted) &&
-           lq_risks_between(&before, &after) != 0;
+           lq_risks_of(now, then) != 0;
 }
 
 /* `planned` is NULL for a temporary queue, and for a queue of another file. */

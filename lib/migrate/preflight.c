@@ -19,11 +19,8 @@
 #define CONSUMER_MILLIS 3000 /* a consumer that has left is counted so long */
 #define POLL_MILLIS 200
 
-/* Reading more would strain the broker; the first move then is the proof. */
-#define MAX_INSPECTED_MESSAGES 100000
 /* A run that is not dry leaves more to the first move, if that is in time. */
 #define FEW_MESSAGES 5000
-#define MAX_INSPECTED_BYTES (UINT64_C(256) << 20)
 /* So many are still read if the new queue might drop some. */
 #define MAX_MEASURED_MESSAGES 1000000
 
@@ -491,27 +488,25 @@ enum lq_status lq_preflight_count(struct lq_session *session,
     return lq_unless_refused(session, status);
 }
 
-/* A kill during a read counts as a delivery, which may be a message's last. */
 static bool should_inspect(const struct lq_flows *flows,
                            const struct lq_backlog *backlog, bool dry_run)
 {
     const struct lq_live_queue *const queue = backlog->queue;
-    const struct lq_queue_limits limits =
-        lq_limits_of_live(queue, &flows->migration->present);
-    const bool is_short = queue->messages <= (dry_run || backlog->needs_size
-                                                  ? MAX_INSPECTED_MESSAGES
-                                                  : FEW_MESSAGES) &&
-                          queue->bytes <= MAX_INSPECTED_BYTES;
+    const struct lq_queue_facts facts =
+        lq_facts_of_live(queue, &flows->migration->present);
+    const bool is_short =
+        queue->messages <= (dry_run || backlog->needs_size ? LQ_MOST_INSPECTED
+                                                           : FEW_MESSAGES) &&
+        queue->bytes <= LQ_MOST_INSPECTED_BYTES;
 
     /* refusing to resume would leave the queue unbound */
     return !lq_is_temporary(queue->name) &&
            (backlog->is_moved || (backlog->needs_size && backlog->is_own)) &&
-           queue->auto_delete == LQ_LIVE_NO && queue->messages > 0 &&
+           queue->messages > 0 &&
            (lq_backlog_may_outgrow(backlog)
                 ? queue->messages <= MAX_MEASURED_MESSAGES
                 : is_short) &&
-           !limits.delays_requeues &&
-           limits.deliveries >= (dry_run ? LQ_HIGH_LIMIT : 1);
+           lq_may_inspect(queue, &facts, !dry_run);
 }
 
 static enum lq_status inspect(struct lq_session *session,
@@ -520,7 +515,7 @@ static enum lq_status inspect(struct lq_session *session,
     struct lq_live_queue *const queue = backlog->queue;
     struct lq_inspection found;
     const enum lq_status status =
-        lq_inspect_queue(session, queue->name, &found);
+        lq_inspect_queue(session, queue->name, false, &found);
 
     if (status != LQ_OK || found.messages == 0) {
         return status;

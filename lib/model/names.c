@@ -300,3 +300,10 @@ const char *lq_name_entry(const char *queue, struct lq_arena *arena)
                ? lq_strndup(arena, queue, length)
                : queue;
 }
+
+bool lq_is_temporary(const char *queue)
+{
+    size_t length = 0;
+
+    return lq_name_ends(queue, LQ_TEMPORARY_SUFFIX, &length);
+}

@@ -104,6 +104,9 @@ bool lq_has_template(const char *text);
 /* Whether a name ends in a suffix; if so, sets `length` to what precedes it. */
 bool lq_name_ends(const char *name, const char *suffix, size_t *length);
 
+/* Whether a name is that of the temporary queue of a migration. */
+bool lq_is_temporary(const char *queue);
+
 /* The queue that a temporary queue stands in for; NULL for any other name. */
 const char *lq_original_name(const char *queue, struct lq_arena *arena);
 

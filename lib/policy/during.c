@@ -44,17 +44,9 @@ struct lq_live lq_live_without_migration_policies(const struct lq_live *live,
 static bool endangers(const struct lq_queue_facts *right,
                       const struct lq_queue_facts *wrong)
 {
-    static const char *const route[] = {"x-dead-letter-exchange",
-                                        "x-dead-letter-routing-key"};
-    const struct lq_queue_limits right_limits = lq_limits_of(right);
-    const struct lq_queue_limits wrong_limits = lq_limits_of(wrong);
-    bool differs = lq_risks_between(&right_limits, &wrong_limits) != 0;
-
-    for (size_t i = 0; i < 2 && lq_setting_of(right, *route).text; ++i) {
-        differs |= !lq_str_equal_or_null(lq_setting_of(right, route[i]).text,
-                                         lq_setting_of(wrong, route[i]).text);
-    }
-    return differs;
+    return lq_risks_of(right, wrong) ||
+           (lq_setting_of(right, "x-dead-letter-exchange").text &&
+            lq_rerouted_by(right, wrong));
 }
 
 bool lq_needs_former_policy(const struct lq_queue_facts *now,

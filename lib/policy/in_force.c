@@ -299,3 +299,35 @@ const struct lq_argument *lq_argument_of_key(const struct lq_queue *queue,
     }
     return NULL;
 }
+
+struct lq_array lq_policies_possible(const struct lq_policies *policies,
+                                     bool of_operator,
+                                     const struct lq_live_queue *queue,
+                                     struct lq_arena *arena)
+{
+    const struct lq_ready_policies *const all =
+        of_operator ? &policies->operator_policies : &policies->policies;
+    const size_t *numbers = NULL;
+    const size_t count =
+        all->index ? lq_pattern_index_find(all->index, queue->name, &numbers)
+                   : 0;
+    struct lq_array found = {.item_size = sizeof(void *)};
+    const struct lq_live_policy *sure = NULL;
+
+    for (size_t i = 0; i < count; ++i) {
+        const struct lq_ready_policy *const item = &all->items[numbers[i]];
+        const enum lq_match matches =
+            sure && item->policy->priority < sure->priority
+                ? LQ_MATCH_NO
+                : match(item, lq_target_of_type(queue->type), queue->name);
+
+        if (matches != LQ_MATCH_NO) {
+            lq_array_add(&found, &item->policy, arena);
+        }
+        sure = matches == LQ_MATCH_YES ? item->policy : sure;
+    }
+    if (!sure) {
+        lq_array_add(&found, &sure, arena);
+    }
+    return found;
+}

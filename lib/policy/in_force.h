@@ -100,4 +100,13 @@ struct lq_in_force lq_policies_find(const struct lq_policies *policies,
 const struct lq_argument *lq_argument_of_key(const struct lq_queue *queue,
                                              const char *key);
 
+/*
+ * Lists the policies, or operator policies, that may be in force for a queue:
+ * all of a tie, and the doubtful above them. NULL among them stands for none.
+ */
+struct lq_array lq_policies_possible(const struct lq_policies *policies,
+                                     bool of_operator,
+                                     const struct lq_live_queue *queue,
+                                     struct lq_arena *arena);
+
 #endif

@@ -1,5 +1,7 @@
 #include "policy/risk.h"
 
+#include "base/text.h"
+
 static unsigned if_lower(uint64_t after, uint64_t before, enum lq_risk risk)
 {
     return after < before ? (unsigned)risk : 0;
@@ -47,4 +49,32 @@ bool lq_loses_when_full(const struct lq_queue_limits *queue,
                         bool source_at_least_once)
 {
     return queue->drops_head || (!queue->quorum && !source_at_least_once);
+}
+
+unsigned lq_risks_of(const struct lq_queue_facts *before,
+                     const struct lq_queue_facts *after)
+{
+    const struct lq_queue_limits was = lq_limits_of(before);
+    const struct lq_queue_limits will = lq_limits_of(after);
+
+    return lq_risks_between(&was, &will);
+}
+
+const char *lq_rerouted_by(const struct lq_queue_facts *before,
+                           const struct lq_queue_facts *after)
+{
+    static const char *const route[] = {"x-dead-letter-exchange",
+                                        "x-dead-letter-routing-key"};
+
+    for (size_t i = 0; i < LQ_COUNT_OF(route); ++i) {
+        const char *const was = lq_setting_of(before, route[i]).text;
+
+        if (!lq_str_equal_or_null(was, lq_setting_of(after, route[i]).text)) {
+            return route[i] + 2;
+        }
+        if (!was) {
+            break;
+        }
+    }
+    return NULL;
 }

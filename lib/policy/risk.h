@@ -38,6 +38,20 @@ enum lq_risk {
 unsigned lq_risks_between(const struct lq_queue_limits *before,
                           const struct lq_queue_limits *after);
 
+/* The same for the settings that are in force by two sets of facts. */
+unsigned lq_risks_of(const struct lq_queue_facts *before,
+                     const struct lq_queue_facts *after);
+
+/* The policy key by which the dead-letter route of a queue changes, or NULL. */
+const char *lq_rerouted_by(const struct lq_queue_facts *before,
+                           const struct lq_queue_facts *after);
+
+/* Whether a queue has a length limit, in messages or in bytes. */
+static inline bool lq_is_bounded(const struct lq_queue_limits *queue)
+{
+    return queue->messages != LQ_UNLIMITED || queue->bytes != LQ_UNLIMITED;
+}
+
 /*
  * Whether a full queue loses messages when a dead letter arrives. A quorum
  * queue that rejects publishes takes dead letters beyond its limit.

@@ -138,19 +138,6 @@ enum lq_status lq_live_as_planned(const struct lq_topology *plan,
     return lq_arena_status(arena, LQ_OK);
 }
 
-/* `live` with the policies that the writes concern as its `policies`. */
-static struct lq_live written_side(const struct lq_transition *transition,
-                                   const struct lq_live *live)
-{
-    struct lq_live side = *live;
-
-    if (transition->of_operator) {
-        side.policies = live->operator_policies;
-        side.operator_policies = live->policies;
-    }
-    return side;
-}
-
 static void find_after(struct lq_transition *transition,
                        const struct lq_topology *plan)
 {
@@ -170,9 +157,8 @@ static void find_after(struct lq_transition *transition,
     init_like(&all, before, arena);
     add_missing(&all, before);
     add_missing(&all, &planned);
-    all = written_side(transition, &all);
-    all = lq_live_with_policies(&all, list, transition->write_count, arena);
-    transition->after = written_side(transition, &all);
+    transition->after =
+        lq_live_with_policies(&all, list, transition->write_count, arena);
 }
 
 /* A policy of some state, ready to match. */
@@ -208,9 +194,9 @@ static void compile(struct candidate_search *search,
 static void compile_all(struct candidate_search *search)
 {
     struct lq_transition *const transition = search->transition;
-    const struct lq_live side = written_side(transition, transition->before);
-    const struct lq_array *const present = &side.policies;
-    const struct lq_map index = lq_policy_index(&side, transition->arena);
+    const struct lq_array *const present = &transition->before->policies;
+    const struct lq_map index =
+        lq_policy_index(transition->before, transition->arena);
     struct lq_map written;
 
     search->index = lq_pattern_index_new(
@@ -281,7 +267,6 @@ static void check_object(struct candidate_search *search, const char *name,
 {
     struct lq_affected object = {
         .name = name,
-        .of_operator = search->transition->of_operator,
         .facts = {.broker = lq_version_of(search->present.live->version),
                   .target = target,
                   .arguments = arguments,
@@ -376,8 +361,6 @@ struct lq_queue_facts lq_facts_under(const struct lq_affected *object,
 {
     struct lq_queue_facts facts = object->facts;
 
-    *(object->of_operator ? &facts.in_force.operator_policy
-                          : &facts.in_force.policy) =
-        (struct lq_winner){.policy = candidate->policy};
+    facts.in_force.policy = (struct lq_winner){.policy = candidate->policy};
     return facts;
 }

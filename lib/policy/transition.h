@@ -35,7 +35,6 @@ struct lq_affected {
     /* those with a `write` come first, and the absence of any last */
     const struct lq_candidate *candidates;
     size_t candidate_count;
-    bool of_operator; /* the candidates are operator policies */
 };
 
 struct lq_transition {
@@ -46,13 +45,12 @@ struct lq_transition {
     struct lq_arena *arena;
     struct lq_policy_write *writes;
     size_t write_count;
-    bool of_operator;        /* the writes are of operator policies */
     struct lq_array objects; /* struct lq_affected *; the queues come first */
 };
 
 /*
  * Matches the policies against the objects. The caller sets `before`,
- * `arena`, `of_operator`, and the `wanted` of each write. LQ_OK or
+ * `arena`,  and the `wanted` of each write. LQ_OK or
  * LQ_NOMEM.
  */
 enum lq_status lq_transition_init(struct lq_transition *transition,

@@ -22,7 +22,7 @@ struct lq_prune_case {
     const char *vhost;     /* as in a step */
     const char *retire;    /* LILYQ_OPTION_RETIRE */
     struct lq_map renames; /* of the run: the old name, by the new name */
-    /* The routes before the migration of the same run, or NULL. */
+    /* The routes before the earlier steps of the same run, or NULL. */
     const struct lq_queue_graph *former;
     /* Saved changes: what they keep stays, though it could go now; or NULL. */
     const struct lq_changes *reviewed;

@@ -6,27 +6,6 @@
 #include "records/remove.h"
 #include "steps/deployed.h"
 
-/* Checks the policies that are in force in a vhost after the steps so far. */
-static enum lq_status guard_operator_policy(const struct lq_survey *survey,
-                                            const struct lq_steps *earlier,
-                                            const char *vhost,
-                                            const struct lq_steps *steps)
-{
-    struct lq_session session = {.figures = true};
-
-    lq_session_use(&session, survey->client);
-    lq_survey_enter(survey, vhost);
-    enum lq_status status = lq_session_survey(&session);
-    if (status == LQ_OK) {
-        status = lq_live_take_steps(&session.live, earlier);
-    }
-    if (status == LQ_OK) {
-        status = lq_prune_guard_policies(&session, steps, true);
-    }
-    lq_survey_enter(survey, NULL);
-    return status;
-}
-
 /*
  * The kinds go in the reverse of the order in which they are written: shovels
  * before their logins, and a permission before the topic permission that
@@ -73,9 +52,6 @@ enum lq_status lq_prune_records_plan(const struct lq_survey *survey,
         }
         lq_map_keep(&deleted, record->id, record);
         lq_steps_add(out, &step, arena);
-        if (record->kind == LQ_RECORD_OPERATOR_POLICY) {
-            status = guard_operator_policy(survey, earlier, record->vhost, out);
-        }
     }
     return status;
 }

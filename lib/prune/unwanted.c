@@ -4,12 +4,12 @@
  */
 #include "prune/unwanted.h"
 
-#include "apply/policy_risk.h"
 #include "base/text.h"
 #include "compare/defined.h"
-#include "graph/change.h"
+#include "graph/follow.h"
 #include "live/planned.h"
 #include "live/system.h"
+#include "policy/transition.h"
 #include "prune/feed.h"
 #include "prune/retire.h"
 #include "prune/search.h"
@@ -552,41 +552,4 @@ bool lq_is_unwanted(const struct lq_finding *finding)
 {
     return lq_finding_mender(finding) == LILYQ_MENDS_PRUNE &&
            lq_finding_is_outside_v2(finding);
-}
-
-enum lq_status lq_unwanted_risks(const struct lq_steps *steps, bool of_operator,
-                                 const struct lq_live *live,
-                                 struct lq_arena *arena,
-                                 struct lq_array *deleted, struct lq_array *out)
-{
-    static const struct lq_topology nothing;
-    size_t late = 0; /* the last ones, whose queues are gone by then */
-
-    lq_array_init(deleted, sizeof(struct lq_policy));
-    lq_array_init(out, sizeof(struct lq_policy_risk));
-    for (size_t i = 0; i < steps->items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(steps, i);
-        const struct lq_record *const record = step->record;
-
-        /* to the objects, that is a policy that matches no name any more */
-        if (record ? record->kind == LQ_RECORD_OPERATOR_POLICY &&
-                         lq_str_equal(record->vhost, live->vhost)
-                   : step->kind == LQ_STEP_DELETE_POLICY) {
-            lq_array_add(deleted,
-                         &(struct lq_policy){
-                             .name = record ? lq_json_get_text(record->fields,
-                                                               "name", "")
-                                            : step->name,
-                             .pattern = "(?!)",
-                             .apply_to = "all"},
-                         arena);
-            late += step->late;
-        }
-    }
-    return deleted->count > late
-               ? lq_policy_list_risks(
-                     &(struct lq_own_policies){NULL, deleted->items,
-                                               deleted->count - late},
-                     of_operator, &nothing, live, arena, out)
-               : lq_arena_status(arena, LQ_OK);
 }

@@ -49,15 +49,4 @@ enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
                                  struct lq_diags *diags, struct lq_steps *steps,
                                  struct lq_live *after) LQ_CHECK;
 
-/*
- * Lists, as struct lq_policy_risk, the messages that the steps could remove by
- * deleting policies or, if they are those for records, operator policies;
- * `deleted` gets what the risks name as their `policy`. LQ_OK or LQ_NOMEM.
- */
-enum lq_status lq_unwanted_risks(const struct lq_steps *steps, bool of_operator,
-                                 const struct lq_live *live,
-                                 struct lq_arena *arena,
-                                 struct lq_array *deleted,
-                                 struct lq_array *out) LQ_CHECK;
-
 #endif

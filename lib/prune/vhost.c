@@ -49,15 +49,9 @@ static enum lq_status count_messages(struct lq_session *session,
     for (size_t i = 0; i < list->count; ++i) {
         depths[i] = lq_depth_of(lq_present_name(queues[i]));
     }
-    enum lq_status status = lq_depth_read(session, depths, list->count);
-    for (size_t i = 0; i < list->count && status == LQ_OK; ++i) {
-        /* such a total may be outdated */
-        if (depths[i].total.value > depths[i].ready) {
-            status =
-                lq_depth_wait(session, depths, list->count, LQ_DEPTH_FRESH);
-            break;
-        }
-    }
+    const enum lq_status status =
+        lq_depth_count(session, depths, list->count, false);
+
     for (size_t i = 0; i < list->count && status == LQ_OK; ++i) {
         struct lq_live_queue *const queue = queues[i];
 
@@ -97,31 +91,6 @@ enum lq_status lq_prune_count(struct lq_session *session,
         }
     }
     return status == LQ_OK ? count_messages(session, &queues) : status;
-}
-
-enum lq_status lq_prune_guard_policies(struct lq_session *session,
-                                       const struct lq_steps *steps,
-                                       bool of_operator)
-{
-    struct lq_arena *const arena = session->diags->arena;
-    struct lq_array deleted;
-    struct lq_own_policies list = {.name = NULL};
-    struct lq_policy_job guard = {.diags = session->diags,
-                                  .client = session->client,
-                                  .policies = &list,
-                                  .deletes = true};
-    enum lq_status status = lq_unwanted_risks(
-        steps, of_operator, &session->live, arena, &deleted, &guard.risks);
-
-    list.list = deleted.items;
-    list.count = deleted.count;
-    if (status == LQ_OK && list.count > 0) {
-        status = lq_policy_require_tag(&guard);
-    }
-    if (status == LQ_OK) {
-        status = lq_policy_guard(&guard, session->control ? session : NULL);
-    }
-    return status == LQ_OK && guard.conflict ? LQ_REFUSED : status;
 }
 
 /* Whether a policy is, or may be, for any queue. */
@@ -225,8 +194,11 @@ enum lq_status lq_prune_vhost_plan(struct lq_session *session,
         status = lq_prune(about, session->diags, out);
     }
     status = status == LQ_OK ? lq_prune_guard_links(session, out) : status;
-    if (status == LQ_OK) {
-        status = lq_prune_guard_policies(session, out, false);
+    for (size_t i = 0; status == LQ_OK && i < out->items.count; ++i) {
+        if (lq_step_at(out, i)->kind == LQ_STEP_DELETE_POLICY) {
+            status = lq_policy_require_tag(session->client, "delete");
+            break;
+        }
     }
     return status == LQ_OK ? add_ended_policies(session, about, out) : status;
 }

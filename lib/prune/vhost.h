@@ -23,15 +23,6 @@ enum lq_status lq_prune_count(struct lq_session *session,
                               const struct lq_prune_case *about) LQ_CHECK;
 
 /*
- * Refuses steps that delete policies, or operator policies, of the vhost that
- * the session has read, if that would remove messages or may. Connects if need
- * be.
- */
-enum lq_status lq_prune_guard_policies(struct lq_session *session,
-                                       const struct lq_steps *steps,
-                                       bool of_operator) LQ_CHECK;
-
-/*
  * Keeps others from working on dead letters whose queue goes, unless `holder`
  * is NULL. Names every lock that somebody else holds.
  */

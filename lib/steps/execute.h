@@ -5,15 +5,13 @@
 #ifndef LQ_STEPS_EXECUTE_H
 #define LQ_STEPS_EXECUTE_H
 
+#include "loss/loss.h"
 #include "steps/seen.h"
 #include "steps/step.h"
 #include "transfer/inspect.h"
 
 /* The longest wait for the node of the API to learn of a step. */
 #define LQ_STEP_LAG_MILLIS 5000
-
-/* What a run may take besides its moves and delays, chiefly for proofs. */
-#define LQ_RUN_MILLIS 30000
 
 struct lq_flows;
 struct lq_policy_job;

@@ -20,13 +20,6 @@
 /* The most that a temporary queue has. */
 #define MAX_ARGUMENTS 11
 
-bool lq_is_temporary(const char *queue)
-{
-    size_t length = 0;
-
-    return lq_name_ends(queue, LQ_TEMPORARY_SUFFIX, &length);
-}
-
 /* Only a bucket's TTL is copied: other messages wait until they move back. */
 static bool is_copied(const struct lq_queue *queue, const char *key)
 {

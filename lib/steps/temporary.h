@@ -2,6 +2,7 @@
 #ifndef LQ_STEPS_TEMPORARY_H
 #define LQ_STEPS_TEMPORARY_H
 
+#include "model/names.h"
 #include "policy/settings.h"
 
 /*
@@ -9,8 +10,6 @@
  * as JSON, so that a later run can still put the old queue back.
  */
 #define LQ_FORMER_ARGUMENT "lilyq-former-queue"
-
-bool lq_is_temporary(const char *queue);
 
 /*
  * Returns the temporary queue for a planned queue, or NULL if out of memory. It

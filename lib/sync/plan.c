@@ -255,6 +255,7 @@ enum lq_status lq_plan_part(struct lq_steps_run *run, struct lq_run_part *part,
                                        &part->about, earlier, &part->steps);
     } else if ((status = lq_session_survey(session)) == LQ_OK) {
         lq_changes_note_live(run->found, &session->live, part->vhost.name);
+        part->before = session->live;
         status = part->migration ? plan_migration(run, part)
                                  : plan_deletions(run, part, earlier);
     }
@@ -268,6 +269,9 @@ enum lq_status lq_plan_part(struct lq_steps_run *run, struct lq_run_part *part,
         step->vhost = part->vhost.name;
         step->default_type = session->live.default_queue_type;
         step->prunes = !part->migration;
+    }
+    if (part->migration && part->migration->exchanges.items.count > 0) {
+        part->before = part->migration->exchanges.before;
     }
     part->after = session->live;
     if (part->migration && session->control &&
@@ -316,7 +320,6 @@ static enum lq_status add_migration(struct lq_steps_run *run,
     const enum lq_status status = add_steps(run, part);
     run->plan.disk = job->disk.count > 0 ? job->disk : run->plan.disk;
     if (run->apply) {
-        part->dropped = run->dropped;
         lq_map_keep(&run->migrated, vhost->name ? vhost->name : "",
                     &part->after);
     } else {
@@ -368,7 +371,7 @@ static enum lq_status plan_migrations(struct lq_steps_run *run)
     for (const struct lq_vhost *at = &run->early.first; at && status == LQ_OK;
          at = at->next) {
         if (lq_map_get(&in_conflict, at->name ? at->name : "") ||
-            has_rename(run, at) || lq_run_needs_keys(run, at)) {
+            has_rename(run, at)) {
             status = add_migration(run, at);
         }
     }
@@ -421,8 +424,16 @@ static enum lq_status add_deletions(struct lq_steps_run *run,
             lq_moved_routes(vhost->all, lq_run_reading(run, vhost),
                             &run->drift->diff, vhost->name);
     }
-    part->about.former =
-        migrated ? &migrated->migration->migration.routes.before : NULL;
+    if (migrated) {
+        part->about.former = &migrated->migration->migration.before;
+    } else if (run->apply_steps > 0 && vhost->all &&
+               vhost->all->policy_count > 0) {
+        part->about.former = &part->former;
+        if (lq_queue_graph_build(lq_run_reading(run, vhost), run->diags->arena,
+                                 &part->former) != LQ_OK) {
+            return LQ_NOMEM;
+        }
+    }
     lq_map_init(&part->about.renames, run->diags->arena);
     for (size_t i = 0;
          run->migrate && vhost->all && i < run->migrate->renames.count; ++i) {
@@ -596,6 +607,7 @@ enum lq_status lq_run_plan(struct lq_steps_run *run)
     enum lq_status status = choose(run);
 
     run->early = run->wanted;
+    lq_array_init(&run->plan.risks, sizeof(struct lq_risk));
     lq_array_init(&run->held.items, sizeof(struct lq_step));
     lq_array_init(&run->parts, sizeof(struct lq_run_part *));
     run->found = &run->plan.changes;
@@ -626,12 +638,12 @@ enum lq_status lq_run_plan(struct lq_steps_run *run)
         lq_run_hold_moved_keys(run)) {
         lq_diags_rewind(run->diags, &before);
         run->plan.steps.items.count = run->parts.count = 0;
-        run->dropped = 0;
         lq_map_init(&run->migrated, run->diags->arena);
         status = lq_survey_again(&run->survey);
         status = status == LQ_OK ? plan_sync(run) : status;
     }
-    status = status == LQ_OK ? lq_run_check_routes(run) : status;
+    status = status == LQ_OK ? lq_run_check_losses(run, &run->plan.steps, NULL)
+                             : status;
     if (status != LQ_OK) {
         return status;
     }

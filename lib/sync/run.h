@@ -20,14 +20,16 @@ struct lq_run_part {
     struct lq_vhost vhost; /* zeroed for the records */
     struct lq_session session;
     struct lq_private_copy copy; /* of the session */
+    struct lq_live before;       /* the vhost as it was read */
     struct lq_steps steps;
     /* Of a migration. */
     struct lq_migrate_job *migration; /* NULL: the part deletes */
     struct lq_live after;             /* the vhost as it leaves it */
     struct lq_steps last_policies;    /* that it sets after its `steps` */
-    uint64_t dropped; /* messages that its policies, and earlier ones, drop */
     /* Of deletions. */
     struct lq_prune_case about;
+    struct lq_queue_graph
+        former;               /* for `about`, if no migration has that graph */
     struct lq_steps kept;     /* as in `about` */
     struct lq_steps retained; /* the same */
     struct lq_steps binds; /* its share of the `held` steps, which come first */
@@ -54,7 +56,7 @@ struct lq_steps_run {
     struct lq_owner_job owner; /* the caller sets `policies` and `forces` */
     /* The caller sets its `command`, `options` and `against`. */
     struct lq_change_plan plan;
-    uint64_t dropped; /* what `dropped` of `migrate` and `apply` points to */
+    struct lq_drop_consent consent; /* the caller reads it */
     /* Private to this folder. */
     struct lq_survey survey;  /* its client serves the whole run */
     struct lq_changes *found; /* gets the objects that are read */
@@ -134,24 +136,19 @@ enum lq_status lq_run_compare(const struct lq_steps_run *run) LQ_CHECK;
  */
 bool lq_run_hold_moved_keys(struct lq_steps_run *run);
 
-/*
- * routes.c: whether the policies of a vhost change a dead-letter route so that
- * it depends on the keys of the waiting messages. A migration reads those.
- */
-bool lq_run_needs_keys(const struct lq_steps_run *run,
-                       const struct lq_vhost *vhost);
-
 /* routes.c: the migration of a vhost, or else its deletions; or NULL. */
-const struct lq_run_part *lq_run_part_in(const struct lq_steps_run *run,
-                                         const char *vhost, bool migration);
+struct lq_run_part *lq_run_part_in(const struct lq_steps_run *run,
+                                   const char *vhost, bool migration);
 
 /*
- * routes.c: adds a risk for each queue whose later messages lose their way out,
- * and for each key of a publisher that loses its route. Sets `refused` unless
- * '--expect' agrees to the sum of `dropped` and the waiting messages that lose
- * their way out. Returns as a session does.
+ * losses.c: sets `refused` if steps lose messages that the user has not agreed
+ * to. For the steps of the plan, also lists the risks to later messages. Other
+ * steps were just planned again, for the part `only`, or for NULL by apply.
+ * Returns as a session does.
  */
-enum lq_status lq_run_check_routes(struct lq_steps_run *run) LQ_CHECK;
+enum lq_status lq_run_check_losses(struct lq_steps_run *run,
+                                   const struct lq_steps *steps,
+                                   struct lq_run_part *only) LQ_CHECK;
 
 /*
  * owner.c: reads the owner's lists, unless a sync has, and refuses lists that

@@ -67,19 +67,25 @@ static enum lq_status check_again(struct lq_steps_run *run,
         part->about.listed = &listed;
         status = lq_plan_part(run, part, &writes);
         part->about.listed = NULL;
+        lq_steps_add_all(&writes, &part->binds, arena);
         lq_steps_add_all(&writes, &part->steps, arena);
-        lq_steps_add_all(&writes, &part->last_policies, arena);
     } else if (status == LQ_OK && (status = lq_run_read(run)) == LQ_OK) {
         lq_run_note_readings(run);
         status = lq_apply_check(run->apply, run->diags, &run->applied,
                                 &run->applying);
     }
     run->found = NULL;
-    if (status != LQ_OK) {
-        return status;
-    }
-    if (!part) {
+    if (status == LQ_OK && !part) {
         lq_list_applied(run, &writes);
+    }
+    status = status == LQ_OK ? lq_run_check_losses(run, &writes, part) : status;
+    if (status != LQ_OK || run->refused) {
+        return status == LQ_OK ? LQ_REFUSED : status;
+    }
+    if (part) {
+        writes.items.count = 0;
+        lq_steps_add_all(&writes, &part->steps, arena);
+        lq_steps_add_all(&writes, &part->last_policies, arena);
     }
     if (has_records) {
         lq_changes_note_records(&found, &run->survey.live);
@@ -117,7 +123,6 @@ static enum lq_status take_migration(struct lq_steps_run *run,
                     run->parts.count == 1 && !run->wanted.records)) {
         status = check_again(run, part);
     } else if (run->apply) {
-        run->dropped = part->dropped;
         status = lq_session_connect(&part->session);
     }
     if (status == LQ_OK) {
@@ -287,7 +292,10 @@ static enum lq_status narrow_policies(struct lq_steps_run *run)
     if (writes.items.count == 0) {
         return status;
     }
-    status = lq_apply_write(run->applying);
+    status = lq_run_check_losses(run, &writes, NULL);
+    if (status == LQ_OK) {
+        status = run->refused ? LQ_REFUSED : lq_apply_write(run->applying);
+    }
     return status == LQ_OK && lq_diff_drift(&run->drift->diff) > 0
                ? compare_again(run)
                : status;
@@ -298,7 +306,6 @@ enum lq_status lq_run_take(struct lq_steps_run *run)
     const bool any_steps = run->plan.report.steps > 0;
     enum lq_status status = any_steps ? lq_run_record_before(run) : LQ_OK;
 
-    run->dropped = 0;
     if (status == LQ_OK) {
         status = take_parts(run, true);
     }

@@ -12,6 +12,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#define ACCESS_REFUSED 403
 #define FIRST_BATCH 1000  /* messages */
 #define BATCH_MILLIS 1000 /* that a later batch should take */
 /* A quorum queue loads a whole batch before it sends the first message. */
@@ -175,6 +176,10 @@ static enum lq_status subscribe(struct lq_browse *browse, size_t prefetch)
     const enum lq_status status = lq_consumer_start(
         browse->consumer, browse->queue->name, (unsigned)prefetch, &answer);
 
+    if (status == LQ_OK && browse->optional && answer.code == ACCESS_REFUSED) {
+        browse->denied = true;
+        return LQ_REFUSED;
+    }
     if (status == LQ_OK && answer.kind != LQ_DONE) {
         return lq_session_refuse(browse->session, "cannot read queue '%s': %s",
                                  browse->queue->name,

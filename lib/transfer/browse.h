@@ -38,7 +38,9 @@ struct lq_browse {
     bool may_rotate; /* copies may stay at the tail of a long queue */
     bool requeues_some; /* so stop where their copies might not fit */
     bool in_steps;      /* hold no more at a time than `room` has copies for */
+    bool optional; /* a user who may not read gets no error, but `denied` */
     /* Results. */
+    bool denied;
     bool out_of_room; /* reading was refused for that, without an error */
     struct lq_spill spill;
     struct lq_array chosen; /* struct lq_held, in queue order */

@@ -188,6 +188,7 @@ void lq_depth_update(struct lq_depth *depth,
 
     if (!stats->exists) {
         *depth = (struct lq_depth){.queue = depth->queue,
+                                   .api_only = depth->api_only,
                                    .unacked.known = true,
                                    .held.known = true,
                                    .total.known = true,
@@ -238,7 +239,7 @@ static enum lq_status read_totals(struct lq_session *session,
     return status;
 }
 
-/* Declares all queues passively, in one batch. */
+/* Declares all queues passively but for the `api_only`, in one batch. */
 static enum lq_status declare_all(struct lq_session *session,
                                   const struct lq_depth *depths, size_t count,
                                   struct lq_arena *scratch,
@@ -248,9 +249,8 @@ static enum lq_status declare_all(struct lq_session *session,
         lq_alloc_array(scratch, count, sizeof(*queues));
     struct lq_request *const requests =
         lq_alloc_array(scratch, count, sizeof(*requests));
-    const struct lq_batch batch = {
+    struct lq_batch batch = {
         .requests = requests,
-        .count = count,
         .answers = lq_alloc_array(scratch, count, sizeof(struct lq_answer))};
 
     if (!queues || !requests || !batch.answers ||
@@ -259,11 +259,13 @@ static enum lq_status declare_all(struct lq_session *session,
     }
     for (size_t i = 0; i < count; ++i) {
         queues[i].name = depths[i].queue;
-        requests[i] =
-            (struct lq_request){LQ_CHECK_QUEUE, {.queue = &queues[i]}};
+        if (!depths[i].api_only) {
+            requests[batch.count++] =
+                (struct lq_request){LQ_CHECK_QUEUE, {.queue = &queues[i]}};
+        }
     }
     *out = batch.answers;
-    return lq_count_queues(session->control, &batch);
+    return batch.count > 0 ? lq_count_queues(session->control, &batch) : LQ_OK;
 }
 
 enum lq_status lq_depth_read(struct lq_session *session,
@@ -287,15 +289,18 @@ enum lq_status lq_depth_read(struct lq_session *session,
     }
     for (size_t i = 0; i < count && status == LQ_OK; ++i) {
         struct lq_queue_totals totals = lq_totals_of(&all, depths[i].queue);
-        struct lq_queue_stats stats;
+        struct lq_queue_stats stats = {.exists = totals.listed};
 
         if (depths[i].only_ready && !totals.classic) {
             totals.messages = totals.ready = totals.unacked =
                 (struct lq_count){totals.listed, 0};
         }
-        /* a leader that does not answer does not update its totals either */
-        totals.messages.known &= totals.classic || !answers[i].uncounted;
-        status = stats_of(session, depths[i].queue, &answers[i], &stats);
+        if (!depths[i].api_only) {
+            /* a leader that does not answer does not update its totals either
+             */
+            totals.messages.known &= totals.classic || !answers->uncounted;
+            status = stats_of(session, depths[i].queue, answers++, &stats);
+        }
         if (status == LQ_OK) {
             lq_depth_update(&depths[i], &totals, &stats, began);
         }
@@ -347,6 +352,27 @@ enum lq_status lq_depth_wait(struct lq_session *session,
         }
     }
     return status;
+}
+
+enum lq_status lq_depth_count(struct lq_session *session,
+                              struct lq_depth *depths, size_t count,
+                              bool proves)
+{
+    enum lq_status status = lq_depth_read(session, depths, count);
+    bool waits = false;
+
+    for (size_t i = 0; i < count; ++i) {
+        const struct lq_depth *const at = &depths[i];
+
+        waits |= !at->fresh && (proves || at->api_only || !at->total.known ||
+                                at->total.value > at->ready);
+    }
+    if (status == LQ_OK && waits) {
+        status = lq_depth_wait(session, depths, count, LQ_DEPTH_FRESH);
+    }
+    return status == LQ_OK && proves
+               ? lq_depth_wait(session, depths, count, LQ_DEPTH_DECIDED)
+               : status;
 }
 
 const char *lq_depth_text(const struct lq_depth *depth, struct lq_arena *arena)

@@ -83,6 +83,8 @@ struct lq_depth {
      * quorum queue are not waited for.
      */
     bool only_ready;
+    /* AMQP is not asked: the queue is exclusive, or may not be the user's. */
+    bool api_only;
     bool exists;
     bool classic;
     uint64_t ready; /* current, as is the next */
@@ -132,6 +134,14 @@ enum lq_depth_goal {
 enum lq_status lq_depth_wait(struct lq_session *session,
                              struct lq_depth *depths, size_t count,
                              enum lq_depth_goal goal) LQ_CHECK;
+
+/*
+ * Counts queues for a plan, and waits for the totals that may be outdated. A 0
+ * may still lack the last seconds' unacknowledged messages, unless `proves`.
+ */
+enum lq_status lq_depth_count(struct lq_session *session,
+                              struct lq_depth *depths, size_t count,
+                              bool proves) LQ_CHECK;
 
 /* The pure part of a reading that began at `now`. */
 void lq_depth_update(struct lq_depth *depth,

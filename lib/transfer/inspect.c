@@ -102,15 +102,25 @@ static enum lq_status inspect_delivery(void *data,
     return lq_arena_status(&scratch, LQ_OK);
 }
 
+bool lq_may_inspect(const struct lq_live_queue *queue,
+                    const struct lq_queue_facts *facts, bool may_spend)
+{
+    const struct lq_queue_limits limits = lq_limits_of(facts);
+
+    return queue->auto_delete == LQ_LIVE_NO && !limits.delays_requeues &&
+           limits.deliveries >= (may_spend ? 1 : LQ_HIGH_LIMIT);
+}
+
 enum lq_status lq_inspect_queue(struct lq_session *session, const char *queue,
-                                struct lq_inspection *out)
+                                bool optional, struct lq_inspection *out)
 {
     struct queue_inspection inspection = {session, out};
     struct lq_queue_info info;
     struct lq_browse browse = {.session = session,
                                .queue = &info,
                                .choose = inspect_delivery,
-                               .data = &inspection};
+                               .data = &inspection,
+                               .optional = optional};
     struct lq_answer answer;
     enum lq_status status =
         lq_queue_info_read(session, queue, LQ_QUORUM, &info);
@@ -121,7 +131,8 @@ enum lq_status lq_inspect_queue(struct lq_session *session, const char *queue,
         return status;
     }
     status = lq_browse_collect(&browse);
-    status = lq_worse(status, lq_browse_requeue(&browse));
+    status =
+        lq_worse(browse.denied ? LQ_OK : status, lq_browse_requeue(&browse));
     lq_browse_close(&browse);
     /* the next queue of this name may be of another type */
     return status == LQ_OK ? lq_consumer_let_go(session->consumer, &answer)

@@ -2,6 +2,7 @@
 #ifndef LQ_TRANSFER_INSPECT_H
 #define LQ_TRANSFER_INSPECT_H
 
+#include "policy/settings.h"
 #include "transfer/session.h"
 
 /* What a copy made over AMQP 0-9-1 lacks; to follow a colon. */
@@ -44,8 +45,23 @@ void lq_inspect_message(const struct lq_session *session,
                         const struct lq_message *message,
                         struct lq_inspection *inspection);
 
-/* Reads and requeues the ready messages of a queue. A missing one has none. */
+/* Reading more would strain the broker. */
+#define LQ_MOST_INSPECTED 100000
+#define LQ_MOST_INSPECTED_BYTES (UINT64_C(256) << 20)
+
+/*
+ * Whether reading leaves a queue as it is. A kill during the read counts as a
+ * delivery, which may be a message's last; `may_spend` accepts that.
+ */
+bool lq_may_inspect(const struct lq_live_queue *queue,
+                    const struct lq_queue_facts *facts, bool may_spend);
+
+/*
+ * Reads and requeues the ready messages of a queue. A missing queue has none,
+ * and with `optional`, so has a queue that the user may not read.
+ */
 enum lq_status lq_inspect_queue(struct lq_session *session, const char *queue,
+                                bool optional,
                                 struct lq_inspection *out) LQ_CHECK;
 
 /* Publishes a message that enters no queue; `out` has the broker's refusal. */

@@ -87,7 +87,8 @@ static enum lq_status run_drain(struct lq_session *session, char **queues)
 static enum lq_status run_inspect(struct lq_session *session, const char *queue)
 {
     struct lq_inspection inspection;
-    const enum lq_status status = lq_inspect_queue(session, queue, &inspection);
+    const enum lq_status status =
+        lq_inspect_queue(session, queue, false, &inspection);
 
     return status == LQ_OK ? lq_inspection_check(session, queue, &inspection)
                            : status;

@@ -13,6 +13,13 @@ __typeof__(lq_capacity_check) __wrap_lq_capacity_check;
 __typeof__(lq_capacity_measured) __wrap_lq_capacity_measured;
 __typeof__(lq_temporary_needs_policy) __wrap_lq_temporary_needs_policy;
 __typeof__(lq_queue_violations) __wrap_lq_queue_violations;
+__typeof__(lq_losses_find) __wrap_lq_losses_find;
+
+struct lq_array __wrap_lq_losses_find(const struct lq_vhost_change *change)
+{
+    (void)change;
+    return (struct lq_array){.count = 0};
+}
 
 struct lq_array __wrap_lq_queue_violations(struct lq_version broker,
                                            const struct lq_queue *queue,

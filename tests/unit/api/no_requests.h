@@ -11,16 +11,24 @@
 #include "live/defaults.h"
 
 enum lq_status lq_policy_guard(struct lq_policy_job *job,
-                               struct lq_session *session)
+                               struct lq_records_job *records,
+                               const struct lq_topology *plan,
+                               const struct lq_live *live,
+                               struct lq_drop_consent *consent)
 {
     (void)job;
-    (void)session;
+    (void)records;
+    (void)plan;
+    (void)live;
+    (void)consent;
     return LQ_OK;
 }
 
-enum lq_status lq_policy_require_tag(const struct lq_policy_job *job)
+enum lq_status lq_policy_require_tag(const struct lq_client *client,
+                                     const char *verb)
 {
-    (void)job;
+    (void)client;
+    (void)verb;
     return LQ_OK;
 }
 

@@ -7,7 +7,9 @@
 #include "live/shovel.h"
 
 #include "../plan/fixture.h"
+#include "loss/loss.h"
 #include "prune/find.h"
+#include "steps/deployed.h"
 
 /* JSON, with apostrophes for quotes. */
 #define FILE_OF(exchanges, queues, bindings, policies)                         \
@@ -131,18 +133,18 @@ static void keeps_a_route_that_a_remaining_policy_sets(void **state)
                                            BIND("dead", "", "dlq"), ROUTE),
                          .file = FILE_OF("", QUEUE("work", ""), "", ROUTE)};
     struct fixture *const fixture = *state;
-    struct lq_array deleted;
-    struct lq_array risks;
 
     assert_string_equal(prune(state, &it), "");
     it.file = FILE_OF("", QUEUE("work", ""), "", "");
     assert_string_equal(prune(state, &it),
                         "delete-policy p; unbind dead>>dlq; "
                         "delete-exchange dead; delete-queue dlq; ");
-    assert_int_equal(lq_unwanted_risks(&it.steps, false, &it.live,
-                                       &fixture->arena, &deleted, &risks),
-                     LQ_OK);
-    assert_true(risks.count > 0);
+    struct lq_vhost_change change =
+        lq_vhost_change_of(&it.live, NULL, &fixture->arena);
+
+    assert_int_equal(lq_live_take_steps(&it.live, &it.steps), LQ_OK);
+    lq_vhost_change_add(&change, &it.live);
+    assert_true(lq_losses_find(&change).count > 0);
 }
 
 static void keeps_the_targets_of_a_target_by_name(void **state)

@@ -1,15 +1,11 @@
 /* The messages that one new policy puts at risk, and their number. */
-#include "apply/policy_loss.h"
-
-#include "../policy/policy_fixture.h"
-#include "live/planned.h"
+#include "loss_fixture.h"
 
 #define TO(queue) " x-dead-letter-exchange= x-dead-letter-routing-key=" queue
 #define DELAY(queue) "x-message-ttl=9000" TO(queue)
 #define REROUTE "dead-letter-exchange= dead-letter-routing-key=c"
 #define REJECTS "x-overflow=reject-publish"
 #define QUEUE_COUNT 3
-#define UNKNOWN UINT64_MAX
 
 /* Queue "a" gets a policy. Each of "a", "b" and "c" has 10 messages of 10 B. */
 struct risk_case {
@@ -22,58 +18,34 @@ struct risk_case {
 
 static const char *const names[] = {"a", "b", "c"};
 
-static void add_queues(struct lq_live *live, const struct risk_case *about)
-{
-    assert_int_equal(lq_live_add_reserved(live), LQ_OK);
-    for (size_t i = 0; i < QUEUE_COUNT; ++i) {
-        struct lq_live_queue *const queue =
-            lq_alloc(live->arena, sizeof(*queue));
-
-        assert_non_null(queue);
-        queue->name = names[i];
-        queue->type = about->type;
-        queue->arguments = definition_of(
-            live->arena, about->arguments[i] ? about->arguments[i] : "");
-        assert_int_equal(lq_live_add_queue(live, queue), LQ_OK);
-    }
-}
-
 static uint64_t lost_by(const struct risk_case *about, bool counted,
                         bool of_operator, struct lq_arena *arena)
 {
-    static const struct lq_topology plan;
-    const struct lq_policy wanted = lq_planned_policy_of(
-        &(struct lq_live_policy){"p", "a", LQ_LIVE_QUEUES, 0,
-                                 definition_of(arena, about->wanted)},
-        arena);
-    struct lq_queue_contents each = {counted, 10, 4, true, 100};
-    struct lq_policy_write write = {.wanted = &wanted};
-    struct lq_live live;
-    struct lq_transition transition = {.before = &live,
-                                       .arena = arena,
-                                       .writes = &write,
-                                       .write_count = 1,
-                                       .of_operator = of_operator};
-    struct lq_map contents;
-    struct lq_array risks;
-    struct lq_array losses;
-    struct lq_loss total;
+    struct lq_live live = empty_vhost(arena);
 
-    lq_live_init(&live, "/", arena);
-    live.parts = ~0U;
-    live.version = "4.2.5";
-    add_queues(&live, about);
+    for (size_t i = 0; i < QUEUE_COUNT; ++i) {
+        put_queue(&live, names[i], about->type,
+                  about->arguments[i] ? about->arguments[i] : "");
+    }
     if (about->former) {
         add_policy(&live, "p a", 0, about->former);
     }
-    lq_map_init(&contents, arena);
+    struct lq_vhost_change change = lq_vhost_change_of(&live, NULL, arena);
+    struct lq_array *const written =
+        of_operator ? &live.operator_policies : &live.policies;
+
+    lq_array_init(written, written->item_size);
+    add_policy_to(&live, written, "p a", 0, about->wanted);
+    lq_vhost_change_add(&change, &live);
     for (size_t i = 0; i < QUEUE_COUNT; ++i) {
-        assert_non_null(lq_map_keep(&contents, names[i], &each));
+        *lq_waiting_in(&change, names[i]) =
+            (struct lq_waiting){.counted = counted,
+                                .messages = 10,
+                                .held = 4,
+                                .sized = true,
+                                .bytes = 100};
     }
-    assert_int_equal(lq_transition_init(&transition, &plan), LQ_OK);
-    assert_int_equal(lq_policy_risks(&transition, &risks), LQ_OK);
-    total = lq_policy_losses(&risks, &contents, arena, &losses);
-    return total.known ? total.messages : UNKNOWN;
+    return sum_of(&change);
 }
 
 static void check(void **state, const struct risk_case *cases, size_t count)

@@ -1,0 +1,244 @@
+/* Asks the broker about the queues that losses name: the check's only I/O. */
+#include "loss/loss.h"
+
+#include "base/quantity.h"
+#include "base/text.h"
+#include "broker/check.h"
+#include "compare/unfinished.h"
+#include "live/source.h"
+
+/* The default of collect_statistics_interval, and a stream's; with a margin. */
+#define STATISTICS_MILLIS 6000
+/* How often to ask, a second apart, for statistics that have caught up. */
+#define STATISTICS_ATTEMPTS 12
+
+struct loss_count {
+    struct lq_session *session;
+    const struct lq_vhost_change *change;
+    struct lq_array losses;
+    struct lq_live statistics; /* of the streams, and the queues to size */
+};
+
+static enum lq_status connect_once(struct lq_session *session)
+{
+    struct lq_client *const client = session->client;
+    enum lq_status status =
+        session->control ? LQ_OK : lq_session_connect(session);
+
+    if (status == LQ_OK && session->control && client->route.is_default) {
+        /* what answers on localhost may be another broker, with empty queues */
+        client->checked &= client->route.check == LILYQ_CHECK_NAME;
+        client->route.check = LILYQ_CHECK_NAME;
+        status = lq_check_broker(client);
+    }
+    return status;
+}
+
+static bool is_own(const struct loss_count *count, const char *queue)
+{
+    return lq_waiting_in(count->change, queue)->way != LQ_STAY ||
+           (count->change->plan &&
+            lq_managed_queue(count->change->plan, queue));
+}
+
+static void need_statistics(struct loss_count *count, const char *name)
+{
+    struct lq_live *const live = &count->statistics;
+    struct lq_live_queue *const queue = lq_alloc(live->arena, sizeof(*queue));
+
+    if (queue && !lq_live_queue(live, name)) {
+        queue->name = name;
+        lq_arena_note(live->arena, lq_live_add_queue(live, queue));
+    }
+}
+
+/*
+ * Counts the queues that have no count yet. A policy drops messages at once,
+ * and no later step would notice, so its queues must be proven empty.
+ */
+static enum lq_status count_queues(struct loss_count *count)
+{
+    struct lq_session *const session = count->session;
+    struct lq_arena *const arena = count->change->arena;
+    struct lq_array depths = {.item_size = sizeof(struct lq_depth)};
+    bool needs_proof = false;
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < count->losses.count; ++i) {
+        const struct lq_message_loss *const loss =
+            lq_array_at(&count->losses, i);
+
+        for (size_t k = 0; k < loss->parts.count && status == LQ_OK; ++k) {
+            const struct lq_loss_part *const part =
+                lq_array_at(&loss->parts, k);
+            const struct lq_live_queue *const queue = part->node->queue;
+            struct lq_waiting *const waiting =
+                lq_waiting_in(count->change, queue->name);
+            struct lq_depth depth = lq_depth_of(queue->name);
+
+            needs_proof |= loss->cause.policy != NULL;
+            if (waiting->text) {
+                continue;
+            }
+            waiting->counted = false;
+            waiting->text = "an unknown number of messages";
+            depth.api_only =
+                queue->exclusive == LQ_LIVE_YES ||
+                !(loss->cause.policy || is_own(count, queue->name));
+            if (lq_queue_is(part->node, "stream")) {
+                need_statistics(count, queue->name);
+            } else {
+                lq_array_add(&depths, &depth, arena);
+            }
+            status = connect_once(session);
+        }
+    }
+    if (status == LQ_OK) {
+        status =
+            lq_depth_count(session, depths.items, depths.count, needs_proof);
+    }
+    for (size_t i = 0; i < depths.count; ++i) {
+        struct lq_depth *const depth = lq_array_at(&depths, i);
+        struct lq_waiting *const waiting =
+            lq_waiting_in(count->change, depth->queue);
+
+        depth->empty |=
+            !needs_proof && depth->total.known && depth->total.value == 0;
+        waiting->counted =
+            depth->empty ||
+            (depth->total.known && (depth->classic || depth->held.known));
+        /* a queue that had messages a moment ago is not empty */
+        waiting->messages = lq_max(depth->total.value, !depth->empty);
+        waiting->held = depth->held.value;
+        waiting->consumers = depth->consumers;
+        waiting->text = lq_depth_text(depth, arena);
+    }
+    return status;
+}
+
+/*
+ * Takes the statistics of a queue once they cover all its messages. AMQP has a
+ * stream's count of up to 5 seconds ago, and 0 before the first count. The
+ * statistics confirm a 0, unless the broker keeps none; that shows by `last`.
+ */
+static enum lq_status take_statistics(const struct loss_count *count,
+                                      const struct lq_live_queue *figures,
+                                      bool last, bool *lacks)
+{
+    struct lq_waiting *const waiting =
+        lq_waiting_in(count->change, figures->name);
+    struct lq_queue_stats stats;
+    enum lq_status status = LQ_OK;
+
+    if (lq_queue_is(lq_graph_node(count->change->states.items, figures->name),
+                    "stream")) {
+        status = lq_queue_stats_read(count->session, figures->name, &stats);
+        waiting->messages = lq_max(figures->messages, stats.ready);
+        waiting->sized = waiting->counted = figures->counted ||
+                                            stats.ready > 0 || !stats.exists ||
+                                            (last && !figures->down);
+        if (waiting->counted) {
+            waiting->text =
+                lq_counted(count->change->arena, waiting->messages, "message");
+        }
+    } else if (figures->messages >= waiting->messages && figures->bytes > 0) {
+        waiting->sized = true;
+        waiting->bytes = figures->bytes;
+    }
+    *lacks |= !waiting->sized;
+    return status;
+}
+
+/* Waits one interval of the statistics first, so that they are no older. */
+static enum lq_status read_statistics(struct loss_count *count)
+{
+    struct lq_session *const session = count->session;
+    struct lq_live *const live = &count->statistics;
+    bool lacks = live->queues.count > 0;
+    enum lq_status status = LQ_OK;
+
+    for (int attempt = 1;
+         status == LQ_OK && lacks && attempt <= STATISTICS_ATTEMPTS;
+         ++attempt) {
+        lacks = false;
+        status =
+            lq_session_sleep(session, attempt == 1 ? STATISTICS_MILLIS : 1000);
+        if (status == LQ_OK) {
+            status = lq_live_count(session->management, session->diags, live);
+        }
+        for (size_t i = 0; status == LQ_OK && i < live->queues.count; ++i) {
+            status = take_statistics(count, lq_live_queue_at(live, i),
+                                     attempt == STATISTICS_ATTEMPTS, &lacks);
+        }
+    }
+    return status;
+}
+
+/*
+ * Reads the keys that may avert a loss, and notes the sizes that may. Sets
+ * `has_keys` if it has tried to read a queue.
+ */
+static enum lq_status examine(struct loss_count *count,
+                              const struct lq_message_loss *loss,
+                              bool may_spend, bool *has_keys)
+{
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < loss->parts.count && status == LQ_OK; ++i) {
+        const struct lq_loss_part *const part = lq_array_at(&loss->parts, i);
+        const struct lq_live_queue *const queue = part->node->queue;
+        struct lq_waiting *const waiting =
+            lq_waiting_in(count->change, queue->name);
+        struct lq_inspection found;
+
+        if (waiting->messages == 0) {
+            continue;
+        }
+        if (loss->kind == LQ_LOSS_BYTES && !waiting->sized) {
+            need_statistics(count, queue->name);
+        }
+        if (!part->by_key || waiting->is_read) {
+            continue;
+        }
+        *has_keys = waiting->is_read = true;
+        if (count->session->control && queue->exclusive != LQ_LIVE_YES &&
+            waiting->messages <= LQ_MOST_INSPECTED &&
+            queue->bytes <= LQ_MOST_INSPECTED_BYTES &&
+            is_own(count, queue->name) &&
+            lq_may_inspect(queue, &part->node->facts, may_spend)) {
+            status =
+                lq_inspect_queue(count->session, queue->name, true, &found);
+            waiting->keys = found.keys;
+            waiting->has_all_keys = found.messages >= waiting->messages;
+        }
+    }
+    return status;
+}
+
+enum lq_status lq_losses_count(struct lq_session *session,
+                               const struct lq_vhost_change *change,
+                               bool may_spend, struct lq_array *out)
+{
+    struct loss_count count = {.session = session, .change = change};
+    bool has_keys = true;
+    enum lq_status status = LQ_OK;
+
+    lq_live_init(&count.statistics, session->client->vhost, change->arena);
+    /* other keys may lead to other queues */
+    while (status == LQ_OK && has_keys) {
+        has_keys = false;
+        count.losses = lq_losses_find(change);
+        status = count_queues(&count);
+        for (size_t i = 0; status == LQ_OK && i < count.losses.count; ++i) {
+            const struct lq_message_loss *const loss =
+                lq_array_at(&count.losses, i);
+
+            if (lq_loss_size(change, loss).value > 0) {
+                status = examine(&count, loss, may_spend, &has_keys);
+            }
+        }
+    }
+    *out = count.losses;
+    return lq_arena_status(change->arena,
+                           status == LQ_OK ? read_statistics(&count) : status);
+}

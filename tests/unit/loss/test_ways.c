@@ -1,0 +1,225 @@
+/* One end state, reached in different ways, has the same losses. */
+#include "loss_fixture.h"
+
+#include "base/text.h"
+
+#define SEEDS 400
+
+/* How the retries of "work.retry" come to go to "target" instead of "work". */
+enum way {
+    BY_POLICY,
+    BY_ARGUMENT,
+    BY_BINDING,
+    BY_ALTERNATE,
+    BY_RENAME,
+    WAY_COUNT
+};
+
+struct end_state {
+    const char *settings; /* of "target", as a policy; NULL: it is not bound */
+    const char *type;
+    bool is_tap;
+    uint64_t retries;
+    uint64_t backlog; /* of "target" */
+};
+
+static void put_binding(struct lq_live *live, const char *source,
+                        const char *queue)
+{
+    struct lq_live_binding *const binding =
+        lq_alloc(live->arena, sizeof(*binding));
+
+    *binding = (struct lq_live_binding){source, queue, .routing_key = "k"};
+    assert_int_equal(lq_live_add_binding(live, binding), LQ_OK);
+}
+
+/* "a=1 b=2" becomes " x-a=1 x-b=2". */
+static const char *as_arguments(const char *settings, struct lq_arena *arena)
+{
+    const char *text = "";
+
+    while (settings && *settings) {
+        text = lq_format(arena, "%s x-%s", text,
+                         lq_next_part(&settings, " ", arena));
+    }
+    return text;
+}
+
+/* Builds the vhost before the edit or, given that vhost, afterwards. */
+static struct lq_live build(const struct end_state *end, enum way way,
+                            bool by_policy, const struct lq_live *before,
+                            struct lq_arena *arena)
+{
+    static const char *const exchanges[] = {"in", "old", "new", "via"};
+    const char *const retry =
+        before && way == BY_RENAME ? "work.delay" : "work.retry";
+    const char *const next = before && way != BY_BINDING ? "new" : "old";
+    const char *const route = lq_format(arena, "dead-letter-exchange=%s",
+                                        way == BY_ALTERNATE ? "via" : next);
+    struct lq_live live = empty_vhost(arena);
+
+    for (size_t i = 0; i < COUNT(exchanges); ++i) {
+        assert_int_equal(lq_live_add_plain(&live, exchanges[i], "fanout"),
+                         LQ_OK);
+    }
+    if (!before || way == BY_ARGUMENT || way == BY_RENAME) {
+        put_queue(&live, retry, "classic",
+                  lq_format(arena, "x-message-ttl=9000%s",
+                            way == BY_POLICY ? "" : as_arguments(route, arena)))
+            ->messages = end->retries;
+    }
+    if (!before) {
+        struct lq_live_queue *const target =
+            put_queue(&live, "target", end->type,
+                      by_policy ? "" : as_arguments(end->settings, arena));
+
+        target->messages = end->backlog;
+        target->exclusive = end->is_tap ? LQ_LIVE_YES : LQ_LIVE_NO;
+        put_queue(&live, "work", "classic", "");
+    }
+    for (size_t i = live.queues.count; before && i < before->queues.count;
+         ++i) {
+        assert_int_equal(
+            lq_live_add_queue(&live, lq_array_pointer(&before->queues, i)),
+            LQ_OK);
+    }
+    add_policy(&live, "target ^target", 0,
+               by_policy && end->settings ? end->settings : "");
+    add_policy(&live, "retry retry$", 0, way == BY_POLICY ? route : "");
+    add_policy(&live, "via ^via", 0,
+               lq_format(arena, "alternate-exchange=%s", next))
+        ->scope = LQ_LIVE_EXCHANGES;
+    put_binding(&live, "in", retry);
+    if (!before || way != BY_BINDING) {
+        put_binding(&live, "old", "work");
+    }
+    if (before && end->settings) {
+        put_binding(&live, next, "target");
+    }
+    return live;
+}
+
+/* Checks the sum in each way, with the target's settings given in both ways. */
+static void assert_loses(const struct end_state *end, uint64_t expected,
+                         struct lq_arena *arena)
+{
+    for (unsigned i = 0; i < 2 * WAY_COUNT; ++i) {
+        const enum way way = i / 2;
+        const struct lq_live before = build(end, way, i % 2, NULL, arena);
+        const struct lq_live after = build(end, way, i % 2, &before, arena);
+        struct lq_vhost_change change =
+            lq_vhost_change_of(&before, NULL, arena);
+        struct lq_waiting *const retries = lq_waiting_in(&change, "work.retry");
+
+        lq_vhost_change_add(&change, &after);
+        retries->way =
+            way == BY_ARGUMENT || way == BY_RENAME ? LQ_MOVE : LQ_STAY;
+        retries->new_name = way == BY_RENAME ? "work.delay" : NULL;
+        if (sum_of(&change) != expected) {
+            fail_msg("%s '%s' in way %u loses %zu, not %zu", end->type,
+                     end->settings ? end->settings : "unbound", i,
+                     (size_t)sum_of(&change), (size_t)expected);
+        }
+    }
+}
+
+static void judges_each_destination(void **state)
+{
+    static const struct {
+        const char *settings;
+        bool is_tap;
+        uint64_t lost;
+    } rows[] = {{"", false, 0},
+                {NULL, false, 100},
+                {"", true, 100},
+                {"max-length=10", false, 90},
+                {"message-ttl=1000", false, 100},
+                {"expires=1000", false, 100},
+                {"message-ttl=1000 dead-letter-exchange=in", false, 100}};
+    struct fixture *const fixture = *state;
+
+    for (size_t i = 0; i < COUNT(rows); ++i) {
+        assert_loses(&(struct end_state){rows[i].settings, "classic",
+                                         rows[i].is_tap, 100, 0},
+                     rows[i].lost, &fixture->arena);
+    }
+}
+
+static unsigned draw(uint64_t *seed, unsigned count)
+{
+    *seed =
+        *seed * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
+    return (unsigned)(*seed >> 33U) % count;
+}
+
+static void agrees_with_a_model_of_the_target(void **state)
+{
+    static const char *const ttls[] = {"", " message-ttl=86400000",
+                                       " message-ttl=500"};
+
+    (void)state;
+    for (uint64_t first = 1; first <= SEEDS; ++first) {
+        uint64_t seed = first;
+        const unsigned limit = 1 + draw(&seed, 60);
+        const bool rejects = draw(&seed, 2);
+        const bool is_quorum = draw(&seed, 2);
+        const unsigned ttl = draw(&seed, 3);
+        const unsigned retries = draw(&seed, 40);
+        const unsigned backlog = ttl == 2 ? 0 : draw(&seed, limit + 1);
+        const uint64_t excess =
+            is_quorum && rejects ? 0 : lq_max(retries + backlog, limit) - limit;
+        struct lq_arena arena;
+
+        lq_arena_init(&arena);
+        assert_loses(
+            &(struct end_state){
+                lq_format(&arena, "max-length=%u overflow=%s%s", limit,
+                          rejects ? "reject-publish" : "drop-head", ttls[ttl]),
+                is_quorum ? "quorum" : "classic", false, retries, backlog},
+            ttl == 2 ? retries : excess, &arena);
+        lq_arena_free(&arena);
+    }
+}
+
+static void lets_running_consumers_take_what_would_expire(void **state)
+{
+    static const struct end_state end = {"message-ttl=37000", "classic", false,
+                                         100, 0};
+    struct fixture *const fixture = *state;
+    struct lq_arena *const arena = &fixture->arena;
+    const struct lq_live before = build(&end, BY_BINDING, false, NULL, arena);
+    const struct lq_live after = build(&end, BY_BINDING, false, &before, arena);
+    struct lq_vhost_change change = lq_vhost_change_of(&before, NULL, arena);
+
+    lq_vhost_change_add(&change, &after);
+    assert_int_equal(sum_of(&change), 100);
+    lq_waiting_in(&change, "target")->consumers = 1;
+    assert_int_equal(sum_of(&change), 30);
+}
+
+static void judges_a_state_that_does_not_last(void **state)
+{
+    static const struct end_state end = {"max-length=10", "classic", false, 100,
+                                         0};
+    struct fixture *const fixture = *state;
+    struct lq_arena *const arena = &fixture->arena;
+    const struct lq_live before = build(&end, BY_POLICY, false, NULL, arena);
+    const struct lq_live during = build(&end, BY_POLICY, false, &before, arena);
+    struct lq_vhost_change change = lq_vhost_change_of(&before, NULL, arena);
+
+    lq_vhost_change_add(&change, &during);
+    lq_vhost_change_add(&change, &before);
+    assert_int_equal(sum_of(&change), 90);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(judges_each_destination),
+        TEST(agrees_with_a_model_of_the_target),
+        TEST(lets_running_consumers_take_what_would_expire),
+        TEST(judges_a_state_that_does_not_last),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
