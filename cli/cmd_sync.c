@@ -24,7 +24,8 @@ static const struct option_row only_option = {
             "definitions file; it may be a former one, and be given several "
             "times"};
 
-static const struct option_row *const options[] = {&yes_option,
+static const struct option_row *const options[] = {&steps_preview_option,
+                                                   &yes_option,
                                                    &option_live,
                                                    &option_attach_timeout,
                                                    &max_deletions_option,
@@ -95,6 +96,24 @@ static enum exit_code prepare(struct invocation *invocation,
     return code;
 }
 
+/* Why the options do not suit a preview; NULL if they do, or it is none. */
+static const char *preview_conflict(const struct invocation *invocation)
+{
+    if (!option_text(invocation, &steps_preview_option)) {
+        return NULL;
+    }
+    if (option_text(invocation, &yes_option)) {
+        return "takes no steps, so '--yes' has nothing to agree to";
+    }
+    if (steps_reviewed(invocation)) {
+        return "cannot check saved steps: use '--dry-run' with '--steps'";
+    }
+    return lq_str_equal_or_null(option_named(invocation, "output"), "json")
+               ? "prints only text or markdown, since saved steps need every "
+                 "check: use '--dry-run -o json'"
+               : NULL;
+}
+
 static enum exit_code run_command(struct invocation *invocation)
 {
     static const struct stepping sync = {.verb = "do",
@@ -102,9 +121,13 @@ static enum exit_code run_command(struct invocation *invocation)
                                          .agree = agree,
                                          .act = lilyq_sync,
                                          .prepare = prepare};
+    const char *const conflict = preview_conflict(invocation);
     size_t most = 0;
     enum exit_code code = EXIT_DONE;
 
+    if (conflict) {
+        return command_refuse(invocation, "'--preview' %s", conflict);
+    }
     if (!acting_count(invocation, &max_deletions_option, 0, &most) ||
         !(option_text(invocation, &option_whole_file) ||
           steps_reviewed(invocation) ||
@@ -153,6 +176,7 @@ const struct command cmd_sync = {
         "It needs the management API: --management-url, or [broker] "
         "management_url in the file.",
     .examples = "  lilyq sync definitions.json\n"
+                "  lilyq sync --preview -o markdown\n"
                 "  lilyq sync --dry-run -o json > steps.json\n"
                 "  lilyq sync --steps steps.json\n",
     .common = {"dry-run", "yes", "live", "owner", "management-url"},

@@ -947,6 +947,8 @@ static enum exit_code settle(const struct search *search, struct target *out)
     struct invocation *const invocation = search->invocation;
     struct lq_arena *const arena = invocation->arena;
     struct lilyq_connection *const found = search->found;
+    /* it asks nothing, and the check for one broker would connect over AMQP */
+    const bool is_preview = option_named(invocation, "preview") != NULL;
     const char *others = " or " PASSWORD_VARIABLE;
     struct lilyq_target target;
     const enum exit_code code = input_conclude(
@@ -980,16 +982,19 @@ static enum exit_code settle(const struct search *search, struct target *out)
                  "; [broker] 'password_file' applies only to its own URL";
     }
     if (target.username && !target.has_password && needs_password(search)) {
-        found->password = secret_ask(
-            arena, lq_format(arena, "Password for %s %s: ", out->addresses,
-                             out->login));
+        found->password =
+            is_preview
+                ? NULL
+                : secret_ask(arena, lq_format(arena, "Password for %s %s: ",
+                                              out->addresses, out->login));
         if (!found->password) {
             return command_refuse(
                 invocation, "no password for %s %s: use '--password-file'%s",
                 out->addresses, out->login, others);
         }
     }
-    return target.management ? set_check(search, &target) : EXIT_DONE;
+    return target.management && !is_preview ? set_check(search, &target)
+                                            : EXIT_DONE;
 }
 
 /* Names the commands that read, so that a new one counts as writing. */
@@ -1000,8 +1005,8 @@ static bool is_write(const struct invocation *invocation, bool only_looks)
     if (command == &cmd_mcp) {
         return option_named(invocation, "allow-writes") != NULL;
     }
-    /* a dry run of apply only looks, but it is the review of a write */
-    return command == &cmd_apply ||
+    /* a dry run or a preview may only look, but it is the review of a write */
+    return command == &cmd_apply || command == &cmd_sync ||
            !(only_looks || command == &cmd_dlq_list ||
              command == &cmd_dlq_show || command == &cmd_dlq_export);
 }

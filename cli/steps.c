@@ -40,13 +40,24 @@ const struct option_row steps_no_lock_option = {
     .name = "no-lock",
     .help = "run even if somebody else may be working on the dead letters"};
 
+const struct option_row steps_preview_option = {
+    .name = "preview",
+    .sets = LILYQ_OPTION_PREVIEW,
+    .help = "a dry run that only reads the management API, for a user with the "
+            "tag monitoring and the permissions '^$'; text or markdown"};
+
 const struct option_row *const steps_options[] = {
     &format_option, &option_input, &option_env, &dry_run_option,
     &steps_option,  &drain_option, NULL};
 
+static bool is_preview(const struct invocation *invocation)
+{
+    return option_text(invocation, &steps_preview_option) != NULL;
+}
+
 bool steps_dry(const struct invocation *invocation)
 {
-    return option_text(invocation, &dry_run_option) != NULL;
+    return option_text(invocation, &dry_run_option) || is_preview(invocation);
 }
 
 /* "12 steps", "3 of 12 steps" */
@@ -195,7 +206,10 @@ static enum exit_code conclude(struct invocation *invocation,
             report_note(invocation, "would take %s on %s",
                         lq_counted(arena, report->steps, "step"),
                         steps_place(arena, report));
-            if (stepping->advises_bounds) {
+            if (is_preview(invocation)) {
+                report_note(invocation, "to deploy, run it without '--preview' "
+                                        "as a user who may write");
+            } else if (stepping->advises_bounds) {
                 report_note(invocation,
                             "to delete %s, use '--expect %zu --max-steps %zu'",
                             steps_deletions(invocation), report->queues,
@@ -335,7 +349,9 @@ static enum exit_code act(struct invocation *invocation,
     struct lilyq_steps_report report;
     struct target target;
     enum exit_code printed = EXIT_DONE;
-    enum exit_code code = connection_find(invocation, &target);
+    enum exit_code code = is_preview(invocation)
+                              ? connection_find_view(invocation, &target)
+                              : connection_find(invocation, &target);
 
     /* a warning is not repeated right below itself */
     if (code == EXIT_DONE) {

@@ -10,6 +10,9 @@ extern const struct option_row *const steps_options[];
 /* For the commands' own tables: it comes last there. */
 extern const struct option_row steps_no_lock_option;
 
+/* Only sync has it. */
+extern const struct option_row steps_preview_option;
+
 /* Options of migrate, prune and apply that sync has too. */
 extern const struct option_row option_rename;
 extern const struct option_row option_live;
@@ -66,6 +69,7 @@ void steps_show(const struct invocation *invocation);
  */
 const char *steps_deletions(const struct invocation *invocation);
 
+/* Whether it is a dry run, which a preview is too. */
 bool steps_dry(const struct invocation *invocation);
 
 /* Whether the user has reviewed the steps: there is a file of them. */

@@ -199,7 +199,8 @@ enum lilyq_option {
      * delete the entries that the files lack, and further bindings of entries */
     LILYQ_OPTION_PRUNE_ENTRIES,
     /* 0 or 1: lilyq_sync() is a dry run that only reads the management API, and
-     * leaves out the checks that need AMQP or a permission */
+     * leaves out the checks that need AMQP or a permission; its steps cannot be
+     * rendered as JSON */
     LILYQ_OPTION_PREVIEW,
     /* 0 or 1: lilyq_export() of planned definitions keeps their passwords and
      * password hashes */

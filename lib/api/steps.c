@@ -159,6 +159,7 @@ static enum lilyq_status run_steps(struct lilyq *run, const char *command,
     job->is_reviewed = job->options->steps || run->agree;
     *plan = (struct lq_change_plan){
         .command = command,
+        .is_preview = plan->is_preview,
         .options = options ? lq_json_try(options, strlen(options), 0, &run->arena) : NULL,
         .steps.items.item_size = sizeof(struct lq_step),
         .report.ending = LILYQ_STEPS_UNTOUCHED,
@@ -263,12 +264,17 @@ enum lilyq_status lilyq_sync(struct lilyq *run,
                              const struct lilyq_hooks *hooks,
                              struct lilyq_steps_report *out)
 {
+    const bool is_preview = lq_option_number(run, LILYQ_OPTION_PREVIEW);
+    struct lilyq_steps_options settled =
+        options ? *options : (struct lilyq_steps_options){0};
+
+    settled.dry_run |= is_preview;
     const struct lilyq_source source = {
         .connection = connection,
         .policies =
             run->migrate_policies ? &run->migrate_policy_options : NULL};
     const struct lilyq_apply_options applied = {
-        .mode = options && options->dry_run ? LILYQ_DRY_RUN : LILYQ_PREFLIGHT,
+        .mode = settled.dry_run ? LILYQ_DRY_RUN : LILYQ_PREFLIGHT,
         .policies = source.policies};
     struct lq_prune_case prune = prune_case(run, options, true);
     struct lq_apply_request apply =
@@ -276,7 +282,8 @@ enum lilyq_status lilyq_sync(struct lilyq *run,
     struct lq_migrate_request migrate = {.syncs = true};
     struct lq_steps_run job = {.wanted = run->wanted,
                          .connection = connection,
-                         .options = options,
+                         .options = &settled,
+                         .plan.is_preview = is_preview,
                          .hooks = hooks,
                          .migrate = &migrate,
                          .prune = &prune,
@@ -319,7 +326,10 @@ static enum lq_status render(struct lilyq *run, enum lilyq_steps_format format,
     case LILYQ_STEPS_MARKDOWN:
         return lq_steps_markdown_render(&shown, &run->arena, sink);
     case LILYQ_STEPS_JSON:
-        return lq_steps_json_render(&shown, &run->arena, sink);
+        return shown.is_preview
+                   ? lq_error(&run->diags, NULL,
+                              "a preview cannot be saved as steps")
+                   : lq_steps_json_render(&shown, &run->arena, sink);
     }
     return lq_error(&run->diags, NULL, "no format of steps has number %d",
                     (int)format);

@@ -123,6 +123,7 @@ enum lq_status lq_steps_markdown_render(const struct lq_change_plan *about,
         lq_write_texts(&page.writer, "\n",
                        lq_duration_text(&about->steps, arena), "\n", NULL);
     }
+    lq_write_text(&page.writer, about->is_preview ? LQ_PREVIEW_TEXT : "");
     page.heading = "What to know";
     for (size_t i = 0; i < notes.count; ++i) {
         add_note(&page, lq_array_pointer(&notes, i));

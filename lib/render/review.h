@@ -5,6 +5,11 @@
 
 #include "steps/plan.h"
 
+/* The paragraph that marks a preview, in text and in Markdown. */
+#define LQ_PREVIEW_TEXT                                                        \
+    "\nOnly the deployment can check permissions, shovels, messages and "      \
+    "exact counts.\n"
+
 /* The risks of a plan, as struct lq_risk. */
 struct lq_array lq_plan_risks(const struct lq_change_plan *plan,
                               struct lq_arena *arena);

@@ -105,6 +105,7 @@ enum lq_status lq_steps_text_render(const struct lq_change_plan *about,
         lq_write_texts(&printer.writer, "\n",
                        lq_duration_text(&about->steps, arena), "\n", NULL);
     }
+    lq_write_text(&printer.writer, about->is_preview ? LQ_PREVIEW_TEXT : "");
     lq_writer_fail(&printer.writer, lq_arena_status(arena, LQ_OK));
     return lq_writer_end(&printer.writer);
 }

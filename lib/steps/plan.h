@@ -41,6 +41,7 @@ struct lq_risk {
 /* It lives in the arena of the run. */
 struct lq_change_plan {
     const char *command; /* "migrate", "prune" or "sync" */
+    bool is_preview; /* a dry run of sync that only reads the management API */
     /* Where it was learnt what is live, printable; NULL: there is no plan. */
     const char *source;
     const char *vhost;
