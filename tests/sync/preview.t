@@ -1,0 +1,14 @@
+#!/bin/bash
+#
+# `sync --preview` shows a user without permissions the list of a dry run.
+
+# shellcheck disable=SC2034 # for lib.sh: the API lists a consumer with the next statistics
+node_settings='collect_statistics_interval = 1000'
+# shellcheck source=tests/broker/lib.sh
+. "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
+
+export BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
+tap_done=true # preview_cases.py prints the plan
+LILYQ=$lilyq BROKER_VERSION=$release \
+    PYTHONPATH=$root/tests/conservation:$root/tests/migrate:$root/tests/definitions:$root/tests/compare \
+    /usr/bin/python3 -B "$root/tests/sync/preview_cases.py"

@@ -1,0 +1,155 @@
+"""Previews by a user who may only monitor, against the deployer's dry runs. Prints TAP."""
+
+import contextlib
+import os
+import re
+import subprocess
+
+from live_cases import Worker, listed, typed
+from migrate import definitions, policy, queue, run
+from plan_cases import await_count
+from sync_cases import deploy, save
+
+import broker
+import relay
+import states
+import writes
+from fixture import entry
+
+CAVEAT = "Only the deployment can check permissions, shovels, messages and exact counts."
+
+
+@contextlib.contextmanager
+def monitor(test):
+    """Yield the name of a user with the tag monitoring, whose permissions match nothing."""
+    user = test.vhost.name
+    broker.api("PUT", f"users/{user}",
+               {"password": broker.setting("PASSWORD"), "tags": "monitoring"})
+    try:
+        broker.api("PUT", f"permissions/{user}/{user}",
+                   dict.fromkeys(("configure", "write", "read"), "^$"))
+        yield user
+    finally:
+        broker.api("DELETE", f"users/{user}")
+
+
+def preview(test, *arguments, has_amqp_login=True):
+    """Run a preview, which may send only GET requests, and return its result."""
+    written, password = [], broker.setting("PASSWORD")
+    with monitor(test) as user, relay.Relay(broker.setting("PORT"), relay.Link) as amqp, \
+            relay.Relay(broker.setting("API_PORT"), writes.Http, written) as http:
+        login = f"{user}:{password}@" if has_amqp_login else "deployer@"
+        urls = {"LILYQ_URL": f"amqp://{login}{broker.HOST}:{amqp.port}/{test.vhost.name}",
+                "LILYQ_MANAGEMENT_URL": f"http://{user}:{password}@{broker.HOST}:{http.port}"}
+        result = subprocess.run(
+            [test.lilyq.program, "sync", "--preview", f"--connect-timeout={broker.PATIENCE}",
+             *arguments], cwd=test.lilyq.directory, env=os.environ | urls, check=False,
+            stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=2 * broker.PATIENCE)
+    assert not amqp.links, f"it has connected over AMQP: {result.stderr}"
+    assert not written, written
+    return result
+
+
+def changes(text):
+    """Return the items of a list in text or Markdown, each with its details."""
+    return re.findall(r"^[-+~=] .*(?:\n  .*)*", text, re.M)
+
+
+def compare(test, document, *arguments, status=3, **how):
+    """Check that a preview ends as the dry run does, with its list. Return all that it says."""
+    name = "lilyq.ini" if isinstance(document, str) else "d.json"
+    save(test, name, document)
+    shown = preview(test, *arguments, name, **how)
+    dry = test.lilyq.run("sync", "--dry-run", *arguments, name)
+    assert (shown.returncode, dry.status) == (status, status), f"{shown.stderr}\n{dry}"
+    assert changes(shown.stdout) == changes(dry.stdout), f"{shown.stdout}\n{dry.stdout}"
+    assert (CAVEAT in shown.stdout.splitlines()) == bool(dry.stdout), shown.stdout
+    assert CAVEAT not in dry.stdout
+    assert ("without '--preview'" in shown.stderr) == (status == 3), shown.stderr
+    return " ".join((shown.stdout + shown.stderr).split())
+
+
+def fill(test, name="jobs"):
+    """Publish 30 messages, and wait for the statistics, which are all that a preview has."""
+    test.fill(range(30), key=name)
+    await_count(test, name, 30)
+
+
+def capped(limit):
+    return definitions(queue("jobs"), policies=[policy("cap", "^jobs$", max_length=limit)])
+
+
+def shows_a_replacement_with_its_backlog(test):
+    deploy(test, typed("classic"))
+    fill(test)
+    for form in "text", "markdown":
+        assert "move 30 messages" in compare(test, typed("quorum"), "-o", form)
+    assert "nothing to do" in compare(test, typed("classic"), status=0)
+
+
+def names_the_connection_that_live_closes(test):
+    deploy(test, typed("classic"))
+    with listed(test, Worker(test)):
+        broker.wait_until(
+            lambda: broker.api("GET", f"queues/{test.vhost.name}/jobs").get("consumers"),
+            "the statistics count the consumer")
+        assert "closes connection 'shop-7'" in compare(test, typed("quorum"), "--live")
+        assert "'--live'" in compare(test, typed("quorum"), status=4)
+
+
+def shows_a_policy_change_without_an_amqp_password(test):
+    deploy(test, capped(1000))
+    assert "max-length: 1000 -> 2000" in compare(test, capped(2000), has_amqp_login=False)
+
+
+def refuses_a_loss(test):
+    deploy(test, capped(1000))
+    fill(test)
+    assert "--expect 20" in compare(test, capped(10), status=4)
+    compare(test, capped(10), "--expect", "20")
+
+
+def shows_what_an_owner_removes(test):
+    owner = {"lilyq_owner": "shop"}
+    run(test, typed("classic", "jobs", "mail", "idle") | owner, "sync", "--yes")
+    fill(test, "mail")
+    await_count(test, "idle", 0)
+    said = compare(test, typed("classic") | owner)
+    assert "- delete queue 'idle'" in said and "'mail': it is retired" in said, said
+    assert preview(test, "--max-deletions", "0", "d.json").returncode == 4
+
+
+def shows_a_rename(test):
+    deploy(test, typed("classic"))
+    fill(test)
+    assert "move 30 messages" in compare(test, typed("classic", "tasks"), "--rename", "jobs=tasks")
+
+
+def shows_an_exchange_change(test):
+    document = typed("classic")
+    deploy(test, document)
+    document["exchanges"][0]["type"] = "direct"
+    assert "replace exchange 'shop'" in compare(test, document, "--publishers-stopped")
+
+
+def shows_changed_entries(test):
+    test.run(entry(retry_attempts=2), "apply")
+    fill(test)
+    said = compare(test, entry(limit=2000, retry_attempts=1) + entry("mail"))
+    for change in "replace queue 'jobs'", "declare queue 'mail'", "delete queue 'jobs.retry":
+        assert change in said, said
+
+
+CASES = [
+    (shows_a_replacement_with_its_backlog,),
+    (names_the_connection_that_live_closes,),
+    (shows_a_policy_change_without_an_amqp_password,),
+    (refuses_a_loss,),
+    (shows_what_an_owner_removes,),
+    (shows_a_rename,),
+    (shows_an_exchange_change,),
+    (shows_changed_entries,),
+]
+
+if __name__ == "__main__":
+    raise SystemExit(states.main(CASES))
