@@ -21,6 +21,7 @@ import guide_text
 from shop import run_cases
 
 COUNT = 12  # dead letters: more than the guide's canary
+MONITOR_PASSWORD = "m0nitor-secret"
 SECTIONS = guide_text.sections()
 OWNED_ENTRY = SECTIONS["Entries"].files[0]
 ENTRY = OWNED_ENTRY.partition("[broker]")[0]
@@ -60,10 +61,19 @@ class Reader:
                    {"password": broker.setting("PASSWORD"), "tags": "policymaker,monitoring"})
         self.variables = shop.environment()
 
+    def monitor_url(self):
+        """Create the guide's user `monitor`, who has a password of its own; return its URL."""
+        user = f"monitor-{self.shop.user}"
+        broker.api("PUT", f"users/{user}", {"password": MONITOR_PASSWORD, "tags": "monitoring"})
+        broker.api("PUT", f"permissions/{self.shop.vhost.name}/{user}",
+                   dict.fromkeys(("configure", "write", "read"), "^$"))
+        return self.shop.environment()["LILYQ_URL"].replace("//", "//monitor-")
+
     def localized(self, text):
         """Return a text in which every URL leads to the test's broker."""
         urls = self.shop.environment()
-        text = re.sub(r"amqps?://\S+", urls["LILYQ_URL"], text)
+        url = self.monitor_url() if "//monitor@" in text else urls["LILYQ_URL"]
+        text = re.sub(r"amqps?://\S+", url, text)
         return re.sub(r"https?://\S+", urls["LILYQ_MANAGEMENT_URL"], text)
 
     def write(self, name, text):
@@ -96,7 +106,9 @@ class Reader:
 
     def in_workflow(self, script, variables):
         """Run a step without a terminal, and with no variable of lilyq but its own."""
-        own = {name: broker.setting("PASSWORD") if "secrets." in value else self.localized(value)
+        secrets = {"${{ secrets.RABBITMQ_PASSWORD }}": broker.setting("PASSWORD"),
+                   "${{ secrets.MONITOR_PASSWORD }}": MONITOR_PASSWORD}
+        own = {name: secrets.get(value) or self.localized(value)
                for name, value in variables.items()}
         assert "LILYQ_URL" in own, "the step would connect to the default broker"
         summary = pathlib.Path(self.shop.directory, "summary.md")
