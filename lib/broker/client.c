@@ -112,3 +112,9 @@ void lq_client_close(struct lq_client *client)
         lq_management_close(client->management);
     }
 }
+
+void lq_client_preview(struct lq_client *client)
+{
+    client->is_preview = client->api.assumes_tags = true;
+    client->route.check = LILYQ_CHECK_NONE;
+}

@@ -15,6 +15,7 @@ struct lq_client {
     struct lq_management_settings api;
     struct lq_management *management; /* NULL: the run does without the API */
     bool checked;                     /* lq_check_broker() has passed */
+    bool is_preview;                  /* see lq_client_preview() */
     /* Of live/cluster.c: the management URL that last saw all nodes run. */
     size_t whole_node;
     uint64_t whole_until; /* lq_now_millis() until which that is trusted */
@@ -53,6 +54,12 @@ enum lq_status lq_client_reopen(const struct lq_client *client,
  * gives the next connection the full time to wait for the broker.
  */
 void lq_client_set_vhost(struct lq_client *client, const char *vhost);
+
+/*
+ * From now on, a client with a management API plans for another user, who will
+ * deploy: its sessions do not connect over AMQP, and no tag is missed.
+ */
+void lq_client_preview(struct lq_client *client);
 
 /* Whether the `stop` hook asks to end the run. */
 bool lq_client_is_stopped(const struct lq_client *client);

@@ -309,7 +309,7 @@ void lq_migration_check(const struct lq_migration_input *about,
     warn_if_unseen(&checker, LQ_LIVE_HAS_POLICIES, "policies");
     warn_if_unseen(&checker, LQ_LIVE_HAS_OPERATOR_POLICIES,
                    "operator policies");
-    if (about->live->shovels_denied) {
+    if (about->live->shovels_denied && !about->is_preview) {
         lq_warning(diags, NULL,
                    "the management API does not show shovels to this user: "
                    "a shovel that names a queue or exchange to replace loses "

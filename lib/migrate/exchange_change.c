@@ -4,7 +4,6 @@
 #include "compare/answer.h"
 #include "compare/compare.h"
 #include "live/planned.h"
-#include "migrate/preflight.h"
 #include "policy/exchange.h"
 #include "steps/demand.h"
 #include "steps/deployed.h"
@@ -170,8 +169,6 @@ enum lq_status lq_exchanges_plan(struct lq_exchange_changes *changes,
 {
     const struct lq_topology *const plan = changes->input->plan;
     const struct lq_live *const live = &changes->session->live;
-    const struct lq_diags *const diags = changes->session->diags;
-    const size_t errors = diags->error_count;
     struct lq_policies policies;
     enum lq_status status = lq_policies_init(&policies, live, live->arena);
 
@@ -183,11 +180,24 @@ enum lq_status lq_exchanges_plan(struct lq_exchange_changes *changes,
                 plan_exchange(changes, &plan->exchanges[i], &policies, out);
         }
     }
-    status = lq_arena_status(live->arena, status);
-    return status == LQ_OK && changes->items.count > 0 &&
-                   diags->error_count == errors
-               ? lq_preflight_exchanges(changes->session, out)
-               : status;
+    return lq_arena_status(live->arena, status);
+}
+
+enum lq_status lq_exchanges_count(const struct lq_exchange_changes *changes)
+{
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < changes->items.count && status == LQ_OK; ++i) {
+        struct lq_exchange_change *const change =
+            lq_array_pointer(&changes->items, i);
+
+        status = lq_depth_wait(changes->session, change->sources.items,
+                               change->sources.count, LQ_DEPTH_DECIDED);
+        if (status == LQ_OK) {
+            lq_exchange_check_sources(changes->session, change);
+        }
+    }
+    return status;
 }
 
 void lq_exchanges_plan_rest(const struct lq_exchange_changes *changes,

@@ -29,6 +29,11 @@ struct lq_exchange_changes {
 enum lq_status lq_exchanges_plan(struct lq_exchange_changes *changes,
                                  struct lq_steps *out) LQ_CHECK;
 
+/* Adds an error for each queue whose dead letters could find an exchange gone.
+ */
+enum lq_status
+lq_exchanges_count(const struct lq_exchange_changes *changes) LQ_CHECK;
+
 /*
  * Appends the steps that a later reading of the broker still needs, and changes
  * `live` likewise. For a `rollback`, they delete no exchange but the backups:

@@ -311,13 +311,5 @@ enum lq_status lq_exchange_check(const struct lq_exchange_changes *changes,
     check_publishers(&checker, changes->input->publishers_stopped, policies);
     check_shovels(&checker);
     check_bindings(&checker, lq_whole(changes->input->plan));
-    status = check_topic_permissions(&checker);
-    if (status == LQ_OK) {
-        status = lq_depth_wait(session, change->sources.items,
-                               change->sources.count, LQ_DEPTH_DECIDED);
-    }
-    if (status == LQ_OK) {
-        lq_exchange_check_sources(session, change);
-    }
-    return status;
+    return check_topic_permissions(&checker);
 }

@@ -171,7 +171,8 @@ static enum lq_status check(struct lq_migrate_job *job)
         lq_migration_check(&job->input, &job->migration, diags);
         status = lq_warn_of_quorum(job);
     }
-    if (status == LQ_OK && diags->error_count == errors) {
+    if (status == LQ_OK && diags->error_count == errors &&
+        job->session->control) {
         status =
             lq_preflight_messages(job->session, flows, job->request->dry_run);
     }
@@ -204,19 +205,17 @@ static bool is_spread(const struct lq_migrate_job *job)
     return false;
 }
 
-/* Plans once to know which queues matter, and once more with their counts. */
-static enum lq_status plan_queues(struct lq_migrate_job *job)
+enum lq_status lq_migrate_check(struct lq_migrate_job *job)
 {
     struct lq_arena *const arena = job->session->diags->arena;
     struct lq_exchange_change *const *const changes =
         job->exchanges.items.items;
-    enum lq_status status =
-        lq_policies_init(&job->in_force, &job->future, arena);
+    const struct lq_diags *const diags = job->session->diags;
+    enum lq_status status = lq_exchanges_count(&job->exchanges);
 
-    job->input.policies = &job->in_force;
-    lq_renames_find(&job->request->renames, &job->input, job->session->diags);
-    if (status == LQ_OK) {
-        status = lq_migration_plan(&job->input, arena, &job->migration);
+    if (status == LQ_OK && job->exchanges.items.count > 0 &&
+        job->session->control && diags->error_count == job->errors) {
+        status = lq_preflight_exchanges(job->session, job->steps);
     }
     if (status == LQ_OK) {
         status = check(job);
@@ -244,7 +243,9 @@ static enum lq_status plan_queues(struct lq_migrate_job *job)
         lq_array_add(&job->migration.locks, &changes[i]->backup_name, arena);
     }
     job->extras = count_extras(&job->migration.extras);
-    return lq_arena_status(arena, status);
+    return lq_arena_status(
+        arena, status == LQ_OK && diags->error_count > job->errors ? LQ_REFUSED
+                                                                   : status);
 }
 
 void lq_migrate_list_last_policies(const struct lq_migrate_job *job,
@@ -278,13 +279,15 @@ void lq_migrate_list_last_policies(const struct lq_migrate_job *job,
 enum lq_status lq_migrate_plan(struct lq_migrate_job *job)
 {
     const struct lq_migrate_request *const request = job->request;
-    const size_t errors = job->session->diags->error_count;
+    struct lq_diags *const diags = job->session->diags;
 
-    job->input = (struct lq_migration_input){.plan = job->vhost->plan,
-                                             .live = &job->session->live,
-                                             .no_lock = !job->holder,
-                                             .publishers_stopped =
-                                                 request->publishers_stopped};
+    job->errors = diags->error_count;
+    job->input = (struct lq_migration_input){
+        .plan = job->vhost->plan,
+        .live = &job->session->live,
+        .no_lock = !job->holder,
+        .is_preview = job->session->client->is_preview,
+        .publishers_stopped = request->publishers_stopped};
     job->exchanges = (struct lq_exchange_changes){
         .session = job->session,
         .input = &job->input,
@@ -301,9 +304,11 @@ enum lq_status lq_migrate_plan(struct lq_migrate_job *job)
         status = read_tags(job);
     }
     if (status == LQ_OK) {
-        status = plan_queues(job);
+        job->input.policies = &job->in_force;
+        lq_renames_find(&request->renames, &job->input, diags);
+        status = lq_policies_init(&job->in_force, &job->future, diags->arena);
     }
-    return status == LQ_OK && job->session->diags->error_count > errors
-               ? LQ_REFUSED
+    return status == LQ_OK
+               ? lq_migration_plan(&job->input, diags->arena, &job->migration)
                : status;
 }

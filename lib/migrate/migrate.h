@@ -28,14 +28,15 @@ struct lq_migrate_request {
 struct lq_migrate_job {
     /* Set by the caller, who zeroes the rest. */
     const struct lq_migrate_request *request;
-    struct lq_session *session; /* connected, with figures in its `live` */
+    struct lq_session *session; /* with figures in its `live` */
     const struct lq_vhost *vhost;
     const char *holder;     /* of the locks; NULL: it takes none */
     struct lq_steps *steps; /* an empty list, which gets the steps */
-    /* Set by lq_migrate_plan(). */
+    /* Set by lq_migrate_check(). */
     struct lq_disk_needs disk;
     size_t extras; /* as in struct lilyq_steps_report */
     /* Private to this folder. */
+    size_t errors; /* how many the session had before the job */
     struct lq_migration_input input;
     struct lq_exchange_changes exchanges;
     struct lq_steps late_policies; /* of `input` */
@@ -49,10 +50,17 @@ struct lq_migrate_job {
 
 /*
  * Finds the steps that bring the vhost to its `plan`: they replace the
- * exchanges and queues that differ, and keep their bindings and messages. Gives
- * every reason why that is not safe. Changes nothing.
+ * exchanges and queues that differ, and keep their bindings and messages. Only
+ * reads the management API.
  */
 enum lq_status lq_migrate_plan(struct lq_migrate_job *job) LQ_CHECK;
+
+/*
+ * Then counts, and if the session is connected, probes permissions and reads
+ * messages. Completes the steps with these figures, and gives every reason why
+ * they cannot be taken. Changes nothing.
+ */
+enum lq_status lq_migrate_check(struct lq_migrate_job *job) LQ_CHECK;
 
 /*
  * Whether lilyq's own policies are set once more after the steps: a quorum

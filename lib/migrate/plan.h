@@ -17,6 +17,7 @@ struct lq_migration_input {
     const char *tag_advice;  /* how to change that; NULL: not known */
     bool limited;            /* the virtual host has max-queues */
     size_t free_queues;      /* how many more it then takes */
+    bool is_preview;         /* the deployment will check the shovels */
     bool no_lock;            /* no queues are declared as locks */
     bool publishers_stopped; /* those that send by name, says the user */
     struct lq_map renames;   /* the name of a live queue, by its planned name */

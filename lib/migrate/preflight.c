@@ -271,9 +271,10 @@ enum lq_status lq_preflight_broker(struct lq_session *session,
     if (status == LQ_OK) {
         status = lq_live_ask_shovels(session->management, &session->live);
     }
-    if (status == LQ_OK) {
-        status = check_permissions(session, migration);
+    if (status != LQ_OK || !session->control) {
+        return status;
     }
+    status = check_permissions(session, migration);
     /* an alarm would block the probe */
     return status == LQ_OK && session->refused == 0
                ? check_writable(session, migration)
@@ -359,27 +360,23 @@ enum lq_status lq_preflight_successors(struct lq_session *session,
     return status;
 }
 
-/* The depths of the queues that the user may ask about. */
-struct counts {
-    struct lq_backlog **backlogs;
-    struct lq_depth *depths;
-    size_t count;
-};
-
 /* Whether the counts may still change in the migration's favour. */
-static bool should_read_again(const struct counts *counts, uint64_t elapsed)
+static bool should_read_again(const struct lq_flows *flows,
+                              const struct lq_depth *depths, uint64_t elapsed)
 {
     bool doubtful = false;
 
-    for (size_t i = 0; i < counts->count; ++i) {
-        const struct lq_depth *const depth = &counts->depths[i];
-        const bool is_deleted = counts->backlogs[i]->is_deleted;
+    for (size_t i = 0; i < flows->backlogs.count; ++i) {
+        const struct lq_depth *const depth = &depths[i];
+        const struct lq_backlog *const backlog =
+            lq_array_pointer(&flows->backlogs, i);
+        const bool is_deleted = backlog->is_deleted;
 
         if (is_deleted && depth->consumers > 0) {
             return elapsed < CONSUMER_MILLIS;
         }
-        doubtful |= !depth->fresh && depth->consumers == 0 &&
-                    depth->total.value > depth->ready;
+        doubtful |= !depth->api_only && !depth->fresh &&
+                    depth->consumers == 0 && depth->total.value > depth->ready;
         doubtful |= is_deleted && depth->unacked.value > 0 &&
                     (!depth->classic || elapsed < CONSUMER_MILLIS);
     }
@@ -394,27 +391,6 @@ static void update_count(struct lq_live_queue *queue, uint64_t messages)
             queue->messages ? queue->bytes / queue->messages * messages : 0;
     }
     queue->messages = messages;
-}
-
-/* Counts the queues of others, which the user may not declare passively. */
-static enum lq_status count_others(struct lq_session *session,
-                                   const struct lq_flows *flows)
-{
-    struct lq_backlog *const *const all = flows->backlogs.items;
-    struct lq_map totals;
-    enum lq_status status =
-        lq_totals_read(session->management, session->connection.vhost,
-                       session->diags, &totals);
-
-    for (size_t i = 0; i < flows->backlogs.count && status == LQ_OK; ++i) {
-        const struct lq_count total =
-            lq_totals_of(&totals, all[i]->queue->name).messages;
-
-        if (!all[i]->is_own && total.known) {
-            update_count(all[i]->queue, total.value);
-        }
-    }
-    return status;
 }
 
 /* What '--live' can do about the consumers of a queue; `item` may be NULL. */
@@ -455,35 +431,31 @@ enum lq_status lq_preflight_count(struct lq_session *session,
 {
     struct lq_backlog *const *const all = flows->backlogs.items;
     const uint64_t began = lq_now_millis();
-    struct counts counts = {lq_alloc_array(flows->arena, flows->backlogs.count,
-                                           sizeof(struct lq_backlog *)),
-                            lq_alloc_array(flows->arena, flows->backlogs.count,
-                                           sizeof(struct lq_depth)),
-                            0};
-    enum lq_status status = LQ_OK;
+    const size_t count = flows->backlogs.count;
+    struct lq_depth *const depths =
+        lq_alloc_array(flows->arena, count, sizeof(*depths));
 
-    if (!counts.backlogs || !counts.depths) {
+    if (!depths) {
         return LQ_NOMEM;
     }
-    for (size_t i = 0; i < flows->backlogs.count; ++i) {
-        if (all[i]->is_own && all[i]->queue->exclusive != LQ_LIVE_YES) {
-            counts.backlogs[counts.count] = all[i];
-            counts.depths[counts.count++] = lq_depth_of(all[i]->queue->name);
-        }
+    for (size_t i = 0; i < count; ++i) {
+        depths[i] = lq_depth_of(all[i]->queue->name);
+        depths[i].api_only =
+            !all[i]->is_own || all[i]->queue->exclusive == LQ_LIVE_YES;
     }
-    status = lq_depth_read(session, counts.depths, counts.count);
+    enum lq_status status = lq_depth_read(session, depths, count);
+
     while (status == LQ_OK &&
-           should_read_again(&counts, lq_now_millis() - began)) {
+           should_read_again(flows, depths, lq_now_millis() - began)) {
         status = lq_session_sleep(session, POLL_MILLIS);
         if (status == LQ_OK) {
-            status = lq_depth_read(session, counts.depths, counts.count);
+            status = lq_depth_read(session, depths, count);
         }
     }
-    for (size_t i = 0; i < counts.count && status == LQ_OK; ++i) {
-        take_depth(session, flows, counts.backlogs[i], &counts.depths[i]);
-    }
-    if (status == LQ_OK && counts.count < flows->backlogs.count) {
-        status = count_others(session, flows);
+    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
+        if (!depths[i].api_only || depths[i].total.known) {
+            take_depth(session, flows, all[i], &depths[i]);
+        }
     }
     return lq_unless_refused(session, status);
 }

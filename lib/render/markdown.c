@@ -115,7 +115,9 @@ enum lq_status lq_steps_markdown_render(const struct lq_change_plan *about,
         ++counts[lq_change_at(changes, i)->action];
     }
     lq_writer_init(&page.writer, sink);
-    write_title(&page, about->command, counts, words, "nothing to do");
+    write_title(&page, about->command, counts, words,
+                about->report.ending == LILYQ_STEPS_REFUSED ? "refused"
+                                                            : "nothing to do");
     if (about->report.ending == LILYQ_STEPS_REFUSED) {
         lq_write_text(&page.writer,
                       "\n**lilyq refuses this plan.** Its errors say why.\n");

@@ -231,14 +231,18 @@ static enum lq_status plan_deletions(struct lq_steps_run *run,
 static enum lq_status plan_migration(struct lq_steps_run *run,
                                      struct lq_run_part *part)
 {
-    const enum lq_status status = connect_part(run, part);
-
     *part->migration = (struct lq_migrate_job){.request = run->migrate,
                                                .session = &part->session,
                                                .vhost = &part->vhost,
                                                .holder = lq_run_holder(run),
                                                .steps = &part->steps};
-    return status == LQ_OK ? lq_migrate_plan(part->migration) : status;
+    enum lq_status status = lq_migrate_plan(part->migration);
+
+    /* a refusal names the broker too */
+    if (status == LQ_OK || status == LQ_REFUSED) {
+        status = lq_worse(status, connect_part(run, part));
+    }
+    return status == LQ_OK ? lq_migrate_check(part->migration) : status;
 }
 
 enum lq_status lq_plan_part(struct lq_steps_run *run, struct lq_run_part *part,
@@ -259,7 +263,7 @@ enum lq_status lq_plan_part(struct lq_steps_run *run, struct lq_run_part *part,
         status = part->migration ? plan_migration(run, part)
                                  : plan_deletions(run, part, earlier);
     }
-    if (status == LQ_OK && session->control) {
+    if (status == LQ_OK && session->address) {
         status = lq_amqp10_mark_moves(session, &part->steps);
     }
     for (size_t i = 0; i < part->steps.items.count; ++i) {
@@ -274,7 +278,7 @@ enum lq_status lq_plan_part(struct lq_steps_run *run, struct lq_run_part *part,
         part->before = part->migration->exchanges.before;
     }
     part->after = session->live;
-    if (part->migration && session->control &&
+    if (part->migration && session->address &&
         lq_live_take_steps(&part->after, &part->steps) == LQ_OK) {
         lq_migrate_list_last_policies(part->migration, &part->after,
                                       &part->last_policies);
@@ -626,6 +630,9 @@ enum lq_status lq_run_plan(struct lq_steps_run *run)
     if (status == LQ_OK) {
         status = lq_survey_open(&run->survey, &run->wanted, run->connection,
                                 run->hooks, true, run->diags);
+    }
+    if (status == LQ_OK && run->plan.is_preview) {
+        lq_client_preview(run->survey.client);
     }
     if (status == LQ_OK && run->apply) {
         status = plan_sync(run);

@@ -46,10 +46,25 @@ static enum lq_status stats_of(struct lq_session *session, const char *queue,
                                    queue, reason ? reason : "");
 }
 
+/* What the last survey says of a queue that AMQP is not asked about. */
+static struct lq_queue_stats surveyed_stats(const struct lq_session *session,
+                                            const char *queue)
+{
+    const struct lq_live_queue *const live =
+        lq_live_queue(&session->live, queue);
+
+    return live ? (struct lq_queue_stats){true, live->messages, live->consumers}
+                : (struct lq_queue_stats){.exists = !session->surveyed};
+}
+
 enum lq_status lq_queue_stats_read(struct lq_session *session,
                                    const char *queue,
                                    struct lq_queue_stats *out)
 {
+    if (!session->control) {
+        *out = surveyed_stats(session, queue);
+        return LQ_OK;
+    }
     const struct lq_queue named = {.name = queue};
     const struct lq_request request = {LQ_CHECK_QUEUE, {.queue = &named}};
     struct lq_answer answer = {.kind = LQ_UNSENT};
@@ -241,7 +256,7 @@ static enum lq_status read_totals(struct lq_session *session,
 
 /* Declares all queues passively but for the `api_only`, in one batch. */
 static enum lq_status declare_all(struct lq_session *session,
-                                  const struct lq_depth *depths, size_t count,
+                                  struct lq_depth *depths, size_t count,
                                   struct lq_arena *scratch,
                                   struct lq_answer **out)
 {
@@ -259,6 +274,7 @@ static enum lq_status declare_all(struct lq_session *session,
     }
     for (size_t i = 0; i < count; ++i) {
         queues[i].name = depths[i].queue;
+        depths[i].api_only |= !session->control;
         if (!depths[i].api_only) {
             requests[batch.count++] =
                 (struct lq_request){LQ_CHECK_QUEUE, {.queue = &queues[i]}};
@@ -289,7 +305,9 @@ enum lq_status lq_depth_read(struct lq_session *session,
     }
     for (size_t i = 0; i < count && status == LQ_OK; ++i) {
         struct lq_queue_totals totals = lq_totals_of(&all, depths[i].queue);
-        struct lq_queue_stats stats = {.exists = totals.listed};
+        struct lq_queue_stats stats = {
+            totals.listed, 0,
+            surveyed_stats(session, depths[i].queue).consumers};
 
         if (depths[i].only_ready && !totals.classic) {
             totals.messages = totals.ready = totals.unacked =

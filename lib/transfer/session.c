@@ -134,6 +134,10 @@ enum lq_status lq_session_survey(struct lq_session *session)
     const enum lq_status status =
         lq_live_fetch(session->client, &wants, &session->live);
     session->surveyed = status == LQ_OK;
+    if (session->surveyed && !session->address) {
+        session->connection = *session->client->route.ways;
+        session->version = lq_version_of(session->live.version);
+    }
     return status;
 }
 
@@ -151,6 +155,11 @@ enum lq_status lq_session_connect(struct lq_session *session)
     struct lq_route route = client->route;
     const struct lq_connection *used = NULL;
 
+    if (client->is_preview) {
+        session->connection = *route.ways;
+        session->address = lq_client_api_address(client);
+        return LQ_OK;
+    }
     route.ways += session->first_url;
     route.count -= session->first_url;
     for (size_t i = 0; i < route.count; ++i) {
@@ -322,7 +331,8 @@ enum lq_status lq_session_identify(struct lq_session *session,
 {
     bool busy = false;
 
-    if (!session->management || session->control->identified) {
+    if (!session->management || !session->control ||
+        session->control->identified) {
         return LQ_OK;
     }
     const enum lq_status status = lq_session_try_lock(

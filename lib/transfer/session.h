@@ -69,7 +69,10 @@ struct lq_session {
 /* Makes it a session on a client, which the caller closes after the session. */
 void lq_session_use(struct lq_session *session, struct lq_client *client);
 
-/* Connects over AMQP. The caller closes the session whatever the result. */
+/*
+ * Connects over AMQP, but for a preview, whose `control` stays NULL. The caller
+ * closes the session whatever the result.
+ */
 enum lq_status lq_session_connect(struct lq_session *session) LQ_CHECK;
 
 /* The same after reading the virtual host, if there is a management API. */

@@ -42,6 +42,7 @@ struct lq_management_settings {
     /* Asked about once a second; true ends a request. May be NULL. */
     bool (*stop)(void *data);
     void *data; /* for `stop` */
+    bool assumes_tags; /* lq_management_find_tag() finds every tag */
 };
 
 /*

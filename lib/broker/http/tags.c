@@ -40,8 +40,8 @@ enum lq_status lq_management_find_tag(struct lq_management *management,
     for (size_t i = 0; i < json_array_size(tags); ++i) {
         const char *const other = json_string_value(json_array_get(tags, i));
 
-        if (!other || lq_str_equal(other, tag) ||
-            lq_str_equal(other, "administrator")) {
+        if (!other || management->settings->assumes_tags ||
+            lq_str_equal(other, tag) || lq_str_equal(other, "administrator")) {
             return status;
         }
         others =
