@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "live/owners.h"
+#include "live/owners.h"
 #include "live/planned.h"
 #include "model/names.h"
 #include "policy/difference.h"
@@ -329,8 +330,11 @@ enum lq_status lq_own_policies_judge(const struct lq_policy_case *about,
         const struct lq_live_policy *const policy =
             lq_live_policy_at(policies, i);
 
+        /* sync deletes a policy that the owner lists */
         if (!lq_policy_is_own(&judge.future, policy) &&
             lq_own_policies_had(about->own, policy->name) &&
+            !lq_owner_lists(about->live, about->plan->owner, LQ_LINE_POLICY,
+                            policy->name) &&
             !lq_policy_serves_others(&judge, policy)) {
             lq_warning(
                 diags, NULL,

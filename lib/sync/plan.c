@@ -497,7 +497,8 @@ static enum lq_status plan_prune(struct lq_steps_run *run)
 
 /*
  * Whether a sync may find something to delete. A migration may bring bindings
- * that the files lack: those of a renamed queue, or of a backup exchange.
+ * that the files lack: those of a renamed queue, or of a backup exchange. It
+ * may also replace the last queue that needs a policy of the owner's entries.
  */
 static bool may_prune(const struct lq_steps_run *run)
 {
@@ -509,8 +510,10 @@ static bool may_prune(const struct lq_steps_run *run)
         may |= lq_diff_at(&run->drift->diff, i)->is_listed;
     }
     for (size_t i = 0; i < steps->items.count; ++i) {
-        may |= lq_step_at(steps, i)->change ||
-               lq_step_renames(lq_step_at(steps, i));
+        const struct lq_step *const step = lq_step_at(steps, i);
+
+        may |= step->change || lq_step_renames(step) ||
+               (step->replaced && run->wanted.owner && run->owner.policies);
     }
     return may;
 }
@@ -526,6 +529,14 @@ static void describe(struct lq_steps_run *run, size_t first_diag)
     lq_steps_add_all(&writes, &plan->steps, arena);
     for (size_t i = 0; i < run->parts.count; ++i) {
         lq_steps_add_all(&writes, &lq_part_at(run, i)->last_policies, arena);
+    }
+    /* the deletions come after those policies are set, and may end one */
+    for (size_t i = 0; i < plan->steps.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&plan->steps, i);
+
+        if (step->prunes && step->kind == LQ_STEP_DELETE_POLICY) {
+            lq_steps_add(&writes, step, arena);
+        }
     }
     if (run->apply && (run->saved || writes.items.count > 0 ||
                        run->drift->neighbours.findings.count > 0)) {

@@ -469,6 +469,12 @@ def removes_quorum_entries_and_their_policies(test):
     assert not any("audit" in name or "jobs" in name for name in queues(test))
 
 
+def removes_the_policies_when_the_last_entry_becomes_classic(test, attempts):
+    deploy(test, entry(queue_type="quorum", retry_attempts=1), "--policies")
+    assert "stays in force" not in deploy(test, entry(retry_attempts=attempts), "--policies").stderr
+    assert not test.vhost.topology().policies
+
+
 def takes_deleted_queues_out_of_the_policies(test):
     def file(*numbers):
         return "".join(entry(f"jobs{number}", queue_type="quorum") for number in numbers)
@@ -765,6 +771,7 @@ CASES = [
       for route in ("directly", "through two exchanges")),
     (keeps_the_policy_of_a_retired_queue,),
     (removes_quorum_entries_and_their_policies,),
+    *((removes_the_policies_when_the_last_entry_becomes_classic, attempts) for attempts in (0, 1)),
     (takes_deleted_queues_out_of_the_policies,),
     (narrows_a_policy_beside_that_of_another_owner,),
     (follows_an_entry_through_changes,),
