@@ -364,6 +364,31 @@ static void keep_route(struct unwanted_search *search,
 }
 
 /*
+ * Keeps the listed bindings to a waiting queue whose keys need a route that is
+ * left over. Only they tell the next run that its messages may have those keys.
+ */
+static void keep_key_bindings(struct unwanted_search *search,
+                              const struct lq_queue_node *node)
+{
+    for (const struct lq_live_binding *at =
+             lq_live_bindings_to(search->live, node->queue->name);
+         at; at = at->next) {
+        const struct lq_routing_key key =
+            lq_binding_keys(search->before.router, at);
+        struct unwanted_object *const object = lq_search_find(
+            search, LQ_BINDING, lq_live_binding_id(at, search->arena));
+
+        if (object && object->finding->is_listed &&
+            lq_is_routed(&search->before, node->exchange, key) &&
+            !lq_is_routed(&search->after, node->exchange, key)) {
+            lq_search_keep(search, object,
+                           "messages with its key may still wait in queue",
+                           at->destination);
+        }
+    }
+}
+
+/*
  * Keeps the routes of the messages that a queue without a dead-letter routing
  * key may have. A message keeps its key when the binding that brought it is
  * long gone.
@@ -374,7 +399,11 @@ static void keep_waiting_keys(struct unwanted_search *search,
     const struct lq_array keys = lq_queue_keys(&search->before, node);
     struct lq_feed feed = {node->exchange, LQ_ANY_KEY, lq_dead_letter_route,
                            node->queue->name};
+    const bool has_left = lq_search_left_queue(search, node->queue->name);
 
+    if (!has_left && node->purpose == LQ_PURPOSE_WAITING) {
+        keep_key_bindings(search, node);
+    }
     for (size_t i = 0; i < keys.count; ++i) {
         feed.key = ((struct lq_routing_key *)keys.items)[i];
         keep_route(search, &feed, NULL);
@@ -383,8 +412,7 @@ static void keep_waiting_keys(struct unwanted_search *search,
     feed.why = "dead letters may have its key until no message is left in or "
                "on the way to queue";
     /* a retired queue is unbound, so nothing tells the keys of its messages */
-    keep_route(search, &feed,
-               lq_search_left_queue(search, node->queue->name) ? NULL : node);
+    keep_route(search, &feed, has_left ? NULL : node);
 }
 
 /*
@@ -399,7 +427,7 @@ static bool is_unused(const struct unwanted_search *search,
             ? lq_search_left_queue(search, feed->owner)
             : NULL;
 
-    if (!queue || !queue->retained) {
+    if (!queue || !queue->retained || !*feed->exchange) {
         return false;
     }
     const struct lq_queue_node *const node =

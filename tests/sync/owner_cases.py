@@ -381,6 +381,16 @@ def keeps_the_delay_queue_of_a_queue_that_fills(test, target):
     reject(test, "audit", target)
 
 
+def keeps_the_queue_that_a_delay_queue_names(test):
+    work = queue("work", dead_letter_exchange="", dead_letter_routing_key="wait")
+    wait = queue("wait", message_ttl=500, dead_letter_exchange="", dead_letter_routing_key="audit")
+    deploy(test, definitions(queue("jobs"), queue("audit"), work, wait))
+    test.fill([1], key="work")
+    deploy(test, JOBS)
+    assert "audit" in queues(test) and not keys_of(test, "audit")
+    reject(test, "work", "audit")
+
+
 def returns_a_retry_that_another_subscriber_gets_too(test, route):
     staying = [binding("shop", "jobs", "audit")]
     back = [binding("shop", "audit", "audit")] if route == "directly" else [
@@ -393,6 +403,22 @@ def returns_a_retry_that_another_subscriber_gets_too(test, route):
         deploy(test, definitions(queue("jobs"), bindings=staying))
     assert keys_of(test, "audit")
     reject(test, "wait", "audit")
+
+
+def returns_a_retry_from_a_delay_queue_that_stays(test):
+    def file(*names):
+        wait = queue("wait", message_ttl=300000, dead_letter_exchange="shop")
+        return definitions(*map(queue, names), wait, bindings=[
+            *(binding("shop", name, name) for name in names),
+            *(binding("amq.direct", "wait", name) for name in names)])
+
+    deploy(test, file("jobs", "audit"))
+    test.fill([1], "amq.direct", "audit")
+    for _ in range(2):
+        deploy(test, file("jobs"), status=3)
+    reject(test, "wait", "audit")
+    deploy(test, file("jobs"))
+    assert not keys_of(test, "audit") and take(test, "audit") == [1]
 
 
 def keeps_the_dead_letter_queue_of_one_of_many_that_fills(test):
@@ -767,8 +793,10 @@ CASES = [
     (deletes_no_queue_of_a_long_chain_before_its_source,),
     (keeps_the_dead_letter_queue_of_one_of_many_that_fills,),
     *((keeps_the_delay_queue_of_a_queue_that_fills, target) for target in ("jobs", "audit")),
+    (keeps_the_queue_that_a_delay_queue_names,),
     *((returns_a_retry_that_another_subscriber_gets_too, route)
       for route in ("directly", "through two exchanges")),
+    (returns_a_retry_from_a_delay_queue_that_stays,),
     (keeps_the_policy_of_a_retired_queue,),
     (removes_quorum_entries_and_their_policies,),
     *((removes_the_policies_when_the_last_entry_becomes_classic, attempts) for attempts in (0, 1)),
