@@ -42,7 +42,8 @@ void lq_deletions_add(struct lq_buffer *lines, const struct lq_step *step,
 }
 
 void lq_deletions_add_stopped(struct lq_buffer *lines,
-                              const struct lq_steps *steps, size_t done)
+                              const struct lq_steps *steps, size_t done,
+                              const struct lq_live *now)
 {
     for (size_t i = 0; i < steps->items.count; ++i) {
         const struct lq_step *const step = lq_step_at(steps, i);
@@ -50,6 +51,8 @@ void lq_deletions_add_stopped(struct lq_buffer *lines,
         if (i > done && (step->record || step->kind != step[-1].kind)) {
             break;
         }
-        lq_deletions_add(lines, step, i < done);
+        if (i < done || !now || !lq_live_exchange(now, step->name)) {
+            lq_deletions_add(lines, step, i < done || now);
+        }
     }
 }

@@ -15,8 +15,10 @@ void lq_deletions_add(struct lq_buffer *lines, const struct lq_step *step,
 /*
  * The same for `steps` that failed after the first `done`. Neighbours of one
  * kind run together, so each of them may have succeeded beside the failure.
+ * If they delete exchanges, a reading `now` tells which have; else it is NULL.
  */
 void lq_deletions_add_stopped(struct lq_buffer *lines,
-                              const struct lq_steps *steps, size_t done);
+                              const struct lq_steps *steps, size_t done,
+                              const struct lq_live *now);
 
 #endif

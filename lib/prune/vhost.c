@@ -241,6 +241,20 @@ static bool remains(const struct lq_step *step, struct lq_binding_index *bound,
             lq_map_get(policies, step->name));
 }
 
+/* A fresh reading, if the deletion of exchanges was refused; else NULL. */
+static const struct lq_live *read_exchanges(struct lq_session *session,
+                                            const struct lq_steps *steps,
+                                            size_t done, enum lq_status status)
+{
+    const bool refused =
+        status == LQ_REFUSED && !lq_session_is_cancelled(session) &&
+        done < steps->items.count &&
+        lq_step_at(steps, done)->kind == LQ_STEP_DELETE_EXCHANGE;
+
+    return refused && lq_session_survey(session) == LQ_OK ? &session->live
+                                                          : NULL;
+}
+
 /* A broker also confirms an unbind that removes nothing. */
 enum lq_status lq_prune_finish(struct lq_session *session,
                                const struct lq_steps *steps, size_t done,
@@ -250,7 +264,8 @@ enum lq_status lq_prune_finish(struct lq_session *session,
     struct lq_arena *const arena = session->diags->arena;
 
     if (status != LQ_OK) {
-        lq_deletions_add_stopped(&plan->deleted, steps, done);
+        lq_deletions_add_stopped(&plan->deleted, steps, done,
+                                 read_exchanges(session, steps, done, status));
         return status;
     }
     session->figures = false;

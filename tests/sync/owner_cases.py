@@ -636,6 +636,17 @@ def keeps_an_exchange_for_another_owner(test):
     assert "news" not in test.vhost.topology().exchanges
 
 
+def claims_no_deletion_of_an_exchange_that_comes_into_use(test):
+    deploy(test, {**JOBS, "exchanges": [*JOBS["exchanges"], {"name": "news", "type": "fanout"}],
+                  "bindings": [*JOBS["bindings"], binding("news", "jobs")]})
+    test.vhost.channel.queue_declare("mail", durable=True)
+    with relay.Relay(broker.setting("PORT"), Before, request(UNBIND, "jobs", "news"),
+                     [lambda: test.vhost.channel.queue_bind("mail", "news")]) as proxy:
+        result = lilyq(test, JOBS, "sync", "--yes", port=proxy.port, status=5)
+    assert "begun to use" in result.stderr and "deleted exchange '" not in result.stderr, result
+    deploy(test, JOBS)
+
+
 def leaves_an_exchange_that_a_team_without_an_owner_uses(test):
     other = entry("other", exchange_name="store")
     deploy(test, JOBS_ENTRY + other)
@@ -809,6 +820,7 @@ CASES = [
     (spares_the_entries_of_the_broker_file,),
     (hands_a_queue_to_another_owner,),
     (keeps_an_exchange_for_another_owner,),
+    (claims_no_deletion_of_an_exchange_that_comes_into_use,),
     (keeps_an_empty_queue_that_an_application_has_bound,),
     (refuses_the_wrong_file,),
     *((deletes_nothing_beside_a_bad_list, cause)
