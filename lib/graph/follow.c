@@ -188,7 +188,8 @@ struct lq_walk lq_follow_to_end(const struct lq_queue_graph *graph,
 bool lq_is_routed(const struct lq_queue_graph *graph, const char *exchange,
                   struct lq_routing_key key)
 {
-    const struct lq_queue_node source = {.exchange = exchange};
+    static const struct lq_live_queue publisher;
+    const struct lq_queue_node source = {&publisher, .exchange = exchange};
     const struct lq_hop *const first =
         lq_follow_to_end(graph, &source, key).hops;
     bool is_routed = first->end.certainty == LQ_ALWAYS;

@@ -63,7 +63,7 @@ static void check_ties(struct loss_search *search,
     const struct lq_array nexts = lq_policies_possible(
         &search->after->policies, of_operator, will->queue, search->arena);
 
-    for (size_t i = 0; i < olds.count * nexts.count; ++i) {
+    for (size_t i = 0; nexts.count > 0 && i < olds.count * nexts.count; ++i) {
         const struct lq_live_policy *const old =
             lq_array_pointer(&olds, i / nexts.count);
         const struct lq_live_policy *const next =

@@ -164,15 +164,52 @@ static void check_later_route(struct loss_search *search,
     lq_loss_add(search, loss);
 }
 
-/* 2. Room. `was` is NULL for a new queue. */
+/* 2. Room. */
 
+/* Adds the arrivals that take up room. Returns whether any has a new risk. */
+static bool add_arriving(struct loss_search *search,
+                         const struct lq_queue_node *will, bool is_stricter,
+                         struct lq_message_loss *loss)
+{
+    const struct lq_array *const arrivals =
+        &lq_later_queue(search, will)->arrivals;
+    bool is_new = false;
+
+    for (size_t i = 0; i < arrivals->count; ++i) {
+        struct loss_arrival arrival =
+            *(struct loss_arrival *)lq_array_at(arrivals, i);
+
+        if (!arrival.takes_room) {
+            continue;
+        }
+        if (is_stricter) {
+            arrival.part.at_risk = arrival.part.is_new = true;
+        } else if (arrival.part.is_new && !is_new) {
+            loss->cause = arrival.cause;
+            loss->text = lq_format(
+                search->arena,
+                "queue '%s' would lead to queue '%s', which takes only %s",
+                arrival.part.node->queue->name, will->queue->name,
+                lq_counted(search->arena, loss->most,
+                           loss->kind == LQ_LOSS_BYTES ? "byte" : "message"));
+            if (arrival.part.at_risk) {
+                lq_loss_add(search,
+                            (struct lq_message_loss){loss->kind, loss->queue,
+                                                     .text = loss->text});
+            }
+        }
+        is_new |= arrival.part.is_new;
+        add_part(search, loss, arrival.part);
+    }
+    return is_new;
+}
+
+/* `was` is NULL for a new queue. */
 static void check_room(struct loss_search *search,
                        const struct lq_queue_node *was,
                        const struct lq_queue_node *will, bool in_bytes)
 {
     const struct lq_queue_limits limits = lq_limits_of(&will->facts);
-    const struct lq_array *const arrivals =
-        &lq_later_queue(search, will)->arrivals;
     struct lq_message_loss loss = {in_bytes ? LQ_LOSS_BYTES : LQ_LOSS_LENGTH,
                                    (was ? was : will)->queue->name,
                                    .most = in_bytes ? limits.bytes
@@ -204,32 +241,7 @@ static void check_room(struct loss_search *search,
                                        stricter == drops || limits.drops_head,
                                        is_new, false});
     }
-    for (size_t i = 0; i < arrivals->count; ++i) {
-        struct loss_arrival arrival =
-            *(struct loss_arrival *)lq_array_at(arrivals, i);
-
-        if (!arrival.takes_room) {
-            continue;
-        }
-        if (stricter) {
-            arrival.part.at_risk = arrival.part.is_new = true;
-        } else if (arrival.part.is_new && !is_new) {
-            loss.cause = arrival.cause;
-            loss.text = lq_format(
-                search->arena,
-                "queue '%s' would lead to queue '%s', which takes only %s",
-                arrival.part.node->queue->name, will->queue->name,
-                lq_counted(search->arena, loss.most,
-                           in_bytes ? "byte" : "message"));
-            if (arrival.part.at_risk) {
-                lq_loss_add(search,
-                            (struct lq_message_loss){loss.kind, loss.queue,
-                                                     .text = loss.text});
-            }
-        }
-        is_new |= arrival.part.is_new;
-        add_part(search, &loss, arrival.part);
-    }
+    is_new |= add_arriving(search, will, stricter, &loss);
     if (is_new && loss.parts.count > 0) {
         lq_loss_add(search, loss);
     }

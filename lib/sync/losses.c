@@ -174,7 +174,7 @@ static void list_unbound_keys(const struct vhost_check *check)
     }
 }
 
-/* `session` is of the vhost, and has its state before the steps as `before`. */
+/* With `reviews`, the plan also gets the risks to later messages. */
 static enum lq_status check_vhost(struct vhost_check *check,
                                   struct lq_session *session,
                                   const struct lq_live *before, bool reviews)
@@ -210,6 +210,42 @@ static enum lq_status check_vhost(struct vhost_check *check,
         list_later_losses(check, &losses);
         list_unbound_keys(check);
     }
+    return status;
+}
+
+/* Uses the reading that the steps were planned from, if there is a reading. */
+static enum lq_status read_and_check(struct vhost_check *check,
+                                     struct lq_run_part *only, bool reviews)
+{
+    struct lq_steps_run *const run = check->run;
+    struct lq_run_part *part =
+        reviews ? lq_run_part_in(run, check->vhost, true) : only;
+    struct lq_session own = {.figures = true};
+    const struct lq_live *before =
+        run->apply && !only
+            ? lq_run_reading(run, &(struct lq_vhost){.name = check->vhost})
+            : NULL;
+    enum lq_status status = LQ_OK;
+
+    if (reviews && !part) {
+        part = lq_run_part_in(run, check->vhost, false);
+    }
+    if (part && part->vhost.all) {
+        before = &part->before;
+        check->migration = part->migration ? part : NULL;
+    }
+    lq_survey_enter(&run->survey, check->vhost);
+    lq_session_use(&own, run->survey.client);
+    if (!before) {
+        status = lq_session_survey(&own);
+        before = &own.live;
+    }
+    if (status == LQ_OK && before->queues.count + before->policies.count > 0) {
+        status = check_vhost(
+            check, part && part->session.control ? &part->session : &own,
+            before, reviews);
+    }
+    lq_session_close(&own);
     return status;
 }
 
@@ -250,41 +286,13 @@ enum lq_status lq_run_check_losses(struct lq_steps_run *run,
                                    const struct lq_steps *steps,
                                    struct lq_run_part *only)
 {
-    const bool reviews = steps == &run->plan.steps;
     const struct lq_array checks = group_steps(run, steps);
     const size_t errors = run->diags->error_count;
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < checks.count && status == LQ_OK; ++i) {
-        struct vhost_check *const check = lq_array_pointer(&checks, i);
-        struct lq_run_part *part =
-            reviews ? lq_run_part_in(run, check->vhost, true) : only;
-        struct lq_session own = {.figures = true};
-        const struct lq_live *before =
-            run->apply && !only
-                ? lq_run_reading(run, &(struct lq_vhost){.name = check->vhost})
-                : NULL;
-
-        if (reviews && !part) {
-            part = lq_run_part_in(run, check->vhost, false);
-        }
-        if (part && part->vhost.all) {
-            before = &part->before;
-            check->migration = part->migration ? part : NULL;
-        }
-        lq_survey_enter(&run->survey, check->vhost);
-        lq_session_use(&own, run->survey.client);
-        if (!before) {
-            status = lq_session_survey(&own);
-            before = &own.live;
-        }
-        if (status == LQ_OK &&
-            before->queues.count + before->policies.count > 0) {
-            status = check_vhost(
-                check, part && part->session.control ? &part->session : &own,
-                before, reviews);
-        }
-        lq_session_close(&own);
+        status = read_and_check(lq_array_pointer(&checks, i), only,
+                                steps == &run->plan.steps);
     }
     lq_survey_enter(&run->survey, only ? only->vhost.name : NULL);
     if (status == LQ_OK && run->migrate) {

@@ -231,7 +231,7 @@ def counts_what_a_new_ttl_expires(test):
     test.run(entry(dlq_limit=5), "apply")
     test.fill(range(6))
     result = test.run(entry(dlq_limit=5, message_ttl_ms=500), "migrate", status=4)
-    assert "'jobs.dlq.v2' holds 0 messages and gets 6 more" in result.stderr, result
+    assert "'jobs.dlq.v2', which has 0 messages, and 6 messages on the way" in result.stderr, result
     test.run(entry(dlq_limit=6, message_ttl_ms=500), "migrate", "--dry-run", status=3)
 
 
