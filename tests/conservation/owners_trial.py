@@ -202,8 +202,10 @@ class Trial:
         owner, file, way = commit.owner, commit.file, commit.way
         finished = []
         with self.publishing(commits):
-            if way == "beside the next":
+            if len(commits) == 2:
                 finished = self.sync_side_by_side(commits)
+            elif way == "beside the next":
+                finished = [self.sync(owner, file)]
             elif way == "two at once":
                 self.sync_twice(owner, file)
             elif way.startswith("kill"):
@@ -396,7 +398,8 @@ class Trial:
 
     def check_diff(self, deployed, has_synced):
         run = self.run(Run(deployed.owner, deployed.file, "diff"))
-        text = re.sub(r"\d+ messages?", "messages", run.result.stdout)
+        # The figures of a queue appear once the broker has statistics for it.
+        text = re.sub(r"[;,]? \d+ (message|consumer)s?", "", run.result.stdout)
         if run.status != DONE:
             self.complain("diff" if has_synced else "other diff", f"exit {run.status}")
         elif not has_synced and text != deployed.diff:
