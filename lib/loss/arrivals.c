@@ -129,6 +129,40 @@ static int exposure_of(const struct lq_hop *hop)
     return 2;
 }
 
+/* The hop on which the message came to the same queue before the run; or NULL.
+ */
+static const struct lq_hop *former_hop(const struct loss_search *search,
+                                       const struct lq_route_change *route,
+                                       const struct lq_hop *hop)
+{
+    const struct lq_queue_node *const was =
+        lq_later_queue(search, hop->node)->was;
+
+    return was ? lq_walk_hop(&route->old_walk, was) : NULL;
+}
+
+/* Whether a hop is a further copy of a message that keeps all its queues. */
+static bool is_added_copy(const struct loss_search *search,
+                          const struct lq_route_change *route,
+                          const struct lq_hop *hop)
+{
+    size_t kept = 0;
+    size_t former = 0;
+
+    for (size_t i = 1; i < route->new_walk.count; ++i) {
+        const struct lq_hop *const at = &route->new_walk.hops[i];
+
+        kept += at->certain && !at->repeats &&
+                at->end.millis >= hop->end.millis && !at->next &&
+                former_hop(search, route, at);
+    }
+    for (size_t i = 1; i < route->old_walk.count; ++i) {
+        former +=
+            !route->old_walk.hops[i].repeats && !route->old_walk.hops[i].next;
+    }
+    return kept > 0 && kept >= former;
+}
+
 bool lq_is_resumed(const struct loss_search *search,
                    const struct lq_queue_node *node)
 {
@@ -153,11 +187,11 @@ void lq_arrivals_add(const struct loss_search *search,
             struct loss_arrival arrival = {backlog->part, hop->key,
                                            .takes_room = exposure > 0};
 
-            arrival.part.at_risk = exposure > 1;
-            arrival.part.is_new |=
-                !target->was ||
-                exposure >
-                    exposure_of(lq_walk_hop(&route->old_walk, target->was));
+            const struct lq_hop *const former = former_hop(search, route, hop);
+
+            arrival.part.at_risk =
+                exposure > 1 && (former || !is_added_copy(search, route, hop));
+            arrival.part.is_new |= exposure > exposure_of(former);
             if (arrival.part.is_new) {
                 arrival.part.is_new = !lq_is_resumed(search, hop->node);
                 arrival.cause = lq_cause_on(search, route);

@@ -175,12 +175,12 @@ static enum lq_status read_statistics(struct loss_count *count)
 }
 
 /*
- * Reads the keys that may avert a loss, and notes the sizes that may. Sets
- * `has_keys` if it has tried to read a queue.
+ * Reads the keys and sizes that may avert a loss, or leaves a size to the
+ * statistics. Sets `has_read` if it has tried to read a queue.
  */
 static enum lq_status examine(struct loss_count *count,
                               const struct lq_message_loss *loss,
-                              bool may_spend, bool *has_keys)
+                              bool may_spend, bool *has_read)
 {
     enum lq_status status = LQ_OK;
 
@@ -190,17 +190,20 @@ static enum lq_status examine(struct loss_count *count,
         struct lq_waiting *const waiting =
             lq_waiting_in(count->change, queue->name);
         struct lq_inspection found;
+        const bool lacks_size = loss->kind == LQ_LOSS_BYTES && !waiting->sized;
 
         if (waiting->messages == 0) {
             continue;
         }
-        if (loss->kind == LQ_LOSS_BYTES && !waiting->sized) {
-            need_statistics(count, queue->name);
-        }
-        if (!part->by_key || waiting->is_read) {
+        /* one policy may limit all queues, which are too many to read */
+        if (waiting->is_read ||
+            !(part->by_key || (lacks_size && !loss->cause.policy))) {
+            if (lacks_size) {
+                need_statistics(count, queue->name);
+            }
             continue;
         }
-        *has_keys = waiting->is_read = true;
+        *has_read = waiting->is_read = true;
         if (count->session->control && queue->exclusive != LQ_LIVE_YES &&
             waiting->messages <= LQ_MOST_INSPECTED &&
             queue->bytes <= LQ_MOST_INSPECTED_BYTES &&
@@ -209,7 +212,9 @@ static enum lq_status examine(struct loss_count *count,
             status =
                 lq_inspect_queue(count->session, queue->name, true, &found);
             waiting->keys = found.keys;
-            waiting->has_all_keys = found.messages >= waiting->messages;
+            waiting->bytes = found.body_bytes;
+            waiting->sized = waiting->has_all_keys =
+                found.messages >= waiting->messages;
         }
     }
     return status;
@@ -220,13 +225,13 @@ enum lq_status lq_losses_count(struct lq_session *session,
                                bool may_spend, struct lq_array *out)
 {
     struct loss_count count = {.session = session, .change = change};
-    bool has_keys = true;
+    bool has_read = true;
     enum lq_status status = LQ_OK;
 
     lq_live_init(&count.statistics, session->client->vhost, change->arena);
     /* other keys may lead to other queues */
-    while (status == LQ_OK && has_keys) {
-        has_keys = false;
+    while (status == LQ_OK && has_read) {
+        has_read = false;
         count.losses = lq_losses_find(change);
         status = count_queues(&count);
         for (size_t i = 0; status == LQ_OK && i < count.losses.count; ++i) {
@@ -234,7 +239,7 @@ enum lq_status lq_losses_count(struct lq_session *session,
                 lq_array_at(&count.losses, i);
 
             if (lq_loss_size(change, loss).value > 0) {
-                status = examine(&count, loss, may_spend, &has_keys);
+                status = examine(&count, loss, may_spend, &has_read);
             }
         }
     }

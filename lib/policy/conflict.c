@@ -2,7 +2,6 @@
 
 #include "base/text.h"
 #include "live/owners.h"
-#include "live/owners.h"
 #include "live/planned.h"
 #include "model/names.h"
 #include "policy/difference.h"

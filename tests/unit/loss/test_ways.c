@@ -212,6 +212,27 @@ static void judges_a_state_that_does_not_last(void **state)
     assert_int_equal(sum_of(&change), 90);
 }
 
+static void lets_a_further_subscriber_miss_its_copies(void **state)
+{
+    static const struct end_state end = {"max-length=10", "classic", false, 100,
+                                         0};
+    struct fixture *const fixture = *state;
+    struct lq_arena *const arena = &fixture->arena;
+    struct lq_live before = build(&end, BY_BINDING, false, NULL, arena);
+    struct lq_live after = build(&end, BY_BINDING, false, &before, arena);
+
+    add_policy(&before, "work ^work$", 0, "max-length=10");
+    add_policy(&after, "work ^work$", 0, "max-length=10");
+    put_binding(&after, "old", "work");
+    struct lq_vhost_change change = lq_vhost_change_of(&before, NULL, arena);
+
+    lq_vhost_change_add(&change, &after);
+    assert_int_equal(sum_of(&change), 0);
+    /* but the copies must not push its own messages out */
+    lq_waiting_in(&change, "target")->messages = 4;
+    assert_int_equal(sum_of(&change), 4);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -219,6 +240,7 @@ int main(void)
         TEST(agrees_with_a_model_of_the_target),
         TEST(lets_running_consumers_take_what_would_expire),
         TEST(judges_a_state_that_does_not_last),
+        TEST(lets_a_further_subscriber_miss_its_copies),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
