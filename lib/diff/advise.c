@@ -15,6 +15,7 @@
 #include "prune/renamed.h"
 #include "prune/unwanted.h"
 #include "steps/deployed.h"
+#include "steps/temporary.h"
 #include "vhosts/choose.h"
 
 /* The command for one virtual host, or for a whole file, while it is found. */
@@ -65,6 +66,15 @@ static bool is_deployed(const struct adviser *it,
            !lq_map_get(&it->left_out, chosen_as(finding, it->arena));
 }
 
+/* Whether a finding is a temporary queue that a run with '--live' has left. */
+static bool is_of_live_run(const struct lq_advice *advice,
+                           const struct lq_finding *finding)
+{
+    return finding->code == LQ_QUEUE_STAND_IN && advice->live &&
+           lq_former_queue(NULL, lq_live_queue(advice->live, finding->name),
+                           advice->arena);
+}
+
 static struct adviser begin(const struct lq_advice *advice,
                             struct lq_diff *diff)
 {
@@ -89,6 +99,7 @@ static struct adviser begin(const struct lq_advice *advice,
         if (is_deployed(&it, at)) {
             it.work.menders |= lq_finding_mender(at);
             it.work.by_name |= at->by_name;
+            it.work.live |= is_of_live_run(advice, at);
             it.sets_policies |= at->resource == LQ_POLICY;
         }
     }
@@ -166,6 +177,9 @@ static void add_command(const struct adviser *it, const char *name,
     struct lq_arena *const arena = it->arena;
     struct lq_array arguments = {0};
 
+    if (it->work.live) {
+        add_option(&arguments, "--live", NULL, arena);
+    }
     if (it->work.by_name) {
         add_option(&arguments, LQ_PUBLISHERS_STOPPED, NULL, arena);
     }
@@ -393,10 +407,17 @@ static const char *advice_on_kept(const struct adviser *it,
 }
 
 /* The `remark` of a finding that the command ends. */
-static const char *remark_on(const struct lq_finding *finding)
+static const char *remark_on(const struct adviser *it,
+                             const struct lq_finding *finding)
 {
     const unsigned mender = lq_finding_mender(finding);
 
+    if (it->work.live && mender == LILYQ_MENDS_MIGRATE &&
+        finding->resource == LQ_QUEUE) {
+        return "a run with '--live' is unfinished, and messages may wait in "
+               "its temporary queues, where no consumer gets them: unless it "
+               "is still running, finish it now";
+    }
     if (mender == LILYQ_MENDS_MIGRATE && finding->field && !finding->policy) {
         return finding->resource == LQ_QUEUE
                    ? "a queue cannot be changed in place, so it is replaced, "
@@ -510,7 +531,7 @@ static void account(struct adviser *it)
         if (is_renamed) {
             at->remark = "";
         } else if (ends) {
-            at->remark = remark_on(at);
+            at->remark = remark_on(it, at);
         } else if (lq_is_unwanted(at)) {
             at->advice = advice_on_kept(it, at);
         }
@@ -617,6 +638,7 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
     }
     total->menders |= it.work.menders;
     total->by_name |= it.work.by_name;
+    total->live |= it.work.live;
     total->claims |= it.work.claims;
     total->retires |= it.work.retires;
     total->is_partial |= it.work.is_partial;

@@ -9,6 +9,7 @@
 struct lq_work {
     unsigned menders; /* enum lilyq_mender, without LILYQ_MENDS_PRUNE */
     bool by_name;     /* the publishers of what is replaced must stop */
+    bool live;        /* it finishes a run with '--live' */
     bool passwords;   /* it changes some */
     bool claims;      /* it needs '--owns-vhost' for leftovers of entries */
     bool retires;     /* a queue that has left the files, even without a step */

@@ -4,11 +4,32 @@
 #include "base/quantity.h"
 #include "broker/url.h"
 #include "migrate/preflight.h"
+#include "steps/amqp10.h"
 #include "steps/consumers.h"
 #include "transfer/depth.h"
 
 #define LISTING_MILLIS 15000 /* for the API to show a new consumer */
 #define POLL_MILLIS 500
+
+/* Says why the API shows too few of the connections that consume a queue. */
+static enum lq_status refuse_unlisted(struct lq_session *session,
+                                      const struct lq_consumers *listed,
+                                      const char *queue)
+{
+    bool amqp10 = false;
+    const enum lq_status status = lq_map_get(&listed->unconnected, queue)
+                                      ? lq_amqp10_find_client(session, &amqp10)
+                                      : LQ_OK;
+
+    return lq_worse(
+        status,
+        lq_session_refuse(
+            session,
+            amqp10 ? "queue '%s' has an AMQP 1.0 consumer, which '--live' "
+                     "cannot keep: stop it until the queue is replaced"
+                   : LQ_UNLISTED_TEXT,
+            queue));
+}
 
 /*
  * Gives each queue with consumers a handover, and lists the consumers once the
@@ -52,7 +73,7 @@ static enum lq_status list_all(const struct lq_migrate_job *job,
             continue;
         }
         status = lq_now_millis() > until
-                     ? lq_session_refuse(session, LQ_UNLISTED_TEXT, queue)
+                     ? refuse_unlisted(session, listed, queue)
                      : lq_session_sleep(session, POLL_MILLIS);
         status = status == LQ_OK ? lq_consumers_list(session, listed) : status;
     }

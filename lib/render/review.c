@@ -161,7 +161,8 @@ static const struct risk risks[] = {
      "consumers pause for some seconds and must reconnect, or the former "
      "queue is put back; a closed connection must publish unconfirmed messages "
      "again, gets unacknowledged messages again, and loses its exclusive "
-     "queues; messages keep their order, but for the moments in which the "
+     "queues and pending direct replies; "
+     "messages keep their order, but for the moments in which the "
      "bindings are switched; a client that binds the queue itself causes "
      "duplicates",
      .announced = true},

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-static enum lq_status find_client(struct lq_session *session, bool *found)
+enum lq_status lq_amqp10_find_client(struct lq_session *session, bool *found)
 {
     struct lq_arena *const arena = session->diags->arena;
     json_t *list = NULL;
@@ -35,7 +35,7 @@ enum lq_status lq_amqp10_mark_moves(struct lq_session *session,
 
     for (size_t i = 0; i < steps->items.count && status == LQ_OK; ++i) {
         if (items[i].kind == LQ_STEP_MOVE) {
-            status = asked ? LQ_OK : find_client(session, &found);
+            status = asked ? LQ_OK : lq_amqp10_find_client(session, &found);
             asked = true;
             items[i].amqp10 |= found;
         }

@@ -5,6 +5,10 @@
 #include "steps/step.h"
 #include "transfer/session.h"
 
+/* Sets `*found` if the API shows an AMQP 1.0 client in the virtual host. */
+enum lq_status lq_amqp10_find_client(struct lq_session *session,
+                                     bool *found) LQ_CHECK;
+
 /*
  * Sets `amqp10` of every move if the management API shows an AMQP 1.0 client in
  * the virtual host: not all of its messages have a sign of their protocol.

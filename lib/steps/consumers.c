@@ -7,6 +7,10 @@
 
 #include <string.h>
 
+/* Readings in which a queue that goes with a connection must have a backlog. */
+#define BACKLOG_READINGS 10
+#define POLL_MILLIS 100
+
 /* Reads "/api/LIST/NAME"; `*out` is NULL if the API does not show it. */
 static enum lq_status ask(struct lq_session *session, const char *list,
                           const char *name, json_t **out)
@@ -29,7 +33,8 @@ enum lq_status lq_consumers_list(struct lq_session *session,
     *out = (struct lq_consumers){
         .listed.item_size = sizeof(struct lq_listed_consumer),
         .closings.item_size = sizeof(struct lq_closing *),
-        .by_name.arena = session->diags->arena};
+        .by_name.arena = session->diags->arena,
+        .unconnected.arena = session->diags->arena};
     for (size_t i = 0; i < json_array_size(list); ++i) {
         const json_t *const item = json_array_get(list, i);
         const json_t *const channel = json_object_get(item, "channel_details");
@@ -37,11 +42,16 @@ enum lq_status lq_consumers_list(struct lq_session *session,
             lq_json_get_text(json_object_get(item, "queue"), "name", ""),
             lq_json_get_text(channel, "connection_name", NULL),
             lq_json_get_text(channel, "name", ""),
-            json_is_true(json_object_get(item, "ack_required"))};
+            json_is_true(json_object_get(item, "ack_required")),
+            json_is_true(json_object_get(item, "exclusive")),
+            json_object_get(item, "arguments"),
+            lq_count_in(item, "prefetch_count").value};
 
         /* a new channel has no details yet */
         if (consumer.connection) {
             lq_array_add(&out->listed, &consumer, session->diags->arena);
+        } else {
+            lq_map_keep(&out->unconnected, consumer.queue, item);
         }
     }
     return status;
@@ -109,43 +119,71 @@ static enum lq_status check_consumer(struct lq_session *session,
     const struct lq_live_queue *const queue =
         lq_live_queue(&session->live, consumer->queue);
     const char *const quoted = lq_format(arena, "'%s'", consumer->queue);
+    const struct lq_queue *const planned =
+        item ? item->planned[LQ_ORIGINAL] : NULL;
+    const bool quorum = planned && lq_queue_is_quorum(planned);
+    const struct lq_argument *const argument =
+        planned ? lq_argument_of_key(planned, "single-active-consumer") : NULL;
+    const bool single = argument && argument->number;
     json_t *channel = NULL;
     const enum lq_status status =
-        item && lq_queue_is_quorum(item->planned[LQ_ORIGINAL])
-            ? ask(session, "channels", consumer->channel, &channel)
-            : LQ_OK;
+        quorum ? ask(session, "channels", consumer->channel, &channel) : LQ_OK;
+    const struct {
+        bool applies;
+        bool refuses;
+        const char *text;
+    } rules[] = {
+        {lq_count_in(channel, "global_prefetch_count").value > 0, true,
+         "with a global prefetch, which a quorum queue refuses: let it set the "
+         "prefetch per consumer first"},
+        {quorum &&
+             json_object_get(consumer->arguments, "x-cancel-on-ha-failover") &&
+             lq_broker_does(session->version, LQ_DOES_CLASSIC_MIRRORING),
+         true,
+         "with x-cancel-on-ha-failover, which a quorum queue refuses: let it "
+         "consume without that argument first"},
+        {consumer->exclusive && !quorum && single, true,
+         "as an exclusive consumer, which x-single-active-consumer rules out: "
+         "let it consume without that flag first"},
+        {consumer->exclusive && quorum && !single && !item->former.quorum,
+         false,
+         "as an exclusive consumer, which a quorum queue ignores: unless the "
+         "queue has x-single-active-consumer, instances that stand by will get "
+         "messages too"},
+        /* a queue for replies or events goes with its connection in any case */
+        {!consumer->acknowledges && queue && queue->exclusive != LQ_LIVE_YES &&
+             queue->auto_delete != LQ_LIVE_YES,
+         true,
+         "without acknowledgements, and would lose what it has not handled "
+         "yet: let it acknowledge, or stop it"}};
 
     if (!strstr(closing->queues, quoted)) {
         closing->queues = lq_format(arena, "%s%s%s", closing->queues,
                                     *closing->queues ? ", " : "", quoted);
     }
-    if (lq_count_in(channel, "global_prefetch_count").value > 0) {
-        lq_session_refuse(
-            session,
-            "%s consumes queue %s with a global prefetch, which a quorum "
-            "queue refuses: let it set the prefetch per consumer first",
-            closing->text, quoted);
-    }
-    /* a queue for replies or events goes with its connection in any case */
-    if (!consumer->acknowledges && queue && queue->exclusive != LQ_LIVE_YES &&
-        queue->auto_delete != LQ_LIVE_YES) {
-        lq_session_refuse(
-            session,
-            "%s consumes queue %s without acknowledgements, and would lose "
-            "what it has not handled yet: let it acknowledge, or stop it",
-            closing->text, quoted);
+    for (size_t i = 0; i < LQ_COUNT_OF(rules); ++i) {
+        if (rules[i].applies && rules[i].refuses) {
+            lq_session_refuse(session, "%s consumes queue %s %s", closing->text,
+                              quoted, rules[i].text);
+        } else if (rules[i].applies) {
+            lq_warning(session->diags, NULL, "%s consumes queue %s %s",
+                       closing->text, quoted, rules[i].text);
+        }
     }
     return status;
 }
 
-/* Refuses if the queue, which has messages, goes with a closed connection. */
+/*
+ * Refuses if a queue that goes with a closed connection has a backlog. A
+ * message for each consumer to work on is none, and nor is a short burst.
+ */
 static enum lq_status check_dependent(struct lq_session *session,
                                       const char *queue,
                                       const struct lq_consumers *consumers)
 {
     const struct lq_listed_consumer *const all = consumers->listed.items;
     const json_t *report = NULL;
-    const enum lq_status status =
+    enum lq_status status =
         lq_live_ask_report(session->management, &session->live, queue, &report);
     const struct lq_closing *closing = lq_map_get(
         &consumers->by_name,
@@ -156,6 +194,19 @@ static enum lq_status check_dependent(struct lq_session *session,
         if (lq_str_equal(all[i].queue, queue)) {
             closing = lq_map_get(&consumers->by_name, all[i].connection);
         }
+    }
+    for (unsigned i = 0; closing && i < BACKLOG_READINGS && status == LQ_OK;
+         ++i) {
+        struct lq_map totals;
+
+        status = lq_totals_read(session->management, session->live.vhost,
+                                session->diags, &totals);
+        const struct lq_count left = lq_totals_of(&totals, queue).messages;
+        if (status != LQ_OK ||
+            (left.known && left.value <= lq_consumers_of(consumers, queue))) {
+            return status;
+        }
+        status = lq_session_sleep(session, POLL_MILLIS);
     }
     if (closing) {
         lq_session_busy(

@@ -17,6 +17,9 @@ struct lq_listed_consumer {
     const char *connection;
     const char *channel;
     bool acknowledges;
+    bool exclusive;
+    const json_t *arguments;
+    uint64_t prefetch; /* 0: no limit */
 };
 
 /* A connection that is to be closed. */
@@ -32,6 +35,8 @@ struct lq_consumers {
     struct lq_array listed;   /* struct lq_listed_consumer */
     struct lq_array closings; /* struct lq_closing * */
     struct lq_map by_name;    /* the same */
+    struct lq_map
+        unconnected; /* set of queues: a consumer shows no connection */
 };
 
 /*

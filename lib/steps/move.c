@@ -27,6 +27,7 @@
 /* For consumers to make room; the broker soon misses heartbeats after that. */
 #define ROOM_MILLIS 10000
 #define ROOM_POLL_MILLIS 20
+#define USUAL_MESSAGE_BYTES 4096 /* assumed until a larger message comes */
 
 /* Messages that expire within this time are noted together. */
 #define EXPIRY_MILLIS 100
@@ -50,6 +51,7 @@ struct move {
      */
     size_t paced;
     uint64_t room; /* messages that may then follow before the next count */
+    bool narrowed; /* the drain was ended to go on with a smaller window */
     bool deduplicates;
     bool reordered;
     uint64_t moved;
@@ -155,6 +157,12 @@ static enum lq_status await_room(struct move *move)
         lq_min(move->limits->messages,
                move->limits->bytes / (move->target->got.largest_message + 1));
 
+    /* a prefetch is fixed, so larger messages need a new consumer */
+    if (move->paced > 1 && 2 * move->paced > most) {
+        move->paced = (size_t)(most / 4 + 1);
+        move->narrowed = true;
+        return LQ_REFUSED;
+    }
     while (move->room == 0) {
         struct lq_queue_stats stats;
         const enum lq_status status =
@@ -179,10 +187,7 @@ static enum lq_status await_room(struct move *move)
     return LQ_OK;
 }
 
-/*
- * The window of a move that await_room() paces, or 0. A limit in bytes allows
- * one message at a time, since any two of the next messages may exceed it.
- */
+/* The first window of a move that await_room() paces, or 0. */
 static size_t paced_window(const struct lq_step *step)
 {
     const struct lq_queue_limits *const limits =
@@ -190,15 +195,13 @@ static size_t paced_window(const struct lq_step *step)
             ? &step->replaced->limits[LQ_ORIGINAL]
             : NULL;
 
-    if (!limits || !limits->drops_head) {
+    if (!limits || !limits->drops_head ||
+        lq_min(limits->messages, limits->bytes) == LQ_UNLIMITED) {
         return 0;
     }
-    if (limits->bytes != LQ_UNLIMITED) {
-        return 1;
-    }
-    return limits->messages == LQ_UNLIMITED
-               ? 0
-               : (size_t)lq_min(limits->messages / 4 + 1, LQ_DRAIN_WINDOW);
+    const uint64_t most =
+        lq_min(limits->messages, limits->bytes / USUAL_MESSAGE_BYTES);
+    return (size_t)lq_min(most / 4 + 1, LQ_DRAIN_WINDOW);
 }
 
 static enum lq_status prepare(void *data, struct lq_message *message,
@@ -215,6 +218,7 @@ static enum lq_status prepare(void *data, struct lq_message *message,
     const bool returns =
         move->moved_through &&
         lq_bytes_equal(message->exchange, lq_bytes_of(move->moved_through));
+    const uint64_t largest = move->target->got.largest_message;
     enum lq_status status = lq_headroom_poll(&move->headroom);
 
     if (status == LQ_OK) {
@@ -230,6 +234,8 @@ static enum lq_status prepare(void *data, struct lq_message *message,
         measure(move, message, returns);
     }
     if (status == LQ_OK && move->paced > 0) {
+        move->room =
+            move->target->got.largest_message > largest ? 0 : move->room;
         status = await_room(move);
     }
     return status == LQ_OK ? lq_transfer_exchange_bind(&move->exchange,
@@ -367,8 +373,10 @@ static enum lq_status move_all(struct move *move)
     enum lq_status status = overflows ? LQ_REFUSED : attempt(move, &drain);
     unsigned stalls = 0;
 
-    while (status == LQ_REFUSED && drain.end == LQ_DRAIN_FULL) {
-        status = make_room(move, stalls);
+    while (status == LQ_REFUSED &&
+           (drain.end == LQ_DRAIN_FULL || move->narrowed)) {
+        status = move->narrowed ? LQ_OK : make_room(move, stalls);
+        move->narrowed = false;
         if (status != LQ_OK) {
             break;
         }

@@ -103,6 +103,11 @@ def await_a_consumer(test):
         "jobs", passive=True).method.consumer_count, "the client is back")
 
 
+def warnings_of(test, document, *options):
+    result = run(test, document, *LIVE, *options, "-n", "-o", "json", status=3)
+    return "\n".join(json.loads(result.stdout)["warnings"])
+
+
 def await_handling(worker, ledger):
     broker.wait_until(lambda: ledger.ids() <= worker.handled.keys(), "every message is handled")
 
@@ -237,6 +242,8 @@ def holds_the_trial_after_a_signal(test, name):
         run(test, typed("quorum"), *LIVE, "--attach-timeout", "20s",
             status=-number if name == "SIGKILL" else 5)
         if name == "SIGKILL":
+            drift = run(test, typed("quorum"), "diff", status=3)
+            assert "--live" in drift.stderr and "messages may wait" in drift.stdout, drift
             run(test, typed("quorum"), *LIVE, *HASTY, status=5)
     assert test.vhost.topology().queues == former
 
@@ -411,6 +418,32 @@ def refuses_a_global_prefetch(test):
     assert "set the prefetch per consumer first" in writes_nothing(test, typed("quorum"), *LIVE)
 
 
+def checks_an_exclusive_consumer(test):
+    deploy(test, typed("classic"))
+    test.vhost.channel.basic_consume("jobs", lambda *_: None, exclusive=True)
+    assert "which a quorum queue ignores" in warnings_of(test, typed("quorum"))
+    assert "exclusive" not in warnings_of(test, typed("quorum", single_active_consumer=True))
+    assert "rules out" in writes_nothing(test, typed("classic", single_active_consumer=True), *LIVE)
+
+
+def refuses_a_consumer_argument_of_mirrored_queues(test):
+    deploy(test, typed("classic"))
+    test.vhost.channel.basic_consume("jobs", lambda *_: None,
+                                     arguments={"x-cancel-on-ha-failover": True})
+    assert "x-cancel-on-ha-failover" in writes_nothing(test, typed("quorum"), *LIVE)
+
+
+def takes_an_event_in_work_for_no_backlog(test):
+    deploy(test, typed("classic"))
+    test.vhost.channel.queue_declare("events", exclusive=True)
+    for name in "events", "jobs":
+        test.vhost.channel.basic_consume(name, lambda *_: None)
+    live_apps.await_consumers(test.vhost, 2)
+    for status in 3, 4:
+        test.vhost.channel.basic_publish("", "events", "")
+        run(test, typed("quorum"), *LIVE, "-n", status=status)
+
+
 def refuses_a_queue_that_its_consumers_leave_full(test):
     deploy(test, typed("classic", max_length=30))
     test.fill(range(30))
@@ -510,6 +543,8 @@ CASES = [
     (refuses_a_former_policy_for_the_new_queue,),
     (refuses_a_queue_that_its_consumers_leave_full,),
     (refuses_a_shorter_ttl_behind_a_backlog,),
+    (checks_an_exclusive_consumer,),
+    (takes_an_event_in_work_for_no_backlog,),
     (refuses_a_rename,),
     (refuses_a_user_who_may_not_close,),
     (keeps_the_queue_of_a_consumer_that_cannot_be_closed,),
@@ -517,6 +552,7 @@ CASES = [
 ]
 if broker.version() < (4, 0):  # later brokers do not show it
     CASES.append((refuses_a_global_prefetch,))
+    CASES.append((refuses_a_consumer_argument_of_mirrored_queues,))
 
 if __name__ == "__main__":
     raise SystemExit(states.main(CASES))
