@@ -26,17 +26,23 @@ const struct option_row option_rename = {
 const struct option_row option_live = {
     .name = "live",
     .sets = LILYQ_OPTION_LIVE,
-    .help = "replace queues while their consumers run; each of their "
-            "connections is closed once"};
+    .help = "replace an application's queues together while it runs; its "
+            "consumers must reconnect"};
 const struct option_row option_attach_timeout = {
     .name = "attach-timeout",
     .metavar = "DURATION",
     .help = "with --live, put the former queue back unless a consumer attaches "
             "to the new queue within this time (default 30s)"};
+const struct option_row option_close_busy = {
+    .name = "close-busy",
+    .sets = LILYQ_OPTION_CLOSE_BUSY,
+    .help = "with --live, close consumers that do not get idle; the messages "
+            "that they hold are delivered again"};
 
 static const struct option_row *const options[] = {&option_only,
                                                    &option_live,
                                                    &option_attach_timeout,
+                                                   &option_close_busy,
                                                    &option_rename,
                                                    &option_publishers_stopped,
                                                    &option_expect_dropped,
@@ -101,8 +107,9 @@ enum exit_code migrate_pass_options(struct invocation *invocation)
 
     if (!option_duration(invocation, &option_attach_timeout, 1, &millis) ||
         !(option_text(invocation, &option_live) ||
-          option_absent(invocation, &option_attach_timeout,
-                        "needs '--live'")) ||
+          (option_absent(invocation, &option_attach_timeout,
+                         "needs '--live'") &&
+           option_absent(invocation, &option_close_busy, "needs '--live'"))) ||
         option_set(invocation, LILYQ_OPTION_ATTACH_MILLIS, (int64_t)millis) !=
             EXIT_DONE ||
         policy_options_read(invocation, &given) != EXIT_DONE ||

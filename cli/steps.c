@@ -140,6 +140,10 @@ static const char *aftermath(const struct invocation *invocation)
                    ? "run the command again to resume"
                    : "fix the cause, then run the command again to resume";
     }
+    if (info_count(invocation, LILYQ_INFO_NO_CONSUMER_COUNT) > 0) {
+        return "the rest was rolled back, but consumers have not returned: "
+               "restart their application";
+    }
     if (lq_str_equal(rollback, "complete")) {
         return "the rest was rolled back, and every queue is in service";
     }

@@ -17,6 +17,7 @@ extern const struct option_row steps_preview_option;
 extern const struct option_row option_rename;
 extern const struct option_row option_live;
 extern const struct option_row option_attach_timeout;
+extern const struct option_row option_close_busy;
 extern const struct option_row option_publishers_stopped;
 extern const struct option_row option_against;
 extern const struct option_row option_retire;

@@ -189,14 +189,15 @@ enum lilyq_option {
      * quorum queues; without a connection, those of the planned definitions */
     LILYQ_OPTION_TO_QUORUM,
     /* text, for lilyq_plan(): names the deployment, in place of a file's
-     * "lilyq_owner": 1 to 100 ASCII letters, digits, '.', '_' or '-'. The broker
-     * then keeps a list of what was deployed under that name, and what leaves
-     * the files is deleted or retired */
+     * "lilyq_owner": 1 to 100 ASCII letters, digits, '.', '_' or '-'. The
+     * broker then keeps a list of what was deployed under that name, and what
+     * leaves the files is deleted or retired */
     LILYQ_OPTION_OWNER,
     /* 0 or 1: deploy files that share no queue with the owner's list */
     LILYQ_OPTION_FORCE_OWNER,
     /* 0 or 1: with LILYQ_OPTION_OWNS_VHOST, lilyq_prune() and lilyq_sync() also
-     * delete the entries that the files lack, and further bindings of entries */
+     * delete the entries that the files lack, and further bindings of entries
+     */
     LILYQ_OPTION_PRUNE_ENTRIES,
     /* 0 or 1: lilyq_sync() is a dry run that only reads the management API, and
      * leaves out the checks that need AMQP or a permission; its steps cannot be
@@ -205,6 +206,9 @@ enum lilyq_option {
     /* 0 or 1: lilyq_export() of planned definitions keeps their passwords and
      * password hashes */
     LILYQ_OPTION_KEEP_PASSWORDS,
+    /* 0 or 1: with LILYQ_OPTION_LIVE, close consumers that do not get idle; the
+     * messages that they hold are delivered again */
+    LILYQ_OPTION_CLOSE_BUSY,
 };
 
 /*
@@ -241,7 +245,8 @@ enum lilyq_info {
     LILYQ_INFO_COPY,
     /* number: the messages of a selection that earlier runs have handled */
     LILYQ_INFO_DONE_BEFORE_COUNT,
-    /* number: the destinations of a replay that have no consumer */
+    /* number: the destinations of a replay that have no consumer; or after a
+     * rollback, the queues whose closed consumers have not returned */
     LILYQ_INFO_NO_CONSUMER_COUNT,
     /* Text: the first definitions file that was loaded, printable. */
     LILYQ_INFO_DEFINITIONS_FILE,
@@ -300,7 +305,8 @@ enum lilyq_info {
      * left. lilyq_command_at() then says how to export or discard messages.
      */
     LILYQ_INFO_RETIRING_COUNT,
-    /* Text: LILYQ_OPTION_OWNER, or else the "lilyq_owner" of the loaded files. */
+    /* Text: LILYQ_OPTION_OWNER, or else the "lilyq_owner" of the loaded files.
+     */
     LILYQ_INFO_OWNER,
     /*
      * Number: the objects that differ or are left over, and that the last

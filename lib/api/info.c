@@ -133,7 +133,9 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
     case LILYQ_INFO_NOT_RETURNED_COUNT:
         return number(targets, targets ? targets->left.count : 0);
     case LILYQ_INFO_NO_CONSUMER_COUNT:
-        return number(targets, dlq->job.no_consumer);
+        return run->steps.rollback && !targets
+                   ? number(true, run->steps.deserted)
+                   : number(targets, dlq->job.no_consumer);
     case LILYQ_INFO_COPY:
         return text(dlq->job.copy);
     case LILYQ_INFO_DONE_BEFORE_COUNT:

@@ -73,6 +73,7 @@ static const struct option_spec options[] = {
     NUMBER(LILYQ_OPTION_PRUNE_ENTRIES, 1),
     NUMBER(LILYQ_OPTION_PREVIEW, 1),
     NUMBER(LILYQ_OPTION_KEEP_PASSWORDS, 1),
+    NUMBER(LILYQ_OPTION_CLOSE_BUSY, 1),
 };
 
 #define OPTION_COUNT LQ_COUNT_OF(options)

@@ -81,6 +81,8 @@ static enum lq_status read_request(struct lilyq *run, struct lq_steps_run *job,
             lq_option_number(run, LILYQ_OPTION_ATTACH_MILLIS);
 
         job->migrate->attach_millis = millis ? (uint64_t)millis : ATTACH_MILLIS;
+        job->migrate->closes_busy =
+            lq_option_number(run, LILYQ_OPTION_CLOSE_BUSY);
     }
     status = lq_worse(status,
                       lq_drop_consent_read(

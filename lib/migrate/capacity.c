@@ -334,6 +334,12 @@ static void check_by_name(const struct lq_flows *flows,
          !demand->target->item->handover)) {
         return; /* they are held, or wait in a queue without a TTL */
     }
+    const struct lq_replaced *const from =
+        lq_map_get(&flows->migration->replaced_index, queue->name);
+    if (from && from->handover &&
+        from->handover == demand->target->item->companion_of) {
+        return; /* the source is empty and closed while both are switched */
+    }
     if (demand->target->item->handover) {
         advice = "stop the consumers of both queues";
     } else if (queue->consumers > 0) {

@@ -2,10 +2,12 @@
 
 #include "base/clock.h"
 #include "base/quantity.h"
-#include "broker/url.h"
+#include "migrate/application.h"
 #include "migrate/preflight.h"
+#include "migrate/redeclare.h"
 #include "steps/amqp10.h"
 #include "steps/consumers.h"
+#include "steps/temporary.h"
 #include "transfer/depth.h"
 
 #define LISTING_MILLIS 15000 /* for the API to show a new consumer */
@@ -55,10 +57,11 @@ static enum lq_status list_all(const struct lq_migrate_job *job,
         struct lq_queue_stats stats;
 
         status = lq_queue_stats_read(session, queue, &stats);
-        if (stats.consumers == 0) {
-            item->handover =
-                item->is_on_trial && !(item->why && stats.ready > 0) ? resumed
-                                                                     : NULL;
+        if (stats.consumers == 0 || !item->why) {
+            item->handover = item->is_live && item->is_on_trial &&
+                                     !(item->why && stats.ready > 0)
+                                 ? resumed
+                                 : NULL;
         } else if (lq_may_hand_over(item)) {
             item->handover =
                 lq_clone(arena,
@@ -67,7 +70,7 @@ static enum lq_status list_all(const struct lq_migrate_job *job,
                                                .closed = "no connection"},
                          sizeof(*resumed));
         }
-        if (!item->handover ||
+        if (!item->handover || !item->why ||
             lq_consumers_of(listed, queue) >= stats.consumers) {
             ++i;
             continue;
@@ -78,23 +81,6 @@ static enum lq_status list_all(const struct lq_migrate_job *job,
         status = status == LQ_OK ? lq_consumers_list(session, listed) : status;
     }
     return lq_arena_status(arena, status);
-}
-
-/* Gives the queues of the handover `from` that of `item`. */
-static void join(const struct lq_migration *migration,
-                 const struct lq_handover *from, const struct lq_replaced *item)
-{
-    if (from == item->handover) {
-        return;
-    }
-    item->handover->messages += from->messages;
-    for (size_t i = 0; i < migration->replaced.count; ++i) {
-        struct lq_replaced *const other =
-            lq_array_pointer(&migration->replaced, i);
-
-        other->handover =
-            other->handover == from ? item->handover : other->handover;
-    }
 }
 
 /* Checks a queue whose handover has joined no other yet. */
@@ -136,24 +122,18 @@ static void check_queue(const struct lq_migrate_job *job,
     }
 }
 
-/* No move shows whether the messages that consumers take came by name. */
+/* Only the run can tell which queues get those messages. */
 static enum lq_status warn_of_default_exchange(struct lq_session *session)
 {
-    struct lq_arena *const arena = session->diags->arena;
-    json_t *found = NULL;
-    const enum lq_status status =
-        lq_management_json(session->management,
-                           lq_format(arena, "exchanges/%s/amq.default",
-                                     lq_url_encode(arena, session->live.vhost)),
-                           LQ_JSON_IF_ANY, &found);
-    double rate = 0;
+    bool used = false;
+    const enum lq_status status = lq_default_exchange_is_used(session, &used);
 
-    (void)json_unpack(found, "{s{s{sF}}}", "message_stats",
-                      "publish_in_details", "rate", &rate);
-    if (rate > 0) {
-        lq_warning(session->diags, NULL,
-                   "somebody publishes through the default exchange: what goes "
-                   "to a replaced queue by name during its switch is lost");
+    if (used) {
+        lq_warning(
+            session->diags, NULL,
+            "somebody publishes through the default exchange: the run watches "
+            "each replaced queue for some seconds, and stops if it gets a "
+            "message by name; a rarer one can still be lost in the switch");
     }
     return status;
 }
@@ -183,7 +163,8 @@ static enum lq_status find_closings(const struct lq_migrate_job *job,
             lq_map_get(&consumers->by_name, all[i].connection);
 
         if (item && closing) {
-            join(&job->migration, item->handover, closing->item);
+            lq_handovers_join(&job->migration, item->handover,
+                              closing->item->handover);
         }
     }
     for (size_t i = 0; i < consumers->closings.count; ++i) {
@@ -205,15 +186,22 @@ enum lq_status lq_handovers_find(struct lq_migrate_job *job)
     enum lq_status status = list_all(job, &consumers);
 
     status = status == LQ_OK ? find_closings(job, &consumers) : status;
+    lq_applications_find(job);
     lq_map_init(&job->input.handovers, job->session->diags->arena);
     for (size_t i = 0; i < job->migration.replaced.count; ++i) {
-        const struct lq_replaced *const item =
+        struct lq_replaced *const item =
             lq_array_pointer(&job->migration.replaced, i);
 
-        if (item->handover) {
+        if (lq_switched_by(item)) {
+            item->restored =
+                lq_former_queue(lq_old_queue(item), item->live[LQ_TEMPORARY],
+                                job->session->diags->arena);
             lq_map_keep(&job->input.handovers, item->planned[LQ_ORIGINAL]->name,
-                        item->handover);
+                        item);
         }
+    }
+    if (status == LQ_OK) {
+        status = lq_redeclarations_review(job);
     }
     return lq_unless_refused(job->session, status);
 }

@@ -12,6 +12,7 @@ struct lq_migrate_request {
     const struct lq_policy_wants *policies; /* lilyq's own; NULL: none */
     bool publishers_stopped;
     uint64_t attach_millis; /* as in struct lq_execution; 0: not live */
+    bool closes_busy;       /* the same */
     /*
      * As part of a sync, it changes the policies of definitions. With
      * `publishers_stopped` it also replaces an exchange for a further argument

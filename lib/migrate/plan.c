@@ -281,13 +281,14 @@ static void add_replaced(struct planner *planner, struct lq_replaced *item)
 {
     const struct lq_inbound *const routes = item->routes.items;
 
-    item->is_on_trial = item->is_live;
+    item->is_on_trial =
+        lq_former_queue(NULL, item->live[LQ_TEMPORARY], planner->arena);
     for (size_t i = 0; i < item->routes.count; ++i) {
         item->is_on_trial &= routes[i].bound[LQ_TEMPORARY];
     }
     lq_array_add(&planner->out->replaced, &item, planner->arena);
-    lq_array_add(item->handover ? &planner->consumed : &planner->moved, &item,
-                 planner->arena);
+    lq_array_add(lq_switched_by(item) ? &planner->consumed : &planner->moved,
+                 &item, planner->arena);
 }
 
 /* Lists a queue that differs, is renamed or has a temporary queue. */
@@ -306,10 +307,9 @@ static void find_replaced(struct planner *planner, struct queue_state *state)
     const char *const why = input->rollback || old_name ? NULL : state->why;
     struct lq_migration *const out = planner->out;
     struct lq_arena *const arena = planner->arena;
-    struct lq_handover *const handover =
+    const struct lq_replaced *const found =
         lq_map_get(&input->handovers, queue->name);
-    const struct lq_queue *const restored =
-        handover ? lq_former_queue(why ? live : NULL, left, arena) : NULL;
+    const struct lq_replaced earlier = found ? *found : (struct lq_replaced){0};
 
     if (!(why || left) || queue->ownership == LQ_EXTERNAL) {
         return;
@@ -320,7 +320,7 @@ static void find_replaced(struct planner *planner, struct queue_state *state)
     const struct lq_queue *const temporary =
         old_name
             ? under_name(queue, old_name, arena)
-            : lq_temporary_queue(queue, &old, restored, &out->future, arena);
+            : lq_temporary_queue(queue, &old, &earlier, &out->future, arena);
     state->item = temporary ? lq_alloc(arena, sizeof(*state->item)) : NULL;
     if (!state->item) {
         return;
@@ -329,9 +329,12 @@ static void find_replaced(struct planner *planner, struct queue_state *state)
         .planned = {queue, temporary},
         .live = {live, left},
         .why = why,
-        .handover = handover,
-        .restored = restored,
-        .is_live = handover || lq_former_queue(NULL, left, arena),
+        .handover = earlier.handover,
+        .companion_of = earlier.companion_of,
+        .restored = earlier.restored,
+        .gets_rejects_by_name = earlier.gets_rejects_by_name,
+        .is_live = earlier.handover || (lq_former_queue(NULL, left, arena) &&
+                                        lq_live_text(left, LQ_FORMER_ARGUMENT)),
         .renames = old_name != NULL,
         .reverted = (state->why && !why) || (old_name && input->rollback),
         .former = lq_limits_of(&old),

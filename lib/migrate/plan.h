@@ -21,7 +21,7 @@ struct lq_migration_input {
     bool no_lock;            /* no queues are declared as locks */
     bool publishers_stopped; /* those that send by name, says the user */
     struct lq_map renames;   /* the name of a live queue, by its planned name */
-    struct lq_map handovers; /* struct lq_handover, by the name of a queue */
+    struct lq_map handovers; /* by name: struct lq_replaced that have one */
     /* Steps that set policies which existing objects get; or NULL. */
     const struct lq_steps *late_policies;
     /* The set of the exchanges whose bindings those need; or NULL. */

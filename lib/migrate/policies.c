@@ -219,6 +219,6 @@ void lq_insert_policy_deletions(struct lq_migration *migration, size_t first,
         if (step) {
             lq_steps_add(&migration->steps, step, arena);
         }
-        deleted_queue = deletes;
+        deleted_queue = deletes || (deleted_queue && step && step->handover);
     }
 }

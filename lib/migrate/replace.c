@@ -205,14 +205,33 @@ static void delete_source(const struct group *group, struct lq_replaced *item)
 
 static void await_consumer(const struct group *group, struct lq_replaced *item)
 {
-    const struct lq_step step = step_of(group, item, LQ_ORIGINAL, LQ_STEP_ATTACH);
+    struct lq_step step = step_of(group, item, LQ_ORIGINAL, LQ_STEP_ATTACH);
 
+    step.type = lq_queue_is_quorum(step.planned) ? LQ_QUORUM : LQ_CLASSIC;
     lq_steps_add(group->steps, &step, group->arena);
 }
 
+/* Running consumers do not wait for the backlogs of other queues. */
 static void empty_by_moving(const struct group *group)
 {
-    for_each(group, move_and_switch);
+    for (int is_live = 1; is_live >= 0; --is_live) {
+        for (size_t i = 0; i < group->count; ++i) {
+            if (group->items[i]->is_live == is_live) {
+                for_each((struct group[]){slice(*group, i, 1)},
+                         move_and_switch);
+            }
+        }
+    }
+}
+
+static void switch_routes(const struct group *group)
+{
+    for (size_t i = 0; i < group->count; i += BUCKETS_PER_SWITCH) {
+        const struct group some = slice(*group, i, BUCKETS_PER_SWITCH);
+
+        for_each(&some, bind_target);
+        for_each(&some, unbind_source);
+    }
 }
 
 /*
@@ -221,12 +240,7 @@ static void empty_by_moving(const struct group *group)
  */
 static void empty_by_waiting(const struct group *group)
 {
-    for (size_t i = 0; i < group->count; i += BUCKETS_PER_SWITCH) {
-        const struct group some = slice(*group, i, BUCKETS_PER_SWITCH);
-
-        for_each(&some, bind_target);
-        for_each(&some, unbind_source);
-    }
+    switch_routes(group);
     for_each(group, drain_source);
 }
 
@@ -258,24 +272,59 @@ void lq_replace(struct lq_replaced *const *items, size_t count,
     for_each(&all, delete_source);
 }
 
-/* A queue's consumers get nothing new until all queues of `group` are empty, so
- * long backlogs are consumed before the other queues lose their bindings. */
+/* What empties the old queue of a handover, in the order of the steps. */
+enum emptier { BY_CONSUMERS, BY_MOVE, BY_DELAY };
+
+static enum emptier emptier_of(const struct lq_replaced *item)
+{
+    if (item->handover) {
+        return BY_CONSUMERS;
+    }
+    return item->planned[LQ_ORIGINAL]->role == LQ_ROLE_RETRY ? BY_DELAY
+                                                             : BY_MOVE;
+}
+
+static struct group emptied(struct group group, enum emptier emptier)
+{
+    struct lq_array items = {.item_size = sizeof(struct lq_replaced *)};
+
+    for (size_t i = 0; i < group.count; ++i) {
+        if (emptier_of(group.items[i]) == emptier) {
+            lq_array_add(&items, &group.items[i], group.arena);
+        }
+    }
+    group.items = items.count > 0 ? items.items : group.items;
+    group.count = items.count;
+    return group;
+}
+
+/*
+ * Long backlogs are consumed before the other queues lose their bindings. The
+ * buckets get theirs before messages flow: an application that has bound them
+ * itself would get each retry twice.
+ */
 static void hand_over(struct group group)
 {
     size_t first_short = 0;
 
-    while (first_short < group.count &&
-           group.items[first_short]->messages[LQ_ORIGINAL] > SHORT_BACKLOG) {
+    group.handover = lq_switched_by(group.items[0]);
+    struct group consumed = emptied(group, BY_CONSUMERS);
+    while (first_short < consumed.count &&
+           consumed.items[first_short]->messages[LQ_ORIGINAL] > SHORT_BACKLOG) {
         ++first_short;
     }
-    group.handover = group.items[0]->handover;
-    empty_by_waiting((struct group[]){slice(group, 0, first_short)});
-    empty_by_waiting((struct group[]){slice(group, first_short, group.count)});
+    empty_by_waiting((struct group[]){slice(consumed, 0, first_short)});
+    empty_by_waiting(
+        (struct group[]){slice(consumed, first_short, consumed.count)});
     for_each(&group, delete_source);
-    group.from = LQ_TEMPORARY;
+    group.from = consumed.from = LQ_TEMPORARY;
     for_each(&group, declare_target);
+    for_each(&consumed, await_consumer);
+    switch_routes((struct group[]){emptied(group, BY_DELAY)});
+    empty_by_moving(&consumed);
+    group.steps = &group.handover->queues;
+    lq_array_init(&group.steps->items, sizeof(struct lq_step));
     for_each(&group, await_consumer);
-    empty_by_moving(&group);
 }
 
 /* Handovers by their backlogs, and the queues of each the other way round. */
@@ -283,12 +332,14 @@ static int by_handover(const void *left, const void *right)
 {
     const struct lq_replaced *const a = *(struct lq_replaced *const *)left;
     const struct lq_replaced *const b = *(struct lq_replaced *const *)right;
+    const struct lq_handover *const of_a = lq_switched_by(a);
+    const struct lq_handover *const of_b = lq_switched_by(b);
 
-    if (a->handover->messages != b->handover->messages) {
-        return a->handover->messages < b->handover->messages ? -1 : 1;
+    if (of_a->messages != of_b->messages) {
+        return of_a->messages < of_b->messages ? -1 : 1;
     }
-    if (a->handover != b->handover) {
-        return strcmp(a->handover->name, b->handover->name);
+    if (of_a != of_b) {
+        return strcmp(of_a->name, of_b->name);
     }
     if (a->messages[LQ_ORIGINAL] != b->messages[LQ_ORIGINAL]) {
         return a->messages[LQ_ORIGINAL] > b->messages[LQ_ORIGINAL] ? -1 : 1;
@@ -300,17 +351,23 @@ void lq_replace_live(const struct lq_array *items, struct lq_arena *arena,
                      struct lq_steps *steps)
 {
     struct group all = {items->items, items->count, LQ_ORIGINAL, arena, steps, false, NULL};
+    struct group moved = emptied(all, BY_MOVE);
+    struct group buckets = emptied(all, BY_DELAY);
 
     lq_array_sort(items, by_handover);
     for_each(&all, declare_target);
+    empty_by_moving(&moved);
+    empty_by_waiting(&buckets);
     for (size_t first = 0, end = 1; end <= all.count; ++end) {
-        if (end == all.count ||
-            all.items[end]->handover != all.items[first]->handover) {
+        if (end == all.count || lq_switched_by(all.items[end]) !=
+                                    lq_switched_by(all.items[first])) {
             hand_over(slice(all, first, end - first));
             first = end;
         }
     }
-    all.from = LQ_TEMPORARY;
+    all.from = moved.from = buckets.from = LQ_TEMPORARY;
+    empty_by_moving(&moved);
+    empty_by_waiting(&buckets);
     for_each(&all, delete_source);
 }
 

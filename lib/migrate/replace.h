@@ -18,6 +18,7 @@ void lq_replace(struct lq_replaced *const *items, size_t count,
 /*
  * The same for the struct lq_replaced * of `items` that have handovers, which
  * it sorts. The steps of each handover follow each other, short backlogs first.
+ * The companions are emptied before all handovers, and filled after them.
  */
 void lq_replace_live(const struct lq_array *items, struct lq_arena *arena,
                      struct lq_steps *steps);

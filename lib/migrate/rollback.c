@@ -6,6 +6,8 @@
 #include "base/text.h"
 #include "broker/amqp/amqp.h"
 #include "broker/identity.h"
+#include "steps/closing.h"
+#include "steps/default_type.h"
 #include "steps/execute.h"
 #include "steps/leader.h"
 #include "steps/private_copy.h"
@@ -15,6 +17,8 @@
 #define STALE_LOCK_MILLIS 35000
 #define LOCK_POLL_MILLIS 250
 #define LOCK_ANSWER_MILLIS 10000
+#define RETURN_MILLIS 10000 /* for closed consumers to attach again */
+#define RETURN_POLL_MILLIS 100
 #define API_LAG_MILLIS 1000 /* assumed where no lock shows it */
 
 /*
@@ -227,6 +231,60 @@ static enum lq_status leave_out_outgrown(const struct lq_rollback *rollback,
     return status;
 }
 
+/* Takes the vhost's default type back, unless a queue was switched with it. */
+static enum lq_status restore_default_type(const struct lq_rollback *rollback,
+                                           struct lq_session *session,
+                                           const struct lq_migration *back)
+{
+    const struct lq_array *const items = &rollback->migration->replaced;
+    const char *former = NULL;
+
+    for (size_t i = 0; i < items->count && session->surveyed; ++i) {
+        const struct lq_replaced *const item = lq_array_pointer(items, i);
+        const struct lq_handover *const handover = lq_switched_by(item);
+
+        if (handover && (handover->has_passed ||
+                         !is_old(back, item->planned[LQ_ORIGINAL]->name))) {
+            return LQ_OK;
+        }
+        former = handover ? handover->former_default_type : former;
+    }
+    return lq_default_type_set(session, former);
+}
+
+/* Waits for the consumers that were closed, and names the queues that get none.
+ */
+static enum lq_status await_return(struct lq_rollback *rollback,
+                                   struct lq_session *session)
+{
+    const struct lq_array *const items = &rollback->migration->replaced;
+    const uint64_t began = lq_now_millis();
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < items->count && status == LQ_OK;) {
+        const struct lq_replaced *const item = lq_array_pointer(items, i);
+        struct lq_handover *const handover = item->handover;
+        const char *const queue = item->planned[LQ_ORIGINAL]->name;
+        struct lq_queue_stats stats;
+
+        if (!handover || (!handover->resumes && handover->clients.count == 0) ||
+            (status = lq_queue_stats_read(session, queue, &stats)) != LQ_OK ||
+            stats.consumers > 0) {
+            ++i;
+        } else if (lq_now_millis() >
+                   lq_max(began, handover->began) + RETURN_MILLIS) {
+            lq_error(session->diags, NULL,
+                     "no consumer has returned to queue '%s'", queue);
+            ++rollback->deserted;
+            ++i;
+        } else {
+            status = lq_worse(lq_close_early(session, handover),
+                              lq_session_sleep(session, RETURN_POLL_MILLIS));
+        }
+    }
+    return status;
+}
+
 /* `*unchecked`: only this node's word says that there is nothing to do. */
 static enum lq_status restore_service(struct lq_rollback *rollback,
                                       struct lq_session *session,
@@ -276,6 +334,8 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
     if (status == LQ_OK) {
         verified =
             lq_worse(verified, leave_out_outgrown(rollback, session, &back));
+        verified =
+            lq_worse(verified, restore_default_type(rollback, session, &back));
         lq_steps_add_all(&steps, &back.steps, arena);
         status = lq_worse(lq_execute(&execution), verified);
     }
@@ -284,7 +344,9 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
         (session->surveyed || lq_exchanges_are_bound(rollback->exchanges));
     rollback->moved += execution.moved;
     rollback->duplicates += execution.duplicates;
-    return status;
+    return rollback->in_service && status != LQ_LOST
+               ? lq_worse(status, await_return(rollback, session))
+               : status;
 }
 
 /* The attempts of one rollback. */

@@ -17,6 +17,7 @@ struct lq_rollback {
     /* Results. */
     bool in_service; /* all is bound, and each queue has its messages */
     bool complete;   /* and no temporary queue is left */
+    size_t deserted; /* queues whose closed consumers have not returned */
     uint64_t moved;
     uint64_t duplicates;
 };

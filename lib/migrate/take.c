@@ -5,6 +5,7 @@
 #include "live/defaults.h"
 #include "live/source.h"
 #include "migrate/preflight.h"
+#include "migrate/redeclare.h"
 #include "migrate/rollback.h"
 #include "steps/leader.h"
 #include "transfer/members.h"
@@ -97,6 +98,8 @@ enum lq_status lq_migrate_prepare(struct lq_migrate_job *job,
     execution->check_backlog = lq_capacity_measured;
     execution->flows = &job->flows;
     execution->attach_millis = job->request->attach_millis;
+    execution->closes_busy = job->request->closes_busy;
+    execution->publishers_stopped = job->request->publishers_stopped;
     for (size_t i = 0; holder && i < migration->locks.count && status == LQ_OK;
          ++i) {
         status = lq_session_lock(session, locks[i], holder);
@@ -116,6 +119,7 @@ enum lq_status lq_migrate_prepare(struct lq_migrate_job *job,
         (!job->input.limited ||
          job->input.free_queues > (holder ? migration->locks.count : 0))) {
         status = lq_preflight_successors(session, migration);
+        status = status == LQ_OK ? lq_redeclarations_probe(job) : status;
     }
     if (status == LQ_OK) {
         status = restore(session, migration);
@@ -236,6 +240,7 @@ static void roll_back(struct lq_migrate_job *job,
                  "keep its publishers stopped until the next run has "
                  "restored them");
     }
+    plan->deserted = rollback.deserted;
     plan->report.moved += rollback.moved;
     plan->report.doubled += rollback.duplicates;
     plan->rollback = rollback.complete     ? "complete"

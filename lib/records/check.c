@@ -537,20 +537,26 @@ static void warn_default_type(const struct lq_records_job *job,
     const char *const former = live->default_queue_type;
     const char *const type =
         lq_json_get_text(step->body, "default_queue_type", former);
+    struct lq_buffer names = {.arena = job->diags->arena};
 
     for (size_t i = 0;
          former && !strstr(type, former) && i < live->queues.count; ++i) {
         const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
 
         if (queue->exclusive != LQ_LIVE_YES &&
+            queue->auto_delete != LQ_LIVE_YES && queue->durable != LQ_LIVE_NO &&
             lq_target_of_type(queue->type) == lq_target_of_type(former)) {
-            lq_warning(job->diags, &step->record->place,
-                       "with the default type '%s', the broker refuses to "
-                       "declare an existing %s queue, such as '%s', without "
-                       "'x-queue-type': give applications that argument first",
-                       type, former, queue->name);
-            return;
+            lq_buffer_add(&names,
+                          lq_format(names.arena, "%s'%s'",
+                                    names.length > 0 ? ", " : "", queue->name));
         }
+    }
+    if (names.length > 0) {
+        lq_warning(job->diags, &step->record->place,
+                   "with the default type '%s', the broker refuses to declare "
+                   "an existing %s queue without 'x-queue-type': first give "
+                   "that argument to the applications that declare %s",
+                   type, former, lq_buffer_text(&names));
     }
 }
 

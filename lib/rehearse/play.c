@@ -35,8 +35,8 @@ static void join(struct lq_player *player, struct source source)
         lq_format(player->diags->arena, "%zu", player->sources.count);
 
     if (lq_array_add(&player->sources, &source, player->diags->arena)) {
-        lq_player_fail(player,
-                       lq_consumer_join(player->consumer, source.queue, tag));
+        lq_player_fail(player, lq_consumer_join(player->consumer, source.queue,
+                                                tag, false));
     }
 }
 

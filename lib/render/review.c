@@ -93,6 +93,12 @@ static bool replaces(const struct lq_step *step)
     return step->replacement != NULL;
 }
 
+/* For a handover, a warning says whether the former declaration is accepted. */
+static bool replaces_without_trial(const struct lq_step *step)
+{
+    return replaces(step) && !step->handover;
+}
+
 static bool moves_amqp10(const struct lq_step *step)
 {
     return step->amqp10 && !step->overlaps && !lq_is_temporary(step->name);
@@ -176,7 +182,7 @@ static const struct risk risks[] = {
      .announced = true,
      .brief = "clients that declare the old arguments fail with 406 "
               "PRECONDITION_FAILED",
-     .brief_holds = replaces},
+     .brief_holds = replaces_without_trial},
     {"messages-doubled", comes_back,
      "a message is duplicated if it arrives while both a queue and its "
      "temporary queue are bound",

@@ -11,9 +11,8 @@
 #define BACKLOG_READINGS 10
 #define POLL_MILLIS 100
 
-/* Reads "/api/LIST/NAME"; `*out` is NULL if the API does not show it. */
-static enum lq_status ask(struct lq_session *session, const char *list,
-                          const char *name, json_t **out)
+enum lq_status lq_ask_about(struct lq_session *session, const char *list,
+                            const char *name, json_t **out)
 {
     struct lq_arena *const arena = session->diags->arena;
 
@@ -28,7 +27,7 @@ enum lq_status lq_consumers_list(struct lq_session *session,
 {
     json_t *list = NULL;
     const enum lq_status status =
-        ask(session, "consumers", session->connection.vhost, &list);
+        lq_ask_about(session, "consumers", session->connection.vhost, &list);
 
     *out = (struct lq_consumers){
         .listed.item_size = sizeof(struct lq_listed_consumer),
@@ -47,6 +46,11 @@ enum lq_status lq_consumers_list(struct lq_session *session,
             json_object_get(item, "arguments"),
             lq_count_in(item, "prefetch_count").value};
 
+        /* the API may still list the watcher of by_name.c */
+        if (lq_count_in(consumer.arguments, "x-priority").value == INT32_MAX &&
+            lq_json_text_is(item, "consumer_tag", consumer.queue)) {
+            continue;
+        }
         /* a new channel has no details yet */
         if (consumer.connection) {
             lq_array_add(&out->listed, &consumer, session->diags->arena);
@@ -78,7 +82,7 @@ static enum lq_status add_closing(struct lq_session *session, const char *name,
     struct lq_closing *const closing = lq_alloc(arena, sizeof(*closing));
     const char *lack = NULL;
     json_t *found = NULL;
-    enum lq_status status = ask(session, "connections", name, &found);
+    enum lq_status status = lq_ask_about(session, "connections", name, &found);
     const char *const user = lq_json_get_text(found, "user", "?");
 
     if (!closing) {
@@ -90,7 +94,7 @@ static enum lq_status add_closing(struct lq_session *session, const char *name,
                   lq_json_get_text(found, "user_provided_name", name), user,
                   lq_json_get_text(found, "peer_host", "?"),
                   json_integer_value(json_object_get(found, "peer_port"))),
-        "", item};
+        lq_client_of(found, arena), "", item};
     lq_map_keep(&consumers->by_name, name, closing);
     lq_array_add(&consumers->closings, &closing, arena);
     if (status == LQ_OK &&
@@ -127,7 +131,8 @@ static enum lq_status check_consumer(struct lq_session *session,
     const bool single = argument && argument->number;
     json_t *channel = NULL;
     const enum lq_status status =
-        quorum ? ask(session, "channels", consumer->channel, &channel) : LQ_OK;
+        quorum ? lq_ask_about(session, "channels", consumer->channel, &channel)
+               : LQ_OK;
     const struct {
         bool applies;
         bool refuses;
@@ -273,4 +278,54 @@ enum lq_status lq_closings_find(struct lq_session *session,
         status = check_dependents(session, consumers);
     }
     return status == LQ_OK && session->refused > refused ? LQ_REFUSED : status;
+}
+
+enum lq_status lq_consumers_have_work(struct lq_session *session,
+                                      const char *queue, bool shrinks,
+                                      bool *out)
+{
+    struct lq_consumers consumers;
+    enum lq_status status = lq_consumers_list(session, &consumers);
+
+    *out = lq_consumers_of(&consumers, queue) > 0;
+    for (size_t i = 0; i < consumers.listed.count && *out && status == LQ_OK;
+         ++i) {
+        const struct lq_listed_consumer *const at =
+            lq_array_at(&consumers.listed, i);
+        json_t *channel = NULL;
+
+        if (lq_str_equal(at->queue, queue)) {
+            status = lq_ask_about(session, "channels", at->channel, &channel);
+            const uint64_t held =
+                lq_count_in(channel, "messages_unacknowledged").value;
+            *out = held > 0 && (shrinks || held == at->prefetch);
+        }
+    }
+    return status;
+}
+
+enum lq_status lq_default_exchange_is_used(struct lq_session *session,
+                                           bool *out)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    json_t *found = NULL;
+    const enum lq_status status =
+        lq_ask_about(session,
+                     lq_format(arena, "exchanges/%s",
+                               lq_url_encode(arena, session->live.vhost)),
+                     "amq.default", &found);
+    double rate = 0;
+
+    (void)json_unpack(found, "{s{s{sF}}}", "message_stats",
+                      "publish_in_details", "rate", &rate);
+    *out = rate > 0;
+    return status;
+}
+
+const char *lq_client_of(const json_t *connection, struct lq_arena *arena)
+{
+    return lq_format(arena, "%s\n%s\n%s",
+                     lq_json_get_text(connection, "user", ""),
+                     lq_json_get_text(connection, "peer_host", ""),
+                     lq_json_get_text(connection, "user_provided_name", ""));
 }

@@ -26,6 +26,7 @@ struct lq_listed_consumer {
 struct lq_closing {
     const char *name;         /* in the API */
     const char *text;         /* "connection 'shop' of user 'app' from ..." */
+    const char *client;       /* of lq_client_of() */
     const char *queues;       /* all that it consumes, as text */
     struct lq_replaced *item; /* the first queue that it is closed for */
 };
@@ -60,5 +61,27 @@ uint64_t lq_consumers_of(const struct lq_consumers *consumers,
 enum lq_status lq_closings_find(struct lq_session *session,
                                 const struct lq_map *queues,
                                 struct lq_consumers *consumers) LQ_CHECK;
+
+/*
+ * Reads "/api/LIST/NAME"; `*out` is NULL if the API does not show it. Returns
+ * as lq_management_get(), and so do the next two.
+ */
+enum lq_status lq_ask_about(struct lq_session *session, const char *list,
+                            const char *name, json_t **out) LQ_CHECK;
+
+/*
+ * Whether the statistics show that each consumer of a queue has work: a full
+ * prefetch or, if the queue `shrinks`, any unacknowledged message.
+ */
+enum lq_status lq_consumers_have_work(struct lq_session *session,
+                                      const char *queue, bool shrinks,
+                                      bool *out) LQ_CHECK;
+
+/* Whether the statistics show that the vhost's default exchange is in use. */
+enum lq_status lq_default_exchange_is_used(struct lq_session *session,
+                                           bool *out) LQ_CHECK;
+
+/* What a connection of the API keeps when its client connects again. */
+const char *lq_client_of(const json_t *connection, struct lq_arena *arena);
 
 #endif

@@ -454,6 +454,9 @@ static bool offer_stage(const struct lq_stage *stage, size_t index,
     if (*status == LQ_OK && lq_hooks_stop(session->client->hooks)) {
         *status = LQ_REFUSED;
     }
+    if (*status != LQ_OK) {
+        lq_watch_end(handover);
+    }
     if (*status == LQ_OK ? index != handover->next
                          : *status != LQ_REFUSED || index < handover->next ||
                                stage->steps->kind != LQ_STEP_ATTACH) {

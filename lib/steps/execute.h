@@ -32,6 +32,8 @@ struct lq_execution {
     uint64_t wait_millis; /* for a queue to empty itself; 0: the default */
     /* For a consumer to attach to the new queue of a handover. */
     uint64_t attach_millis;
+    bool closes_busy; /* consumers that do not get idle are closed anyway */
+    bool publishers_stopped; /* those that send by name, says the user */
     /* A refused step stops no other queue, and buckets are not waited for. */
     bool rollback;
     /* A message in a queue that `may_retire` ends the steps without an error.

@@ -50,7 +50,10 @@ static void build_sets(struct guard *guard, const struct lq_stage *stage)
     lq_map_init(&guard->exchanges, guard->arena);
     lq_map_init(&guard->known, guard->arena);
     lq_map_init(&guard->unbound, guard->arena);
-    for (; step < stage->steps; ++step) {
+    /* the stages of a handover need not be among the steps; its routes are
+     * known */
+    for (step = guard->is_live ? stage->steps : step; step < stage->steps;
+         ++step) {
         if (step->kind == LQ_STEP_UNBIND) {
             (void)lq_map_keep(
                 &guard->unbound,

@@ -1,154 +1,29 @@
 /*
- * The steps of a handover that deal with consumers. None of them sleeps while
- * it waits for an application: it sets `due`, and is run again then.
+ * The switch of a handover, and its trial. Neither sleeps while it waits for an
+ * application: it sets `due`, and is run again then. A trial that fails ends in
+ * the same switch, back to the former queues.
  */
 #include "steps/stage.h"
 
 #include "base/clock.h"
-#include "base/hooks.h"
 #include "base/text.h"
-#include "broker/url.h"
-#include "steps/consumers.h"
-#include "steps/demand.h"
+#include "steps/closing.h"
+#include "steps/default_type.h"
 #include "steps/leader.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 #define POLL_MILLIS 100
-#define LONGEST_POLL_MILLIS 1000 /* each asks the API about every queue */
-#define STALL_MILLIS 30000       /* in which a backlog must shrink */
-#define REVIEW_MILLIS 5000  /* between two reports, and two repeated unbinds */
 #define CLOSING_MILLIS 3000 /* for the broker to drop closed consumers */
 #define CLOSING_POLL_MILLIS 10
 #define RETRY_MILLIS 500
-#define RESTORE_ATTEMPTS 10
+#define ATTEMPTS_MILLIS 30000
 #define MAX_CLOSINGS 6
-#define MAX_ATTEMPTS 60 /* to delete the old queues */
 
-static struct lq_queue_run *run_at(const struct lq_stage *stage, size_t index)
+/* Whether a switch is the one back to the former queues. */
+static bool restores(const struct lq_stage *stage)
 {
-    return lq_queue_run_of(stage->execution, stage->steps[index].name);
-}
-
-/*
- * Takes the routes from the queues of a stage once more, since a client may
- * bind them at each start. The temporary queues have them all.
- */
-static enum lq_status unbind_again(const struct lq_stage *stage)
-{
-    enum lq_status status = LQ_OK;
-
-    for (const struct lq_step *step = stage->steps;
-         step < stage->steps + stage->count; ++step) {
-        const struct lq_inbound *const routes = step->replaced->routes.items;
-
-        for (size_t i = 0; i < step->replaced->routes.count && status == LQ_OK;
-             ++i) {
-            const struct lq_binding binding =
-                lq_route_binding(&routes[i], step);
-
-            status = lq_demand_one(
-                stage->execution->session,
-                (struct lq_request){LQ_UNBIND_QUEUE, {.binding = &binding}});
-        }
-    }
-    return status;
-}
-
-/* Adds up what the old queues hold; `*busy` is one that is not proven empty. */
-static enum lq_status read_backlog(const struct lq_stage *stage, uint64_t *left,
-                                   const struct lq_depth **busy)
-{
-    struct lq_depth *const depths = malloc(stage->count * sizeof(*depths));
-
-    if (!depths) {
-        return LQ_NOMEM;
-    }
-    for (size_t i = 0; i < stage->count; ++i) {
-        if (!run_at(stage, i)->observed) {
-            lq_observe_again(stage->execution, stage->steps[i].name);
-        }
-        depths[i] = run_at(stage, i)->depth;
-    }
-    const enum lq_status status =
-        lq_depth_read(stage->execution->session, depths, stage->count);
-    for (size_t i = 0; i < stage->count; ++i) {
-        struct lq_queue_run *const run = run_at(stage, i);
-
-        run->depth = depths[i];
-        /* lilyq moves what a queue gets once its consumers were closed */
-        if (!run->depth.empty && !run->is_replaced &&
-            (run->depth.consumers > 0 ||
-             stage->steps->handover->closings == 0)) {
-            *busy = run->depth.total.value >= *left ? &run->depth : *busy;
-            *left += run->depth.total.value;
-        }
-    }
-    free(depths);
-    return status;
-}
-
-/* Says what is left, and how long that takes at the rate so far. */
-static void report_backlog(const struct lq_stage *stage, uint64_t left,
-                           const char *queue)
-{
-    struct lq_session *const session = stage->execution->session;
-    struct lq_arena *const arena = session->diags->arena;
-    const struct lq_handover *const handover = stage->steps->handover;
-    const uint64_t taken = handover->highest - lq_min(handover->highest, left);
-    const uint64_t elapsed = lq_now_millis() - handover->began;
-
-    lq_hooks_notice(
-        session->hooks,
-        lq_format(arena, "waiting for the consumers of queue '%s': %s left%s",
-                  lq_shown(arena, queue), lq_counted(arena, left, "message"),
-                  taken > 0 ? lq_format(arena, ", about %" PRIu64 " s",
-                                        left * elapsed / taken / 1000 + 1)
-                            : ""));
-}
-
-enum lq_status lq_await_consumption(const struct lq_stage *stage)
-{
-    struct lq_session *const session = stage->execution->session;
-    struct lq_handover *const handover = stage->steps->handover;
-    const uint64_t timeout = stage->execution->wait_millis;
-    const uint64_t now = lq_now_millis();
-    const struct lq_depth *busy = NULL;
-    uint64_t left = 0;
-    const enum lq_status status = read_backlog(stage, &left, &busy);
-
-    if (status != LQ_OK || !busy) {
-        handover->progressed = 0;
-        return status;
-    }
-    if (handover->progressed == 0) {
-        handover->began = handover->reviewed = now;
-        handover->highest = left;
-    }
-    if (handover->progressed == 0 || left < handover->lowest) {
-        handover->progressed = now;
-        handover->lowest = left;
-    }
-    /* the user's timeout is for consumers at work, and may be longer */
-    if ((timeout > 0 && left > 0 && now > handover->began + timeout) ||
-        (now > handover->progressed + STALL_MILLIS &&
-         (timeout == 0 || left == 0 || busy->consumers == 0))) {
-        return lq_session_refuse(
-            session,
-            "queue '%s' still has %s and %s: check its consumers, stop what is "
-            "published to it by name, or give it more time with "
-            "'--drain-timeout'",
-            busy->queue, lq_depth_text(busy, session->diags->arena),
-            lq_counted(session->diags->arena, busy->consumers, "consumer"));
-    }
-    handover->due = now + lq_min(POLL_MILLIS + left, LONGEST_POLL_MILLIS);
-    if (left > 0 && now >= handover->reviewed + REVIEW_MILLIS) {
-        handover->reviewed = now;
-        report_backlog(stage, left, busy->queue);
-        return unbind_again(stage);
-    }
-    return left > handover->lowest ? unbind_again(stage) : LQ_OK;
+    return stage->steps->kind == LQ_STEP_ATTACH;
 }
 
 /* Finds the connections that consume the old queues, if the API shows all. */
@@ -160,45 +35,21 @@ static enum lq_status find_connections(const struct lq_stage *stage,
     enum lq_status status = lq_consumers_list(session, out);
 
     for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
-        struct lq_queue_run *const run = run_at(stage, i);
+        struct lq_queue_run *const run = lq_run_at(stage, i);
         const char *const queue = stage->steps[i].name;
 
         if (run->is_replaced || run->depth.consumers == 0) {
             continue;
         }
         lq_map_keep(&queues, queue, stage->steps[i].replaced);
-        run->consumers = lq_max(run->consumers, run->depth.consumers);
         if (lq_consumers_of(out, queue) < run->depth.consumers) {
             status = lq_session_busy(session, LQ_UNLISTED_TEXT, queue);
+        } else {
+            run->consumers = lq_max(run->consumers, run->depth.consumers);
         }
     }
     status = status == LQ_OK ? lq_closings_find(session, &queues, out) : status;
     return status == LQ_OK && *session->busy ? LQ_REFUSED : status;
-}
-
-/* Closes the connections, and notes them in the handover. */
-static enum lq_status close_connections(const struct lq_stage *stage,
-                                        const struct lq_array *closings)
-{
-    struct lq_session *const session = stage->execution->session;
-    struct lq_arena *const arena = session->diags->arena;
-    const char **const closed = &stage->steps->handover->closed;
-    enum lq_status status = LQ_OK;
-
-    for (size_t i = 0; i < closings->count && status == LQ_OK; ++i) {
-        const struct lq_closing *const closing = lq_array_pointer(closings, i);
-
-        lq_hooks_notice(
-            session->hooks,
-            lq_format(arena, "closing %s", lq_shown(arena, closing->text)));
-        *closed = i > 0 ? lq_format(arena, "%s, %s", *closed, closing->text)
-                        : closing->text;
-        status = lq_management_remove(
-            session->management,
-            lq_format(arena, "connections/%s",
-                      lq_url_encode(arena, closing->name)));
-    }
-    return status;
 }
 
 /*
@@ -237,7 +88,9 @@ static bool should_close_last(const struct lq_stage *stage)
 {
     for (size_t i = 0; i < stage->count; ++i) {
         if (stage->steps[i].type == LQ_QUORUM &&
-            lq_argument_of_key(stage->steps[i].replaced->restored,
+            lq_argument_of_key(restores(stage)
+                                   ? stage->steps[i].planned
+                                   : stage->steps[i].replaced->restored,
                                "single-active-consumer")) {
             return false;
         }
@@ -246,189 +99,272 @@ static bool should_close_last(const struct lq_stage *stage)
 }
 
 /*
- * Replaces the queues that are left. All reading comes before the closing: a
- * client that is back before the deletion makes the attempt fail, with the
- * reason in `session->busy`. Clears `*may_retry` if this must be the last.
+ * Lists the deletions of the queues that are left. If they are `unproven`,
+ * closing makes their messages ready, and a quorum queue counts each client
+ * that still holds one as a consumer. So its late totals matter only if it can
+ * hold messages by itself.
  */
-static enum lq_status attempt(const struct lq_stage *stage, bool *may_retry)
+static struct lq_array list_deletions(const struct lq_stage *stage,
+                                      bool closes_last, bool unproven)
 {
-    struct lq_session *const session = stage->execution->session;
-    struct lq_arena *const arena = session->diags->arena;
-    struct lq_consumers consumers;
     struct lq_array deletions = {.item_size = sizeof(struct lq_deletion)};
-    enum lq_status status = find_connections(stage, &consumers);
-    const bool closes_last = should_close_last(stage);
-    uint64_t by_name = 0;
 
     for (size_t i = 0; i < stage->count; ++i) {
+        const struct lq_replaced *const item = stage->steps[i].replaced;
+        struct lq_queue_run *const run = lq_run_at(stage, i);
         struct lq_deletion deletion =
             lq_queue_deletion(stage->execution, &stage->steps[i]);
 
-        deletion.never_bound = true; /* see vacate() */
-        deletion.consumers = closes_last ? deletion.depth->consumers : 0;
-        if (!run_at(stage, i)->is_replaced) {
-            lq_array_add(&deletions, &deletion, arena);
+        deletion.never_bound = unproven || !restores(stage); /* see vacate() */
+        deletion.consumers = closes_last ? run->depth.consumers : 0;
+        run->only_ready = run->depth.only_ready =
+            unproven &&
+            lq_holds_nothing(restores(stage) ? &item->limits[LQ_ORIGINAL]
+                                             : &item->former);
+        run->accepts_by_name |= restores(stage) || (unproven && item->handover);
+        run->by_name = 0;
+        if (!run->is_replaced) {
+            lq_array_add(&deletions, &deletion,
+                         stage->execution->session->diags->arena);
         }
     }
-    /* a client that was back too early has bound the old queue again */
-    if (status == LQ_OK && stage->steps->handover->closings > 0) {
-        status = unbind_again(stage);
+    return deletions;
+}
+
+/* Refuses unless queues that were not proven empty before the closing now are.
+ */
+static enum lq_status check_vacated(const struct lq_stage *stage)
+{
+    struct lq_session *const session = stage->execution->session;
+    enum lq_status status = lq_read_depths(stage);
+
+    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
+        const struct lq_depth *const depth = &lq_run_at(stage, i)->depth;
+        const bool is_current =
+            depth->total.known &&
+            (depth->classic || depth->only_ready || depth->empty);
+
+        if (!lq_run_at(stage, i)->is_replaced &&
+            (!is_current || depth->total.value + depth->consumers > 0)) {
+            status = lq_session_busy(
+                session, "queue '%s' was not deleted: it has %s", depth->queue,
+                depth->consumers > 0
+                    ? "a consumer"
+                    : lq_depth_text(depth, session->diags->arena));
+        }
     }
-    status = status == LQ_OK ? lq_check_leaders(stage) : status;
+    return status;
+}
+
+/* Does all that can be done before the closing, so that little follows it. */
+static enum lq_status prepare(const struct lq_stage *stage,
+                              const struct lq_array *deletions)
+{
+    struct lq_session *const session = stage->execution->session;
+    struct lq_handover *const handover = stage->steps->handover;
+    enum lq_status status = lq_check_leaders(stage);
+
     status = status == LQ_OK ? lq_guard_bindings(stage) : status;
     if (status == LQ_OK) {
         status =
-            lq_deletions_prepare(session, deletions.items, deletions.count);
+            lq_deletions_prepare(session, deletions->items, deletions->count);
     }
+    status = status == LQ_OK ? lq_unbind_again(stage) : status;
+    status = status == LQ_OK ? lq_note_connections(session, handover) : status;
+    return status == LQ_OK
+               ? lq_default_type_set(
+                     session, restores(stage) ? handover->former_default_type
+                                              : handover->default_type)
+               : status;
+}
+
+/*
+ * Replaces the queues that are left. A client that is back before the deletion
+ * makes the attempt fail, with the reason in `session->busy`.
+ */
+static enum lq_status attempt(const struct lq_stage *stage)
+{
+    struct lq_session *const session = stage->execution->session;
+    struct lq_handover *const handover = stage->steps->handover;
+    struct lq_consumers consumers;
+    enum lq_status status = find_connections(stage, &consumers);
+    const bool closes_last = !handover->is_busy &&
+                             consumers.closings.count > 0 &&
+                             should_close_last(stage);
+    const bool unproven =
+        handover->is_busy || (restores(stage) && !closes_last);
+    const struct lq_array deletions =
+        list_deletions(stage, closes_last, unproven);
+
+    status = status == LQ_OK ? prepare(stage, &deletions) : status;
     if (status != LQ_OK) {
         return status;
     }
+    ++handover->closings;
     if (!closes_last) {
-        status = close_connections(stage, &consumers.closings);
+        status = lq_close_connections(session, handover, &consumers.closings);
     }
     const uint64_t until = closes_last ? 0 : lq_now_millis() + CLOSING_MILLIS;
     for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
-        if (!run_at(stage, i)->is_replaced) {
+        if (!lq_run_at(stage, i)->is_replaced) {
             status = vacate(stage, &stage->steps[i], until);
-            by_name += run_at(stage, i)->by_name;
         }
+    }
+    if (status == LQ_OK && unproven) {
+        status = check_vacated(stage);
     }
     if (status == LQ_OK) {
         status = lq_deletions_take(session, deletions.items, deletions.count,
                                    deletions.count);
         lq_note_deletions(stage->execution, deletions.items, deletions.count);
     }
-    if (closes_last) {
-        status =
-            lq_worse(status, close_connections(stage, &consumers.closings));
-    }
-    *may_retry = ++stage->steps->handover->closings < MAX_CLOSINGS &&
-                 by_name == 0 && !stage->execution->unverified;
-    return status;
+    status = lq_worse(status, lq_note_connections(session, handover));
+    return closes_last
+               ? lq_worse(status, lq_close_connections(session, handover,
+                                                       &consumers.closings))
+               : status;
 }
 
-enum lq_status lq_hand_over(const struct lq_stage *stage)
+/* Makes an attempt, and sets `due` if it has failed and another may work. */
+static enum lq_status try_switch(const struct lq_stage *stage)
 {
     struct lq_session *const session = stage->execution->session;
     struct lq_handover *const handover = stage->steps->handover;
     const size_t errors = session->diags->error_count;
-    enum lq_status status = lq_await_consumption(stage);
-    bool may_retry = true;
     const char *busy = NULL;
+    uint64_t by_name = 0;
 
-    if (status != LQ_OK || handover->due > 0) {
-        return status;
-    }
     session->busy = &busy;
-    status = attempt(stage, &may_retry);
+    const enum lq_status status = attempt(stage);
     session->busy = NULL;
+    for (size_t i = 0; i < stage->count; ++i) {
+        struct lq_queue_run *const run = lq_run_at(stage, i);
+
+        by_name += run->by_name;
+        if (run->only_ready) { /* no longer, once consumers are back */
+            run->only_ready = false;
+            lq_observe_again(stage->execution, stage->steps[i].name);
+        }
+    }
+    handover->was_busy |= handover->is_busy;
+    handover->is_busy = false;
     handover->began = lq_now_millis();
     if (status != LQ_REFUSED || !busy) {
         return status;
     }
-    if (++handover->attempts == MAX_ATTEMPTS || !may_retry ||
-        session->diags->error_count > errors) {
+    handover->failed_at =
+        handover->failed_at ? handover->failed_at : handover->began;
+    if (handover->began > handover->failed_at + ATTEMPTS_MILLIS ||
+        handover->closings >= MAX_CLOSINGS || by_name > 0 ||
+        stage->execution->unverified || session->diags->error_count > errors) {
         return lq_session_refuse(session, "%s", busy);
     }
     handover->due = handover->began + RETRY_MILLIS;
     return LQ_OK;
 }
 
-/* One attempt to put the old queue in the place of the new queue of a stage. */
-static enum lq_status put_back(const struct lq_stage *stage,
-                               struct lq_deletion *deletion)
+enum lq_status lq_hand_over(const struct lq_stage *stage)
 {
-    struct lq_session *const session = stage->execution->session;
-    enum lq_status status = unbind_again(stage);
+    const enum lq_status status = lq_await_consumption(stage);
 
-    status =
-        status == LQ_OK ? lq_move_late(stage->execution, stage->steps) : status;
-    if (status == LQ_OK) {
-        status = deletion->never_bound
-                     ? lq_deletions_take(session, deletion, 1, 1)
-                     : lq_delete_queues(session, deletion, 1);
-        lq_note_deletions(stage->execution, deletion, 1);
-    }
-    return status;
+    return status != LQ_OK || stage->steps->handover->due > 0
+               ? status
+               : try_switch(stage);
+}
+
+/* Whether this run or an earlier one has deleted the old queue. */
+static bool is_switched(const struct lq_stage *stage, size_t index)
+{
+    return lq_run_at(stage, index)->is_replaced ||
+           !stage->steps[index].replaced->why ||
+           lq_run_at(stage, index)->is_missing;
 }
 
 /* Ends a trial that has failed. The rollback then brings the messages back. */
-static enum lq_status restore(struct lq_execution *execution,
-                              const struct lq_step *step)
+static enum lq_status restore(const struct lq_stage *all, const char *deserted)
 {
-    struct lq_session *const session = execution->session;
-    const size_t errors = session->diags->error_count;
-    const struct lq_stage stage = {execution, step, 1};
-    struct lq_deletion deletion = lq_queue_deletion(execution, step);
-    enum lq_status status = lq_guard_bindings(&stage);
-    unsigned attempts = 0;
-    const char *busy = NULL;
+    struct lq_session *const session = all->execution->session;
+    struct lq_handover *const handover = all->steps->handover;
+    const char *const closed = handover->closed;
+    struct lq_steps switched = {.items.item_size = sizeof(struct lq_step)};
 
-    /*
-     * As in vacate(), if the queue can have only ready messages. An earlier run
-     * may have moved messages to it, which a client holds unacknowledged.
-     */
-    deletion.never_bound = run_at(&stage, 0)->only_ready =
-        !step->handover->resumes &&
-        lq_holds_nothing(&step->replaced->limits[LQ_ORIGINAL]);
-    lq_observe_again(execution, step->name);
-    status =
-        status == LQ_OK ? lq_deletions_prepare(session, &deletion, 1) : status;
-    if (status == LQ_OK) {
-        do {
-            busy = NULL;
-            session->busy = ++attempts < RESTORE_ATTEMPTS ? &busy : NULL;
-            status = put_back(&stage, &deletion);
-        } while (status == LQ_REFUSED && busy && !execution->unverified &&
-                 session->diags->error_count == errors);
-        session->busy = NULL;
+    for (size_t i = 0; i < all->count; ++i) {
+        if (is_switched(all, i)) {
+            lq_steps_add(&switched, &all->steps[i], session->diags->arena);
+            lq_run_at(all, i)->is_replaced = lq_run_at(all, i)->observed =
+                false;
+        }
     }
+    const struct lq_stage stage = {all->execution, switched.items.items,
+                                   switched.items.count};
+    enum lq_status status = lq_arena_status(session->diags->arena, LQ_OK);
+    handover->failed_at = handover->closings = 0;
+    handover->is_busy = false;
+    do {
+        handover->due = 0;
+        status = status == LQ_OK ? lq_unbind_again(&stage) : status;
+        status = status == LQ_OK ? lq_read_depths(&stage) : status;
+        status = status == LQ_OK ? try_switch(&stage) : status;
+        if (handover->due > 0) {
+            status = lq_session_sleep(session, RETRY_MILLIS);
+        }
+    } while (handover->due > 0);
     status = status == LQ_OK ? lq_leader_settle(session) : status;
     return lq_worse(
         status,
         lq_session_refuse(
             session,
-            "no consumer has attached to the new queue '%s'%s; lilyq has "
+            "no consumer has attached to the new queue '%s'%s%s; lilyq has "
             "closed %s: most likely the application declares the former "
             "arguments (406), has a global prefetch (540) or does not "
-            "reconnect, so read its log, and restart it if it is idle; %s",
-            step->name, status == LQ_OK ? ", so the former queue is back" : "",
-            step->handover->closed,
-            step->logical
-                ? "a worker of the former entry needs a sync of the former file"
-                : "if it declares new arguments for other queues too, replace "
-                  "those first with '--only'"));
+            "reconnect, so read its log; if it declares new arguments for "
+            "unrelated queues too, replace those first with '--only'",
+            deserted, status == LQ_OK ? ", so the former queue is back" : "",
+            status == LQ_OK && stage.count > 1
+                ? ", with all that were switched together"
+                : "",
+            closed));
 }
 
 enum lq_status lq_await_consumers(const struct lq_stage *stage)
 {
     struct lq_execution *const execution = stage->execution;
     struct lq_handover *const handover = stage->steps->handover;
-    const uint64_t now = lq_now_millis();
-    const bool is_over = now > handover->began + execution->attach_millis;
+    const struct lq_stage all = lq_handover_queues(stage);
+    const char *deserted = NULL;
+    bool any_switched = false;
     enum lq_status status = LQ_OK;
 
-    for (size_t i = 0; i < stage->count && handover->due == 0 &&
-                       (status == LQ_OK || status == LQ_REFUSED);
-         ++i) {
-        const struct lq_step *const step = &stage->steps[i];
+    for (size_t i = 0; i < all.count && status == LQ_OK; ++i) {
+        const struct lq_step *const step = &all.steps[i];
         struct lq_queue_stats stats;
-        const enum lq_status read =
-            lq_queue_stats_read(execution->session, step->name, &stats);
-        const bool is_deserted =
-            stats.consumers == 0 && (run_at(stage, i)->is_replaced ||
-                                     !step->replaced->why || !stats.exists);
 
-        if (read != LQ_OK) {
-            return read;
-        }
-        if (is_deserted && is_over) {
-            status = lq_worse(status, restore(execution, step));
-        } else if (is_deserted) {
-            handover->due = now + POLL_MILLIS;
+        status = lq_queue_stats_read(execution->session, step->name, &stats);
+        status = status == LQ_OK ? lq_count_waiting(execution, step) : status;
+        lq_run_at(&all, i)->is_missing = !stats.exists;
+        any_switched |= is_switched(&all, i);
+        if (step->replaced->handover && stats.consumers == 0) {
+            deserted = step->name;
         }
     }
-    return status;
+    if (status != LQ_OK || !any_switched) {
+        return status;
+    }
+    if (!deserted) {
+        handover->has_passed = true;
+        return LQ_OK;
+    }
+    if (lq_now_millis() > handover->began + execution->attach_millis) {
+        return restore(&all, deserted);
+    }
+    handover->due = lq_now_millis() + POLL_MILLIS;
+    /* a run that was killed while it put queues back has taken the type back */
+    if (handover->resumes) {
+        status =
+            lq_default_type_set(execution->session, handover->default_type);
+    }
+    return status == LQ_OK ? lq_close_early(execution->session, handover)
+                           : status;
 }
 
 enum lq_status lq_count_consumers(struct lq_execution *execution,
@@ -453,6 +389,8 @@ enum lq_status lq_count_consumers(struct lq_execution *execution,
             break;
         }
         status = lq_session_sleep(session, POLL_MILLIS);
+        status =
+            status == LQ_OK ? lq_close_early(session, step->handover) : status;
         status = status == LQ_OK
                      ? lq_queue_stats_read(session, step->name, &stats)
                      : status;

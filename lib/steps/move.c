@@ -133,6 +133,12 @@ static void measure(struct move *move, const struct lq_message *message,
     if (move->limits) {
         note_expiry(move, message);
     }
+    /* an earlier message with this expiration may not have lasted */
+    if (move->moved_through && move->limits && move->step->replaced->is_live &&
+        lq_message_ttl(message, LQ_UNLIMITED) <=
+            lq_now_millis() - move->target->waiting_since) {
+        lq_warn_of_expiry(move->execution, move->step->to);
+    }
     move->arrived += !returns;
     lq_inspect_message(session, message, &move->target->got);
     if (move->backlog.messages < move->source_before.ready) {
@@ -479,7 +485,8 @@ static void warn_of_stall(const struct move *move)
     }
 }
 
-static void warn_of_changes(const struct move *move, bool was_over_limit)
+static void warn_of_changes(const struct move *move, bool was_over_limit,
+                            enum lq_status status)
 {
     const struct lq_step *const step = move->step;
     struct lq_diags *const diags = move->execution->session->diags;
@@ -489,6 +496,10 @@ static void warn_of_changes(const struct move *move, bool was_over_limit)
     if (may_have_reordered(move)) {
         lq_warning(diags, NULL,
                    "the messages of queue '%s' may be in another order", name);
+    }
+    if (move->moved_through && status == LQ_OK && !step->overlaps &&
+        move->moved + move->dropped < move->target->waiting) {
+        lq_warn_of_expiry(move->execution, name);
     }
     if (move->target->got.amqp10 > 0 && !step->amqp10) {
         lq_warning(
@@ -563,17 +574,26 @@ static enum lq_status check_result(const struct move *move)
     if (step->replaced->renames) {
         move->target->backlog = move->backlog;
     }
-    const enum lq_status status =
+    enum lq_status status =
         lq_count_target(execution, step, &move->target_before, move->moved);
     /*
      * An application may bind the new queue as soon as it exists, and what
-     * arrives from then on is in both queues. Only an exact count rules it out.
+     * arrives from then on is in both queues. An exact count rules that out.
+     * Consumers allow none, so a handover looks for the binding, unless an
+     * earlier run may have removed it.
      */
-    if (move->target->has_others && !step->both_bound &&
-        !lq_is_temporary(step->to)) {
-        execution->duplicates +=
-            move->arrived -
-            lq_min(move->arrived, step->replaced->renames ? step->messages : 0);
+    bool doubled = move->target->has_others && !step->both_bound &&
+                   !lq_is_temporary(step->to);
+    if (status == LQ_OK && doubled && step->replaced->is_live &&
+        (!move->resumes || execution->rollback)) {
+        status = lq_may_be_bound(execution->session, step->to, &doubled);
+    }
+    if (doubled) {
+        const uint64_t unique = step->replaced->renames ? step->messages
+                                : move->resumes         ? 0
+                                                        : move->target->checked;
+
+        execution->duplicates += move->arrived - lq_min(move->arrived, unique);
     }
     if (status != LQ_OK || !lq_is_temporary(step->to)) {
         return status;
@@ -632,7 +652,7 @@ enum lq_status lq_move_step(struct lq_execution *execution,
             status = move_all(&move);
         }
         account(&move);
-        warn_of_changes(&move, was_over_limit);
+        warn_of_changes(&move, was_over_limit, status);
     }
     lq_observe_again(execution, step->name);
     status = close_copy(&move, status);
@@ -654,12 +674,9 @@ enum lq_status lq_move_late(struct lq_execution *execution,
     move.overlaps = true;
     const enum lq_status status = lq_move_step(execution, &move);
     run->depth.classic = classic; /* so the broker still guards the deletion */
+    run->by_name = run->accepts_by_name ? by_name : run->by_name;
     return status == LQ_OK && run->by_name > by_name
-               ? lq_session_busy(
-                     execution->session,
-                     "somebody publishes to queue '%s' by name, through the "
-                     "default exchange, which cannot be redirected: stop that "
-                     "publisher first",
-                     step->name)
+               ? lq_session_busy(execution->session, LQ_BY_NAME_TEXT,
+                                 step->name)
                : status;
 }

@@ -64,6 +64,7 @@ struct lq_change_plan {
     struct lilyq_steps_report report;
     struct lq_array copies;   /* struct lq_queue_copy * */
     const char *rollback;     /* LILYQ_INFO_ROLLBACK */
+    size_t deserted;          /* then LILYQ_INFO_NO_CONSUMER_COUNT */
     bool compared;            /* sync has compared the broker as it leaves it */
     size_t drift;             /* then LILYQ_INFO_DRIFT_COUNT */
     struct lq_buffer deleted; /* LILYQ_INFO_DELETED */

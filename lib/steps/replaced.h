@@ -33,29 +33,52 @@ static inline struct lq_binding lq_route_binding(const struct lq_inbound *route,
                                .argument_count = route->argument_count};
 }
 
-struct lq_depth;
+struct lq_consumer;
+
+/* How far the consumers of a handover have come with the old queues. */
+struct lq_consumption {
+    uint64_t began;       /* 0: they are not awaited */
+    uint64_t progressed;  /* when the backlog last shrank */
+    uint64_t reviewed;    /* when the progress was last reported */
+    uint64_t highest;     /* the backlog when the wait began */
+    uint64_t lowest;      /* and since */
+    uint64_t feeds_until; /* waiting messages go to the old queues; 0: no */
+    unsigned feedings;    /* such periods so far */
+};
 
 /*
- * The replacement of queues whose consumers run and share connections. The
- * consumers empty the old queues, and attach to the new queues after their
- * connections were closed. The steps of different handovers overlap.
+ * The replacement of an application's queues while it runs. Its consumers empty
+ * the old queues, and attach to the new queues after their connections were
+ * closed. Its queues without consumers, the companions, are emptied before and
+ * filled afterwards. The steps of different handovers overlap.
  */
 struct lq_handover {
-    const char *name;  /* of one of its queues */
-    uint64_t messages; /* ready in its queues when it was planned */
-    bool resumes;      /* an earlier run has closed the connections */
+    const char *name;       /* of one of its queues */
+    uint64_t messages;      /* ready in its queues when it was planned */
+    bool resumes;           /* an earlier run has closed the connections */
+    struct lq_steps queues; /* an LQ_STEP_ATTACH for each, companions too */
+    /* Of the vhost, if that changes with the queues; else both are NULL. */
+    const char *default_type;
+    const char *former_default_type;
     /* Private to the executor. Times are those of lq_now_millis(). */
     size_t next;    /* the index of its next step */
     uint64_t due;   /* when that step is to run again; 0: it does not wait */
-    uint64_t began; /* its present wait; 0: it has not begun */
-    uint64_t
-        progressed;     /* when the backlog last shrank; 0: it is not awaited */
-    uint64_t reviewed;  /* when the progress was last reported */
-    uint64_t highest;   /* the backlog when the wait began */
-    uint64_t lowest;    /* and since */
-    unsigned attempts;  /* to delete the old queues, which have failed */
-    unsigned closings;  /* those of them that have closed connections */
-    const char *closed; /* the connections that were closed last */
+    uint64_t began; /* its trial, or before that itself; 0: it has not begun */
+    struct lq_consumption consumption;
+    struct lq_consumer *watcher; /* looks for messages by name; or NULL */
+    uint64_t watch_ends;         /* 0: that has not begun */
+    bool is_busy;    /* the next attempt closes consumers that hold messages */
+    bool was_busy;   /* an attempt has done so */
+    bool has_passed; /* its trial */
+    uint64_t failed_at;    /* of the first attempt that has failed; 0: none */
+    unsigned closings;     /* attempts that have come as far as closing */
+    const char *closed;    /* the connections that were closed last */
+    struct lq_map clients; /* set: lq_client_of() each closed connection */
+    struct lq_map
+        connections; /* set of names: those seen since the first attempt */
+    struct lq_array
+        early;          /* const char *: opened before the last attempt ended */
+    uint64_t early_due; /* when to look at those next */
 };
 
 /* A queue that is replaced, or whose replacement an earlier run began. */
@@ -67,11 +90,14 @@ struct lq_replaced {
      * missing, and only its temporary queue is deleted.
      */
     const char *why;
-    struct lq_handover *handover;    /* NULL: lilyq moves its backlog */
+    struct lq_handover *handover;     /* NULL: lilyq moves its backlog */
+    struct lq_handover *companion_of; /* or NULL; never with `handover` */
     const struct lq_queue *restored; /* the old queue, for a trial that fails */
     bool is_live; /* this run or an earlier one has given it a handover */
-    /* So has an earlier one, and the temporary queue still has all routes. */
+    /* It is of an earlier run's handover, and the temporary queue has all
+     * routes. */
     bool is_on_trial;
+    bool gets_rejects_by_name; /* a companion, from a queue with consumers */
     bool renames;  /* LQ_TEMPORARY is the queue under its old name */
     bool reverted; /* differs, but stays: a rollback */
     bool grows;    /* its messages may, against a limit that drops the oldest */
@@ -92,6 +118,12 @@ lq_old_queue(const struct lq_replaced *item)
     return item->why || item->renames
                ? item->live[item->renames ? LQ_TEMPORARY : LQ_ORIGINAL]
                : NULL;
+}
+
+/* The handover that switches a queue, with or without consumers; or NULL. */
+static inline struct lq_handover *lq_switched_by(const struct lq_replaced *item)
+{
+    return item->handover ? item->handover : item->companion_of;
 }
 
 /* Whether consumers can empty the old queue, and find the new one. */

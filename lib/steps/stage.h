@@ -8,6 +8,11 @@
 #include "transfer/delete.h"
 #include "transfer/inspect.h"
 
+/* The refusal for a queue that gets messages although it is unbound. */
+#define LQ_BY_NAME_TEXT                                                        \
+    "somebody publishes to queue '%s' by name, through the default exchange, " \
+    "which cannot be redirected: stop that publisher first"
+
 /* Messages that were published one after another, and expire together. */
 struct lq_expiry {
     uint64_t at; /* lq_now_millis() at the earliest */
@@ -39,12 +44,24 @@ struct lq_queue_run {
     uint64_t excess;     /* messages moved in after it was full */
     uint64_t by_name;    /* moved out; published to the default exchange */
     unsigned late_moves; /* of what arrived after it was unbound */
+    /* Of a queue of a handover. */
+    bool is_awaited;      /* it is unbound, and its consumers are to empty it */
+    bool is_missing;      /* when its trial last looked */
+    bool was_fed;         /* with messages of its temporary queue */
+    bool accepts_by_name; /* late messages by name prove no publisher */
+    bool warned_of_expiry;
+    uint64_t waiting;       /* in its temporary queue, when last counted */
+    uint64_t waiting_since; /* lq_now_millis(); 0: not known */
+    uint64_t
+        checked; /* of those: known to be unique, or counted as duplicates */
+    uint64_t idle_since; /* it has none ready while some wait; 0: not so */
+    uint64_t shrank_at;  /* when its total last fell */
 };
 
 /* Consecutive steps that run together. */
 struct lq_stage {
     struct lq_execution *execution;
-    const struct lq_step *steps; /* within those of the execution */
+    const struct lq_step *steps; /* the execution's, or a handover's `queues` */
     size_t count;
 };
 
@@ -53,6 +70,21 @@ static inline struct lq_queue_run *
 lq_queue_run_of(const struct lq_execution *execution, const char *queue)
 {
     return lq_map_get(&execution->queues, queue);
+}
+
+/* The same for the queue of a stage's step. */
+static inline struct lq_queue_run *lq_run_at(const struct lq_stage *stage,
+                                             size_t index)
+{
+    return lq_queue_run_of(stage->execution, stage->steps[index].name);
+}
+
+/* All queues of the handover that a stage is part of. */
+static inline struct lq_stage lq_handover_queues(const struct lq_stage *stage)
+{
+    const struct lq_array *const queues = &stage->steps->handover->queues.items;
+
+    return (struct lq_stage){stage->execution, queues->items, queues->count};
 }
 
 /* Discards the evidence so far that a queue is empty. */
@@ -100,15 +132,49 @@ void lq_note_deletions(struct lq_execution *execution,
                        const struct lq_deletion *deletions, size_t count);
 
 /*
- * handover.c: the stages of a handover that wait for applications. Each sets
- * the handover's `due` if it must be run again. The first ends once consumers
- * have emptied the queues. The second then closes their connections, and
- * replaces the queues. The third ends once each queue has a consumer again, or
- * refuses after it has restored the old queues that have none.
+ * The stages of a handover that wait for applications. Each sets the handover's
+ * `due` if it must be run again. The first (consumption.c) ends once the queues
+ * have no ready message or, for the stage that deletes, may be switched. The
+ * second (handover.c) then closes the connections, and replaces the queues. The
+ * third ends once each queue has a consumer again, or refuses after it has put
+ * all former queues back.
  */
 enum lq_status lq_await_consumption(const struct lq_stage *stage) LQ_CHECK;
 enum lq_status lq_hand_over(const struct lq_stage *stage) LQ_CHECK;
 enum lq_status lq_await_consumers(const struct lq_stage *stage) LQ_CHECK;
+
+/* consumption.c: updates the depths of a handover's queues. */
+enum lq_status lq_read_depths(const struct lq_stage *stage) LQ_CHECK;
+
+/* consumption.c: updates `waiting` of one queue, and warns if that has fallen.
+ */
+enum lq_status lq_count_waiting(struct lq_execution *execution,
+                                const struct lq_step *step) LQ_CHECK;
+
+/*
+ * by_name.c: refuses if the unbound queues of a stage get messages by name. It
+ * begins a watch that ends by about `latest`, and must be called again for as
+ * long as the handover has a `watcher`.
+ */
+enum lq_status lq_watch_by_name(const struct lq_stage *stage,
+                                uint64_t latest) LQ_CHECK;
+
+/* by_name.c: ends the watch, if any, and requeues what it has got. */
+void lq_watch_end(struct lq_handover *handover);
+
+/*
+ * unbind.c: takes the routes from the queues of a handover once more, since a
+ * client may bind them at each start, and counts the duplicates of that.
+ */
+enum lq_status lq_unbind_again(const struct lq_stage *stage) LQ_CHECK;
+
+/* unbind.c: whether a queue may have a binding other than lilyq's for moves. */
+enum lq_status lq_may_be_bound(struct lq_session *session, const char *queue,
+                               bool *out) LQ_CHECK;
+
+/* tally.c: says once that messages may have expired while they waited for it.
+ */
+void lq_warn_of_expiry(struct lq_execution *execution, const char *queue);
 
 /* handover.c: warns unless all consumers return to the queue of a trial. */
 enum lq_status lq_count_consumers(struct lq_execution *execution,

@@ -298,3 +298,17 @@ void lq_count_returned(struct lq_execution *execution,
             step->partner);
     }
 }
+
+void lq_warn_of_expiry(struct lq_execution *execution, const char *queue)
+{
+    struct lq_queue_run *const run = lq_queue_run_of(execution, queue);
+
+    if (!run->warned_of_expiry) {
+        lq_warning(execution->session->diags, NULL,
+                   "messages for queue '%s' may have expired while they waited "
+                   "in its temporary queue: those went to its dead-letter "
+                   "exchange, or are lost if it has none",
+                   queue);
+    }
+    run->warned_of_expiry = true;
+}

@@ -4,7 +4,7 @@
 #include "live/object.h"
 #include "live/planned.h"
 #include "model/names.h"
-#include "policy/settings.h"
+#include "steps/replaced.h"
 #include "json/dump.h"
 #include "json/parse.h"
 
@@ -18,7 +18,7 @@
 #define GROUP_SIZE "x-quorum-initial-group-size"
 
 /* The most that a temporary queue has. */
-#define MAX_ARGUMENTS 11
+#define MAX_ARGUMENTS 12
 
 /* Only a bucket's TTL is copied: other messages wait until they move back. */
 static bool is_copied(const struct lq_queue *queue, const char *key)
@@ -95,7 +95,7 @@ static size_t defined_arguments(const struct lq_queue_facts *facts,
 
 const struct lq_queue *lq_temporary_queue(const struct lq_queue *planned,
                                           const struct lq_queue_facts *old,
-                                          const struct lq_queue *former,
+                                          const struct lq_replaced *item,
                                           const struct lq_policies *policies,
                                           struct lq_arena *arena)
 {
@@ -124,10 +124,15 @@ const struct lq_queue *lq_temporary_queue(const struct lq_queue *planned,
          lq_limits_of(&before).at_least_once)) {
         arguments[count++] = text("x-dead-letter-strategy", "at-least-once");
     }
-    if (former) {
+    const struct lq_handover *const handover = lq_switched_by(item);
+    if (handover && handover->default_type) {
         arguments[count++] =
-            text(LQ_FORMER_ARGUMENT,
-                 lq_json_print(lq_queue_json(former), JSON_COMPACT, arena));
+            text(LQ_FORMER_TYPE_ARGUMENT, handover->former_default_type);
+    }
+    if (handover && item->restored) {
+        arguments[count++] = text(
+            item->handover ? LQ_FORMER_ARGUMENT : LQ_COMPANION_ARGUMENT,
+            lq_json_print(lq_queue_json(item->restored), JSON_COMPACT, arena));
     }
     *queue = *planned;
     queue->name = lq_name_join(arena, planned->name, LQ_TEMPORARY_SUFFIX);
@@ -142,19 +147,20 @@ const struct lq_queue *lq_former_queue(const struct lq_live_queue *old,
                                        const struct lq_live_queue *temporary,
                                        struct lq_arena *arena)
 {
-    const struct lq_live_argument *const record =
-        temporary ? lq_live_argument(&temporary->arguments, LQ_FORMER_ARGUMENT)
-                  : NULL;
+    const char *record =
+        temporary ? lq_live_text(temporary, LQ_FORMER_ARGUMENT) : NULL;
     struct lq_diags unheard;
     struct lq_intake intake = {.live = &(struct lq_live){.arena = arena},
                                .check.diags = &unheard};
     struct lq_live_queue recorded = {.name = NULL};
 
     lq_diags_init(&unheard, arena);
+    if (temporary && !record) {
+        record = lq_live_text(temporary, LQ_COMPANION_ARGUMENT);
+    }
     if (!old && record) {
         lq_read_queue(&intake,
-                      lq_json_try(record->text, strlen(record->text),
-                                  LQ_JSON_EXACT, arena),
+                      lq_json_try(record, strlen(record), LQ_JSON_EXACT, arena),
                       &recorded);
         old = lq_check_ok(&intake.check) ? &recorded : NULL;
     }

@@ -9,6 +9,7 @@
 #include "broker/url.h"
 #include "live/object.h"
 #include "live/planned.h"
+#include "steps/demand.h"
 
 /* The lq_live_binding_id() of an element of a list of bindings. */
 static const char *listed_id(const json_t *object, struct lq_session *session)
@@ -75,4 +76,58 @@ enum lq_status lq_unbind_remaining(const struct lq_stage *stage)
         }
     }
     return lq_arena_status(arena, status);
+}
+
+enum lq_status lq_may_be_bound(struct lq_session *session, const char *queue,
+                               bool *out)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    json_t *list = NULL;
+    const enum lq_status status =
+        session->surveyed
+            ? lq_management_json(
+                  session->management,
+                  lq_format(arena, "queues/%s/%s/bindings",
+                            lq_url_encode(arena, session->connection.vhost),
+                            lq_url_encode(arena, queue)),
+                  LQ_JSON_IF_ANY, &list)
+            : LQ_OK;
+
+    *out = !list;
+    for (size_t i = 0; i < json_array_size(list); ++i) {
+        const char *const source =
+            lq_json_get_text(json_array_get(list, i), "source", "");
+
+        *out |= *source && !lq_name_is_road(source);
+    }
+    return status;
+}
+
+enum lq_status lq_unbind_again(const struct lq_stage *stage)
+{
+    struct lq_execution *const execution = stage->execution;
+    enum lq_status status = LQ_OK;
+
+    for (size_t at = 0; at < stage->count && status == LQ_OK; ++at) {
+        const struct lq_step *const step = &stage->steps[at];
+        const struct lq_array *const routes = &step->replaced->routes;
+        struct lq_queue_run *const run = lq_run_at(stage, at);
+        bool bound = false;
+
+        status = lq_may_be_bound(execution->session, step->name, &bound);
+        for (size_t i = 0; i < routes->count && status == LQ_OK; ++i) {
+            const struct lq_binding binding =
+                lq_route_binding(lq_array_at(routes, i), step);
+
+            status = lq_demand_one(
+                execution->session,
+                (struct lq_request){LQ_UNBIND_QUEUE, {.binding = &binding}});
+        }
+        status = status == LQ_OK ? lq_count_waiting(execution, step) : status;
+        if (bound && run->waiting > run->checked) {
+            execution->duplicates += run->waiting - run->checked;
+        }
+        run->checked = run->waiting;
+    }
+    return status;
 }

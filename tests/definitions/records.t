@@ -180,7 +180,7 @@ like "$err" "warning: user 'hashed': no password matches" 'an impossible hash ge
 
 write '.vhosts[1].metadata.default_queue_type = "quorum" | del(.queues)'
 whole apply --update --dry-run
-like "$err" "warning: .*existing classic queue, such as 'orders'" 'so does a new default type'
+like "$err" "warning: .*existing classic queue .* declare .*'orders'" 'so does a new default type'
 
 url=$url/shop pika 'for _ in range(5): channel.basic_publish("", "orders", "m")'
 refused 4 "agree to drop up to 3 messages" '.parameters[1].value.definition["max-length"] = 2' --update

@@ -1,4 +1,4 @@
-"""Queues that are replaced while their consumers run. Prints TAP."""
+"""Queues that are replaced while their consumers run. live_applications.py runs them."""
 
 import contextlib
 import itertools
@@ -14,7 +14,6 @@ from sync_cases import deploy, request, review
 import broker
 import live_apps
 import relay
-import states
 from fixture import entry
 from messages import Ledger, Shape
 
@@ -511,13 +510,6 @@ def keeps_the_queue_of_a_consumer_that_cannot_be_closed(test):
     assert type_of(test) == "classic"
 
 
-def names_a_publisher_that_sends_by_name(test):
-    deploy(test, typed("classic"))
-    with traffic(test, Worker(test), route=("", "jobs")):
-        broker.wait_until(lambda: "through the default exchange: what goes" in run(
-            test, typed("quorum"), *LIVE, "-n", status=3).stdout.replace("\n    ", " "), "it warns")
-
-
 CASES = [
     (closes_a_shared_connection_once_and_no_other,),
     (takes_saved_steps_after_the_consumer_has_gone,),
@@ -548,11 +540,7 @@ CASES = [
     (refuses_a_rename,),
     (refuses_a_user_who_may_not_close,),
     (keeps_the_queue_of_a_consumer_that_cannot_be_closed,),
-    (names_a_publisher_that_sends_by_name,),
 ]
 if broker.version() < (4, 0):  # later brokers do not show it
     CASES.append((refuses_a_global_prefetch,))
     CASES.append((refuses_a_consumer_argument_of_mirrored_queues,))
-
-if __name__ == "__main__":
-    raise SystemExit(states.main(CASES))

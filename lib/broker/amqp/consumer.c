@@ -352,9 +352,13 @@ enum lq_status lq_consumer_put_back(struct lq_consumer *consumer, uint64_t tag,
 }
 
 enum lq_status lq_consumer_join(struct lq_consumer *consumer, const char *queue,
-                                const char *tag)
+                                const char *tag, bool first)
 {
-    amqp_basic_consume_t method = {.queue = amqp_cstring_bytes(queue),
+    amqp_table_entry_t priority = {
+        amqp_cstring_bytes("x-priority"),
+        {.kind = AMQP_FIELD_KIND_I32, .value.i32 = INT32_MAX}};
+    amqp_basic_consume_t method = {.arguments = {first, &priority},
+                                   .queue = amqp_cstring_bytes(queue),
                                    .consumer_tag = amqp_cstring_bytes(tag),
                                    .nowait = true};
     const enum lq_status status = check_name(consumer, queue);

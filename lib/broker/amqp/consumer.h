@@ -95,10 +95,10 @@ enum lq_status lq_consumer_start_alone(struct lq_consumer *consumer,
  * delivered and not settled. `tag` is the `consumer` of its deliveries, and
  * unique among them. Does not wait for an answer: when the broker refuses, it
  * closes the channel. LQ_REFUSED, with nothing sent, when that is closed. The
- * name must outlive the consumer.
+ * name must outlive the consumer. With `first`, it has the highest priority.
  */
 enum lq_status lq_consumer_join(struct lq_consumer *consumer, const char *queue,
-                                const char *tag) LQ_CHECK;
+                                const char *tag, bool first) LQ_CHECK;
 
 enum lq_delivery_kind {
     LQ_NO_DELIVERY, /* none by that moment, or a stop ended the wait */

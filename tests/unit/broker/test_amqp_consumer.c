@@ -150,7 +150,7 @@ static void tells_which_of_many_queues_a_message_is_from(void **state)
     say_letter(&script, 1, "first");
     rule = on(PEER_CONSUME, &script);
     assert_int_equal(open_consumer(fixture, &rule, 1), LQ_OK);
-    assert_int_equal(lq_consumer_join(consumer, "q", "a tag"), LQ_OK);
+    assert_int_equal(lq_consumer_join(consumer, "q", "a tag", false), LQ_OK);
     assert_letter(1, "first");
     assert_true(lq_bytes_equal(delivery.consumer, lq_bytes_of("a tag")));
     assert_int_equal(lq_consumer_ack(consumer, 1, false), LQ_OK);

@@ -1,0 +1,151 @@
+#include "migrate/application.h"
+
+#include "base/text.h"
+#include "steps/temporary.h"
+
+#include <string.h>
+
+void lq_handovers_join(const struct lq_migration *migration,
+                       const struct lq_handover *from, struct lq_handover *to)
+{
+    if (from == to) {
+        return;
+    }
+    to->messages += from->messages;
+    to->resumes |= from->resumes;
+    for (size_t i = 0; i < migration->replaced.count; ++i) {
+        struct lq_replaced *const item =
+            lq_array_pointer(&migration->replaced, i);
+
+        if (lq_switched_by(item) == from) {
+            *(item->handover ? &item->handover : &item->companion_of) = to;
+        }
+    }
+}
+
+/* Gives `item` the handover of `owner`; either may be NULL. True if that is
+ * new. */
+static bool adopt(const struct lq_migration *migration,
+                  const struct lq_replaced *owner, struct lq_replaced *item)
+{
+    struct lq_handover *const handover = owner ? lq_switched_by(owner) : NULL;
+
+    if (!handover || !item || lq_switched_by(item) == handover) {
+        return false;
+    }
+    if (lq_switched_by(item)) {
+        lq_handovers_join(migration, lq_switched_by(item), handover);
+    } else if (!item->is_live && (item->why || item->is_on_trial)) {
+        item->companion_of = handover;
+    }
+    return lq_switched_by(item);
+}
+
+/* Follows the dead-letter routes of a queue. True if a handover has grown. */
+static bool follow_routes(const struct lq_migration *migration,
+                          const struct lq_queue_graph *graph,
+                          struct lq_replaced *item)
+{
+    const struct lq_queue_node *const node =
+        lq_graph_node(graph, item->planned[LQ_ORIGINAL]->name);
+    bool grown = false;
+
+    for (const struct lq_queue_edge *at = node ? node->out : NULL; at;
+         at = at->next_out) {
+        struct lq_replaced *const target =
+            lq_map_get(&migration->replaced_index, at->to->queue->name);
+
+        grown |= adopt(migration, item, target);
+        if (node->purpose == LQ_PURPOSE_WAITING || !*node->exchange) {
+            grown |= adopt(migration, target, item);
+        }
+        if (target && target->companion_of && item->handover &&
+            !*node->exchange) {
+            target->gets_rejects_by_name = true;
+        }
+    }
+    return grown;
+}
+
+/* The same for a name such as "orders.dead" or "orders_error", as of entries.
+ */
+static bool follow_name(const struct lq_migration *migration,
+                        struct lq_replaced *item, struct lq_arena *arena)
+{
+    const char *const name = item->planned[LQ_ORIGINAL]->name;
+
+    for (size_t length = strlen(name); length-- > 0 && !lq_switched_by(item);) {
+        if (strchr("._-:", name[length]) &&
+            adopt(migration,
+                  lq_map_get(&migration->replaced_index,
+                             lq_strndup(arena, name, length)),
+                  item)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* If the file changes the default type, gives one handover that and all queues.
+ */
+static void add_default_type(const struct lq_migrate_job *job)
+{
+    const struct lq_array *const items = &job->migration.replaced;
+    const char *const type = job->vhost->plan->default_queue_type;
+    /* only a whole file, whose vhosts have names, begins to change it */
+    const char *former =
+        job->vhost->name ? job->session->live.default_queue_type : NULL;
+    const struct lq_replaced *owner = NULL;
+
+    for (size_t i = 0; i < items->count; ++i) {
+        const struct lq_replaced *const item = lq_array_pointer(items, i);
+        const char *const recorded =
+            item->live[LQ_TEMPORARY] ? lq_live_text(item->live[LQ_TEMPORARY],
+                                                    LQ_FORMER_TYPE_ARGUMENT)
+                                     : NULL;
+
+        former = recorded ? recorded : former;
+        owner = item->handover ? item : owner;
+    }
+    if (!owner || !type || !former || lq_str_equal(type, former)) {
+        return;
+    }
+    owner->handover->default_type = type;
+    owner->handover->former_default_type = former;
+    for (size_t i = 0; i < items->count; ++i) {
+        (void)adopt(&job->migration, owner, lq_array_pointer(items, i));
+    }
+}
+
+void lq_applications_find(struct lq_migrate_job *job)
+{
+    const struct lq_migration *const migration = &job->migration;
+    size_t needed = migration->needed_queues;
+
+    for (size_t i = 0; i < migration->replaced.count; ++i) {
+        const struct lq_replaced *const item =
+            lq_array_pointer(&migration->replaced, i);
+
+        needed += !item->live[LQ_TEMPORARY];
+    }
+    if (job->input.limited && migration->replaced.count > 1 &&
+        needed > job->input.free_queues) {
+        lq_warning(job->session->diags, NULL,
+                   "an application's queues are not switched together, so it "
+                   "must not declare them, unless you raise max-queues by %zu",
+                   needed - job->input.free_queues);
+        return;
+    }
+    add_default_type(job);
+    for (bool grown = true; grown;) {
+        grown = false;
+        for (size_t i = 0; i < migration->replaced.count; ++i) {
+            struct lq_replaced *const item =
+                lq_array_pointer(&migration->replaced, i);
+
+            grown |= follow_routes(migration, &migration->before, item);
+            grown |= follow_routes(migration, &migration->after, item);
+            grown |= follow_name(migration, item, job->session->diags->arena);
+        }
+    }
+}
