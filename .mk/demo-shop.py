@@ -1,6 +1,7 @@
 """The application of .mk/demo: it sends and handles orders until it gets SIGTERM.
 
-Its consumer connects again a second after its connection is closed, as most clients do.
+It is in a rolling deployment: release 1 declares classic queues, and release 2 quorum queues.
+Each tries again a second after it was closed or refused, as most clients do.
 Exits with 1 unless every confirmed order was handled.
 """
 
@@ -28,13 +29,24 @@ def connect(name):
     return pika.BlockingConnection(parameters).channel()
 
 
-def consume():
+def declare(channel, queue_type):
+    dead_letters = {"x-dead-letter-exchange": "failed"}
+    for name, arguments in ("orders", dead_letters), ("orders.dead", {}):
+        channel.queue_declare(name, durable=True,
+                              arguments={"x-queue-type": queue_type, **arguments})
+    channel.queue_bind("orders", "shop", "order.new")
+    channel.queue_bind("orders.dead", "failed", "")
+
+
+def consume(release, queue_type):
     while True:
         with contextlib.suppress(pika.exceptions.AMQPError):
-            channel = connect("shop")
-            for method, _, order in channel.consume("orders"):
-                handled.append((time.monotonic(), int(order)))
-                channel.basic_ack(method.delivery_tag)
+            channel = connect(release)
+            with channel.connection:
+                declare(channel, queue_type)
+                for method, _, order in channel.consume("orders"):
+                    handled.append((time.monotonic(), int(order)))
+                    channel.basic_ack(method.delivery_tag)
         time.sleep(1)
 
 
@@ -53,7 +65,8 @@ def publish():
 
 def main():
     signal.signal(signal.SIGTERM, lambda *_: stopping.set())
-    threading.Thread(target=consume, daemon=True).start()
+    for release in ("shop-1", "classic"), ("shop-2", "quorum"):
+        threading.Thread(target=consume, args=release, daemon=True).start()
     publish()
     deadline = time.monotonic() + PATIENCE
     while sent - {order for _, order in handled}:
