@@ -2,7 +2,8 @@
 #
 # `sync --live` and `migrate --live` replace queues under running consumers, and may be
 # killed. Every confirmed message is handled or still waits, nothing of lilyq's is left,
-# and no other connection is closed. Each seed is one scenario; see live_scenario.py.
+# no idle consumer waits long, and no other connection is closed. Each seed is one
+# scenario; see live_scenario.py.
 #
 #     [NODES=3] tests/conservation/live.t [-l] [-v] [-j JOBS] [SEED | FIRST-LAST]...
 #

@@ -58,9 +58,11 @@ class Publisher(Application):
 
     def serve(self, channel):
         while not self.stopping.wait(self.delay):
-            queue, route = next(self.turns)
-            # Without the mandatory flag, a moment without a binding loses a confirmed message.
-            self.ledger.publish(channel, route, queue, mandatory=False)
+            self.publish(channel, *next(self.turns))
+
+    def publish(self, channel, queue, route):
+        # Without the mandatory flag, a moment without a binding loses a confirmed message.
+        self.ledger.publish(channel, route, queue, mandatory=False)
 
 
 class Consumer(Application):
@@ -79,6 +81,9 @@ class Consumer(Application):
         channel.basic_qos(prefetch_count=self.prefetch)
         for queue in self.queues:
             channel.basic_consume(queue, functools.partial(self.handle, queue))
+        self.listen(channel)
+
+    def listen(self, channel):
         while channel.is_open and not self.stopping.is_set():
             channel.connection.process_data_events(0.2)
 

@@ -7,6 +7,7 @@ import collections
 import contextlib
 import json
 import os
+import signal
 import socket
 import sys
 import threading
@@ -18,17 +19,21 @@ import broker
 import faults
 import live_apps
 from fixture import fixture
-from live_scenario import MOMENTS, UNCHANGED, Scenario
+from live_scenario import MOMENTS, UNCHANGED, Scenario, without_type
+from live_waits import Waits
 from main import Verdict, comment, counts, parse_arguments, report, seed_range, summarize
-from messages import Ledger, Shape
+from messages import ORDINARY, Ledger, Shape
 from program import DONE, PARTLY
 
 # Their old queues are classic, or their consumers slow to reconnect: lilyq cannot guard the
 # deletion of a quorum queue against a consumer that is back at that very moment.
 DEFAULT_SEEDS = "5 13 14 18 23"
 BACKLOG = 60  # messages in each queue
-LONG_TASK = b"long task"  # the body of a message that takes
-LONG_TASK_SECONDS = 12
+LONG_TASK = b"long task"  # the body of a message that takes seconds
+COUNTDOWN = b"countdown"  # the body of a message that no consumer acknowledges
+LONGEST_WAIT = 10  # seconds for an idle consumer outside a trial
+FAILING_TRIAL = 8  # seconds
+EXPIRING = Shape(properties={"expiration": "20000"})
 IDLE_PATIENCE = 60  # seconds without a delivery after which no more are expected
 
 
@@ -40,37 +45,71 @@ class Consumer(live_apps.Consumer):
         self.trial = trial
         self.habit = client.habit
         self.work = {"slow": 0.05, "leaving": 0.2}.get(self.habit, 0)
+        self.is_idle = False  # attached, and ready for a message
+        self.own_queues = [name for name in trial.new if any(each in name for each in self.queues)]
 
     def declares(self):
         """Return the arguments by queue that it would declare now, if any."""
-        if self.habit == "new release" and self.errors:
-            return self.trial.new
-        return self.trial.old if self.habit.endswith("release") else None
+        old, new = self.trial.old, self.trial.new
+        if self.habit == "untyped":
+            return {name: old[name] if name in UNCHANGED else without_type(old[name])
+                    for name in old}
+        return {"old release": old, "next release": new,
+                "new release": new if self.errors else old}.get(self.habit)
 
     def can_consume(self, queues):
-        """Return whether it works while the broker has these queues."""
-        declared = self.declares() or queues
-        return (self.habit not in ("vanishing", "leaving", "stuck")
-                and all(is_same(declared[name], queues.get(name)) for name in self.queues))
+        """Return whether it must work while the broker has these queues."""
+        if self.habit.endswith("release"):
+            return all(is_same(self.declares()[name], queues.get(name)) for name in self.own_queues)
+        return self.habit not in ("vanishing", "leaving", "stuck")
 
     def serve(self, channel):
         if self.habit == "vanishing" and self.errors:
             self.stopping.set()
             return
-        for name in self.queues:
-            if declared := self.declares():
+        if declared := self.declares():
+            for name in self.own_queues:
                 channel.queue_declare(name, durable=True, arguments=declared[name])
+        for name in self.queues:
             if declared or self.habit == "binding":
                 channel.queue_bind(name, "shop", name)
         super().serve(channel)
 
+    def listen(self, channel):
+        self.trial.waits.end(*self.queues)
+        self.is_idle = self.habit != "stuck"
+        try:
+            super().listen(channel)
+        finally:
+            self.is_idle = False
+
     def handle(self, queue, channel, method, properties, body):
+        self.trial.waits.end(queue)
         if self.habit == "leaving" and self.trial.has_begun and len(self.handled) > BACKLOG / 2:
             self.stopping.set()
-        elif self.habit != "stuck":
+        elif self.habit != "stuck" and body != COUNTDOWN:
             if body == LONG_TASK:
-                time.sleep(LONG_TASK_SECONDS)
+                self.is_idle = False
+                time.sleep(self.trial.scenario.task_seconds)
+                self.is_idle = True
             super().handle(queue, channel, method, properties, body)
+
+
+class Publisher(live_apps.Publisher):
+    """Gives some messages an expiration, and drives the clock of the waits."""
+
+    def __init__(self, trial):
+        super().__init__(trial.vhost, trial.ledger, trial.routes, 0.1)
+        self.trial = trial
+        self.sent = collections.Counter()
+
+    def publish(self, channel, queue, route):
+        self.sent[queue] += 1
+        expires = queue in self.trial.scenario.expiring and self.sent[queue] % 2
+        if self.ledger.publish(channel, route, queue, EXPIRING if expires else ORDINARY,
+                               mandatory=False):
+            self.trial.waits.confirm(queue, {name for each in self.trial.consumers
+                                             if each.is_idle for name in each.queues})
 
 
 class FaultRelay(faults.Relay):
@@ -112,6 +151,7 @@ class Trial:
         self.lilyq.ports = balanced_ports()
         self.file = test.file.with_name(scenario.file_name)
         self.ledger = Ledger()
+        self.waits = Waits()
         self.results = []
         self.has_begun = False
         self.was_signalled = False
@@ -120,13 +160,14 @@ class Trial:
         self.lilyq.require("apply", self.file.name)
         self.before = self.after = self.vhost.topology()
         self.new = self._write_file(is_new=True)
-        self.routes = {name: ("shop", name) for name in (*scenario.changes, *UNCHANGED)}
+        self.routes = {name: ("shop", name)
+                       for name in (*scenario.changes, *scenario.side_queues, *UNCHANGED)}
         self.consumers = [Consumer(self, client) for client in scenario.clients]
-        self.publisher = live_apps.Publisher(self.vhost, self.ledger, self.routes, 0.1)
+        self.publisher = Publisher(self)
 
     def _write_file(self, is_new):
         """Write the file, and return the arguments of its queues."""
-        text = self.scenario.text(is_new)
+        text = self.scenario.text(is_new, self.vhost.name)
         self.file.write_text(text)
         if self.scenario.has_entries:
             text = self.lilyq.require("plan", "-o", "definitions").stdout
@@ -136,38 +177,50 @@ class Trial:
         with contextlib.ExitStack() as running:
             for consumer in self.consumers:
                 running.enter_context(consumer)
-            live_apps.await_consumers(self.vhost, sum(len(each.queues) for each in self.consumers))
+            live_apps.await_consumers(self.vhost, sum(len(each.queues) for each in self.consumers
+                                                      if each.habit != "next release"))
             with self.publisher:
                 self._fill()
                 self._run_command()
                 self.after = self.vhost.topology()
+                self.settings = broker.api("GET", f"vhosts/{self.vhost.name}")
                 self.files = os.listdir(self.file.parent)
                 enough = len(self.ledger.messages) + 2 * len(self.routes)
                 broker.wait_until(lambda: len(self.ledger.messages) > enough,
                                   "each queue has got another message")
+            for name in self.scenario.expiring:  # the wait for these covers the expiring ones
+                with contextlib.closing((channel := self.vhost.connect()).connection):
+                    self.ledger.fill(channel, self.routes[name], name, 10)
             served = {name for each in self.consumers if each.can_consume(self.after.queues)
                       for name in each.queues if "stuck" not in self.scenario.habits(name)}
             self.unserved = self._await_messages(served) if served else set()
         with live_apps.Consumer(self.vhost, "census", self.after.queues.keys() & self.routes,
                                 prefetch=100) as census:
             self.waiting = census.handled
-            self.lost = self._await_messages(self.routes)
+            self.lost = self._await_messages([*self.routes, "held"])
+        self.expired = self._expiring() - self.handled().keys()
+
+    def _expiring(self):
+        return {each.id for each in self.ledger.confirmed() if each.shape is EXPIRING}
 
     def _fill(self):
-        for name in self.scenario.changes:
-            self.ledger.fill(self.vhost.channel, self.routes[name], name, BACKLOG)
+        channel = self.vhost.channel
+        for name in *self.scenario.changes, *(f"{each}.dead" for each in self.scenario.retrying):
+            self.ledger.fill(channel, self.routes[name], name, BACKLOG)
         first = self.scenario.clients[0]
+        name = first.queues[0]
         if first.habit == "long task":
-            name = first.queues[0]
-            self.ledger.publish(self.vhost.channel, self.routes[name], name, Shape(body=LONG_TASK))
+            self.ledger.publish(channel, self.routes[name], name, Shape(body=LONG_TASK))
+        elif first.habit == "countdown":
+            self.ledger.publish(channel, self.routes[name], "held", Shape(body=COUNTDOWN))
 
     def _run_command(self):
         """Run the command, and once more if a signal ended it. Only expected waits are short."""
         scenario = self.scenario
-        stalls = scenario.habits(*scenario.changes) & {"stuck", "leaving"}
+        stalls = scenario.habits(*scenario.changes) & {"stuck", "leaving", "countdown"}
         command = (scenario.command, "--live", "--drain-timeout", "15s" if stalls else "5m",
-                   "--attach-timeout", "8s" if scenario.deserted() else "1m",
-                   *["--yes"] * (scenario.command == "sync"), self.file.name)
+                   "--attach-timeout", f"{FAILING_TRIAL}s" if scenario.deserted() else "1m",
+                   *["--yes"] * (scenario.command == "sync"), *scenario.options, self.file.name)
         self.has_begun = True
         if scenario.fault:
             with FaultRelay(scenario.fault, self.lilyq) as relay:
@@ -176,6 +229,7 @@ class Trial:
             self.lilyq.ports = balanced_ports()
             self.was_signalled = relay.fired and self.results[0].status != DONE
         if self.was_signalled or not scenario.fault:
+            self.waits.end(*self.routes)
             self.results.append(self.lilyq.run(*command))
 
     def handled(self):
@@ -183,11 +237,12 @@ class Trial:
                    collections.Counter())
 
     def _await_messages(self, queues):
-        """Return the ids that were confirmed for these queues, and have not turned up."""
+        """Return the ids that were confirmed for these queues, cannot expire, and are missing."""
         missing, deadline = None, 0
         while True:
             former = missing
-            missing = self.ledger.ids(*queues) - self.handled().keys() - set(self.waiting)
+            missing = (self.ledger.ids(*queues) - self._expiring() - self.handled().keys()
+                       - set(self.waiting))
             if missing != former:
                 deadline = time.monotonic() + IDLE_PATIENCE
             if not missing or time.monotonic() > deadline:
@@ -206,6 +261,19 @@ def message_problems(trial):
                 yield "long task", "it was not allowed to finish"
 
 
+def wait_problems(trial):
+    """Nobody starves, and no message expires unless lilyq says that it can have."""
+    scenario = trial.scenario
+    limit = LONGEST_WAIT + FAILING_TRIAL * bool(scenario.deserted())
+    for name, seconds in trial.waits.longest.items():
+        if seconds > limit:
+            yield "wait", f"an idle consumer of {name} waited {seconds:.1f} s"
+    was_killed = trial.results[0].status == -signal.SIGKILL
+    if trial.expired and not was_killed and not any("expir" in each.stderr
+                                                    for each in trial.results):
+        yield "expired", f"{len(trial.expired)} messages, and lilyq did not say so"
+
+
 def topology_problems(trial):
     before, after = trial.before, trial.after
     # Moved messages name the exchange that they came through, so it is meant to stay.
@@ -221,6 +289,14 @@ def topology_problems(trial):
     for name in trial.new:
         if not any(is_same(each[name], after.queues.get(name)) for each in allowed):
             yield "arguments", f"{name} has {after.queues.get(name)}"
+    for each in trial.consumers:
+        if not any(all(is_same(release[name], after.queues.get(name)) for name in each.own_queues)
+                   for release in allowed) and each.habit.endswith("release"):
+            yield "application", f"no release of {each.name} can declare all its queues"
+    if trial.scenario.sets_default_type:
+        default = trial.settings.get("default_queue_type")
+        if (default == "quorum") != (trial.results[-1].status == DONE):
+            yield "default type", f"it is {default}"
 
 
 def connection_problems(trial):
@@ -232,20 +308,22 @@ def connection_problems(trial):
 def status_problems(trial):
     """Exit status 5 needs a cause, and some causes must bring the former queue back."""
     scenario, result = trial.scenario, trial.results[-1]
-    # An old release can be the first to declare the deleted queue, every time.
-    has_cause = scenario.deserted() or (
-        scenario.habits(*scenario.changes) & {"stuck", "leaving", "old release"})
+    # An old release that is back at once can be the first to declare the deleted queue, every time.
+    has_cause = scenario.deserted() or scenario.blocked() or any(
+        each.habit == "leaving" or each.habit == "old release" and each.delay < 1
+        for each in scenario.clients)
     if result.status != DONE and not (result.status == PARTLY and has_cause):
         yield "status", f"exit {result.status}"
     for name in scenario.changes:
         habits = scenario.habits(name)
         is_locked_out = habits == {"old release"}
         has_vanished = habits == {"vanishing"} and not trial.was_signalled
-        if is_locked_out or has_vanished or "stuck" in habits:
+        if is_locked_out or has_vanished or name in scenario.blocked():
             if not is_same(trial.old[name], trial.after.queues.get(name)):
                 yield "former queue", f"{name} is not as it was"
         if (is_locked_out or has_vanished) and not trial.was_signalled:
-            if scenario.clients[0].name not in result.stderr:
+            if not any(each.name in result.stderr for each in scenario.clients
+                       if name in each.queues):
                 yield "names", "the closed connection is not named"
 
 
@@ -259,10 +337,11 @@ def judge(scenario):
             trial.play()
     except Exception:  # fails this scenario, and lets the others finish
         return Verdict(scenario, "not judged", [("harness", traceback.format_exc())], results), {}
-    checks = message_problems, topology_problems, connection_problems, status_problems
+    checks = (message_problems, wait_problems, topology_problems, connection_problems,
+              status_problems)
     copies = trial.handled() + trial.waiting
     totals = {"confirmed": len(trial.ledger.confirmed()), "lost": len(trial.lost),
-              "duplicates": sum(copies.values()) - len(copies),
+              "expired": len(trial.expired), "duplicates": sum(copies.values()) - len(copies),
               "connections closed": sum(each.times_closed > 0 for each in trial.consumers),
               "of them more than once": sum(each.times_closed > 1 for each in trial.consumers)}
     outcome = {DONE: "completed", PARTLY: "rolled back"}.get(results[-1].status, "failed")
@@ -271,12 +350,14 @@ def judge(scenario):
     return Verdict(scenario, outcome + " after a signal" * trial.was_signalled,
                    [problem for check in checks for problem in check(trial)],
                    [*results, *errors,
+                    f"longest wait {max(trial.waits.longest.values(), default=0):.1f} s",
                     f"{counts(totals)}; took {time.monotonic() - start:.0f} s"]), totals
 
 
 def main():
     options = parse_arguments(jobs=6)
-    scenarios = [Scenario(seed) for seeds in options.seeds or map(seed_range, DEFAULT_SEEDS.split())
+    scenarios = [Scenario(seed, broker.version())
+                 for seeds in options.seeds or map(seed_range, DEFAULT_SEEDS.split())
                  for seed in seeds]
     if options.list:
         print(*scenarios, sep="\n")

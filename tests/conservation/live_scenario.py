@@ -12,15 +12,18 @@ from fixture import entry
 HABITS = {
     "plain": "nothing else",
     "slow": "works through a backlog",
-    "old release": "declares its queues with the former arguments at each connect",
+    "old release": "declares all its queues with the former arguments at each connect",
     "new release": "declares them with the new arguments once it was closed",
     "rolling": "is a new release, beside an old release on the same queues",
     "binding": "binds its queues at each connect",
     "vanishing": "ends when its connection is closed",
-    "long task": "needs seconds for one message",
+    "long task": "needs seconds for one message, beside an idle replica",
     "leaving": "ends in the middle of its backlog",
     "stuck": "acknowledges nothing",
     "fast": "connects again at once",
+    "next release": "declares the new arguments from the start, beside an old release",
+    "untyped": "declares all its queues without a type, and the file changes the default type",
+    "countdown": "holds one message for ever, and handles the others",
 }
 HARMLESS = ["plain", "plain", "slow", "new release", "binding", "fast"]
 
@@ -36,6 +39,7 @@ SIGNALS = [signal.SIGKILL] * 3 + [signal.SIGINT, signal.SIGTERM]
 
 UNCHANGED = ("audit", "mail")  # the first may share a connection with queues that change
 LIMIT = 50000  # messages
+RETRY_DELAY = 1000  # milliseconds
 
 Change = collections.namedtuple("Change", "kind old_type")
 Client = collections.namedtuple("Client", "name habit queues delay")
@@ -45,7 +49,7 @@ Fault = collections.namedtuple("Fault", "signal moment count delay")
 class Scenario:
     """A seed fixes all but the timing."""
 
-    def __init__(self, seed):
+    def __init__(self, seed, version):
         self.seed = seed
         rng = random.Random(f"live {seed}")
         self.command = rng.choice(["sync", "migrate"])
@@ -54,10 +58,16 @@ class Scenario:
         self.changes = {
             f"orders{number}": Change(rng.choice(kinds), rng.choice(["classic", "quorum"]))
             for number in range(rng.randint(1, 3))}
+        habit = list(HABITS)[seed % len(HABITS)]
+        if habit == "untyped" and version < (3, 11):  # it has no default type
+            habit = "new release"
         self.clients = []
-        self._add_client(list(HABITS)[seed % len(HABITS)], rng)
+        self._add_client(habit, rng)
         for _ in range(rng.randint(0, 2)):
             self._add_client(rng.choice(HARMLESS), rng)
+        self.sets_default_type = habit == "untyped"
+        if self.sets_default_type:
+            self._move_to_quorum(rng)
         self.clients.append(Client("mailer", "plain", ["mail"], 1))
         self.fault = None
         if rng.random() < 0.65:
@@ -65,21 +75,50 @@ class Scenario:
             count = 1 if moment == "close" else rng.randint(1, 2 * len(self.changes))
             delay = rng.choice([0, 0, round(rng.uniform(0, 2), 2)])
             self.fault = Fault(rng.choice(SIGNALS), moment, count, delay)
+        # These have a retry and a dead-letter queue, as each entry has.
+        self.retrying = [name for name in self.changes
+                         if rng.random() < 0.5 and not self.has_entries]
+        # Every other message for these has an expiration. Their consumers would be in time.
+        self.expiring = [name for name in self.changes if rng.random() < 0.5 and self.habits(name)
+                         and self.habits(name) <= {"plain", "binding", "fast", "long task",
+                                                   "untyped", "countdown"}]
+        self.task_seconds = rng.choice([12, 25, 25]) if habit == "long task" else 0
+        self.closes_busy = habit == "countdown" and rng.random() < 0.6
 
     def __str__(self):
-        changes = ", ".join(f"{kind} of {old_type}" for kind, old_type in self.changes.values())
-        clients = ", ".join(f"{each.habit} on {'+'.join(each.queues)}"
+        changes = ", ".join(f"{kind} of {old_type}" + " with retries" * (name in self.retrying)
+                            + " (expiring)" * (name in self.expiring)
+                            for name, (kind, old_type) in self.changes.items())
+        clients = ", ".join(f"{each.habit} on {'+'.join(each.queues)} ({each.delay} s)"
                             for each in self.clients[:-1])
+        command = " ".join([self.command, *self.options, self.file_name])
         fault = self.fault and "{0.name} {3} s after {1} {2}".format(*self.fault)
-        return (f"seed {self.seed}: {self.command} {self.file_name}; {changes}; {clients}; "
-                f"{fault or 'no fault'}")
+        return f"seed {self.seed}: {command}; {changes}; {clients}; {fault or 'no fault'}"
 
     def _add_client(self, habit, rng):
         queues = sorted(rng.sample(list(self.changes), rng.randint(1, len(self.changes))))
         queues += ["audit"] * (rng.random() < 0.3)
-        for each in ("old release", "new release") if habit == "rolling" else (habit,):
+        replicas = {"rolling": ["old release", "new release"], "long task": [habit, "plain"],
+                    "next release": ["old release", habit]}
+        for each in replicas.get(habit, [habit]):
             delay = 0.01 if each == "fast" else rng.choice([0.1, 1, 1, 3])
             self.clients.append(Client(f"shop-{len(self.clients)}", each, queues, delay))
+
+    def _move_to_quorum(self, rng):
+        """Change every type. Another application may fail the trial, which all then share."""
+        self.command, self.has_entries = "sync", False
+        if rng.random() < 0.4:
+            self.changes["refunds"] = None
+            self.clients.append(Client("refunder", "vanishing", ["refunds"], 1))
+        self.changes = dict.fromkeys(self.changes, Change("type", "classic"))
+
+    @property
+    def options(self):
+        return ["--whole-file"] * self.sets_default_type + ["--close-busy"] * self.closes_busy
+
+    @property
+    def side_queues(self):
+        return [f"{name}.{role}" for name in self.retrying for role in ("retry", "dead")]
 
     @property
     def file_name(self):
@@ -94,7 +133,13 @@ class Scenario:
         return [name for name in self.changes if self.habits(name)
                 and self.habits(name) <= {"old release", "vanishing", "leaving"}]
 
-    def text(self, is_new):
+    def blocked(self):
+        """Return the queues that a consumer never lets become empty."""
+        names = [name for name in self.changes if "stuck" in self.habits(name)]
+        first = self.clients[0]
+        return names + first.queues[:1] * (first.habit == "countdown" and not self.closes_busy)
+
+    def text(self, is_new, vhost):
         """Return the file before or after the change."""
         queues = {name: {"x-queue-type": "classic", "x-max-length": LIMIT}
                   for name in (*self.changes, *UNCHANGED)}
@@ -103,7 +148,33 @@ class Scenario:
                        "limit": {"x-max-length": 2 * LIMIT},
                        "single active consumer": {"x-single-active-consumer": True}}[kind]
             queues[name] |= {"x-queue-type": old_type} | (changed if is_new else {})
+            if name in self.retrying:
+                queues |= with_retries(name, queues[name])
+        if self.sets_default_type and is_new:
+            return with_quorum_default(as_definitions(queues), vhost)
         return (as_entries if self.has_entries else as_definitions)(queues)
+
+
+def with_retries(name, arguments):
+    """Return the arguments of a work queue, its retry queue and its dead-letter queue."""
+    def leading_to(key):
+        return arguments | {"x-dead-letter-exchange": "shop", "x-dead-letter-routing-key": key}
+
+    return {name: leading_to(f"{name}.dead"),
+            f"{name}.retry": leading_to(name) | {"x-message-ttl": RETRY_DELAY},
+            f"{name}.dead": arguments}
+
+
+def without_type(arguments):
+    return {key: value for key, value in arguments.items() if key != "x-queue-type"}
+
+
+def with_quorum_default(text, vhost):
+    """Return definitions as a whole file, in which the default queue type is quorum."""
+    return json.dumps({
+        "vhosts": [{"name": vhost, "metadata": {"default_queue_type": "quorum"}}],
+        **{kind: [each | {"vhost": vhost} for each in objects]
+           for kind, objects in json.loads(text).items()}})
 
 
 def as_definitions(queues):

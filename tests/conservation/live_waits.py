@@ -1,0 +1,32 @@
+"""Measures how long idle consumers wait while messages for them are confirmed."""
+
+import threading
+import time
+
+LONGEST_STEP = 0.15  # seconds; the publisher sends every 0.1 s
+
+
+class Waits:
+    """The publisher's confirms drive the clock, so it stops while the broker or the test stalls."""
+
+    def __init__(self):
+        self.longest = {}  # seconds by queue
+        self._running = {}  # the same, since the first confirm after the queue's last delivery
+        self._latest = time.monotonic()
+        self._lock = threading.Lock()
+
+    def confirm(self, queue, idle_queues):
+        """Note a message for a queue, given the queues that now have an idle consumer."""
+        with self._lock:
+            now = time.monotonic()
+            step, self._latest = min(now - self._latest, LONGEST_STEP), now
+            self._running = {name: seconds + step for name, seconds in self._running.items()
+                             if name in idle_queues}
+            for name, seconds in self._running.items():
+                self.longest[name] = max(self.longest.get(name, 0), seconds)
+            self._running.setdefault(queue, 0)
+
+    def end(self, *queues):
+        with self._lock:
+            for name in queues:
+                self._running.pop(name, None)
