@@ -2,7 +2,7 @@
 
 A goal is what lilyq should reach. A limit guards against a slowdown. Exits with 1 if a
 figure is over its limit. Arguments choose among the parts: backlog, sync, empty, many,
-small and live.
+small, live and application.
 """
 
 import contextlib
@@ -19,6 +19,7 @@ import pika
 import broker
 import live_apps
 from fixture import Fixture, entry, fixture
+from live_scenario import as_definitions, with_retries
 from messages import Ledger
 
 BACKLOG = 50_000  # messages
@@ -26,6 +27,7 @@ BODY_BYTES = 1024
 FEW = 100  # messages in each of several queues
 KEYS = 1000
 RECONNECT_DELAY = 1  # seconds
+PERSISTENT = pika.BasicProperties(delivery_mode=2)
 
 
 def definitions(names: list[str], queue_type: str, **arguments: int) -> str:
@@ -58,10 +60,9 @@ def fill(test: Fixture, names: list[str], messages: int, keys: int, queue_type: 
     """Declare queues, and give each numbered messages that have no id."""
     run(test, "apply", definitions(names, queue_type))
     channel = test.vhost.channel.connection.channel()  # without confirms
-    persistent = pika.BasicProperties(delivery_mode=2)
     for name in names:
         for number in range(messages):
-            channel.basic_publish(name, f"key{number % keys}", f"{number:{BODY_BYTES}}", persistent)
+            channel.basic_publish(name, f"key{number % keys}", f"{number:{BODY_BYTES}}", PERSISTENT)
     broker.wait_until(lambda: all(test.vhost.ready(name) == messages for name in names),
                       "the queues are filled")
 
@@ -130,6 +131,41 @@ def longest_pause(queues: int, messages: int) -> float:
                                       for each in consumers), "every message is handled")
         assert all(each.handled[None] >= messages for each in consumers)  # the backlog has no ids
     return max(each.longest_pause for each in consumers) - RECONNECT_DELAY
+
+
+class Release(live_apps.Consumer):
+    """Declares all its queues at each connect: as quorum queues once it was closed."""
+
+    @staticmethod
+    def queues_of(queue_type: str) -> dict[str, dict]:
+        return with_retries("jobs", {"x-queue-type": queue_type})
+
+    def serve(self, channel) -> None:
+        for name, arguments in self.queues_of("quorum" if self.errors else "classic").items():
+            channel.queue_declare(name, durable=True, arguments=arguments)
+            channel.queue_bind(name, "shop", name)
+        super().serve(channel)
+
+
+def application_pause(dead_letters: int) -> float:
+    """Return the same for an application with a work, a retry and a dead-letter queue."""
+    ledger = Ledger()
+    with fixture() as test:
+        run(test, "apply", as_definitions(Release.queues_of("classic")))
+        channel = test.vhost.channel.connection.channel()  # without confirms
+        for number in range(dead_letters):
+            channel.basic_publish("shop", "jobs.dead", f"{number:{BODY_BYTES}}", PERSISTENT)
+        broker.wait_until(lambda: test.vhost.ready("jobs.dead") == dead_letters, "it is filled")
+        routes = {name: ("shop", name) for name in ("jobs", "jobs.retry")}
+        with Release(test.vhost, "shop", ["jobs"], RECONNECT_DELAY, prefetch=100) as consumer:
+            with live_apps.Publisher(test.vhost, ledger, routes, 0.02):
+                live_apps.await_consumers(test.vhost, 1)
+                consumer.longest_pause = 0
+                run(test, "sync --live --yes", as_definitions(Release.queues_of("quorum")))
+            broker.wait_until(lambda: ledger.ids() <= consumer.handled.keys(),
+                              "every message is handled")
+        assert test.take("jobs.dead") == list(range(dead_letters))
+    return consumer.longest_pause - RECONNECT_DELAY
 
 
 def migrate_entries(entries: int) -> float:
@@ -209,9 +245,15 @@ def live() -> Iterator[bool]:
     yield report("--live, pause with 60 queues, s", longest_pause(60, 0), 5, 5)
 
 
+def application() -> Iterator[bool]:
+    """Time that pause beside a long dead-letter queue, which changes too."""
+    yield report(f"--live, pause with {BACKLOG} dead letters, s", application_pause(BACKLOG), 3, 3)
+
+
 def main() -> bool:
     """Measure the chosen parts, or all; return whether a figure is over its limit."""
-    parts = {part.__name__: part for part in (backlog, sync, empty, many, small, live)}
+    parts = {part.__name__: part for part in (backlog, sync, empty, many, small, live,
+                                              application)}
     chosen = [parts[name] for name in sys.argv[1:] or parts]
     print(f"{'':60} {'figure':>7} {'goal':>5} {'limit':>5}")
     return any([over for part in chosen for over in part()])
