@@ -6,7 +6,6 @@ import com.rabbitmq.client.DefaultConsumer;
 import com.rabbitmq.client.Envelope;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import java.io.IOException;
-import java.util.Map;
 
 public class Worker {
     public static void main(String[] arguments) throws Exception {
@@ -15,9 +14,9 @@ public class Worker {
         Channel channel = factory.newConnection().createChannel();
 
         if (System.getenv("WORKER_DECLARES") != null) {
-            channel.queueDeclare("orders", true, false, false, Map.of("x-queue-type", "classic"));
+            channel.queueDeclare("orders", true, false, false, null);
+            channel.queueBind("orders", "shop", "orders");
         }
-        channel.basicQos(5);
         channel.basicConsume("orders", new DefaultConsumer(channel) {
             @Override
             public void handleDelivery(String tag, Envelope envelope, BasicProperties properties,

@@ -14,9 +14,10 @@ async def handle(message):
 async def main():
     connection = await aio_pika.connect_robust(os.environ["WORKER_URL"])
     channel = await connection.channel()
-    await channel.set_qos(prefetch_count=5)
-    queue = await channel.declare_queue("orders", passive="WORKER_DECLARES" not in os.environ,
-                                        durable=True, arguments={"x-queue-type": "classic"})
+    declares = "WORKER_DECLARES" in os.environ
+    queue = await channel.declare_queue("orders", durable=True, passive=not declares)
+    if declares:
+        await queue.bind("shop", "orders")
     await queue.consume(handle)
     await asyncio.Future()
 

@@ -1,8 +1,9 @@
 """Changes a classic queue to a quorum queue with `sync --live` under each real client.
 
 A worker consumes the queue "orders" at $WORKER_URL, and prints the id of each message.
-With $WORKER_DECLARES, it declares the queue as classic. Only the client's own recovery
-brings it back, except that Celery and Symfony workers, which exit, are started again.
+It has its client's default settings, but for a durable queue and acknowledgements. With
+$WORKER_DECLARES, it declares the queue without a type, and binds it. Only the client's own
+recovery brings it back, except that Celery and Symfony workers, which exit, are started again.
 Start this program through live.t; arguments choose the clients.
 """
 
@@ -21,9 +22,9 @@ from concurrent.futures import ThreadPoolExecutor
 import broker
 import live_apps
 from fixture import fixture
-from live_scenario import as_definitions
+from live_scenario import as_definitions, with_quorum_default
 from main import comment
-from messages import Ledger, Shape
+from messages import ORDINARY, Ledger, Message, Shape
 from program import DONE, PARTLY, REFUSED
 
 HERE = pathlib.Path(__file__).parent
@@ -35,37 +36,70 @@ COMMANDS = {
     "aio-pika": ["/usr/bin/python3", HERE / "aio_pika_worker.py"],
     "amqp-connection-manager": ["node", HERE / "manager_worker.js"],
     "rascal": ["node", HERE / "rascal_worker.js"],
-    "celery": [*CELERY, "0"],
-    "celery-global-prefetch": [*CELERY, "4"],
+    "celery": CELERY,
+    "celery-by-name": [*CELERY, "no-prefetch"],
+    "celery-global-prefetch": [*CELERY, "routes"],
+    "celery-adjusted": [*CELERY, "no-prefetch", "routes"],
     "symfony": ["php", HERE / "symfony_worker.php"],
 }
-SUPERVISED = ("celery", "celery-global-prefetch", "symfony")
+SUPERVISED = ("celery", "symfony")
+UNFIT = ("celery", "celery-by-name", "celery-global-prefetch")  # for --live
 RECOVERY_PATIENCE = 90  # seconds
 
+PASSIVE = "declaring nothing"
+DECLARING = "declaring its queue"
+NEW_DEFAULT = "declaring its queue while the default type changes"
+
 # `statuses` are the allowed ones. Unless it `recovers`, the worker needs a restart afterwards.
-Case = collections.namedtuple("Case", "client declares statuses recovers", defaults=[True])
+Case = collections.namedtuple("Case", "client way statuses recovers", defaults=[True])
+WORKING_WAYS = [PASSIVE] + [NEW_DEFAULT] * (broker.version() >= (3, 11))
 CASES = [
-    *(Case(client, False, {DONE}) for client in COMMANDS if client != "celery-global-prefetch"),
+    *(Case(client, way, {DONE}) for way in WORKING_WAYS for client in COMMANDS
+      if client not in UNFIT),
     # Only older brokers show a global prefetch.
-    Case("celery-global-prefetch", False, {REFUSED, PARTLY}),
-    Case("java", True, {PARTLY}, recovers=False),
-    Case("bunny", True, {PARTLY}, recovers=False),
-    Case("aio-pika", True, {PARTLY}),
-    Case("amqp-connection-manager", True, {PARTLY}),
-    Case("rascal", True, {PARTLY}),
-    Case("celery", True, {PARTLY}),
+    *(Case(client, WORKING_WAYS[-1], {REFUSED, PARTLY}) for client in UNFIT),
+    Case("java", DECLARING, {PARTLY}, recovers=False),
+    Case("bunny", DECLARING, {PARTLY}, recovers=False),
+    Case("aio-pika", DECLARING, {PARTLY}),
+    Case("amqp-connection-manager", DECLARING, {PARTLY}),
+    Case("rascal", DECLARING, {PARTLY}),
+    Case("celery-adjusted", DECLARING, {PARTLY}),
     # It polls, so it is no consumer to the broker. Its messages wait for a corrected release.
-    Case("symfony", True, {DONE}, recovers=False),
+    Case("symfony", DECLARING, {DONE}, recovers=False),
 ]
 
 
-class TaskLedger(Ledger):
-    """Its messages are also tasks for Celery. Only one thread may publish."""
+class HeaderLedger(Ledger):
+    """Its messages also have their id in a header, for Symfony. Only one thread may publish."""
 
     def publish(self, channel, route, group, mandatory):
-        headers = {"task": "work", "id": f"msg-{len(self.messages):05}"}
-        return super().publish(channel, route, group, Shape(headers, body=b"[[], {}, {}]"),
-                               mandatory)
+        headers = {"id": f"msg-{len(self.messages):05}"}
+        return super().publish(channel, route, group, Shape(headers), mandatory)
+
+
+class CeleryLedger(Ledger):
+    """Publishes through Celery. It asks for no confirms, so every task that it sent counts."""
+
+    def __init__(self, process):
+        super().__init__()
+        self.process = process
+
+    def publish(self, _channel, _route, group, mandatory):
+        order = f"msg-{len(self.messages):05}"
+        print(order, file=self.process.stdin, flush=True)
+        assert self.process.stdout.readline().strip() == order, "Celery's publisher has ended"
+        self.messages[order] = Message(order, group, ORDINARY, b"", confirmed=1)
+
+
+@contextlib.contextmanager
+def ledger_for(worker):
+    if not worker.case.client.startswith("celery"):
+        yield HeaderLedger()
+        return
+    with broker.Process([*COMMANDS[worker.case.client], "publish"], env=worker.environment,
+                        text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                        stderr=worker.log) as process:
+        yield CeleryLedger(process)
 
 
 class Worker:
@@ -76,7 +110,7 @@ class Worker:
         url = f"amqp://{login}@{broker.HOST}:{broker.setting('PORT')}/{vhost.name}"
         self.case = case
         self.environment = {**os.environ, "WORKER_URL": url,
-                            **({"WORKER_DECLARES": "yes"} if case.declares else {})}
+                            **({"WORKER_DECLARES": "yes"} if case.way != PASSIVE else {})}
         self.log = log
         self.handled = collections.Counter()
         self.longest_pause = 0
@@ -103,7 +137,7 @@ class Worker:
                 self._latest = now
                 self.handled[line.strip()] += 1
         time.sleep(1)
-        if self.case.client in SUPERVISED and self.process is process:
+        if self.case.client.startswith(SUPERVISED) and self.process is process:
             self.start()
 
     def handles(self, ids, patience):
@@ -118,17 +152,20 @@ class Worker:
 
 def play(case, test, log, notes):
     """Raise an AssertionError unless the case ends as it should."""
-    file, ledger = test.file.with_name("definitions.json"), TaskLedger()
-    file.write_text(as_definitions({"orders": {"x-queue-type": "classic"}}))
+    file = test.file.with_name("definitions.json")
+    file.write_text(as_definitions({"orders": {}}))
     test.lilyq.require("apply", file.name)
-    file.write_text(as_definitions({"orders": {"x-queue-type": "quorum"}}))
-    with contextlib.closing(Worker(case, test.vhost, log)) as worker:
+    text, options = as_definitions({"orders": {"x-queue-type": "quorum"}}), []
+    if case.way == NEW_DEFAULT:
+        text, options = with_quorum_default(text, test.vhost.name), ["--whole-file"]
+    file.write_text(text)
+    with contextlib.closing(Worker(case, test.vhost, log)) as worker, ledger_for(worker) as ledger:
         with live_apps.Publisher(test.vhost, ledger, {"orders": ("shop", "orders")}, 0.05):
             broker.wait_until(lambda: worker.handled, "the worker has handled a message")
             live_apps.await_consumers(test.vhost, case.client != "symfony")
             timeout = "2m" if DONE in case.statuses else "20s"
             result = test.lilyq.run("sync", "--live", "--attach-timeout", timeout, "--yes",
-                                    file.name)
+                                    *options, file.name)
             notes.append(result)
             enough = len(ledger.messages) + 10
             broker.wait_until(lambda: len(ledger.messages) > enough, "more messages are sent")
@@ -143,8 +180,9 @@ def play(case, test, log, notes):
                  f"{worker.handled.total() - len(worker.handled)} duplicates, "
                  f"longest pause {worker.longest_pause:.1f} s, {worker.starts - 1} restarts")
     assert result.status in case.statuses, "wrong exit status"
-    types = {name: arguments["x-queue-type"]
-             for name, arguments in test.vhost.topology().queues.items()}
+    types = {name: arguments.get("x-queue-type", "classic")
+             for name, arguments in test.vhost.topology().queues.items()
+             if "celery" not in name}  # those of its remote control and events
     assert types == {"orders": "quorum" if result.status == DONE else "classic"}, types
     assert recovered or not case.recovers, "the worker needed a restart"
 
@@ -169,7 +207,7 @@ def main():
         for number, (case, (passed, notes)) in enumerate(zip(cases, pool.map(judge, cases)), 1):
             failures += not passed
             print(f"{'ok' if passed else 'not ok'} {number} - {case.client}"
-                  f"{', declaring its queue,' * case.declares} handles every message from "
+                  f", {case.way}, handles every message from "
                   f"{'the new' if DONE in case.statuses else 'its former'} queue")
             for note in notes:
                 comment(note)

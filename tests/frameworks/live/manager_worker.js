@@ -5,9 +5,9 @@ const manager = require('amqp-connection-manager');
 
 async function setup(channel) {
   if (process.env.WORKER_DECLARES) {
-    await channel.assertQueue('orders', { arguments: { 'x-queue-type': 'classic' } });
+    await channel.assertQueue('orders');
+    await channel.bindQueue('orders', 'shop', 'orders');
   }
-  await channel.prefetch(5);
   await channel.consume('orders', (message) => {
     if (message) {
       console.log(message.properties.messageId);

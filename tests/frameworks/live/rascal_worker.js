@@ -3,15 +3,13 @@
 
 const rascal = require('rascal');
 
+const declares = Boolean(process.env.WORKER_DECLARES);
 const vhost = {
   connection: { url: process.env.WORKER_URL },
-  queues: {
-    orders: {
-      assert: Boolean(process.env.WORKER_DECLARES),
-      options: { arguments: { 'x-queue-type': 'classic' } },
-    },
-  },
-  subscriptions: { orders: { queue: 'orders', prefetch: 5 } },
+  exchanges: { shop: { type: 'direct' } },
+  queues: { orders: declares ? {} : { assert: false } },
+  bindings: declares ? ['shop[orders] -> orders'] : [],
+  subscriptions: { orders: { queue: 'orders' } },
 };
 
 async function main() {

@@ -25,10 +25,8 @@ final class HeaderSerializer extends PhpSerializer
 $transport = (new AmqpTransportFactory())->createTransport(getenv('WORKER_URL'), [
     'auto_setup' => getenv('WORKER_DECLARES') !== false,
     'exchange' => ['name' => 'shop', 'type' => 'direct'],
-    'queues' => [
-        'orders' => ['binding_keys' => ['orders'], 'arguments' => ['x-queue-type' => 'classic']],
-    ],
+    'queues' => ['orders' => ['binding_keys' => ['orders']]],
 ], new HeaderSerializer());
 $handlers = new HandlersLocator([stdClass::class => [fn ($order) => print "$order->id\n"]]);
 $bus = new MessageBus([new HandleMessageMiddleware($handlers)]);
-(new Worker(['orders' => $transport], $bus))->run(['sleep' => 100000]);
+(new Worker(['orders' => $transport], $bus))->run();
