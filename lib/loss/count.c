@@ -77,6 +77,8 @@ static enum lq_status count_queues(struct loss_count *count)
             struct lq_depth depth = lq_depth_of(queue->name);
 
             needs_proof |= loss->cause.policy != NULL;
+            waiting->has_risky_route |= !lq_loss_is_of_room(loss) ||
+                                        !lq_str_equal(loss->queue, queue->name);
             if (waiting->text) {
                 continue;
             }

@@ -43,6 +43,7 @@ struct lq_waiting {
     bool is_read;         /* as far as the messages can be read */
     struct lq_array keys; /* as in struct lq_inspection; none: unknown */
     bool has_all_keys;    /* each message was read */
+    bool has_risky_route; /* a loss has counted them for where they go */
 };
 
 struct lq_vhost_change {
@@ -110,6 +111,12 @@ struct lq_message_loss {
     bool is_cut; /* unchanged dead-letter settings lead nowhere any more */
     const char *refusal; /* set by lq_losses_judge(); or NULL */
 };
+
+/* Whether a length limit causes it. */
+static inline bool lq_loss_is_of_room(const struct lq_message_loss *loss)
+{
+    return loss->kind == LQ_LOSS_LENGTH || loss->kind == LQ_LOSS_BYTES;
+}
 
 /* Whether it is a risk only to the messages that come after the run. */
 static inline bool lq_loss_is_later(const struct lq_message_loss *loss)

@@ -782,8 +782,11 @@ static struct lq_waiting *describe(const struct lq_flows *flows,
 
     waiting->overflows = backlog->overflows;
     waiting->keys = backlog->keys;
-    waiting->is_read = waiting->sized = backlog->keys.count > 0;
-    waiting->has_all_keys = waiting->is_read && backlog->held == 0;
+    waiting->sized = backlog->keys.count > 0;
+    /* a refused migration reads nothing */
+    waiting->is_read =
+        waiting->sized || (backlog->is_moved && !backlog->is_measured);
+    waiting->has_all_keys = waiting->sized && backlog->held == 0;
     waiting->bytes = backlog->queue->bytes;
     return waiting;
 }
@@ -819,8 +822,7 @@ static void check_moved_keys(const struct lq_flows *flows,
 {
     struct lq_waiting *const waiting = describe(flows, own);
 
-    /* without a count, no loss names the queue */
-    if (!waiting->text) {
+    if (!waiting->has_risky_route) {
         return;
     }
     const struct lq_array losses = lq_losses_find(flows->change);
@@ -831,7 +833,7 @@ static void check_moved_keys(const struct lq_flows *flows,
         struct lq_message_loss *const loss = lq_array_at(&losses, i);
 
         /* check_room() has the sizes of the queues that messages move to */
-        if ((loss->kind == LQ_LOSS_LENGTH || loss->kind == LQ_LOSS_BYTES) &&
+        if (lq_loss_is_of_room(loss) &&
             lq_map_get(&flows->migration->replaced_index, loss->queue)) {
             loss->parts.count = 0;
         }
