@@ -97,6 +97,8 @@ SLOW_SAN := $(patsubst %,tests/cli/%.t,alerts lint completion completion-names c
 	$(HTTP_SCRIPTS) $(addprefix $(SAN)/tests/golden/test_,diff_vectors unexpected_vectors \
 	saved_plans import_vectors policy_vectors)
 QUICK_SAN := $(filter-out $(SLOW_SAN),$(SAN_TESTS))
+# Replacements beside running consumers, and changes of routes. They mostly wait.
+LIVE_AND_ROUTE_SCRIPTS := tests/sync/live.t $(LIVE_SCRIPT) tests/sync/routes.t
 # The scripts whose results depend most on the broker's version, and a cluster.
 VERSION_SCRIPTS := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/discard dlq/origins \
 	broker/guide definitions/oracle migrate/migrate mcp/tools broker/apply \
@@ -196,8 +198,10 @@ check-debian13: plain-build ## run the broker tests of `check` on Debian 13's Ra
 		$(filter $(BROKER_SCRIPTS),$(QUICK_PLAIN))
 
 check-versions: plain-build ## run a selection on RabbitMQ 3.13, 4.2 and the newest, with a cluster
-	JOBS=$(JOBS) tests/broker/versions $(BUILD) 3.13 -- $(VERSION_SCRIPTS_3_13)
-	JOBS=$(JOBS) tests/broker/versions $(BUILD) 4.2 -- $(VERSION_SCRIPTS)
+	JOBS=$(JOBS) tests/broker/versions $(BUILD) 3.13 -- \
+		$(LIVE_AND_ROUTE_SCRIPTS) $(VERSION_SCRIPTS_3_13)
+	JOBS=$(JOBS) tests/broker/versions $(BUILD) 4.2 -- \
+		$(LIVE_AND_ROUTE_SCRIPTS) $(VERSION_SCRIPTS)
 	JOBS=$(JOBS) tests/broker/versions $(BUILD) newest -- $(VERSION_SCRIPTS_NEWEST)
 
 check-brokers: plain-build ## run the broker tests on BROKERS="3.10 3.12 3.13 4.0 4.1 4.2 newest"
