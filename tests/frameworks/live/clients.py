@@ -43,7 +43,8 @@ COMMANDS = {
     "symfony": ["php", HERE / "symfony_worker.php"],
 }
 SUPERVISED = ("celery", "symfony")
-UNFIT = ("celery", "celery-by-name", "celery-global-prefetch")  # for --live
+# For --live. RabbitMQ 4.3 no longer takes a prefetch as global.
+UNFIT = ["celery", "celery-by-name"] + ["celery-global-prefetch"] * (broker.version() < (4, 3))
 RECOVERY_PATIENCE = 90  # seconds
 
 PASSIVE = "declaring nothing"
