@@ -165,7 +165,9 @@ static const struct risk risks[] = {
      "there must be no consumers until everything is done", .announced = false},
     {"connections-closed", is_trial,
      "consumers pause for some seconds and must reconnect, or the former "
-     "queue is put back; a closed connection must publish unconfirmed messages "
+     "queue is put back; a client of the same user, host and name that "
+     "connects during the switch is closed too; a closed connection must "
+     "publish unconfirmed messages "
      "again, gets unacknowledged messages again, and loses its exclusive "
      "queues and pending direct replies; "
      "messages keep their order, but for the moments in which the "

@@ -78,10 +78,15 @@ enum lq_status lq_close_early(struct lq_session *session,
     }
     for (size_t i = handover->early.count; i-- > 0 && status == LQ_OK;) {
         json_t *found = NULL;
+        bool closes = false;
 
         status = lq_ask_about(session, "connections", names[i], &found);
         if (found &&
             lq_map_get(&handover->clients, lq_client_of(found, arena))) {
+            /* it may be another process of that user and host */
+            status = lq_closing_is_safe(session, names[i], &closes);
+        }
+        if (closes) {
             status = close_one(
                 session, names[i],
                 lq_format(

@@ -111,6 +111,20 @@ static enum lq_status add_closing(struct lq_session *session, const char *name,
 }
 
 /*
+ * Whether closing loses what a consumer has not handled yet. A queue for
+ * replies or events goes with its connection in any case.
+ */
+static bool loses_unhandled(const struct lq_session *session,
+                            const struct lq_listed_consumer *consumer)
+{
+    const struct lq_live_queue *const queue =
+        lq_live_queue(&session->live, consumer->queue);
+
+    return !consumer->acknowledges && queue &&
+           queue->exclusive != LQ_LIVE_YES && queue->auto_delete != LQ_LIVE_YES;
+}
+
+/*
  * Notes the queue of a consumer whose connection is closed, and checks the
  * consumer. `item` is NULL for a queue that stays.
  */
@@ -120,8 +134,6 @@ static enum lq_status check_consumer(struct lq_session *session,
                                      struct lq_closing *closing)
 {
     struct lq_arena *const arena = session->diags->arena;
-    const struct lq_live_queue *const queue =
-        lq_live_queue(&session->live, consumer->queue);
     const char *const quoted = lq_format(arena, "'%s'", consumer->queue);
     const struct lq_queue *const planned =
         item ? item->planned[LQ_ORIGINAL] : NULL;
@@ -155,10 +167,7 @@ static enum lq_status check_consumer(struct lq_session *session,
          "as an exclusive consumer, which a quorum queue ignores: unless the "
          "queue has x-single-active-consumer, instances that stand by will get "
          "messages too"},
-        /* a queue for replies or events goes with its connection in any case */
-        {!consumer->acknowledges && queue && queue->exclusive != LQ_LIVE_YES &&
-             queue->auto_delete != LQ_LIVE_YES,
-         true,
+        {loses_unhandled(session, consumer), true,
          "without acknowledgements, and would lose what it has not handled "
          "yet: let it acknowledge, or stop it"}};
 
@@ -328,4 +337,28 @@ const char *lq_client_of(const json_t *connection, struct lq_arena *arena)
                      lq_json_get_text(connection, "user", ""),
                      lq_json_get_text(connection, "peer_host", ""),
                      lq_json_get_text(connection, "user_provided_name", ""));
+}
+
+enum lq_status lq_closing_is_safe(struct lq_session *session,
+                                  const char *connection, bool *out)
+{
+    struct lq_consumers consumers;
+    const char *busy = NULL;
+    enum lq_status status = lq_consumers_list(session, &consumers);
+
+    session->busy = &busy;
+    status = status == LQ_OK
+                 ? add_closing(session, connection, NULL, &consumers)
+                 : status;
+    status = status == LQ_OK ? check_dependents(session, &consumers) : status;
+    session->busy = NULL;
+    *out = status == LQ_OK && !busy;
+    for (size_t i = 0; i < consumers.listed.count; ++i) {
+        const struct lq_listed_consumer *const at =
+            lq_array_at(&consumers.listed, i);
+
+        *out &= !lq_str_equal(at->connection, connection) ||
+                !loses_unhandled(session, at);
+    }
+    return status;
 }

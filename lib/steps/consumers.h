@@ -84,4 +84,11 @@ enum lq_status lq_default_exchange_is_used(struct lq_session *session,
 /* What a connection of the API keeps when its client connects again. */
 const char *lq_client_of(const json_t *connection, struct lq_arena *arena);
 
+/*
+ * Whether a connection that no review has named can be closed without loss: it
+ * acknowledges what it consumes, and no backlog goes with it.
+ */
+enum lq_status lq_closing_is_safe(struct lq_session *session,
+                                  const char *connection, bool *out) LQ_CHECK;
+
 #endif

@@ -24,12 +24,17 @@
 #define FEEDING_POLL_MILLIS 500 /* each move opens a connection */
 #define MAX_FEEDINGS 4          /* without a timeout of the user's */
 
+/* A held message may have used up a lower delivery limit. */
+#define SAFE_DELIVERIES 20
+#define LARGEST_MESSAGE_BYTES (16 << 20) /* the default since RabbitMQ 4.0 */
+
 /* What the unbound old queues of a handover hold. */
 struct unconsumed {
     uint64_t left;               /* messages in any state */
     const struct lq_depth *busy; /* a queue that is not proven empty, or NULL */
     bool has_ready;              /* a queue that was never fed */
     bool has_quorum;
+    bool resumes;        /* messages have waited since an earlier run */
     uint64_t idle_since; /* the earliest of the queues, or now */
 };
 
@@ -122,6 +127,7 @@ static enum lq_status read_backlog(const struct lq_stage *all,
             out->left += depth->total.value;
             out->has_ready |= depth->ready > 0 && !run->was_fed;
             out->has_quorum |= !depth->classic;
+            out->resumes |= step->replaced->live[LQ_TEMPORARY] != NULL;
         }
     }
     return status;
@@ -145,6 +151,16 @@ static void report_backlog(const struct lq_stage *stage, uint64_t left,
                   taken > 0 ? lq_format(arena, ", about %" PRIu64 " s",
                                         left * elapsed / taken / 1000 + 1)
                             : ""));
+}
+
+/* The first feeding comes early, unless it would only restart a proof. */
+static uint64_t idle_limit(const struct lq_consumption *wait,
+                           const struct unconsumed *backlog)
+{
+    const bool is_early =
+        backlog->has_quorum ? backlog->resumes : backlog->left > 0;
+
+    return is_early && wait->feedings == 0 ? FIRST_IDLE_MILLIS : IDLE_MILLIS;
 }
 
 /* Whether a consumer has had nothing to do for `millis` while messages wait. */
@@ -198,6 +214,32 @@ static enum lq_status feed(const struct lq_stage *all)
         run->waiting_since = lq_now_millis();
     }
     return status;
+}
+
+/* Whether an old queue may drop the messages that a closing gives back. */
+static bool drops_requeued(const struct lq_stage *all)
+{
+    bool drops = false;
+
+    for (size_t i = 0; i < all->count; ++i) {
+        const struct lq_replaced *const item = all->steps[i].replaced;
+        const struct lq_queue_limits *const limits = &item->former;
+        const struct lq_queue_facts facts = {.planned = item->restored,
+                                             .in_force = limits->in_force};
+        const struct lq_depth *const depth = &lq_run_at(all, i)->depth;
+
+        if (depth->consumers == 0 || depth->empty) {
+            continue;
+        }
+        drops |=
+            limits->drops_head &&
+            depth->total.value >
+                lq_min(limits->messages, limits->bytes / LARGEST_MESSAGE_BYTES);
+        drops |= !lq_setting_of(&facts, "x-dead-letter-exchange").text &&
+                 (limits->ttl_millis != LQ_UNLIMITED ||
+                  limits->deliveries < SAFE_DELIVERIES);
+    }
+    return drops;
 }
 
 /* Notes the progress, and returns whether the wait has lasted too long. */
@@ -287,19 +329,15 @@ enum lq_status lq_await_consumption(const struct lq_stage *stage)
     enum lq_status status = read_backlog(&all, &backlog);
     /* an attempt that keeps failing starves consumers too */
     if (status == LQ_OK && (backlog.busy || handover->failed_at > 0)) {
-        status = find_starved(&all,
-                              wait->feedings > 0 || backlog.has_quorum ||
-                                      backlog.left == 0
-                                  ? IDLE_MILLIS
-                                  : FIRST_IDLE_MILLIS,
-                              &starved);
+        status = find_starved(&all, idle_limit(wait, &backlog), &starved);
     }
     if (status != LQ_OK) {
         return status;
     }
     const bool overdue = is_overdue(stage, &backlog);
     const bool drains = stage->steps->kind == LQ_STEP_DRAIN;
-    handover->is_busy |= execution->closes_busy && backlog.left > 0 &&
+    handover->is_busy |= execution->closes_busy && !drops_requeued(&all) &&
+                         backlog.left > 0 &&
                          (overdue || (starved && !backlog.has_ready));
     if (!drains && handover->watch_ends == 0 &&
         (backlog.left == 0 || handover->is_busy)) {
@@ -315,10 +353,12 @@ enum lq_status lq_await_consumption(const struct lq_stage *stage)
                ? lq_session_refuse(
                      execution->session,
                      "queue '%s' still has %s and %s: check its consumers, "
-                     "stop what is published to it by name, try for longer "
-                     "with '--drain-timeout', or have held messages delivered "
-                     "again with '--close-busy'",
+                     "stop what is published to it by name, or try for longer "
+                     "with '--drain-timeout'; '--close-busy' %s",
                      backlog.busy->queue, lq_depth_text(backlog.busy, arena),
-                     lq_counted(arena, backlog.busy->consumers, "consumer"))
+                     lq_counted(arena, backlog.busy->consumers, "consumer"),
+                     drops_requeued(&all) ? "cannot help, as a limit or TTL "
+                                            "could drop the held messages"
+                                          : "has held messages delivered again")
                : keep_waiting(stage, &backlog, starved);
 }

@@ -3,6 +3,7 @@
 Runs these cases beside those of live_cases.py, and prints TAP.
 """
 
+import contextlib
 import signal
 
 import live_cases
@@ -180,6 +181,37 @@ def closes_a_busy_consumer(test, before, after):
         await_handling(worker, ledger)
 
 
+def closes_no_busy_consumer_whose_message_could_be_dropped(test, setting):
+    deploy(test, typed("classic", **{setting: 3600000}))
+    test.fill([1])
+    worker = Holder(test)
+    with listed(test, worker):
+        said = run(test, typed("quorum"), *LIVE, "--close-busy", "--drain-timeout", "2s",
+                   status=5).stderr
+        assert "'--close-busy' cannot help" in said and worker.times_closed == 0, said
+
+
+def spares_a_namesake_whose_own_queue_has_a_message(test):
+    deploy(test, typed("classic"))
+
+    def keep_a_message(channel):
+        channel.queue_declare("own", exclusive=True)
+        channel.basic_publish("", "own", "")
+        channel.queue_declare("own", passive=True)
+        prepared.append(True)
+
+    def connect(data):
+        if request(DELETE, "jobs") in data and not prepared:
+            stack.enter_context(namesake)
+            broker.wait_until(lambda: prepared, "it has its queue")
+
+    prepared, namesake = [], Worker(test, keep_a_message, queues=())
+    with contextlib.ExitStack() as stack, listed(test, Worker(test, delay=12)), \
+            relay.Relay(PORT, Watch, connect) as proxy:
+        run(test, typed("quorum"), *LIVE, *PATIENT, port=proxy.port)
+        assert prepared and namesake.times_closed == 0
+
+
 def reports_expiry_and_no_false_duplicates(test):
     deploy(test, typed("classic", max_length_bytes=10**9))
     ledger, worker = Ledger(), Worker(test)
@@ -219,6 +251,9 @@ CASES = [
     (feeds_consumers_beside_a_long_task,),
     (closes_a_busy_consumer, "classic", "quorum"),
     (closes_a_busy_consumer, "quorum", "classic"),
+    (closes_no_busy_consumer_whose_message_could_be_dropped, "message_ttl"),
+    (closes_no_busy_consumer_whose_message_could_be_dropped, "max_length_bytes"),
+    (spares_a_namesake_whose_own_queue_has_a_message,),
     (reports_expiry_and_no_false_duplicates,),
     (stops_only_for_its_own_messages_by_name,),
 ]
