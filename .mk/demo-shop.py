@@ -1,6 +1,6 @@
 """The application of .mk/demo: it sends and handles orders until it gets SIGTERM.
 
-It is in a rolling deployment: release 1 declares classic queues, and release 2 quorum queues.
+It is in a rolling deployment: release 1 declares a classic queue, and release 2 a quorum queue.
 Each tries again a second after it was closed or refused, as most clients do.
 Exits with 1 unless every confirmed order was handled.
 """
@@ -29,21 +29,14 @@ def connect(name):
     return pika.BlockingConnection(parameters).channel()
 
 
-def declare(channel, queue_type):
-    dead_letters = {"x-dead-letter-exchange": "failed"}
-    for name, arguments in ("orders", dead_letters), ("orders.dead", {}):
-        channel.queue_declare(name, durable=True,
-                              arguments={"x-queue-type": queue_type, **arguments})
-    channel.queue_bind("orders", "shop", "order.new")
-    channel.queue_bind("orders.dead", "failed", "")
-
-
 def consume(release, queue_type):
     while True:
         with contextlib.suppress(pika.exceptions.AMQPError):
             channel = connect(release)
             with channel.connection:
-                declare(channel, queue_type)
+                channel.queue_declare("orders", durable=True,
+                                      arguments={"x-queue-type": queue_type})
+                channel.queue_bind("orders", "shop", "order.new")
                 for method, _, order in channel.consume("orders"):
                     handled.append((time.monotonic(), int(order)))
                     channel.basic_ack(method.delivery_tag)
