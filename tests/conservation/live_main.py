@@ -25,9 +25,9 @@ from main import Verdict, comment, counts, parse_arguments, report, seed_range, 
 from messages import ORDINARY, Ledger, Shape
 from program import DONE, PARTLY
 
-# Their old queues are classic, or their consumers slow to reconnect: lilyq cannot guard the
-# deletion of a quorum queue against a consumer that is back at that very moment.
-DEFAULT_SEEDS = "5 13 14 18 23"
+# Clients that return in 0.1 s, a rolling deployment, a default type and a rollback.
+# A long task makes consumers wait 8 s, which is too near the limit for a busy machine.
+DEFAULT_SEEDS = "1 2 5 11 26"
 BACKLOG = 60  # messages in each queue
 LONG_TASK = b"long task"  # the body of a message that takes seconds
 COUNTDOWN = b"countdown"  # the body of a message that no consumer acknowledges
@@ -268,10 +268,12 @@ def wait_problems(trial):
     for name, seconds in trial.waits.longest.items():
         if seconds > limit:
             yield "wait", f"an idle consumer of {name} waited {seconds:.1f} s"
-    was_killed = trial.results[0].status == -signal.SIGKILL
-    if trial.expired and not was_killed and not any("expir" in each.stderr
-                                                    for each in trial.results):
-        yield "expired", f"{len(trial.expired)} messages, and lilyq did not say so"
+    if trial.results[0].status != -signal.SIGKILL:
+        said = [line for each in trial.results for line in each.stderr.splitlines()
+                if line.startswith("lilyq: ") and "expire" in line]
+        for name in {trial.ledger.messages[each].group for each in trial.expired}:
+            if not any(f"'{name}'" in line for line in said):
+                yield "expired", f"messages for {name}, and lilyq did not say so"
 
 
 def topology_problems(trial):
