@@ -198,9 +198,9 @@ check-debian13: plain-build ## run the broker tests of `check` on Debian 13's Ra
 		$(filter $(BROKER_SCRIPTS),$(QUICK_PLAIN))
 
 check-versions: plain-build ## run a selection on RabbitMQ 3.13, 4.2 and the newest, with a cluster
-	JOBS=$(JOBS) tests/broker/versions $(BUILD) 3.13 -- \
+	JOBS=$$(($(JOBS) + 1)) tests/broker/versions $(BUILD) 3.13 -- -s 2 \
 		$(LIVE_AND_ROUTE_SCRIPTS) $(VERSION_SCRIPTS_3_13)
-	JOBS=$(JOBS) tests/broker/versions $(BUILD) 4.2 -- \
+	JOBS=$$(($(JOBS) + 1)) tests/broker/versions $(BUILD) 4.2 -- -s 2 \
 		$(LIVE_AND_ROUTE_SCRIPTS) $(VERSION_SCRIPTS)
 	JOBS=$(JOBS) tests/broker/versions $(BUILD) newest -- $(VERSION_SCRIPTS_NEWEST)
 
