@@ -15,23 +15,27 @@
  */
 #define SHORT_WATCH_MILLIS 800
 
-/* For a queue that takes no such consumer. */
-static enum lq_status judge_unwatched(const struct lq_execution *execution,
-                                      const char *queue)
+/*
+ * For a queue that takes no such consumer. Only the switch can then see a
+ * message by name, once the consumers are closed.
+ */
+static enum lq_status note_unwatched(const struct lq_stage *stage,
+                                     const char *queue)
 {
+    struct lq_session *const session = stage->execution->session;
     bool used = false;
-    const enum lq_status status =
-        lq_default_exchange_is_used(execution->session, &used);
+    const enum lq_status status = lq_default_exchange_is_used(session, &used);
 
-    return used && !execution->publishers_stopped
-               ? lq_session_refuse(
-                     execution->session,
-                     "somebody uses the default exchange, and an exclusive or "
-                     "single active consumer, or a delivery limit of 0, hides "
-                     "whether queue '%s' gets messages by name: if it gets "
-                     "none, add '--publishers-stopped'",
-                     queue)
-               : status;
+    if (used && !stage->execution->publishers_stopped) {
+        stage->steps->handover->is_unwatched = true;
+        lq_warning(
+            session->diags, NULL,
+            "an exclusive or single active consumer, or a delivery limit of 0, "
+            "hides whether queue '%s' gets messages by name: lilyq looks for a "
+            "moment after the closing, and a rarer message can be lost",
+            queue);
+    }
+    return status;
 }
 
 static enum lq_status begin(const struct lq_stage *stage, uint64_t latest)
@@ -56,7 +60,7 @@ static enum lq_status begin(const struct lq_stage *stage, uint64_t latest)
         }
         if ((single && single->number) ||
             step->replaced->former.deliveries == 0) {
-            status = judge_unwatched(stage->execution, step->name);
+            status = note_unwatched(stage, step->name);
         } else {
             status = lq_consumer_join(handover->watcher, step->name, step->name,
                                       true);
@@ -91,7 +95,7 @@ enum lq_status lq_watch_by_name(const struct lq_stage *stage, uint64_t latest)
         }
     }
     if (status == LQ_OK && got.kind != LQ_NO_DELIVERY) {
-        status = judge_unwatched(stage->execution, handover->name);
+        status = note_unwatched(stage, handover->name);
     }
     if (status != LQ_OK || got.kind != LQ_NO_DELIVERY ||
         lq_now_millis() >= handover->watch_ends) {

@@ -16,6 +16,8 @@
 #define POLL_MILLIS 100
 #define CLOSING_MILLIS 3000 /* for the broker to drop closed consumers */
 #define CLOSING_POLL_MILLIS 10
+/* For a message by name to show; most clients stay away for longer. */
+#define UNWATCHED_MILLIS 600
 #define RETRY_MILLIS 500
 #define ATTEMPTS_MILLIS 30000
 #define MAX_CLOSINGS 6
@@ -203,6 +205,10 @@ static enum lq_status attempt(const struct lq_stage *stage)
     ++handover->closings;
     if (!closes_last) {
         status = lq_close_connections(session, handover, &consumers.closings);
+    }
+    if (status == LQ_OK && handover->is_unwatched) {
+        handover->is_unwatched = false;
+        status = lq_session_sleep(session, UNWATCHED_MILLIS);
     }
     const uint64_t until = closes_last ? 0 : lq_now_millis() + CLOSING_MILLIS;
     for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {

@@ -67,6 +67,7 @@ struct lq_handover {
     struct lq_consumption consumption;
     struct lq_consumer *watcher; /* looks for messages by name; or NULL */
     uint64_t watch_ends;         /* 0: that has not begun */
+    bool is_unwatched; /* the next attempt must look for them instead */
     bool is_busy;    /* the next attempt closes consumers that hold messages */
     bool was_busy;   /* an attempt has done so */
     bool has_passed; /* its trial */

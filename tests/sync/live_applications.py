@@ -241,7 +241,22 @@ def stops_only_for_its_own_messages_by_name(test):
         run(test, after, *LIVE, *PATIENT)
 
 
+def looks_behind_a_single_active_consumer(test, name, status):
+    def document(kind):
+        return definitions(queue("jobs", queue_type=kind, single_active_consumer=True),
+                           queue("replies"))
+
+    deploy(test, document("classic"))
+    with listed(test, Worker(test, delay=5)), \
+            live_apps.Publisher(test.vhost, Ledger(), {name: ("", name)}, 0.05):
+        broker.wait_until(lambda: "default exchange" in warnings_of(test, document("quorum")),
+                          "it warns")
+        run(test, document("quorum"), *LIVE, *PATIENT, status=status)
+
+
 CASES = [
+    (looks_behind_a_single_active_consumer, "replies", 0),
+    (looks_behind_a_single_active_consumer, "jobs", 5),
     (lets_a_new_release_take_over,),
     (puts_all_queues_of_an_entry_back,),
     (puts_back_a_queue_whose_consumer_has_returned,),
