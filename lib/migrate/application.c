@@ -23,22 +23,22 @@ void lq_handovers_join(const struct lq_migration *migration,
     }
 }
 
-/* Gives `item` the handover of `owner`; either may be NULL. True if that is
+/* Gives `joiner` the handover of `owner`; either may be NULL. True if that is
  * new. */
 static bool adopt(const struct lq_migration *migration,
-                  const struct lq_replaced *owner, struct lq_replaced *item)
+                  const struct lq_replaced *owner, struct lq_replaced *joiner)
 {
     struct lq_handover *const handover = owner ? lq_switched_by(owner) : NULL;
 
-    if (!handover || !item || lq_switched_by(item) == handover) {
+    if (!handover || !joiner || lq_switched_by(joiner) == handover) {
         return false;
     }
-    if (lq_switched_by(item)) {
-        lq_handovers_join(migration, lq_switched_by(item), handover);
-    } else if (!item->is_live && (item->why || item->is_on_trial)) {
-        item->companion_of = handover;
+    if (lq_switched_by(joiner)) {
+        lq_handovers_join(migration, lq_switched_by(joiner), handover);
+    } else if (!joiner->is_live && (joiner->why || joiner->is_on_trial)) {
+        joiner->companion_of = handover;
     }
-    return lq_switched_by(item);
+    return lq_switched_by(joiner);
 }
 
 /* Follows the dead-letter routes of a queue. True if a handover has grown. */
