@@ -87,6 +87,16 @@ enum lq_status lq_read_depths(const struct lq_stage *stage)
     return status;
 }
 
+/* A client may have bound the queue again since it was emptied. */
+static enum lq_status empty_companion(struct lq_execution *execution,
+                                      const struct lq_step *step)
+{
+    const enum lq_status status =
+        lq_unbind_again(&(struct lq_stage){execution, step, 1});
+
+    return status == LQ_OK ? lq_move_late(execution, step) : status;
+}
+
 /* Adds up what the queues hold, and moves what has reached a companion. */
 static enum lq_status read_backlog(const struct lq_stage *all,
                                    struct unconsumed *out)
@@ -106,16 +116,14 @@ static enum lq_status read_backlog(const struct lq_stage *all,
         status = lq_count_waiting(all->execution, step);
         if (status == LQ_OK && step->replaced->companion_of &&
             depth->ready > 0 && depth->consumers == 0) {
-            status =
-                lq_unbind_again(&(struct lq_stage){all->execution, step, 1});
-            status =
-                status == LQ_OK ? lq_move_late(all->execution, step) : status;
+            status = empty_companion(all->execution, step);
         }
         if (depth->ready > 0 || depth->consumers == 0 || run->waiting == 0) {
             run->idle_since = 0;
-        } else {
-            run->idle_since =
-                run->idle_since ? run->idle_since : lq_now_millis();
+        } else if (run->idle_since == 0) {
+            run->idle_since = lq_now_millis();
+        }
+        if (run->idle_since > 0) {
             out->idle_since = lq_min(out->idle_since, run->idle_since);
         }
         /* lilyq moves what a queue gets once its idle consumers were closed */

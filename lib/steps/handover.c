@@ -304,6 +304,9 @@ static enum lq_status restore(const struct lq_stage *all, const char *deserted)
     const struct lq_stage stage = {all->execution, switched.items.items,
                                    switched.items.count};
     enum lq_status status = lq_arena_status(session->diags->arena, LQ_OK);
+    if (!stage.steps) {
+        return status;
+    }
     handover->failed_at = handover->closings = 0;
     handover->is_busy = false;
     do {

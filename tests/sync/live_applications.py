@@ -129,7 +129,8 @@ def closes_a_client_again_that_found_no_queue(test):
     deleted, missed = [], []
 
     def subscribe_once(channel):
-        broker.wait_until(lambda: missed or "jobs" not in test.vhost.topology().queues, "it is gone")
+        broker.wait_until(lambda: missed or "jobs" not in test.vhost.topology().queues,
+                          "it is gone")
         if not missed:
             missed.append(True)
             while not worker.stopping.is_set():
