@@ -156,6 +156,10 @@ static struct lq_message_end end_in(const struct lq_live *live,
         end.certainty = keeps < end.certainty ? keeps : end.certainty;
         return end;
     }
+    /* only the key of the message can tell whether it is passed on */
+    if (end.certainty == LQ_PERHAPS && hop->key.is_pattern && !node->key) {
+        end.millis = 0;
+    }
     end.millis =
         expires < ttl ? expires : lq_min(ttl, LQ_HARMLESS_MILLIS) + end.millis;
     return (struct lq_message_end){

@@ -185,12 +185,16 @@ void lq_arrivals_add(const struct loss_search *search,
                 lq_later_queue(search, hop->node);
             const int exposure = exposure_of(hop);
             struct loss_arrival arrival = {backlog->part, hop->key,
+                                           backlog->node.queue->name,
                                            .takes_room = exposure > 0};
 
             const struct lq_hop *const former = former_hop(search, route, hop);
 
             arrival.part.at_risk =
-                exposure > 1 && (former || !is_added_copy(search, route, hop));
+                exposure > 1 &&
+                (backlog->part.is_new ||
+                 route->old_walk.hops->end.certainty != LQ_NEVER) &&
+                (former || !is_added_copy(search, route, hop));
             arrival.part.is_new |= exposure > exposure_of(former);
             if (arrival.part.is_new) {
                 arrival.part.is_new = !lq_is_resumed(search, hop->node);

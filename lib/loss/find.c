@@ -50,6 +50,32 @@ static bool has_policy(const struct lq_array *list, const void *policy)
     return has;
 }
 
+/* Checks a queue and its sources while the graphs have these changed nodes. */
+static void check_under(struct loss_search *search,
+                        const struct lq_queue_node *from,
+                        const struct lq_queue_node *to)
+{
+    struct lq_queue_node *const was =
+        lq_graph_node(search->before, from->queue->name);
+    struct lq_queue_node *const will =
+        lq_graph_node(search->after, to->queue->name);
+    const struct lq_queue_node saved[] = {*was, *will};
+    const struct lq_array *const arrivals =
+        &lq_later_queue(search, will)->arrivals;
+
+    *was = *from;
+    *will = *to;
+    lq_queue_losses(search, was, will);
+    for (size_t i = 0; i < arrivals->count; ++i) {
+        const struct loss_arrival *const arrival = lq_array_at(arrivals, i);
+
+        lq_queue_losses(search, arrival->part.node,
+                        lq_graph_node(search->after, arrival->source));
+    }
+    *was = saved[0];
+    *will = saved[1];
+}
+
 /*
  * Checks a queue with each policy, or operator policy, that may be in force
  * before and afterwards. A doubt that the run does not touch is no change.
@@ -87,7 +113,7 @@ static void check_ties(struct loss_search *search,
                 "priority, so the broker may put '%s' in force; then ",
                 old->name, next->name, will->queue->name, next->name);
         }
-        lq_queue_losses(search, &from, &to);
+        check_under(search, &from, &to);
         search->tie = NULL;
     }
 }

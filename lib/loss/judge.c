@@ -146,7 +146,10 @@ void lq_losses_judge(const struct lq_vhost_change *change,
             continue;
         }
         consent->is_unknown |= !size.known;
-        lq_drop_sum_add(&consent->lost, before->live->vhost, loss->queue,
+        /* a limit may drop other messages than a route does */
+        lq_drop_sum_add(&consent->lost, before->live->vhost,
+                        lq_format(said.arena, "%d%s", lq_loss_is_of_room(loss),
+                                  loss->queue),
                         size.value);
         for (size_t k = 0; k < loss->parts.count; ++k) {
             const struct lq_loss_part *const part =

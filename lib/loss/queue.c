@@ -20,8 +20,6 @@ static void add_part(struct loss_search *search, struct lq_message_loss *loss,
     struct lq_loss_part *const last =
         parts->count > 0 ? lq_array_at(parts, parts->count - 1) : NULL;
 
-    part.node =
-        lq_graph_node(search->before, part.node->queue->name); /* no copy */
     if (last && last->node == part.node) {
         last->at_risk |= part.at_risk;
         last->is_new |= part.is_new;
@@ -258,11 +256,18 @@ static bool drops_redelivered(const struct loss_search *search,
     const uint64_t usual = (uint64_t)lq_broker_default(
         will->facts.broker, LQ_DEFAULT_OF_DELIVERY_LIMIT);
 
+    const struct lq_array keys = lq_queue_keys(search->after, will);
+    const struct lq_routing_key *const items = keys.items;
+    bool drops = false;
+
+    for (size_t i = 0; i < keys.count; ++i) {
+        drops |= lq_follow_to_end(search->after, will, items[i])
+                     .hops->end.certainty == LQ_NEVER;
+    }
     /* lilyq's limit for the reads of a DLQ is no threat above the default */
     return !(limit.policy && (uint64_t)limit.number >= usual &&
              lq_has_prefix(limit.policy->name, LQ_OWN_POLICY_PREFIX)) &&
-           lq_follow_to_end(search->after, will, LQ_ANY_KEY)
-                   .hops->end.certainty == LQ_NEVER;
+           drops;
 }
 
 static void check_settings(struct loss_search *search,

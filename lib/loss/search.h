@@ -10,7 +10,8 @@
 struct loss_arrival {
     struct lq_loss_part part; /* as a part of a loss for lack of room */
     struct lq_routing_key key;
-    bool takes_room; /* they make the full queue lose messages */
+    const char *source; /* the name of their queue in the state at hand */
+    bool takes_room;    /* they make the full queue lose messages */
     struct lq_loss_cause cause;
 };
 

@@ -113,6 +113,8 @@ static void follows_a_new_route(void **state)
         {"classic", {ttl}, to_b, "max-length=99", 10},
         {"classic", {ttl, "", "x-max-length=15"}, to_b, REROUTE, 5},
         {"classic", {ttl, "", "x-max-length-bytes=150"}, to_b, REROUTE, 20},
+        /* they were dropped before, and push nothing out */
+        {"classic", {ttl, "", "x-max-length=15 " REJECTS}, NULL, REROUTE, 0},
         /* the messages of both queues expire in a cycle */
         {"classic", {ttl, "", DELAY("a")}, to_b, REROUTE, 20},
     };

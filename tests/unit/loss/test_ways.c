@@ -233,10 +233,53 @@ static void lets_a_further_subscriber_miss_its_copies(void **state)
     assert_int_equal(sum_of(&change), 4);
 }
 
+/*
+ * The sum once the quorum queue "work" gets policies of one priority. It has 5
+ * messages, and 20 retries of any key on their way; its route takes key "k".
+ */
+static uint64_t lost_under(const char *first, const char *second,
+                           bool has_retries, struct lq_arena *arena)
+{
+    struct lq_live live = empty_vhost(arena);
+
+    put_queue(&live, "work", "quorum", "x-dead-letter-exchange=amq.direct")
+        ->messages = 5;
+    put_queue(&live, "dead", "classic", "");
+    put_binding(&live, "amq.direct", "dead");
+    if (has_retries) {
+        put_queue(&live, "work.retry", "classic",
+                  "x-message-ttl=9000 x-dead-letter-exchange=amq.fanout")
+            ->messages = 20;
+        put_binding(&live, "amq.headers", "work.retry");
+        put_binding(&live, "amq.fanout", "work");
+    }
+    struct lq_vhost_change change = lq_vhost_change_of(&live, NULL, arena);
+
+    add_policy(&live, "a ^work$", 0, first);
+    add_policy(&live, "b ^work$", 0, second);
+    lq_vhost_change_add(&change, &live);
+    return sum_of(&change);
+}
+
+static void relies_on_no_tie_and_on_no_route_for_other_keys(void **state)
+{
+    struct lq_arena *const arena = &((struct fixture *)*state)->arena;
+
+    assert_int_equal(lost_under("max-length=99", "max-length=98", true, arena),
+                     0);
+    assert_int_equal(lost_under("message-ttl=0", "message-ttl=0", true, arena),
+                     20);
+    assert_int_equal(lost_under("max-length=99", "message-ttl=0", true, arena),
+                     20);
+    assert_int_equal(
+        lost_under("delivery-limit=1", "delivery-limit=1", false, arena), 5);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(judges_each_destination),
+        TEST(relies_on_no_tie_and_on_no_route_for_other_keys),
         TEST(agrees_with_a_model_of_the_target),
         TEST(lets_running_consumers_take_what_would_expire),
         TEST(judges_a_state_that_does_not_last),
