@@ -54,8 +54,10 @@ struct lq_vhost_change {
     struct lq_map waiting; /* struct lq_waiting, by the name before the run */
 };
 
-/* Begins a change, with the counts that `before` has. Here and below, the arena
- * notes a lack of memory. */
+/*
+ * Begins a change, with the counts that `before` has. Here and below, the arena
+ * notes a lack of memory.
+ */
 struct lq_vhost_change lq_vhost_change_of(const struct lq_live *before,
                                           const struct lq_topology *plan,
                                           struct lq_arena *arena);
@@ -158,8 +160,7 @@ void lq_loss_report(const struct lq_vhost_change *change,
                     struct lq_message_loss *loss, const char *text,
                     bool is_agreed, struct lq_diags *diags);
 
-/* judge.c: warns of the risks to later messages, for a command without a
- * review. */
+/* judge.c: warns of the risks to later messages, where no review does. */
 void lq_losses_warn(const struct lq_array *losses, struct lq_diags *diags);
 
 #endif

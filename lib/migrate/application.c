@@ -23,8 +23,7 @@ void lq_handovers_join(const struct lq_migration *migration,
     }
 }
 
-/* Gives `joiner` the handover of `owner`; either may be NULL. True if that is
- * new. */
+/* Gives `joiner` the handover of `owner`; either may be NULL. True if new. */
 static bool adopt(const struct lq_migration *migration,
                   const struct lq_replaced *owner, struct lq_replaced *joiner)
 {
