@@ -190,7 +190,10 @@ static bool add_arriving(struct loss_search *search,
                 arrival.part.node->queue->name, will->queue->name,
                 lq_counted(search->arena, loss->most,
                            loss->kind == LQ_LOSS_BYTES ? "byte" : "message"));
-            if (arrival.part.at_risk) {
+            /* one line for a queue with both limits */
+            if (arrival.part.at_risk &&
+                (loss->kind == LQ_LOSS_LENGTH ||
+                 lq_queue_number(will, "x-max-length") < 0)) {
                 lq_loss_add(search,
                             (struct lq_message_loss){loss->kind, loss->queue,
                                                      .text = loss->text});
