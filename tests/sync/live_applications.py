@@ -9,7 +9,7 @@ import signal
 import live_cases
 import pika
 from live_cases import (HASTY, LIVE, PATIENT, PORT, ROUTE, Watch, Worker, await_handling,
-                        in_background, is_quorum, listed, traffic, typed, warnings_of)
+                        in_background, listed, traffic, typed, warnings_of)
 from migrate import DECLARE, DELETE, binding, definitions, queue, run, type_of
 from sync_cases import deploy, request
 
@@ -108,14 +108,15 @@ def switches_the_default_type(test, outcome):
     after = typed("quorum", "jobs", "other", **({} if outcome == "kept" else {"delivery_limit": 9}))
     after = {key: [{**item, "vhost": name} for item in items] for key, items in after.items()}
     after["vhosts"] = [{"name": name, "default_queue_type": "quorum"}]
-    with traffic(test, Worker(test, declaring_all({"jobs": {}, "other": {}}))):
+    worker = Worker(test, declaring_all({"jobs": {}, "other": {}}))
+    with traffic(test, worker):
         said = warnings_of(test, after, "--whole-file")
         if outcome == "kept":
             assert "as before is accepted" in said, said
             run(test, after, *LIVE, "--whole-file", *PATIENT)
         else:
             assert "x-delivery-limit differs" in said, said
-            in_background(lambda: is_quorum(test), lambda: test.lilyq.process.kill())
+            in_background(lambda: worker.errors[406] > 2, lambda: test.lilyq.process.kill())
             run(test, after, *LIVE, "--whole-file", *PATIENT, status=-signal.SIGKILL)
             run(test, after, *LIVE, "--whole-file", *HASTY, status=5)
     found = broker.api("GET", f"vhosts/{name}")

@@ -235,9 +235,11 @@ def holds_the_trial_after_a_signal(test, name):
     def prepare(channel):
         channel.queue_declare("jobs", durable=True, arguments=former["jobs"])
 
-    with traffic(test, Worker(test, prepare)):
+    worker = Worker(test, prepare)
+    with traffic(test, worker):
         number = getattr(signal, name)
-        in_background(lambda: is_quorum(test), lambda: test.lilyq.process.send_signal(number))
+        # The trial has begun once the new queue refuses the worker.
+        in_background(lambda: worker.errors[406], lambda: test.lilyq.process.send_signal(number))
         run(test, typed("quorum"), *LIVE, "--attach-timeout", "20s",
             status=-number if name == "SIGKILL" else 5)
         if name == "SIGKILL":
