@@ -21,6 +21,7 @@
 #define RETRY_MILLIS 500
 #define ATTEMPTS_MILLIS 30000
 #define MAX_CLOSINGS 6
+#define PUT_BACK_TRIES 10 /* in one attempt */
 
 /* Whether a switch is the one back to the former queues. */
 static bool restores(const struct lq_stage *stage)
@@ -171,13 +172,67 @@ static enum lq_status prepare(const struct lq_stage *stage,
         status =
             lq_deletions_prepare(session, deletions->items, deletions->count);
     }
-    status = status == LQ_OK ? lq_unbind_again(stage) : status;
     status = status == LQ_OK ? lq_note_connections(session, handover) : status;
+    status = status == LQ_OK ? lq_unbind_again(stage) : status;
     return status == LQ_OK
                ? lq_default_type_set(
                      session, restores(stage) ? handover->former_default_type
                                               : handover->default_type)
                : status;
+}
+
+/*
+ * Whether new queues go back that can have only ready messages. An earlier run
+ * may have moved messages to them, which a client holds unacknowledged.
+ */
+static bool is_unused(const struct lq_stage *stage)
+{
+    bool unused = restores(stage) && !stage->steps->handover->resumes;
+
+    for (size_t i = 0; i < stage->count; ++i) {
+        const struct lq_queue_run *const run = lq_run_at(stage, i);
+
+        unused &=
+            run->is_replaced || (run->only_ready && run->depth.consumers == 0);
+    }
+    return unused;
+}
+
+/*
+ * Puts the former queues in the place of such queues. A refused client may bind
+ * them at each try to connect, so as little as possible comes between the
+ * unbind and the deletion.
+ */
+static enum lq_status put_back(const struct lq_stage *stage,
+                               struct lq_deletion *deletion)
+{
+    struct lq_execution *const execution = stage->execution;
+    struct lq_session *const session = execution->session;
+    const size_t errors = session->diags->error_count;
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
+        const struct lq_stage one = {execution, &stage->steps[i], 1};
+        unsigned tries = 0;
+
+        if (lq_run_at(stage, i)->is_replaced) {
+            continue;
+        }
+        do {
+            *session->busy = NULL;
+            status = lq_unbind_again(&one);
+            status = status == LQ_OK ? vacate(stage, one.steps, 0) : status;
+            if (status == LQ_OK) {
+                status = lq_deletions_take(session, deletion, 1, 1);
+                lq_note_deletions(execution, deletion, 1);
+            }
+        } while (status == LQ_REFUSED && *session->busy &&
+                 ++tries < PUT_BACK_TRIES && !deletion->deleted &&
+                 session->diags->error_count == errors);
+        ++deletion;
+    }
+    return lq_worse(status,
+                    lq_note_connections(session, stage->steps->handover));
 }
 
 /*
@@ -198,11 +253,15 @@ static enum lq_status attempt(const struct lq_stage *stage)
     const struct lq_array deletions =
         list_deletions(stage, closes_last, unproven);
 
+    status = lq_arena_status(session->diags->arena, status);
     status = status == LQ_OK ? prepare(stage, &deletions) : status;
     if (status != LQ_OK) {
         return status;
     }
     ++handover->closings;
+    if (is_unused(stage)) {
+        return put_back(stage, deletions.items);
+    }
     if (!closes_last) {
         status = lq_close_connections(session, handover, &consumers.closings);
     }
