@@ -36,8 +36,10 @@ def cut_off():
 
 def reconnect():
     """Khepri heals by this, but Mnesia stays split."""
-    evaluate(VICTIM, "[{erlang:set_cookie(N, erlang:get_cookie()), pong = net_adm:ping(N)}"
-                     f" || N <- {PEERS}].")
+    # A ping can meet a connection attempt that still has the wrong cookie.
+    evaluate(VICTIM, f"[erlang:set_cookie(N, erlang:get_cookie()) || N <- {PEERS}], "
+                     "[true = lists:any(fun(_) -> timer:sleep(200), net_adm:ping(N) == pong end,"
+                     f" lists:seq(1, 100)) || N <- {PEERS}].")
 
 
 @contextlib.contextmanager
