@@ -488,9 +488,9 @@ def failure_of(case):
     return ""
 
 
-def main(cases):
+def main(cases, at_once=None):
     print(f"1..{len(cases)}")
-    with concurrent.futures.ThreadPoolExecutor(len(cases)) as pool:
+    with concurrent.futures.ThreadPoolExecutor(at_once or len(cases)) as pool:
         failures = list(pool.map(failure_of, cases))
     for number, (case, failure) in enumerate(zip(cases, failures), 1):
         print("not ok" if failure else "ok", number, "-",

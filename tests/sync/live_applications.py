@@ -278,4 +278,4 @@ if broker.version() >= (3, 13):
     CASES += [(switches_the_default_type, "kept"), (switches_the_default_type, "taken back")]
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(live_cases.CASES + CASES))
+    raise SystemExit(states.main(live_cases.CASES + CASES, at_once=16))

@@ -190,8 +190,8 @@ def does_not_flood_the_old_queue_without_the_api(test):
     with listed(test, worker), relay.Relay(api_port, Watch, fail_from_the_closing_on) as proxy:
         test.lilyq.ports["API_PORT"] = proxy.port
         run(test, typed("quorum"), *LIVE, status=5)
+        broker.wait_until(lambda: len(ledger.ids()) == 200, "all messages are sent")
         await_handling(worker, ledger)
-    assert len(ledger.ids()) == 200
 
 
 def leaves_the_backlog_to_the_consumers(test):
@@ -235,15 +235,19 @@ def holds_the_trial_after_a_signal(test, name):
     def prepare(channel):
         channel.queue_declare("jobs", durable=True, arguments=former["jobs"])
 
+    def diff():
+        return run(test, typed("quorum"), "diff", status=3)
+
     worker = Worker(test, prepare)
     with traffic(test, worker):
         number = getattr(signal, name)
         # The trial has begun once the new queue refuses the worker.
-        in_background(lambda: worker.errors[406], lambda: test.lilyq.process.send_signal(number))
+        in_background(lambda: worker.errors[406] > 1, lambda: test.lilyq.process.send_signal(number))
         run(test, typed("quorum"), *LIVE, "--attach-timeout", "20s",
             status=-number if name == "SIGKILL" else 5)
         if name == "SIGKILL":
-            drift = run(test, typed("quorum"), "diff", status=3)
+            broker.wait_until(lambda: "different" not in diff().stderr, "the queue has a leader")
+            drift = diff()
             assert "--live" in drift.stderr and "messages may wait" in drift.stdout, drift
             run(test, typed("quorum"), *LIVE, *HASTY, status=5)
     assert test.vhost.topology().queues == former
