@@ -206,7 +206,8 @@ static enum lq_status examine(struct loss_count *count,
             continue;
         }
         *has_read = waiting->is_read = true;
-        if (count->session->control && queue->exclusive != LQ_LIVE_YES &&
+        if (count->session->control && !count->change->is_refused &&
+            queue->exclusive != LQ_LIVE_YES &&
             waiting->messages <= LQ_MOST_INSPECTED &&
             queue->bytes <= LQ_MOST_INSPECTED_BYTES &&
             is_own(count, queue->name) &&

@@ -24,7 +24,7 @@ struct lq_vhost_change lq_vhost_change_of(const struct lq_live *before,
         arena,
         plan,
         {.item_size = sizeof(struct lq_queue_graph)},
-        {.arena = arena}};
+        .waiting.arena = arena};
     struct lq_waiting *const all =
         lq_alloc_array(arena, before->queues.count, sizeof(*all));
 

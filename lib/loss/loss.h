@@ -51,6 +51,7 @@ struct lq_vhost_change {
     const struct lq_topology *plan; /* that is deployed; or NULL */
     /* struct lq_queue_graph: before the run, then in the order of the run */
     struct lq_array states;
+    bool is_refused;       /* for another reason, so no message is read */
     struct lq_map waiting; /* struct lq_waiting, by the name before the run */
 };
 

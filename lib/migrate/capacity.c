@@ -782,10 +782,7 @@ static struct lq_waiting *describe(const struct lq_flows *flows,
 
     waiting->overflows = backlog->overflows;
     waiting->keys = backlog->keys;
-    waiting->sized = backlog->keys.count > 0;
-    /* a refused migration reads nothing */
-    waiting->is_read =
-        waiting->sized || (backlog->is_moved && !backlog->is_measured);
+    waiting->is_read = waiting->sized = backlog->keys.count > 0;
     waiting->has_all_keys = waiting->sized && backlog->held == 0;
     waiting->bytes = backlog->queue->bytes;
     return waiting;

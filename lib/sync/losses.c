@@ -199,6 +199,7 @@ static enum lq_status check_vhost(struct vhost_check *check,
         note_retired(check, deletions);
     }
     if (check->migration) {
+        check->change.is_refused = check->migration->is_refused;
         lq_flows_describe(&check->migration->migration->flows, &check->change,
                           &run->consent);
     }

@@ -299,7 +299,7 @@ static enum lq_status add_steps(struct lq_steps_run *run,
     lq_steps_add_all(&run->plan.steps, &part->steps, run->diags->arena);
     if (status == LQ_REFUSED && run->plan.source &&
         !lq_session_is_cancelled(&part->session)) {
-        run->refused = true;
+        run->refused = part->is_refused = true;
         status = LQ_OK;
     }
     /* it would miss its heartbeats while other parts are at work */

@@ -22,7 +22,8 @@ struct lq_run_part {
     struct lq_private_copy copy; /* of the session */
     struct lq_live before;       /* the vhost as it was read */
     struct lq_steps steps;
-    /* Of a migration. */
+    bool is_refused; /* its planner has found something in the way */
+                     /* Of a migration. */
     struct lq_migrate_job *migration; /* NULL: the part deletes */
     struct lq_live after;             /* the vhost as it leaves it */
     struct lq_steps last_policies;    /* that it sets after its `steps` */

@@ -242,7 +242,8 @@ def holds_the_trial_after_a_signal(test, name):
     with traffic(test, worker):
         number = getattr(signal, name)
         # The trial has begun once the new queue refuses the worker.
-        in_background(lambda: worker.errors[406] > 1, lambda: test.lilyq.process.send_signal(number))
+        in_background(lambda: worker.errors[406] > 1,
+                      lambda: test.lilyq.process.send_signal(number))
         run(test, typed("quorum"), *LIVE, "--attach-timeout", "20s",
             status=-number if name == "SIGKILL" else 5)
         if name == "SIGKILL":
