@@ -599,6 +599,10 @@ enum lq_status lq_execute(struct lq_execution *execution)
         if (!may_run(&stage, status)) {
             break;
         }
+        lq_session_share_publisher(
+            execution->session,
+            !stage.steps->handover &&
+                (stage.steps->kind == LQ_STEP_MOVE || stage.steps->binding));
         if (stage.steps->handover) {
             status = run_handovers(execution, &next);
         } else {
@@ -606,6 +610,7 @@ enum lq_status lq_execute(struct lq_execution *execution)
             next += stage.count;
         }
     }
+    lq_session_share_publisher(execution->session, false);
     for (size_t i = 0; i < execution->done && status == LQ_OK; ++i) {
         const struct lq_step *const step = lq_step_at(execution->steps, i);
 

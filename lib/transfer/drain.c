@@ -501,6 +501,22 @@ static enum lq_status consume(struct drain_round *round, bool *left)
     return lq_worse(status, unsubscribe(round, left));
 }
 
+/* Takes over the publisher of the last drain, or opens one. */
+static enum lq_status take_publisher(struct lq_session *session,
+                                     struct lq_publisher **out)
+{
+    const struct lq_binding *const barrier = session->connection.barrier;
+    struct lq_publisher *const last = session->publisher;
+
+    session->publisher = NULL;
+    if (last && lq_publisher_reuse(last)) {
+        *out = last;
+        return barrier ? lq_publisher_catch_up(last, barrier) : LQ_OK;
+    }
+    lq_publisher_close(last);
+    return lq_publisher_open(&session->connection, session->diags, out);
+}
+
 static enum lq_status run_round(struct lq_drain *drain, uint64_t ready,
                                 bool *left)
 {
@@ -523,14 +539,17 @@ static enum lq_status run_round(struct lq_drain *drain, uint64_t ready,
         .backlog = ready,
         .goal = ready,
     };
-    enum lq_status status = lq_publisher_open(
-        &session->connection, session->diags, &round.mover.publisher);
+    enum lq_status status = take_publisher(session, &round.mover.publisher);
 
     lq_arena_init(&round.scratch);
     if (status == LQ_OK) {
         status = consume(&round, left);
     }
-    lq_publisher_close(round.mover.publisher);
+    if (status == LQ_OK && session->shares_publisher) {
+        session->publisher = round.mover.publisher;
+    } else {
+        lq_publisher_close(round.mover.publisher);
+    }
     lq_arena_free(&round.scratch);
     return status;
 }

@@ -166,6 +166,9 @@ static enum lq_status publish_probe(struct lq_session *session,
 {
     struct lq_publisher *publisher = NULL;
     size_t taken = 0;
+
+    /* a limit of connections may leave room for one publisher only */
+    lq_session_share_publisher(session, false);
     enum lq_status status =
         lq_publisher_open(&session->connection, session->diags, &publisher);
 

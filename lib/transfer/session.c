@@ -207,6 +207,15 @@ enum lq_status lq_session_open(struct lq_session *session)
     return status == LQ_OK ? lq_session_connect(session) : status;
 }
 
+void lq_session_share_publisher(struct lq_session *session, bool shares)
+{
+    session->shares_publisher = shares;
+    if (!shares) {
+        lq_publisher_close(session->publisher);
+        session->publisher = NULL;
+    }
+}
+
 void lq_session_close(struct lq_session *session)
 {
     lq_consumer_close(session->consumer);

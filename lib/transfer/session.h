@@ -52,8 +52,10 @@ struct lq_session {
     struct lq_consumer *consumer;
     struct lq_version version;
     /* Set on demand. */
-    const char *lock; /* the lock queue declared last, or NULL */
-    size_t binds;     /* calls of lq_session_note_bind() */
+    const char *lock;               /* the lock queue declared last, or NULL */
+    size_t binds;                   /* calls of lq_session_note_bind() */
+    bool shares_publisher;          /* see lq_session_share_publisher() */
+    struct lq_publisher *publisher; /* of the last drain, if shared; or NULL */
     /* Set by a caller that can try again: see lq_session_busy(). Or NULL. */
     const char **busy;
     size_t refused;  /* errors added by lq_session_refuse() */
@@ -83,6 +85,13 @@ enum lq_status lq_session_survey(struct lq_session *session) LQ_CHECK;
 
 /* Disconnects: unacknowledged messages are requeued and the lock is freed. */
 void lq_session_close(struct lq_session *session);
+
+/*
+ * Sets whether the next drains share one publisher; false closes it. End the
+ * sharing before a long wait, which would miss heartbeats, and before a queue
+ * is deleted, since a channel remembers the queues that it has published to.
+ */
+void lq_session_share_publisher(struct lq_session *session, bool shares);
 
 /*
  * From now on, new connections wait until their node knows what the run has

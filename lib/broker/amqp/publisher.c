@@ -12,6 +12,7 @@
 #define OUTPUT_MOST ((size_t)4 * 1024 * 1024) /* bytes still to be written */
 #define SLOTS_LEAST 256                       /* a power of two */
 #define HEARTBEAT_BYTES 128                   /* at most, with TLS */
+#define REUSE_MILLIS 2000 /* of silence; far less than a heartbeat timeout */
 
 enum fate { IN_FLIGHT, CONFIRMED, NACKED, REPORTED };
 
@@ -30,6 +31,7 @@ struct lq_publisher {
     size_t capacity; /* a power of two */
     uint64_t oldest; /* the first whose outcome is not reported */
     uint64_t next;
+    uint64_t earlier;               /* messages before lq_publisher_reuse() */
     size_t in_flight;               /* messages whose outcome is not reported */
     size_t unreported;              /* those among them that have one */
     const struct lq_answer *reason; /* of the last return */
@@ -79,6 +81,14 @@ void lq_publisher_close(struct lq_publisher *publisher)
         free(publisher->slots);
         publisher->slots = NULL;
     }
+}
+
+bool lq_publisher_reuse(struct lq_publisher *publisher)
+{
+    publisher->earlier = publisher->next - 1;
+    return publisher->in_flight == 0 && publisher->carrier.channel_open &&
+           !publisher->carrier.link->blocked &&
+           lq_now_millis() < publisher->active_at + REUSE_MILLIS;
 }
 
 static struct slot *slot(const struct lq_publisher *publisher, uint64_t number)
@@ -386,7 +396,7 @@ static void tell_outcome(struct lq_publisher *publisher,
         ++n;
     }
     out->kind = outcome(slot(publisher, n));
-    out->first = n;
+    out->first = n - publisher->earlier;
     why = slot(publisher, n)->returned;
     if (out->kind == LQ_RETURNED || out->kind == LQ_DOUBTFUL) {
         tell_reason(why ? why : publisher->reason, out);
@@ -398,7 +408,7 @@ static void tell_outcome(struct lq_publisher *publisher,
         --publisher->unreported;
         --publisher->in_flight;
     }
-    out->last = n - 1;
+    out->last = n - 1 - publisher->earlier;
     while (publisher->oldest < publisher->next &&
            slot(publisher, publisher->oldest)->fate == REPORTED) {
         ++publisher->oldest;

@@ -25,6 +25,12 @@ enum lq_status lq_publisher_open(const struct lq_connection *connection,
 void lq_publisher_close(struct lq_publisher *publisher);
 
 /*
+ * Numbers the next messages from 1 again. Returns false, and the caller must
+ * close the publisher, unless it is idle, usable and was active just now.
+ */
+bool lq_publisher_reuse(struct lq_publisher *publisher) LQ_CHECK;
+
+/*
  * Publishes messages, mandatory, without waiting. `*taken` is how many of them
  * were taken: fewer than `count`, perhaps none, when megabytes are still to be
  * written, or when an alarm blocks the broker; lq_publisher_next() then makes
