@@ -1,6 +1,7 @@
 /* The stage that deletes queues. */
 #include "steps/stage.h"
 
+#include "base/clock.h"
 #include "live/cluster.h"
 #include "steps/exchange.h"
 #include "steps/leader.h"
@@ -8,8 +9,8 @@
 
 /* Queues that are deleted on one reading of the bindings. */
 #define DELETIONS_PER_GUARD 64
-/* The work on half as many queues lasts as long as the proof for the last. */
-#define MANY_QUEUES 16
+/* Fewer deletions are not worth a reading of their own. */
+#define LEAST_GROUP ((size_t)8)
 
 struct lq_deletion lq_queue_deletion(const struct lq_execution *execution,
                                      const struct lq_step *step)
@@ -121,20 +122,37 @@ static enum lq_status delete_when_empty(const struct lq_stage *stage)
     return status;
 }
 
+/*
+ * How many queues from `first` on to delete next: all that can be proven empty
+ * by now. Their new queues are then saved while the other proofs go on.
+ */
+static size_t next_group(const struct lq_stage *stage, size_t first)
+{
+    for (size_t end = first + LEAST_GROUP;
+         end + LEAST_GROUP <= stage->count && !stage->execution->rollback;
+         end += LEAST_GROUP) {
+        const size_t last = end + LEAST_GROUP - 1;
+        const struct lq_queue_run *const run = lq_run_at(stage, last);
+
+        if (run->observed && !run->depth.empty &&
+            lq_depth_empty_at(&run->depth, stage->steps[last].type !=
+                                               LQ_QUORUM) > lq_now_millis()) {
+            return end - first;
+        }
+    }
+    return stage->count - first;
+}
+
 enum lq_status lq_delete_stage(const struct lq_stage *stage)
 {
-    struct lq_execution *const execution = stage->execution;
-    /* the first queues are proven empty while the last have yet to be */
-    const size_t early = stage->count >= MANY_QUEUES && !execution->rollback
-                             ? stage->count / 2
-                             : 0;
-    const enum lq_status status =
-        early > 0 ? delete_when_empty(
-                        &(struct lq_stage){execution, stage->steps, early})
-                  : LQ_OK;
+    enum lq_status status = LQ_OK;
 
-    return status == LQ_OK
-               ? delete_when_empty(&(struct lq_stage){
-                     execution, stage->steps + early, stage->count - early})
-               : status;
+    for (size_t first = 0; first < stage->count && status == LQ_OK;) {
+        const struct lq_stage group = {stage->execution, stage->steps + first,
+                                       next_group(stage, first)};
+
+        status = delete_when_empty(&group);
+        first += group.count;
+    }
+    return status;
 }

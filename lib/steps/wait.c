@@ -178,6 +178,22 @@ static enum lq_status give_up(const struct drain_wait *wait,
         busy->queue, lq_depth_text(busy, wait->session->diags->arena), advice);
 }
 
+/* The pause before the next poll, which asks about every queue. */
+static uint64_t pause_millis(const struct drain_wait *wait)
+{
+    const uint64_t usual = POLL_MILLIS + wait->stage->count;
+    uint64_t proven_at = 0;
+
+    for (size_t i = 0; i < wait->stage->count; ++i) {
+        proven_at =
+            lq_max(proven_at, lq_depth_empty_at(&wait->depths[i],
+                                                wait->depths[i].classic));
+    }
+    return proven_at > wait->depths->read_at
+               ? lq_min(usual, proven_at - wait->depths->read_at)
+               : usual;
+}
+
 static enum lq_status run_wait(struct drain_wait *wait)
 {
     const struct lq_depth *busy = NULL;
@@ -191,9 +207,7 @@ static enum lq_status run_wait(struct drain_wait *wait)
             return wait->stage->execution->rollback ? LQ_OK
                                                     : give_up(wait, busy);
         }
-        /* each poll asks about every queue */
-        status =
-            lq_session_sleep(wait->session, POLL_MILLIS + wait->stage->count);
+        status = lq_session_sleep(wait->session, pause_millis(wait));
         if (status == LQ_OK &&
             lq_now_millis() - wait->guarded >= GUARD_MILLIS) {
             wait->guarded = lq_now_millis();

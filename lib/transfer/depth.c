@@ -180,6 +180,13 @@ struct lq_depth lq_depth_of(const char *queue)
     return (struct lq_depth){.queue = queue, .since = now, .active_at = now};
 }
 
+uint64_t lq_depth_empty_at(const struct lq_depth *depth, bool classic)
+{
+    const uint64_t lag = classic || depth->only_ready ? 0 : QUORUM_LAG_MILLIS;
+
+    return lq_max(depth->active_at + lag, depth->occupied_at) + SETTLE_MILLIS;
+}
+
 /* The earliest time at which the broker can have taken these totals. */
 static uint64_t sample_time(const struct lq_depth *depth,
                             const struct lq_queue_totals *totals, uint64_t now)

@@ -111,6 +111,9 @@ struct lq_depth {
  */
 struct lq_depth lq_depth_of(const char *queue);
 
+/* When a reading will prove a queue empty, if it shows no message till then. */
+uint64_t lq_depth_empty_at(const struct lq_depth *depth, bool classic);
+
 /*
  * Updates all depths with one HTTP request and one batch of passive declares.
  * Totals are unknown without a management API, and for a queue that is down or
