@@ -20,6 +20,9 @@
 /* For which a consumer may be idle; proving a quorum queue empty takes 7 s. */
 #define IDLE_MILLIS 8000
 #define FIRST_IDLE_MILLIS 3000
+/* Before a closing, which takes time too; a quorum queue's totals are then new.
+ */
+#define BUSY_IDLE_MILLIS 6000
 #define FEEDING_MILLIS 5000
 #define FEEDING_POLL_MILLIS 500 /* each move opens a connection */
 #define MAX_FEEDINGS 4          /* without a timeout of the user's */
@@ -161,14 +164,26 @@ static void report_backlog(const struct lq_stage *stage, uint64_t left,
                             : ""));
 }
 
-/* The first feeding comes early, unless it would only restart a proof. */
-static uint64_t idle_limit(const struct lq_consumption *wait,
+/*
+ * The first feeding comes early, unless it would only restart a proof; and at
+ * once if consumers may have been idle since an earlier run.
+ */
+static uint64_t idle_limit(const struct lq_stage *stage,
                            const struct unconsumed *backlog)
 {
-    const bool is_early =
-        backlog->has_quorum ? backlog->resumes : backlog->left > 0;
+    const bool is_first = stage->steps->handover->consumption.feedings == 0;
 
-    return is_early && wait->feedings == 0 ? FIRST_IDLE_MILLIS : IDLE_MILLIS;
+    if (is_first && backlog->resumes &&
+        (backlog->has_quorum || backlog->left > 0)) {
+        return 0;
+    }
+    if (backlog->left == 0) {
+        return IDLE_MILLIS;
+    }
+    if (is_first && !backlog->has_quorum) {
+        return FIRST_IDLE_MILLIS;
+    }
+    return stage->execution->closes_busy ? BUSY_IDLE_MILLIS : IDLE_MILLIS;
 }
 
 /* Whether a consumer has had nothing to do for `millis` while messages wait. */
@@ -335,20 +350,21 @@ enum lq_status lq_await_consumption(const struct lq_stage *stage)
             stage->steps[i].replaced->gets_rejects_by_name;
     }
     enum lq_status status = read_backlog(&all, &backlog);
+    const uint64_t limit = idle_limit(stage, &backlog);
     /* an attempt that keeps failing starves consumers too */
     if (status == LQ_OK && (backlog.busy || handover->failed_at > 0)) {
-        status = find_starved(&all, idle_limit(wait, &backlog), &starved);
+        status = find_starved(&all, limit, &starved);
     }
     if (status != LQ_OK) {
         return status;
     }
     const bool overdue = is_overdue(stage, &backlog);
     const bool drains = stage->steps->kind == LQ_STEP_DRAIN;
-    handover->is_busy |= execution->closes_busy && !drops_requeued(&all) &&
-                         backlog.left > 0 &&
-                         (overdue || (starved && !backlog.has_ready));
+    handover->is_busy |=
+        execution->closes_busy && !drops_requeued(&all) && backlog.left > 0 &&
+        (overdue || (starved && limit > 0 && !backlog.has_ready));
     if (!drains && handover->watch_ends == 0 &&
-        (backlog.left == 0 || handover->is_busy)) {
+        ((backlog.left == 0 && !starved) || handover->is_busy)) {
         handover->due = now + POLL_MILLIS;
         return lq_watch_by_name(stage, backlog.idle_since + IDLE_MILLIS);
     }
