@@ -4,9 +4,12 @@
 #include "base/hooks.h"
 #include "base/text.h"
 #include "broker/url.h"
+#include "steps/demand.h"
+#include "steps/exchange.h"
 
 #define SUBSCRIBE_MILLIS 2000 /* for a client that is back to consume */
 #define POLL_MILLIS 500
+#define RECORD_PREFIX "lilyq-closes " /* of a binding key; a name follows */
 
 static enum lq_status close_one(struct lq_session *session, const char *name,
                                 const char *text)
@@ -34,6 +37,62 @@ enum lq_status lq_close_connections(struct lq_session *session,
                                  : closing->text;
         lq_map_keep(&handover->clients, closing->client, closing);
         status = close_one(session, closing->name, closing->text);
+    }
+    return status;
+}
+
+enum lq_status lq_closings_record(struct lq_session *session,
+                                  const char *temporary,
+                                  const struct lq_array *closings)
+{
+    struct lq_transfer_exchange exchange;
+
+    lq_transfer_exchange_init(&exchange, session, temporary);
+    enum lq_status status =
+        lq_transfer_exchange_bind(&exchange, lq_bytes_of(""));
+    for (size_t i = 0; i < closings->count && status == LQ_OK; ++i) {
+        const struct lq_closing *const closing = lq_array_pointer(closings, i);
+        const struct lq_binding record = {
+            .source = exchange.exchange.name,
+            .destination = temporary,
+            .routing_key = lq_format(session->diags->arena,
+                                     RECORD_PREFIX "%.240s", closing->name)};
+
+        status = lq_demand_one(
+            session, (struct lq_request){LQ_BIND_QUEUE, {.binding = &record}});
+    }
+    return status;
+}
+
+enum lq_status lq_close_recorded(struct lq_session *session,
+                                 const char *temporary)
+{
+    const size_t prefix = strlen(RECORD_PREFIX);
+    enum lq_status status = LQ_OK;
+
+    for (const struct lq_live_binding *at =
+             lq_live_bindings_to(&session->live, temporary);
+         at && status == LQ_OK; at = at->next) {
+        json_t *found = NULL;
+        bool closes = false;
+
+        if (!lq_name_is_road(at->source) ||
+            strncmp(at->routing_key, RECORD_PREFIX, prefix) != 0) {
+            continue;
+        }
+        const char *const name = at->routing_key + prefix;
+        status = lq_ask_about(session, "connections", name, &found);
+        if (lq_json_text_is(found, "vhost", session->connection.vhost)) {
+            status = lq_closing_is_safe(session, name, &closes);
+        }
+        if (closes) {
+            status = close_one(
+                session, name,
+                lq_format(session->diags->arena,
+                          "connection '%s': an earlier run has cancelled its "
+                          "consumers",
+                          lq_json_get_text(found, "user_provided_name", name)));
+        }
     }
     return status;
 }

@@ -254,6 +254,12 @@ static enum lq_status attempt(const struct lq_stage *stage)
         list_deletions(stage, closes_last, unproven);
 
     status = lq_arena_status(session->diags->arena, status);
+    if (status == LQ_OK && closes_last) {
+        lq_queue_run_of(stage->execution, stage->steps->partner)->has_exchange =
+            true;
+        status = lq_closings_record(session, stage->steps->partner,
+                                    &consumers.closings);
+    }
     status = status == LQ_OK ? prepare(stage, &deletions) : status;
     if (status != LQ_OK) {
         return status;
@@ -414,6 +420,12 @@ enum lq_status lq_await_consumers(const struct lq_stage *stage)
         if (step->replaced->handover && stats.consumers == 0) {
             deserted = step->name;
         }
+    }
+    for (;
+         status == LQ_OK && any_switched && handover->records_read < all.count;
+         ++handover->records_read) {
+        status = lq_close_recorded(execution->session,
+                                   all.steps[handover->records_read].partner);
     }
     if (status != LQ_OK || !any_switched) {
         return status;

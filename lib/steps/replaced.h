@@ -73,6 +73,7 @@ struct lq_handover {
     bool has_passed; /* its trial */
     uint64_t failed_at;    /* of the first attempt that has failed; 0: none */
     unsigned closings;     /* attempts that have come as far as closing */
+    size_t records_read;   /* of `queues`, by lq_close_recorded() */
     const char *closed;    /* the connections that were closed last */
     struct lq_map clients; /* set: lq_client_of() each closed connection */
     struct lq_map

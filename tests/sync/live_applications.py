@@ -150,6 +150,25 @@ def closes_a_client_again_that_found_no_queue(test):
     assert worker.times_closed == 2
 
 
+def closes_a_consumer_that_a_killed_run_has_cancelled(test):
+    deploy(test, typed("classic"))
+    deletions = []
+
+    def kill_after_the_second_deletion(data):
+        if request(DELETE, "jobs") in data:
+            live_cases.await_a_consumer(test)
+            deletions.append(data)
+        elif deletions and request(DECLARE, "jobs") in data:
+            test.lilyq.process.kill()
+
+    with traffic(test, Worker(test, delay=0)):
+        with relay.Relay(PORT, Watch, kill_after_the_second_deletion) as proxy:
+            run(test, typed("quorum"), *LIVE, *PATIENT, port=proxy.port, status=-signal.SIGKILL)
+        said = run(test, typed("quorum"), *LIVE, *PATIENT).stderr
+    assert "an earlier run has cancelled" in said and type_of(test) == "quorum", said
+    assert "lilyq-closes" not in str(test.vhost.topology().bindings)
+
+
 def says_that_consumers_have_not_returned(test):
     deploy(test, typed("classic"))
     with listed(test, Worker(test, delay=10 * broker.PATIENCE)):
@@ -264,6 +283,7 @@ CASES = [
     (puts_back_a_queue_whose_consumer_has_returned,),
     (switches_a_queue_that_gets_rejects_by_name,),
     (closes_a_client_again_that_found_no_queue,),
+    (closes_a_consumer_that_a_killed_run_has_cancelled,),
     (says_that_consumers_have_not_returned,),
     (feeds_consumers_beside_a_long_task,),
     (closes_a_busy_consumer, "classic", "quorum"),
