@@ -65,8 +65,8 @@ all: $(PRODUCTS) ## build the program and both libraries
 
 help: ## list the targets
 	@echo 'Targets (V=1 shows the commands; BUILD, PREFIX, DESTDIR, CC, CFLAGS, TOML=no work):'
-	@sed -n 's/^\([a-z-]*\):.* ## \(.*\)/  \1\t\2/p' Makefile .mk/*.mk | \
-		expand -t 18
+	@sed -n 's/^\([a-z0-9-]*\):.* ## \(.*\)/  \1\t\2/p' Makefile .mk/*.mk | \
+		expand -t 22
 
 deps: ## install the packages that the build needs
 	@.mk/packages $(BUILD_PACKAGES)

@@ -122,7 +122,7 @@ VERSION_SCRIPTS_NEWEST := $(patsubst %,tests/%.t,conservation/records definition
 	check-hazards check-more check-san check-slow check-valgrind check-versions coverage \
 	plain-build san-build units
 
-units: $(UNIT_BINARIES) $(DRIVERS) $(UNGUARDED)
+units: $(UNIT_BINARIES) $(DRIVERS) $(UNGUARDED) ## build the unit tests, and the programs that test scripts run
 
 $(UNGUARDED): $(BUILD)/obj/tests/migrate/unguarded.o $(CLI_OBJECTS) $(BUILD)/liblilyq.a
 	@mkdir -p $(@D)
@@ -151,13 +151,13 @@ $(DRIVERS): $(BUILD)/%: $(BUILD)/obj/%.o $(BUILD)/liblilyq.a
 
 # A second make, because pkg-config must be installed before make asks it. A
 # warning of the compiler ends it. The benchmarks' programs are built so that they keep compiling.
-plain-build:
+plain-build: ## install what tests need, and build with -Werror
 	@tests/lib/localhost
 	.mk/packages $(TEST_PACKAGES)
 	$(MAKE) -j$(JOBS) STRICT=-Werror all $(DRIVERS) $(UNGUARDED) $(PLAIN_UNITS) \
 		$(BUILD)/fail_alloc.so $(BENCH_PROGRAMS)
 
-san-build:
+san-build: ## build the program, unit tests and fuzzers with sanitizers
 	+$(SAN_MAKE) -j$(JOBS) STRICT=-Werror units fuzzers
 
 # $(call run_tests,BROKERS,PLAIN,SANITIZED). Scripts with a broker wait much of the

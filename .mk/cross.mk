@@ -16,7 +16,7 @@ system_of = $(if $(findstring macos,$(1)),Darwin,$(if $(findstring freebsd,$(1))
 
 check-cross: $(CROSS_TARGETS:%=cross-%) ## compile for macOS, FreeBSD and 32 bits with ZIG=zig
 
-objects: $(LIB_OBJECTS) $(CLI_OBJECTS)
+objects: $(LIB_OBJECTS) $(CLI_OBJECTS) ## compile without linking
 
 # Only the dependencies: this machine's C library must not fill a target's gaps.
 $(CROSS)/include:

@@ -13,7 +13,7 @@ fuzz: ## feed each parser mutated input, FUZZ_SECONDS=30 each
 	$(FUZZ_MAKE) -j$(JOBS) fuzzers
 	tests/fuzz/run -j $(JOBS) -t $(FUZZ_SECONDS) $(FUZZ) $(FUZZERS)
 
-fuzzers: $(FUZZERS:%=$(BUILD)/fuzz_%) $(BUILD)/keys.dict
+fuzzers: $(FUZZERS:%=$(BUILD)/fuzz_%) $(BUILD)/keys.dict ## build the fuzzers
 
 $(FUZZERS:%=$(BUILD)/fuzz_%): $(BUILD)/%: $(BUILD)/obj/tests/fuzz/%.o \
 		$(BUILD)/obj/tests/fuzz/document.o $(BUILD)/liblilyq.a

@@ -23,12 +23,12 @@ lint-new: ## lint the files added since release 44a0f29, or FILES="..."
 	@.mk/packages $(LINT_NEW_PACKAGES)
 	@$(MAKE) lint-new-files
 
-lint-new-files:
+lint-new-files: ## `lint-new` without installing packages
 	@JOBS=$(JOBS) TIDY_FLAGS='-std=c11 $(CPPFLAGS) $(DEP_CFLAGS)' \
 		.mk/lint-new $(strip $(FILES))
 
 # Versions disagree about braces in macros: Debian 12's decides.
-lint-format:
+lint-format: ## part of `lint`: clang-format
 	@echo 'clang-format'
 	@if clang-format --version | grep -q 'version 14\.'; then \
 		clang-format --dry-run -Werror $(STYLED_FILES); \
@@ -36,30 +36,30 @@ lint-format:
 		echo 'not checked: this needs version 14, which Debian 12 has'; \
 	fi
 
-lint-tidy:
+lint-tidy: ## part of `lint`: clang-tidy
 	@echo 'clang-tidy'
 	@printf '%s\n' $(TIDY_FILES) | xargs -P $(JOBS) -I{} clang-tidy --quiet {} \
 		-- -std=c11 $(CPPFLAGS) $(DEP_CFLAGS) 2>/dev/null
 
-lint-cppcheck:
+lint-cppcheck: ## part of `lint`: cppcheck
 	@echo 'cppcheck'
 	@cppcheck --quiet --std=c11 --enable=warning,performance,portability \
 		--inline-suppr --suppress=varFuncNullUB \
 		--suppress=internalAstError --suppress=normalCheckLevelMaxBranches \
 		--max-configs=12 '-D__has_include(x)=1' --error-exitcode=1 -j $(JOBS) -Ilib $(TIDY_FILES)
 
-lint-sizes:
+lint-sizes: ## part of `lint`: the lengths of functions
 	@tests/lint/sizes $(filter lib/% cli/%,$(C_FILES))
 
-lint-manual:
+lint-manual: ## part of `lint`: mandoc
 	@echo 'mandoc'
 	@mandoc -T lint -W warning $(MANUALS)
 
-lint-shell:
+lint-shell: ## part of `lint`: shellcheck
 	@echo 'shellcheck'
 	@shellcheck $(SHELL_FILES)
 
-lint-scripts:
+lint-scripts: ## part of `lint`: the scripts in tests/lint
 	@set -e; for script in $(LINT_SCRIPTS); do $$script; done
 
 format: ## format the C files that .mk/lint-exempt does not list
