@@ -102,6 +102,18 @@ class Link:
                 self.ends[side].shutdown(socket.SHUT_RDWR)
 
 
+class Watch(Link):
+    """Calls a function with what lilyq sends, before the broker gets it."""
+
+    def __init__(self, action):
+        self.action = action
+
+    def forward(self, side, data):
+        if side == CLIENT:
+            self.action(data)
+        super().forward(side, data)
+
+
 class Record(Link):
     """record: appends what clients send to the file `relayed`."""
 

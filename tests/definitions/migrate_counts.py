@@ -30,18 +30,6 @@ class Before(relay.Link):
         super().forward(side, data)
 
 
-class Watching(relay.Link):
-    """Shows an action all that lilyq sends, before the broker gets it."""
-
-    def __init__(self, action):
-        self.action = action
-
-    def forward(self, side, data):
-        if side == relay.CLIENT:
-            self.action(data)
-        super().forward(side, data)
-
-
 def migrate_with(test, document, request, action, *arguments, status):
     """Run migrate, and disturb it at a request, given as its method, queue and more."""
     start = request[0] + b"".join(bytes([len(name)]) + name.encode() for name in request[1:])
@@ -213,7 +201,7 @@ def blames_traffic_for_no_more_than_a_full_queue_drops(test):
     interrupt(test, document(max_length=99), signal.SIGKILL, MOMENTS["first deletion"])
     broker.wait_until(lambda: "jobs" not in test.vhost.topology().queues, "the queue is deleted")
     fill(range(20, 25))
-    with relay.Relay(broker.setting("PORT"), Watching, purge_before_the_count) as proxy:
+    with relay.Relay(broker.setting("PORT"), relay.Watch, purge_before_the_count) as proxy:
         result = run(test, document(max_length=99), "migrate", port=proxy.port, status=5)
     assert "lacks 25 of 25 messages" in result.stderr, result
 
@@ -546,7 +534,7 @@ def fails_if_a_backlog_expires_behind_a_late_retry(test):
             test.fill(range(3), key=arrivals.pop(request))
 
     run(test, with_a_delay_queue(32000, 25000), "apply")
-    with relay.Relay(broker.setting("PORT"), Watching, publish) as proxy:
+    with relay.Relay(broker.setting("PORT"), relay.Watch, publish) as proxy:
         result = run(test, with_a_delay_queue(32000, 25000, max_length=99), "migrate",
                      port=proxy.port, status=5)
     assert "lacks 3 of 3 messages: its TTL has ended" in result.stderr, result

@@ -16,6 +16,7 @@ import live_apps
 import relay
 from fixture import entry
 from messages import Ledger, Shape
+from relay import Watch
 
 LIVE = ("sync", "--live", "--yes")
 PORT = broker.setting("PORT")
@@ -83,18 +84,6 @@ def in_background(condition, action):
 
 def is_quorum(test):
     return test.vhost.topology().queues.get("jobs", {}).get("x-queue-type") == "quorum"
-
-
-class Watch(relay.Link):
-    """Calls a function with what lilyq sends, before the broker gets it."""
-
-    def __init__(self, action):
-        self.action = action
-
-    def forward(self, side, data):
-        if side == relay.CLIENT:
-            self.action(data)
-        super().forward(side, data)
 
 
 def await_a_consumer(test):
