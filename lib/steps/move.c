@@ -47,6 +47,7 @@ struct move {
     const char *moved_through;
     struct lq_inspection backlog; /* the first messages: `source_before` */
     bool resumes;                 /* an earlier run left the temporary queue */
+    bool inherits; /* and this move is the first to meet its messages */
     /* If its consumers must keep the target from dropping: the window. Else 0.
      */
     size_t paced;
@@ -411,7 +412,7 @@ static uint64_t count_duplicates(const struct move *move)
     if (move->step->both_bound) {
         return lq_min(move->moved, had + arrived);
     }
-    return move->resumes && !move->execution->rollback
+    return move->inherits && !move->execution->rollback
                ? lq_min(lq_min(move->moved, had), LQ_DRAIN_WINDOW)
                : 0;
 }
@@ -549,11 +550,12 @@ static enum lq_status close_copy(const struct move *move, enum lq_status status)
 }
 
 /* Notes what a temporary queue holds when a resumed run first meets it. */
-static void note_earlier(const struct move *move)
+static void note_earlier(struct move *move)
 {
     struct lq_queue_run *const run =
         move->moved_through ? move->source : move->target;
 
+    move->inherits = move->resumes && run->gave == 0;
     if (move->resumes && run->took + run->gave + run->earlier == 0) {
         run->earlier = move->moved_through ? move->source_before.ready
                                            : move->target_before.ready;
@@ -585,15 +587,18 @@ static enum lq_status check_result(const struct move *move)
     bool doubled = move->target->has_others && !step->both_bound &&
                    !lq_is_temporary(step->to);
     if (status == LQ_OK && doubled && step->replaced->is_live &&
-        (!move->resumes || execution->rollback)) {
+        (!move->inherits || execution->rollback)) {
         status = lq_may_be_bound(execution->session, step->to, &doubled);
     }
     if (doubled) {
         const uint64_t unique = step->replaced->renames ? step->messages
-                                : move->resumes         ? 0
+                                : move->inherits        ? 0
                                                         : move->target->checked;
 
-        execution->duplicates += move->arrived - lq_min(move->arrived, unique);
+        /* account() has counted some of the moved messages already */
+        execution->duplicates +=
+            lq_min(move->arrived - lq_min(move->arrived, unique),
+                   move->moved - count_duplicates(move));
     }
     if (status != LQ_OK || !lq_is_temporary(step->to)) {
         return status;
