@@ -318,16 +318,20 @@ enum lq_status lq_default_exchange_is_used(struct lq_session *session,
 {
     struct lq_arena *const arena = session->diags->arena;
     json_t *found = NULL;
-    const enum lq_status status =
-        lq_ask_about(session,
-                     lq_format(arena, "exchanges/%s",
-                               lq_url_encode(arena, session->live.vhost)),
-                     "amq.default", &found);
+    /* the present rate is 0 whenever a channel reports late */
+    const enum lq_status status = lq_management_json(
+        session->management,
+        lq_format(arena,
+                  "exchanges/%s/amq.default?msg_rates_age=30&msg_rates_incr=5",
+                  lq_url_encode(arena, session->live.vhost)),
+        LQ_JSON_IF_ANY, &found);
     double rate = 0;
+    double average = 0;
 
-    (void)json_unpack(found, "{s{s{sF}}}", "message_stats",
-                      "publish_in_details", "rate", &rate);
-    *out = rate > 0;
+    (void)json_unpack(found, "{s{s{sFs?F}}}", "message_stats",
+                      "publish_in_details", "rate", &rate, "avg_rate",
+                      &average);
+    *out = rate > 0 || average > 0;
     return status;
 }
 

@@ -77,7 +77,7 @@ enum lq_status lq_consumers_have_work(struct lq_session *session,
                                       const char *queue, bool shrinks,
                                       bool *out) LQ_CHECK;
 
-/* Whether the statistics show that the vhost's default exchange is in use. */
+/* Whether the last 30 s of statistics show a use of the default exchange. */
 enum lq_status lq_default_exchange_is_used(struct lq_session *session,
                                            bool *out) LQ_CHECK;
 

@@ -4,6 +4,7 @@ Runs these cases beside those of live_cases.py, and prints TAP.
 """
 
 import contextlib
+import re
 import signal
 
 import live_cases
@@ -154,18 +155,20 @@ def closes_a_consumer_that_a_killed_run_has_cancelled(test):
     deploy(test, typed("classic"))
     deletions = []
 
-    def kill_after_the_second_deletion(data):
+    def kill_after_the_deletion(data):
         if request(DELETE, "jobs") in data:
             live_cases.await_a_consumer(test)
             deletions.append(data)
-        elif deletions and request(DECLARE, "jobs") in data:
+        elif deletions and "jobs" not in test.vhost.topology().queues:
             test.lilyq.process.kill()
 
     with traffic(test, Worker(test, delay=0)):
-        with relay.Relay(PORT, Watch, kill_after_the_second_deletion) as proxy:
+        with relay.Relay(PORT, Watch, kill_after_the_deletion) as proxy:
             run(test, typed("quorum"), *LIVE, *PATIENT, port=proxy.port, status=-signal.SIGKILL)
         said = run(test, typed("quorum"), *LIVE, *PATIENT).stderr
     assert "an earlier run has cancelled" in said and type_of(test) == "quorum", said
+    moved, stated = (int(number) for number in re.findall(r"(\d+) messages? (?:moved|may be)", said))
+    assert stated <= moved, said
     assert "lilyq-closes" not in str(test.vhost.topology().bindings)
 
 
@@ -191,6 +194,28 @@ def feeds_consumers_beside_a_long_task(test):
     with traffic(test, worker):
         run(test, typed("quorum"), *LIVE, *PATIENT, *ENDLESS)
     assert not worker.holds
+
+
+def feeds_the_neighbour_of_a_busy_queue(test):
+    """The task of one queue ends only once the other queue has been fed."""
+    class Fed(Worker):
+        held = None
+
+        def handle(self, name, channel, method, properties, body):
+            if name == "slow":
+                self.held = (name, channel, method, properties, body)
+                return
+            if self.held and method.exchange != "shop":
+                super().handle(*self.held)
+                self.held = ()
+            super().handle(name, channel, method, properties, body)
+
+    deploy(test, typed("classic", "jobs", "slow"))
+    test.fill([0], key="slow")
+    worker = Fed(test, queues=("jobs", "slow"))
+    with traffic(test, worker):
+        run(test, typed("quorum", "jobs", "slow"), *LIVE, *PATIENT, *ENDLESS)
+    assert worker.held == ()
 
 
 def closes_a_busy_consumer(test, before, after):
@@ -262,6 +287,19 @@ def stops_only_for_its_own_messages_by_name(test):
         run(test, after, *LIVE, *PATIENT)
 
 
+def knows_of_a_publisher_by_name_whose_rate_is_0(test):
+    def statistics():
+        found = broker.api("GET", f"exchanges/{test.vhost.name}/amq.default")
+        return found.get("message_stats", {}).get("publish_in_details", {})
+
+    deploy(test, typed("classic"))
+    with listed(test, Worker(test)):
+        with live_apps.Publisher(test.vhost, Ledger(), {"jobs": ("", "jobs")}, 0.05):
+            broker.wait_until(lambda: statistics().get("rate"), "the broker shows a rate")
+        broker.wait_until(lambda: not statistics().get("rate"), "the rate is 0")
+        assert "default exchange" in warnings_of(test, typed("quorum"))
+
+
 def looks_behind_a_single_active_consumer(test, name, status):
     def document(kind):
         return definitions(queue("jobs", queue_type=kind, single_active_consumer=True),
@@ -278,6 +316,7 @@ def looks_behind_a_single_active_consumer(test, name, status):
 CASES = [
     (looks_behind_a_single_active_consumer, "replies", 0),
     (looks_behind_a_single_active_consumer, "jobs", 5),
+    (knows_of_a_publisher_by_name_whose_rate_is_0,),
     (lets_a_new_release_take_over,),
     (puts_all_queues_of_an_entry_back,),
     (puts_back_a_queue_whose_consumer_has_returned,),
@@ -286,6 +325,7 @@ CASES = [
     (closes_a_consumer_that_a_killed_run_has_cancelled,),
     (says_that_consumers_have_not_returned,),
     (feeds_consumers_beside_a_long_task,),
+    (feeds_the_neighbour_of_a_busy_queue,),
     (closes_a_busy_consumer, "classic", "quorum"),
     (closes_a_busy_consumer, "quorum", "classic"),
     (closes_no_busy_consumer_whose_message_could_be_dropped, "message_ttl"),
