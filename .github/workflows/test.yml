@@ -1,0 +1,26 @@
+# Runs the README's test command on each system that the README names.
+name: Test
+
+on:
+  pull_request:
+  push:
+    branches: [main]
+
+permissions:
+  contents: read
+
+jobs:
+  check:
+    strategy:
+      fail-fast: false
+      matrix:
+        image: ['debian:12', 'debian:13']
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    container:
+      image: ${{ matrix.image }}
+      # Without an init process, a stopped broker would remain as a zombie.
+      options: --init
+    steps:
+      - uses: actions/checkout@v4
+      - run: .mk/packages make && make check
