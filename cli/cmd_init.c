@@ -13,9 +13,10 @@ static const struct option_row *const options[] = {&option_printed_owner,
 
 /* Plans the same topology as the file of --full. */
 static const char short_file[] =
-    "# 'lilyq plan -o tree' shows what this file expands to, and 'lilyq "
-    "sync'\n"
-    "# deploys that to a broker. 'lilyq init --full' explains every key.\n"
+    "# 'lilyq plan -o tree' checks this file, 'lilyq diff' finds where a "
+    "broker\n"
+    "# differs, and 'lilyq sync' makes it match. All keys: 'lilyq init "
+    "--full'.\n"
     "\n"
     "# A classic queue loses the retries that return while it is full. If it "
     "may\n"
@@ -98,14 +99,15 @@ static const struct {
      "[queue:orders.created]\n"},
     {GROUP_DEFAULTS,
      "Values for all queues of this file. Any queue key except the name can be "
-     "here; a queue's own key overrides it.",
+     "here; a queue's own key overrides it. So does a section such as "
+     "[defaults:staging], for '--env staging'.",
      "[defaults]\n"},
     {GROUP_RUNTIME,
      "The keys up to the next section are settings for consumers. They are "
      "checked, but change nothing in the topology.",
      ""},
     {GROUP_BROKER,
-     "The broker that 'lilyq apply' connects to, unless its options or the "
+     "The broker that lilyq connects to, unless its options or the "
      "environment name another. A value may be ${env:NAME} or ${file:/path}, "
      "and is then read from there. What is different in an environment can "
      "be in a section such as [broker:staging], for '--env staging'.",
@@ -132,8 +134,9 @@ static enum exit_code run_command(struct invocation *invocation)
     output_text(output,
                 "# lilyq.ini: queue entries, see lilyq.ini(5)\n"
                 "#\n"
-                "#   lilyq plan -o tree   shows what this file expands to\n"
-                "#   lilyq apply          declares it on a broker\n"
+                "#   lilyq plan -o tree   checks this file, without a broker\n"
+                "#   lilyq diff           finds where a broker differs\n"
+                "#   lilyq sync           makes the broker match\n"
                 "#\n");
     output_wrapped(output, "# ", "# ",
                    "Lines that start with '#' or ';' are comments. A key "
@@ -160,7 +163,9 @@ const struct command cmd_init = {
     .about = "Prints a short configuration with one queue entry. With --full, "
              "the file lists and explains every key.",
     .examples = "  lilyq init --owner shop > lilyq.ini\n"
-                "  lilyq plan -o tree\n",
+                "  lilyq plan -o tree\n"
+                "  lilyq diff\n"
+                "  lilyq sync\n",
     .common = {"owner", "full"},
     .heading = "Get started",
     .options = {options},
