@@ -52,6 +52,7 @@ static const struct {
     {"dlq show", "h", "help"},
     {"dlq show", "o", "output"},
     {"dlq show", "p", "password-file"},
+    {"explain", "e", "event-id"},
     {"import", "p", "password-file"},
     {"lint", "a", "answer-timeout"},
     {"lint", "c", "connect-timeout"},

@@ -37,8 +37,9 @@ static const struct option_row message_size_option = {
     .help = "size of a message, besides the largest that the entry allows"};
 
 static const struct option_row *const options[] = {
-    &format_option,        &option_input,  &event_id_option,     &rate_option,
-    &failure_ratio_option, &outage_option, &message_size_option, NULL};
+    &format_option,   &option_input,        &option_env,
+    &event_id_option, &rate_option,         &failure_ratio_option,
+    &outage_option,   &message_size_option, NULL};
 
 /* Reads the options that describe a load. */
 static bool read_load(const struct invocation *invocation,

@@ -142,7 +142,9 @@ static enum exit_code run_command(struct invocation *invocation)
     output_text(
         output,
         "\nIn INI, millis may be written as 250ms, 90s, 15m, 12h, 7d or "
-        "2w,\nand bytes as 64KiB, 256MiB, 1GiB or 2TiB.\n");
+        "2w,\nand bytes as 64KiB, 256MiB, 1GiB or 2TiB.\n"
+        "With '--env NAME', [broker:NAME] and [defaults:NAME] "
+        "count first.\n");
     return output_finish(invocation);
 }
 

@@ -38,8 +38,8 @@ const struct option_row option_env = {
     .name = "env",
     .kind = OPTION_ENVIRONMENT,
     .metavar = "NAME",
-    .help = "the environment: [broker:NAME] of the files counts before "
-            "[broker]"};
+    .help = "the environment: [broker:NAME] and [defaults:NAME] count before "
+            "[broker] and [defaults]"};
 const struct option_row option_only = {
     .name = "only",
     .kind = OPTION_QUEUES,
@@ -291,7 +291,10 @@ static unsigned contents_of(const char *file, enum lilyq_input input)
         return 0;
     }
     toml_enable(run);
-    if (lilyq_load_file(run, file, input) == LILYQ_OK) {
+    if (lilyq_set_option_text(run, LILYQ_OPTION_ENVIRONMENT,
+                              connection_variable(ENVIRONMENT_VARIABLE)) ==
+            LILYQ_OK &&
+        lilyq_load_file(run, file, input) == LILYQ_OK) {
         (void)lilyq_get_info_text(run, LILYQ_INFO_DEFINITIONS_FILE, &name);
         (void)lilyq_broker_setting(run, "management_url", &api);
         contents = (lilyq_name_at(run, LILYQ_NAME_QUEUE, 0) ? HAS_ENTRIES : 0) |
@@ -653,7 +656,9 @@ static enum exit_code load_and_plan(struct invocation *invocation,
         return command_refuse(invocation,
                               "'-', standard input, can be named only once");
     }
-    if (!option_names(invocation, &option_only, &only)) {
+    if (!option_names(invocation, &option_only, &only) ||
+        lilyq_set_option_text(invocation->run, LILYQ_OPTION_ENVIRONMENT,
+                              input_environment(invocation)) == LILYQ_NOMEM) {
         return command_out_of_memory(invocation);
     }
     if (invocation->command->operands == OPERAND_PLAN &&

@@ -8,10 +8,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* An option of every command that reads entries. */
+/* Options of every command that reads entries. */
 extern const struct option_row option_input;
-
-/* The same of those that read [broker] as well. */
 extern const struct option_row option_env;
 
 /* An option of commands that can take some entries alone. */

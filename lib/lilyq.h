@@ -209,6 +209,10 @@ enum lilyq_option {
     /* 0 or 1: with LILYQ_OPTION_LIVE, close consumers that do not get idle; the
      * messages that they hold are delivered again */
     LILYQ_OPTION_CLOSE_BUSY,
+    /* text, to set before loading: the environment whose [defaults:NAME] counts
+     * before [defaults], in earlier files too. For its [broker:NAME], call
+     * lilyq_set_environment() after loading */
+    LILYQ_OPTION_ENVIRONMENT,
 };
 
 /*
@@ -475,7 +479,8 @@ struct lilyq_setting {
  * Lets the section [broker:NAME] of an environment count before [broker] from
  * now on, key by key. Messages name `source`, such as "--env", as their file
  * (printable; NULL: none). LILYQ_OK, LILYQ_INVALID (the loaded documents have
- * no such section) or LILYQ_NOMEM.
+ * no such environment, or they have a [defaults:NAME] and were not loaded with
+ * `name` as LILYQ_OPTION_ENVIRONMENT) or LILYQ_NOMEM.
  */
 LILYQ_API enum lilyq_status
 lilyq_set_environment(struct lilyq *run, const char *name, const char *source);

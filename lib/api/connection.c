@@ -145,17 +145,71 @@ static const char *name_environments(struct lilyq *run)
     return text;
 }
 
+/* Whether a loaded document has a [defaults:NAME]. */
+static bool has_named_defaults(const struct lq_config *config)
+{
+    const struct lq_broker_settings *at = config->broker.next;
+
+    while (at && !at->defaults_place.file) {
+        at = at->next;
+    }
+    return at != NULL;
+}
+
+static enum lq_status refuse_environment(struct lilyq *run, const char *name,
+                                         const char *source)
+{
+    return lq_error(&run->diags, &(struct lq_place){.file = source},
+                    "no environment is named '%s': %s", name,
+                    name_environments(run));
+}
+
+void lq_session_check_environments(struct lilyq *run)
+{
+    const char *const name = run->config.environment;
+    const struct lq_broker_settings *only_broker = NULL;
+    const struct lq_broker_settings *only_defaults = NULL;
+
+    if (name && has_named_defaults(&run->config) &&
+        !lq_environment_find(&run->config, name)) {
+        refuse_environment(run, name, NULL);
+    }
+    for (const struct lq_broker_settings *at = run->config.broker.next; at;
+         at = at->next) {
+        if (!at->defaults_place.file) {
+            only_broker = at->place.file ? at : only_broker;
+        } else if (!at->place.file) {
+            only_defaults = at;
+        }
+    }
+    if (only_broker && only_defaults) {
+        lq_warning(&run->diags, &only_defaults->defaults_place,
+                   "[defaults:%s] does not apply to [broker:%s]: correct the "
+                   "name, or add an empty [broker:%s]",
+                   only_defaults->environment, only_broker->environment,
+                   only_defaults->environment);
+    }
+}
+
 enum lilyq_status lilyq_set_environment(struct lilyq *run, const char *name,
                                         const char *source)
 {
-    const struct lq_place place = {.file = source};
+    const char *const loaded = run->config.environment;
+    enum lq_status status = LQ_OK;
 
     run->environment = lq_environment_find(&run->config, name);
-    return lq_session_end(
-        run, run->environment ? LQ_OK
-                              : lq_error(&run->diags, &place,
-                                         "no environment is named '%s': %s",
-                                         name, name_environments(run)));
+    if (!run->environment) {
+        status = refuse_environment(run, name, source);
+    } else if (has_named_defaults(&run->config) &&
+               !(loaded && lq_str_equal(loaded, name))) {
+        /* or its broker would get the bounds of another environment */
+        run->environment = NULL;
+        status = lq_error(&run->diags, NULL,
+                          "the input has [defaults:NAME]: set "
+                          "LILYQ_OPTION_ENVIRONMENT to '%s' before loading",
+                          name);
+    }
+    return lq_session_end(run, status);
 }
 
 enum lilyq_status lilyq_broker_setting(struct lilyq *run, const char *key,

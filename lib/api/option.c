@@ -74,6 +74,7 @@ static const struct option_spec options[] = {
     NUMBER(LILYQ_OPTION_PREVIEW, 1),
     NUMBER(LILYQ_OPTION_KEEP_PASSWORDS, 1),
     NUMBER(LILYQ_OPTION_CLOSE_BUSY, 1),
+    TEXT(LILYQ_OPTION_ENVIRONMENT, NULL),
 };
 
 #define OPTION_COUNT LQ_COUNT_OF(options)
@@ -128,8 +129,13 @@ static enum lilyq_status set(struct lilyq *run, enum lilyq_option option,
                              struct lq_option_value value)
 {
     const size_t errors = run->diags.error_count;
-    const enum lq_status status = check(option, type, value, &run->diags);
+    enum lq_status status = check(option, type, value, &run->diags);
 
+    if (option == LILYQ_OPTION_ENVIRONMENT &&
+        (run->config.entries.count > 0 || run->config.environment_count > 0)) {
+        status = lq_error(&run->diags, NULL, "%s must be set before loading",
+                          options[option].name);
+    }
     /* A program may try an option that an older library lacks, and continue. */
     run->option_errors += run->diags.error_count - errors;
     if (status != LQ_OK) {
@@ -144,6 +150,7 @@ static enum lilyq_status set(struct lilyq *run, enum lilyq_option option,
     }
     if (run->options && !run->arena.failed) {
         run->options[option] = value;
+        run->config.environment = lq_option_text(run, LILYQ_OPTION_ENVIRONMENT);
     }
     return lq_session_end(run, status);
 }

@@ -133,6 +133,12 @@ enum lq_status lq_session_diff(struct lilyq *run,
 /* commands.c: makes `command_lines` of the `commands`. */
 void lq_session_write_commands(struct lilyq *run);
 
+/*
+ * connection.c: if the input has a [defaults:NAME], reports an unknown
+ * LILYQ_OPTION_ENVIRONMENT, and warns of a NAME that may be mistyped.
+ */
+void lq_session_check_environments(struct lilyq *run);
+
 /* plan.c: reads an earlier plan as lq_earlier_read() does. */
 enum lq_status lq_session_earlier(struct lilyq *run,
                                   const struct lilyq_earlier *source,

@@ -21,6 +21,8 @@ enum section {
     SKIPPED, /* its header was reported; its keys are skipped */
     BROKER,
     DEFAULTS,
+    CHOSEN_DEFAULTS, /* [defaults:NAME] of the config's environment */
+    OTHER_DEFAULTS,  /* ... of another one: checked, but not used */
     QUEUE
 };
 
@@ -38,6 +40,10 @@ struct document {
     size_t first_entry;                /* of this file, in the config */
     struct lq_entry blank;             /* the schema's defaults */
     struct lq_entry defaults;          /* [defaults] */
+    struct lq_entry chosen;            /* CHOSEN_DEFAULTS */
+    struct lq_entry other;             /* the latest OTHER_DEFAULTS */
+    uint64_t other_fields;             /* that any OTHER_DEFAULTS sets */
+    const char *environment;           /* of the latest [defaults:NAME] */
     struct lq_broker_settings *broker; /* where its values go */
     struct lq_broker_settings spare;   /* ... in a second one of its name */
     struct lq_keys broker_keys;
@@ -56,6 +62,12 @@ static struct lq_entry *current_entry(struct document *document)
     if (document->section == QUEUE) {
         return (struct lq_entry *)entries->items + entries->count - 1;
     }
+    if (document->section == CHOSEN_DEFAULTS) {
+        return &document->chosen;
+    }
+    if (document->section == OTHER_DEFAULTS) {
+        return &document->other;
+    }
     return document->section == DEFAULTS ? &document->defaults : NULL;
 }
 
@@ -71,6 +83,10 @@ static const char *label(struct document *document)
     }
     if (document->section == DEFAULTS) {
         return "[defaults] ";
+    }
+    if (entry && document->section != QUEUE) {
+        return lq_format(arena, "[defaults:%s] ",
+                         lq_shown(arena, document->environment));
     }
     return entry ? lq_format(arena, "%s ", lq_entry_label(arena, entry)) : "";
 }
@@ -104,6 +120,15 @@ static void report_again(struct document *document,
            lq_place_text(document->diags->arena, first));
 }
 
+static void limit_environments(struct document *document)
+{
+    if (document->config->environment_count > LQ_ENVIRONMENTS_MAX) {
+        report(document, "environments must be at most %zu in all",
+               LQ_ENVIRONMENTS_MAX);
+        document->stopped = true;
+    }
+}
+
 static void begin_broker(struct document *document,
                          const struct lq_header *header)
 {
@@ -113,11 +138,7 @@ static void begin_broker(struct document *document,
 
     document->section = BROKER;
     document->broker = settings;
-    if (document->config->environment_count > LQ_ENVIRONMENTS_MAX) {
-        report(document, "environments must be at most %zu in all",
-               LQ_ENVIRONMENTS_MAX);
-        document->stopped = true;
-    }
+    limit_environments(document);
     if (!settings->place.file) {
         settings->place.file = document->file;
         settings->place.line = document->line.number;
@@ -145,6 +166,34 @@ static void begin_defaults(struct document *document)
     }
     place->file = document->file;
     place->line = document->line.number;
+}
+
+/* [defaults:NAME] adds its environment, which needs no [broker:NAME]. */
+static void begin_named_defaults(struct document *document,
+                                 const struct lq_slice *name)
+{
+    const char *const chosen = document->config->environment;
+    struct lq_broker_settings *const settings =
+        lq_config_broker(document->config, name, document->diags->arena);
+
+    if (!settings->environment) { /* out of memory */
+        return;
+    }
+    document->environment = settings->environment;
+    document->section = chosen && lq_str_equal(chosen, settings->environment)
+                            ? CHOSEN_DEFAULTS
+                            : OTHER_DEFAULTS;
+    document->other = document->blank;
+    limit_environments(document);
+    if (name->length == 0) {
+        report(document, "must name an environment, as [defaults:staging]");
+    } else if (settings->defaults_place.file == document->file) {
+        report_again(document, &settings->defaults_place);
+    } else {
+        settings->defaults_place.file = document->file;
+        settings->defaults_place.line = document->line.number;
+        current_entry(document)->place = settings->defaults_place;
+    }
 }
 
 /* Whoever resolves a reference checks its value. */
@@ -229,7 +278,7 @@ static void begin_unknown(struct document *document,
     if (!meant) {
         report(document,
                "unknown section '%s'; it must be 'broker', 'broker:NAME', "
-               "'defaults' or 'queue:NAME'",
+               "'defaults', 'defaults:NAME' or 'queue:NAME'",
                title);
         return;
     }
@@ -266,7 +315,11 @@ static void take_header(struct document *document)
         begin_broker(document, &header);
         break;
     case LQ_HEADER_DEFAULTS:
-        begin_defaults(document);
+        if (header.name.text) {
+            begin_named_defaults(document, &header.name);
+        } else {
+            begin_defaults(document);
+        }
         break;
     case LQ_HEADER_QUEUE:
         begin_queue(document, &header.name);
@@ -602,6 +655,65 @@ static void take_line(struct document *document)
     }
 }
 
+/* Reports required `fields` that only other environments give the entry. */
+static void report_other_fields(const struct document *document,
+                                const struct lq_entry *entry, uint64_t fields)
+{
+    struct lq_arena *const arena = document->diags->arena;
+    const char *const chosen = document->config->environment;
+    const char *names = "";
+
+    for (enum lq_entry_field field = 0; field < LQ_FIELD_COUNT; ++field) {
+        if (fields & lq_field_bit(field)) {
+            names = lq_format(arena, "%s%s'%s'", names, *names ? ", " : "",
+                              lq_field_name(field));
+        }
+    }
+    lq_error(document->diags, &entry->place, "%s needs %s in [defaults] or %s",
+             lq_entry_label(arena, entry), names,
+             chosen ? lq_format(arena, "[defaults:%s]", chosen)
+                    : "from an environment: choose one with '--env'");
+}
+
+/*
+ * Completes the file's entries from its defaults, and reports what they lack.
+ * Required keys that only other environments set are one problem of the file.
+ */
+static void complete_entries(struct document *document)
+{
+    const struct lq_config *const config = document->config;
+    struct lq_diags *const diags = document->diags;
+    uint64_t reported = 0;
+
+    lq_fill_inherit(&document->chosen, &document->defaults);
+    for (size_t i = document->first_entry; i < config->entries.count; ++i) {
+        struct lq_entry *const entry = lq_array_at(&config->entries, i);
+
+        lq_fill_inherit(entry, &document->chosen);
+        const uint64_t missing =
+            document->other_fields
+                ? document->other_fields & lq_fill_missing(entry)
+                : 0;
+        if (missing & ~reported) {
+            report_other_fields(document, entry, missing & ~reported);
+            reported |= missing;
+        }
+        entry->broken |= missing;
+        lq_fill_require(entry, diags);
+    }
+}
+
+static void warn_of_no_effect(const struct lq_entry *defaults,
+                              const char *environment, struct lq_diags *diags)
+{
+    if (defaults->given & ~defaults->inherited) {
+        lq_warning(diags, &defaults->place,
+                   "[defaults%s%s] has no effect: it applies only to the "
+                   "queues of its own file, and this file has none",
+                   environment ? ":" : "", environment ? environment : "");
+    }
+}
+
 void lq_ini_load(struct lq_config *config, const char *file, const char *text,
                  size_t length, struct lq_diags *diags)
 {
@@ -615,32 +727,34 @@ void lq_ini_load(struct lq_config *config, const char *file, const char *text,
 
     lq_lines_init(&document.lines, text, length);
     lq_fill_defaults(&document.blank, arena);
-    document.defaults = document.blank;
+    document.defaults = document.chosen = document.blank;
     lq_keys_init(&document.broker_keys, LQ_SECTION_BROKER, "", arena);
     lq_keys_init(&document.queue_keys, LQ_SECTION_QUEUE, "", arena);
     lq_keys_init(&document.retention_keys, LQ_SECTION_QUEUE, "retention.",
                  arena);
     while (!arena->failed && !document.stopped &&
            lq_lines_next(&document.lines, &document.line)) {
+        const size_t remarks = document.open_remarks;
+
         take_remark(&document);
         take_line(&document);
+        if (document.section == OTHER_DEFAULTS) {
+            document.other_fields |= document.other.given;
+            /* its "lilyq:ignore" comments count no more than its keys */
+            if (document.open_remarks > remarks) {
+                config->remarks.count = document.open_remarks = remarks;
+            }
+        }
     }
     if (document.stopped) {
         /* what the entries lack may be in the part that was not read */
         config->entries.count = document.first_entry;
     }
-    for (size_t i = document.first_entry; i < config->entries.count; ++i) {
-        struct lq_entry *const entry = lq_array_at(&config->entries, i);
-
-        lq_fill_inherit(entry, &document.defaults);
-        lq_fill_require(entry, diags);
-    }
+    complete_entries(&document);
     /* after an error, a queue's header may be what is wrong */
     if (diags->error_count == errors &&
-        config->entries.count == document.first_entry &&
-        document.defaults.given) {
-        lq_warning(diags, &document.defaults.place,
-                   "[defaults] has no effect: it applies only to the queues of "
-                   "its own file, and this file has none");
+        config->entries.count == document.first_entry) {
+        warn_of_no_effect(&document.defaults, NULL, diags);
+        warn_of_no_effect(&document.chosen, config->environment, diags);
     }
 }

@@ -183,7 +183,8 @@ void lq_header_read(const struct lq_line *line, struct lq_header *out)
     out->kind = LQ_HEADER_UNKNOWN;
     if (is_title(&out->title, "broker") || take_name(out, "broker:")) {
         out->kind = LQ_HEADER_BROKER;
-    } else if (is_title(&out->title, "defaults")) {
+    } else if (is_title(&out->title, "defaults") ||
+               take_name(out, "defaults:")) {
         out->kind = LQ_HEADER_DEFAULTS;
     } else if (take_name(out, "queue:")) {
         out->kind = LQ_HEADER_QUEUE;
@@ -244,8 +245,7 @@ const char *lq_header_suggest(const struct lq_header *header,
     const char *const near = lq_suggest(word, words, LQ_COUNT_OF(words));
 
     rest = strip(rest);
-    if (!near || lq_str_equal(near, "defaults") ||
-        (lq_str_equal(near, "broker") && rest.length == 0)) {
+    if (!near || (!lq_str_equal(near, "queue") && rest.length == 0)) {
         return near;
     }
     return lq_format(arena, "%s:%s", near,

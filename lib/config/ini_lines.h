@@ -67,8 +67,7 @@ struct lq_slice lq_trimmed(const char *text, size_t length);
 /* Whether a slice begins with `prefix`, which is then cut off. */
 bool lq_cut_prefix(struct lq_slice *slice, const char *prefix);
 
-/* A section header: "[broker]", "[broker:NAME]", "[defaults]", "[queue:NAME]".
- */
+/* A section header: "[broker]", "[defaults]", or "[KIND:NAME]". */
 struct lq_header {
     enum lq_header_kind kind;
     struct lq_slice title; /* everything between the brackets */
@@ -90,7 +89,7 @@ enum lq_header_kind lq_header_kind_of(const struct lq_line *line);
 
 /*
  * The title that an unknown one is likely to mean: "broker", "broker:...",
- * "defaults", "queue:..."; NULL when none is near.
+ * "defaults", "defaults:...", "queue:..."; NULL when none is near.
  */
 const char *lq_header_suggest(const struct lq_header *header,
                               struct lq_arena *arena);

@@ -223,6 +223,7 @@ enum lq_status lq_load_text(struct lq_config *config,
 
         lq_config_init(&all);
         all.broker = config->broker;
+        all.environment = config->environment;
         all.environment_count = config->environment_count;
         all.entries = config->unread_entries;
         load_entries(&all, file, &decoded, diags);

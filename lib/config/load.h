@@ -25,6 +25,7 @@ struct lq_config {
     struct lq_array former_dlqs;      /* const char *, from "lilyq:dlq NAME" */
     struct lq_broker_settings broker; /* [broker], then the environments */
     size_t environment_count;
+    const char *environment;   /* whose [defaults:NAME] count, or NULL */
     struct lq_array consumers; /* struct lq_consumer_settings, in input order */
     lilyq_toml_parser toml_parser; /* NULL: TOML is refused */
     char *const *variables;        /* of lilyq_set_variables(), or NULL */

@@ -398,6 +398,16 @@ static bool is_missing(const struct lq_entry *entry, enum lq_entry_field field)
            ((entry->given | entry->broken) & bit) == 0;
 }
 
+uint64_t lq_fill_missing(const struct lq_entry *entry)
+{
+    uint64_t fields = 0;
+
+    for (enum lq_entry_field field = 0; field < LQ_FIELD_COUNT; ++field) {
+        fields |= is_missing(entry, field) ? lq_field_bit(field) : 0;
+    }
+    return fields;
+}
+
 static bool lacks_all_retention(const struct lq_entry *entry)
 {
     for (enum lq_entry_field field = RETENTION_FIRST; field <= RETENTION_LAST;

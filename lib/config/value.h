@@ -91,6 +91,9 @@ void lq_fill_spoil_retention(struct lq_entry *entry);
 /* Hands down the fields that [defaults] gives and the entry does not. */
 void lq_fill_inherit(struct lq_entry *entry, const struct lq_entry *defaults);
 
+/* The bits of the required fields that are neither given nor broken. */
+uint64_t lq_fill_missing(const struct lq_entry *entry);
+
 /* Reports every required field that is neither given nor broken. */
 void lq_fill_require(struct lq_entry *entry, struct lq_diags *diags);
 

@@ -63,6 +63,8 @@ struct lq_broker_settings {
     const char *document;  /* that has it, as it was named */
     unsigned lines[LQ_BROKER_KEY_COUNT]; /* of its keys; 0: not given */
     const char *environment; /* "staging" of [broker:staging]; NULL: [broker] */
+    /* Of the environment's last [defaults:NAME]; file NULL: it has none. */
+    struct lq_place defaults_place;
     struct lq_broker_settings *next; /* of the next environment, or NULL */
 };
 

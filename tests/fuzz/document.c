@@ -84,6 +84,9 @@ void fuzz_document(const uint8_t *bytes, size_t size, enum lilyq_input input)
     enum lilyq_status planned;
 
     require(run != NULL);
+    /* half of the inputs are read for the environment of the seeds */
+    require(lilyq_set_option_text(run, LILYQ_OPTION_ENVIRONMENT,
+                                  size % 2 ? "staging" : NULL) == LILYQ_OK);
     loaded = lilyq_load_text(run, "fuzz", (const char *)bytes, size, input);
     planned = lilyq_plan(run);
     require(loaded == LILYQ_OK || loaded == LILYQ_INVALID);

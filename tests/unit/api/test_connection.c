@@ -158,6 +158,17 @@ static void lets_an_environment_count_first(void **state)
     lilyq_free(run);
 }
 
+static void refuses_an_environment_whose_defaults_were_not_loaded(void **state)
+{
+    struct lilyq *const run = load("[broker:a]\n[defaults:a]\n");
+
+    (void)state;
+    assert_int_equal(lilyq_set_option_text(run, LILYQ_OPTION_ENVIRONMENT, "a"),
+                     LILYQ_INVALID);
+    assert_int_equal(lilyq_set_environment(run, "a", NULL), LILYQ_INVALID);
+    lilyq_free(run);
+}
+
 static void lists_the_environments_there_are(void **state)
 {
     static const struct {
@@ -365,6 +376,7 @@ int main(void)
         cmocka_unit_test(paths_count_from_the_directory_of_their_file),
         cmocka_unit_test(knows_the_keys_of_the_broker_only),
         cmocka_unit_test(lets_an_environment_count_first),
+        cmocka_unit_test(refuses_an_environment_whose_defaults_were_not_loaded),
         cmocka_unit_test(lists_the_environments_there_are),
         cmocka_unit_test(tells_what_urls_say),
         cmocka_unit_test(tells_what_a_management_url_says),
