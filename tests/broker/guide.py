@@ -3,6 +3,7 @@
 Only the URLs in a command are changed, so that they lead to the test's broker.
 """
 
+import contextlib
 import json
 import os
 import pathlib
@@ -25,7 +26,7 @@ MONITOR_PASSWORD = "m0nitor-secret"
 SECTIONS = guide_text.sections()
 OWNED_ENTRY = SECTIONS["Entries"].files[0]
 ENTRY = OWNED_ENTRY.partition("[broker]")[0]
-PROGRAMS = {"cat", "env", "export", "git", "lilyq", "sed"}
+PROGRAMS = {"export", "git", "lilyq", "sed"}
 # The commands that install or build, and what runs or checks each.
 ELSEWHERE = {
     ".mk/packages make && make demo": "tests/build/demo.t",
@@ -57,16 +58,20 @@ class Reader:
         for name in "events", "dlx":
             self.channel.exchange_delete(name)
         shop.restrict()
-        broker.api("PUT", f"users/{shop.user}",
-                   {"password": broker.setting("PASSWORD"), "tags": "policymaker,monitoring"})
+        self.grant("deployer", shop.user, broker.setting("PASSWORD"))
         self.variables = shop.environment()
+        self.adapted = {}  # parts of commands, and what the reader writes instead
+
+    def grant(self, role, user, password):
+        """Give a user exactly the rights that the guide's table states for `role`."""
+        tags, pattern = guide_text.rights()[role]
+        broker.api("PUT", f"users/{user}", {"password": password, "tags": tags})
+        broker.api("PUT", f"permissions/{self.shop.vhost.name}/{user}",
+                   dict.fromkeys(("configure", "write", "read"), pattern))
 
     def monitor_url(self):
         """Create the guide's user `monitor`, who has a password of its own; return its URL."""
-        user = f"monitor-{self.shop.user}"
-        broker.api("PUT", f"users/{user}", {"password": MONITOR_PASSWORD, "tags": "monitoring"})
-        broker.api("PUT", f"permissions/{self.shop.vhost.name}/{user}",
-                   dict.fromkeys(("configure", "write", "read"), "^$"))
+        self.grant("monitor", f"monitor-{self.shop.user}", MONITOR_PASSWORD)
         return self.shop.environment()["LILYQ_URL"].replace("//", "//monitor-")
 
     def localized(self, text):
@@ -114,7 +119,7 @@ class Reader:
         summary = pathlib.Path(self.shop.directory, "summary.md")
         summary.write_text("")
         own["GITHUB_STEP_SUMMARY"] = str(summary)
-        process = broker.Process(["bash", "-ec", script], cwd=self.shop.directory,
+        process = broker.Process(["sh", "-ec", script], cwd=self.shop.directory,
                                  env=os.environ | own, stdin=subprocess.DEVNULL,
                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         output = process.communicate()[0]
@@ -135,6 +140,8 @@ class Reader:
         assert len(commands) == len(expected), [command.text for command in commands]
         for command, (status, says) in zip(commands, expected):
             script = self.localized(command.text)
+            for old, new in self.adapted.items():
+                script = script.replace(old, new)
             assert script.split()[0] in PROGRAMS, script
             if script.startswith("export "):
                 self.variables |= dict(word.split("=", 1) for word in shlex.split(script)[1:])
@@ -218,10 +225,11 @@ def consume_orders(shop, handled, done):
             pass
 
 
-def the_first_screen(shop):
-    reader, handled, done = Reader(shop), [], threading.Event()
-    broker.api("PUT", f"users/{shop.user}",
-               {"password": broker.setting("PASSWORD"), "tags": "administrator"})
+@contextlib.contextmanager
+def switched_live(reader):
+    """Run another user's consumer, while the caller makes `orders` a quorum queue."""
+    shop, handled, done = reader.shop, [], threading.Event()
+    reader.grant("deployer --live", shop.user, broker.setting("PASSWORD"))
     write_definitions(reader, "shop")
     reader.prepare("lilyq apply")
     reader.publish(5, "shop", "order.new")
@@ -230,7 +238,7 @@ def the_first_screen(shop):
     try:
         broker.wait_until(lambda: broker.api("GET", f"consumers/{shop.vhost.name}"),
                           "the API shows the consumer")
-        reader.follow("lilyq", DONE, IN_SYNC)
+        yield
         reader.publish(1, "shop", "order.new")
         broker.wait_until(lambda: len(handled) == 6, "the consumer is back")
     finally:
@@ -238,6 +246,12 @@ def the_first_screen(shop):
         consumer.join()
     assert reader.queues()["orders"]["x-queue-type"] == "quorum"
     assert handled == [*range(5), 0], handled
+
+
+def the_first_screen(shop):
+    reader = Reader(shop)
+    with switched_live(reader):
+        reader.follow("lilyq", DONE, IN_SYNC)
 
 
 def the_readme_for_definitions(shop):
@@ -295,6 +309,7 @@ def deploy_by_pipeline(reader, change):
 def a_pipeline_for_entries(shop):
     reader = Reader(shop)
     reader.write("lilyq.ini", OWNED_ENTRY)
+    reader.adapted = {"definitions.json": "lilyq.ini"}
     deploy_by_pipeline(reader, lambda: reader.edit("lilyq.ini", "attempts = 3", "attempts = 2"))
     assert "orders.created.retry.v2.4000ms" not in reader.queues()
 
@@ -326,7 +341,7 @@ def a_pipeline_removes_and_reverts(shop):
 def a_pull_request_that_loses_messages(shop):
     """The broker is sound, so only a step that reads the file can fail."""
     reader, heading = Reader(shop), "CONTINUOUS INTEGRATION"
-    write_definitions(reader)
+    write_definitions(reader, "shop")
     reader.prepare("lilyq apply")
     reader.edit("definitions.json", '"dlx"}}', '"nowhere"}}')
     reader.follow(heading, (3, "::error file=definitions.json"), part=slice(1))
@@ -335,11 +350,31 @@ def a_pull_request_that_loses_messages(shop):
 def a_review_while_consumers_run(shop):
     """The steps cannot be taken yet, and both summaries show them all the same."""
     reader, review = Reader(shop), (0, "x-max-length")
-    write_definitions(reader)
+    write_definitions(reader, "shop")
     reader.prepare("lilyq apply")
     shop.channel.basic_consume("orders", print)
     reader.edit("definitions.json", '"classic"', '"classic", "x-max-length": 100')
     reader.follow("CONTINUOUS INTEGRATION", DONE, review, DONE, review, part=slice(4))
+
+
+def a_pipeline_with_live(shop):
+    reader, review = Reader(shop), (0, "quorum")
+    reader.adapted = {part: f"--live {part}" for part in ("--preview", "-n -o json")}
+    with switched_live(reader):
+        reader.edit("definitions.json", "classic", "quorum")
+        reader.follow("CONTINUOUS INTEGRATION", DONE, review, DONE, review, IN_SYNC)
+
+
+def only_protected_jobs_can_write(shop):
+    heading = "CONTINUOUS INTEGRATION"
+    workflow = next(text for title, text in guide_text.guide_blocks() if title == heading)
+    for part in re.split(r"^  \w+:$", workflow, flags=re.M):
+        assert ("RABBITMQ_PASSWORD" in part) == ("environment:" in part), part
+    reader = Reader(shop)
+    write_definitions(reader, "shop")
+    reader.adapted = {"--preview": "--yes"}
+    reader.follow(heading, DONE, (0, "needs the tag policymaker"), part=slice(2))
+    assert "orders" not in reader.queues()
 
 
 def environments(shop):
@@ -351,12 +386,14 @@ def environments(shop):
     del reader.variables["LILYQ_URL"], reader.variables["LILYQ_MANAGEMENT_URL"]
     reader.write("lilyq.ini", brokers + ENTRY)
     reader.follow("SEVERAL ENVIRONMENTS", (0, "orders.created"), IN_SYNC)
-    bounds = re.findall(r"^retention.*\n", ENTRY, re.M)
-    reader.write("production.ini", "[defaults]\n" + "".join(bounds))
-    reader.edit("lilyq.ini", "".join(bounds), "")
-    reader.edit("lilyq.ini", "orders.created", "orders.paid")
-    reader.follow("Other bounds or queue types in staging", (0, "type yes"))
-    assert "orders.paid" in reader.queues()
+    heading = "Other bounds or queue types in staging"
+    entry = ENTRY.replace("orders.created", "orders.paid")
+    entry = entry.replace("retention", "[defaults]\nretention", 1)
+    reader.write("lilyq.ini", brokers + entry + SECTIONS[heading].files[0])
+    reader.prepare("lilyq sync --env staging -n -o json > steps.json; test $? = 3")
+    reader.prepare("lilyq sync --env production --steps steps.json; test $? = 4")
+    reader.follow(heading, (0, ": 1000,"), (0, "type yes"), (0, "orders.paid"))
+    assert reader.queues()["orders.paid"]["x-queue-type"] == "quorum"
 
 
 def new_delays(shop):
@@ -475,7 +512,7 @@ CASES = [an_incident_with_a_quorum_entry, an_incident_with_a_classic_entry, the_
          new_delays, a_new_name, environments, the_readme_for_definitions, the_readme_for_entries,
          an_incident_with_classic_queues, an_incident_with_quorum_queues, the_cycle,
          a_pipeline_removes_and_reverts, a_pull_request_that_loses_messages,
-         a_review_while_consumers_run]
+         a_review_while_consumers_run, a_pipeline_with_live, only_protected_jobs_can_write]
 
 
 def main(names):

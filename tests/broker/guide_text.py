@@ -56,6 +56,13 @@ def workflow_commands(text):
             for step in steps if step.startswith("run:")]
 
 
+def rights():
+    """Return (tags, permission pattern) for each user of the guide's workflow."""
+    rows = re.findall(r"^\.It (.*) Ta (\S+) Ta Li (\S+)$",
+                      (ROOT / "man/lilyq-guide.7").read_text(), re.M)
+    return {user: (tags, pattern) for user, tags, pattern in rows}
+
+
 def shell_commands(text):
     """Return the commands of a script, or of a session whose commands begin with "$ "."""
     if text.startswith("$ "):
