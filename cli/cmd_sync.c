@@ -92,6 +92,7 @@ static enum exit_code prepare(struct invocation *invocation,
     if (code == EXIT_DONE) {
         code = prune_pass_options(invocation);
     }
+    stepping->shows = !steps_reviewed(invocation);
     stepping->asks =
         !option_text(invocation, &yes_option) && !steps_reviewed(invocation);
     return code;

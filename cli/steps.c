@@ -12,6 +12,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define MOST_DAYS 7
@@ -339,6 +340,34 @@ static bool agrees(void *data, const struct lilyq_steps_report *found)
     return !agreement->denied;
 }
 
+/* Whether both outputs go to one terminal, pipe or file. */
+static bool outputs_are_joined(void)
+{
+    struct stat out;
+    struct stat err;
+
+    return fstat(STDOUT_FILENO, &out) == 0 && fstat(STDERR_FILENO, &err) == 0 &&
+           out.st_dev == err.st_dev && out.st_ino == err.st_ino;
+}
+
+/* Lets a reader see each warning once: in the review, or else before it. */
+static enum exit_code place_warnings(struct invocation *invocation,
+                                     const struct stepping *stepping)
+{
+    const bool is_dry = steps_dry(invocation);
+    const bool asks = stepping->asks && !is_dry;
+    const bool is_joined = !is_dry || outputs_are_joined();
+    const bool reviews = is_dry ? option_number(invocation, &format_option) == 0
+                                : asks || stepping->shows;
+    const enum exit_code code =
+        option_set(invocation, LILYQ_OPTION_REVIEW_SHOWN, reviews && is_joined);
+
+    return code == EXIT_DONE
+               ? option_set(invocation, LILYQ_OPTION_CONFLICTS_SHOWN,
+                            is_joined && !asks && !invocation->reporter.quiet)
+               : code;
+}
+
 /*
  * A person may take minutes to answer. So a dry run finds the steps to ask
  * about, and the run takes them as saved steps, unless the broker has changed.
@@ -357,11 +386,8 @@ static enum exit_code act(struct invocation *invocation,
                               ? connection_find_view(invocation, &target)
                               : connection_find(invocation, &target);
 
-    /* a warning is not repeated right below itself */
     if (code == EXIT_DONE) {
-        code = option_set(invocation, LILYQ_OPTION_CONFLICTS_SHOWN,
-                          !asks && !invocation->reporter.quiet &&
-                              (!wanted.dry_run || isatty(STDOUT_FILENO)));
+        code = place_warnings(invocation, stepping);
     }
     if (code != EXIT_DONE) {
         return code;

@@ -35,6 +35,7 @@ struct stepping {
     const char *done; /* "migrated" */
     bool advises_bounds; /* a dry run names '--expect' and '--max-steps' */
     bool asks;           /* `agree` waits for a person */
+    bool shows;          /* `agree` shows the review even if it does not ask */
     /*
      * Whether to take the steps that were found, if there are any; says why
      * not. NULL: nobody has to agree.

@@ -213,6 +213,9 @@ enum lilyq_option {
      * before [defaults], in earlier files too. For its [broker:NAME], call
      * lilyq_set_environment() after loading */
     LILYQ_OPTION_ENVIRONMENT,
+    /* 0 or 1: the caller shows the text of any steps before they are taken, so
+     * the warnings that this text has are no problems too */
+    LILYQ_OPTION_REVIEW_SHOWN,
 };
 
 /*

@@ -103,6 +103,66 @@ static enum lq_status read_request(struct lilyq *run, struct lq_steps_run *job,
     return job->prune ? lq_worse(status, read_against(run, job)) : status;
 }
 
+/* The warnings that the text of a plan has: const char *. */
+static struct lq_array listed_warnings(struct lilyq *run,
+                                       const struct lq_change_plan *plan)
+{
+    struct lq_array listed = {.item_size = sizeof(const char *)};
+
+    for (size_t i = 0; i < plan->warnings.count; ++i) {
+        const char *const text = lq_array_pointer(&plan->warnings, i);
+
+        if (!lq_option_number(run, LILYQ_OPTION_CONFLICTS_SHOWN) ||
+            (lq_option_number(run, LILYQ_OPTION_REVIEW_SHOWN) &&
+             lq_map_get(&plan->briefed, text))) {
+            lq_array_add(&listed, &text, &run->arena);
+        }
+    }
+    return listed;
+}
+
+/* Drops the warnings from `first` on that the caller shows in the review. */
+static void drop_reviewed(struct lilyq *run, const struct lq_change_plan *plan,
+                          size_t first)
+{
+    const struct lq_array listed = listed_warnings(run, plan);
+    struct lq_diag *const items = run->diags.items.items;
+    struct lq_map shown = {.arena = &run->arena};
+    size_t kept = first;
+
+    for (size_t i = 0; i < listed.count; ++i) {
+        (void)lq_map_keep(&shown, lq_array_pointer(&listed, i), &shown);
+    }
+    for (size_t i = first; i < run->diags.items.count; ++i) {
+        if (items[i].severity == LQ_ERROR ||
+            !lq_map_get(&shown, lq_in_vhost(&run->arena, items[i].vhost,
+                                            items[i].text))) {
+            items[kept++] = items[i];
+        }
+    }
+    run->diags.items.count = kept;
+}
+
+/* Gives a refused plan the errors from `first` on, each once. */
+static void note_refusal(struct lilyq *run, struct lq_change_plan *plan,
+                         size_t first)
+{
+    struct lq_map said = {.arena = &run->arena};
+
+    lq_array_init(&plan->errors, sizeof(const char *));
+    for (size_t i = first; plan->report.ending == LILYQ_STEPS_REFUSED &&
+                           i < run->diags.items.count;
+         ++i) {
+        const struct lq_diag *const diag = lq_diags_at(&run->diags, i);
+        const char *const line = lq_diag_line(&run->arena, diag);
+
+        if (diag->severity == LQ_ERROR &&
+            lq_map_keep(&said, line, diag) == diag) {
+            lq_array_add(&plan->errors, &line, &run->arena);
+        }
+    }
+}
+
 /*
  * Makes problems of the diags from `first` on, without those that repeat one
  * from `since` on: a rollback meets the problems of its migration, the parts of
@@ -169,6 +229,13 @@ static enum lilyq_status run_steps(struct lilyq *run, const char *command,
     lq_changes_init(&plan->changes, &run->arena);
     status = read_request(run, job, &saved);
     status = status == LQ_OK ? lq_run_plan(job) : status;
+    const bool is_shown =
+        lq_option_number(run, LILYQ_OPTION_REVIEW_SHOWN) &&
+        plan->report.steps > 0 &&
+        (status == LQ_OK || (status == LQ_REFUSED && job->options->dry_run));
+    if (is_shown) {
+        drop_reviewed(run, plan, own);
+    }
     if (status == LQ_OK && !job->options->dry_run && plan->report.steps == 0) {
         status = job->wanted.owner ? lq_run_take(job) : LQ_OK;
     } else if (status == LQ_OK && !job->options->dry_run) {
@@ -191,6 +258,11 @@ static enum lilyq_status run_steps(struct lilyq *run, const char *command,
         lq_session_write_commands(run);
     }
     status = lq_run_end(job, status);
+    /* the steps repeat some checks of the plan */
+    if (is_shown) {
+        drop_reviewed(run, plan, unseen);
+    }
+    note_refusal(run, plan, own);
     plan->report.millis = lq_now_millis() - began;
     /* a job that found no steps leaves those of an earlier job to render */
     if (plan->source) {
@@ -321,9 +393,7 @@ static enum lq_status render(struct lilyq *run, enum lilyq_steps_format format,
     case LILYQ_STEPS_TEXT:
     case LILYQ_STEPS_WHOLE:
     case LILYQ_STEPS_SUMMARY:
-        if (lq_option_number(run, LILYQ_OPTION_CONFLICTS_SHOWN)) {
-            shown.warnings.count = 0;
-        }
+        shown.warnings = listed_warnings(run, &run->steps);
         return lq_steps_text_render(&shown, format, &run->arena, sink);
     case LILYQ_STEPS_MARKDOWN:
         return lq_steps_markdown_render(&shown, &run->arena, sink);

@@ -215,7 +215,7 @@ static void add(struct lq_diags *diags, enum lq_severity severity,
                 const struct lq_place *place, const char *text)
 {
     const struct lq_diag diag = {place ? *place : (struct lq_place){0},
-                                 severity, text, diags->vhost};
+                                 severity, text, diags->vhost, NULL};
 
     lq_array_add(&diags->items, &diag, diags->arena);
 }
@@ -280,6 +280,38 @@ void lq_warning(struct lq_diags *diags, const struct lq_place *place,
     va_start(args, format);
     add(diags, LQ_WARNING, place, make_text(diags, format, args));
     va_end(args);
+}
+
+void lq_warning_brief(struct lq_diags *diags, struct lq_review_brief brief)
+{
+    const char **const texts[] = {&brief.before, &brief.object, &brief.after};
+
+    if (diags->arena->failed) {
+        return;
+    }
+    struct lq_diag *const last =
+        (struct lq_diag *)diags->items.items + diags->items.count - 1;
+
+    for (size_t i = 0; brief.before && i < LQ_COUNT_OF(texts); ++i) {
+        *texts[i] = lq_diags_shown(diags, *texts[i], strlen(*texts[i]));
+    }
+    if (!last->briefs) {
+        last->briefs = lq_alloc(diags->arena, sizeof(*last->briefs));
+        if (!last->briefs) {
+            return;
+        }
+        lq_array_init(last->briefs, sizeof(brief));
+    }
+    lq_array_add(last->briefs, &brief, diags->arena);
+}
+
+void lq_warning_about(struct lq_diags *diags, enum lq_harm harm,
+                      const char *before, const char *name, const char *after)
+{
+    lq_warning_brief(diags,
+                     (struct lq_review_brief){
+                         harm, before, after,
+                         .object = lq_format(diags->arena, "'%s'", name)});
 }
 
 enum lq_status lq_diags_status(const struct lq_diags *diags, size_t error_count)

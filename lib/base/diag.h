@@ -34,11 +34,28 @@ struct lq_place {
 
 enum lq_severity { LQ_ERROR, LQ_WARNING };
 
+/* The order of a review. A warning without a brief may be of any kind. */
+enum lq_harm { LQ_HARM_LOSS, LQ_HARM_UNKNOWN, LQ_HARM_OTHER, LQ_HARM_COUNT };
+
+/*
+ * A warning or a risk as a review words it: one short sentence around an
+ * object. Briefs that differ only in the object share one item. All is
+ * printable.
+ */
+struct lq_review_brief {
+    enum lq_harm harm;
+    const char *before; /* NULL: the review leaves it to the manual */
+    const char *after;
+    const char *object; /* with its quotes */
+    const char *code;   /* of a risk that it replaces for the object; or NULL */
+};
+
 struct lq_diag {
     struct lq_place place;
     enum lq_severity severity;
     const char *text;  /* one line, no full stop, without the place */
     const char *vhost; /* that it is about, in a run on several; or NULL */
+    struct lq_array *briefs; /* struct lq_review_brief, of a warning; or NULL */
 };
 
 /* The first errors are kept, up to this number; later ones are only counted. */
@@ -101,6 +118,13 @@ enum lq_status lq_error(struct lq_diags *diags, const struct lq_place *place,
 
 void lq_warning(struct lq_diags *diags, const struct lq_place *place,
                 const char *format, ...) __attribute__((format(printf, 3, 4)));
+
+/* Adds a brief to the warning that was added last. Its texts may be raw. */
+void lq_warning_brief(struct lq_diags *diags, struct lq_review_brief brief);
+
+/* The same for a sentence around a name, which gets quotes. */
+void lq_warning_about(struct lq_diags *diags, enum lq_harm harm,
+                      const char *before, const char *name, const char *after);
 
 /*
  * What an attempt came to that began with this error count: LQ_NOMEM,

@@ -91,6 +91,33 @@ static const char *loss_text(const struct lq_vhost_change *change,
         is_sure ? "would" : "may", loss->queue, has);
 }
 
+/* Sums up the warning of a queue's loss that '--expect' agrees to. */
+static void brief_agreed(const struct lq_vhost_change *change,
+                         const struct lq_message_loss *loss,
+                         struct lq_diags *diags)
+{
+    struct lq_arena *const arena = diags->arena;
+    const char *const key = loss->cause.key;
+
+    if (loss->kind == LQ_LOSS_LINK) {
+        return;
+    }
+    const struct lq_count size = lq_loss_size(change, loss);
+    lq_warning_brief(
+        diags,
+        (struct lq_review_brief){
+            LQ_HARM_LOSS,
+            lq_format(arena,
+                      "as '--expect' agrees, the change of %s drops up to ",
+                      key ? key : "routes"),
+            "",
+            .object =
+                lq_format(arena, "%s of '%s'",
+                          size.known ? lq_counted(arena, size.value, "message")
+                                     : "all messages",
+                          loss->queue)});
+}
+
 void lq_loss_report(const struct lq_vhost_change *change,
                     struct lq_message_loss *loss, const char *text,
                     bool is_agreed, struct lq_diags *diags)
@@ -122,6 +149,7 @@ void lq_loss_report(const struct lq_vhost_change *change,
     }
     if (is_agreed) {
         lq_warning(diags, place, "%s; '--expect' agrees to that", text);
+        brief_agreed(change, loss, diags);
     } else {
         lq_error(diags, place, "%s; %s", text,
                  loss->cause.tie

@@ -113,6 +113,7 @@ struct lq_message_loss {
     struct lq_array parts; /* struct lq_loss_part, each queue once */
     bool is_cut; /* unchanged dead-letter settings lead nowhere any more */
     const char *refusal; /* set by lq_losses_judge(); or NULL */
+    const char *key;     /* that loses its route; NULL: any key */
 };
 
 /* Whether a length limit causes it. */

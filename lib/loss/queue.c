@@ -74,6 +74,7 @@ static struct lq_message_loss route_loss(const struct loss_search *search,
                         end.kind == LQ_END_TAP ? "goes with its client"
                                                : "closes a cycle of TTLs");
     }
+    loss.key = will->exchange && !lq_str_equal(key, "#") ? key : NULL;
     loss.text = lq_format(
         arena, "queue '%s' would lose its dead-letter %s%s%s",
         will->queue->name, will->exchange ? "route" : "exchange",

@@ -615,6 +615,9 @@ static void check_outage(const struct lq_flows *flows,
             " ms and no dead-letter exchange, and its consumers may have to "
             "stay away for longer: what expires meanwhile is deleted",
             demand->name, ttl);
+        lq_warning_about(diags, LQ_HARM_LOSS, "what expires in ", demand->name,
+                         " while the consumers are away is deleted, for lack "
+                         "of a dead-letter exchange");
     }
     if ((expires > LQ_EXPIRY_HORIZON_MILLIS || lq_queue_is_grouped(queue)) &&
         expires <= run_millis) {
@@ -662,6 +665,12 @@ static void check_ttl(const struct lq_flows *flows, const struct demand *demand,
                    "the TTL of %s in queue '%s' starts again with the move: "
                    "%" PRIu64 " ms are left to consume them",
                    messages, demand->name, ttl);
+        lq_warning_about(diags, LQ_HARM_OTHER, "the TTL of the messages in ",
+                         demand->name,
+                         lq_format(diags->arena,
+                                   " starts again with the move: %" PRIu64
+                                   " ms are left to consume them",
+                                   ttl));
     }
 }
 

@@ -265,17 +265,31 @@ static const char *node_text(const struct lq_node_disk *node,
 const char *lq_disk_text(const struct lq_disk_needs *needs,
                          struct lq_arena *arena)
 {
-    const char *text = "moving the messages takes disk space, up to about";
+    const struct lq_node_disk *tightest = NULL;
 
     for (size_t i = 0; i < needs->count; ++i) {
-        text = lq_format(arena, "%s%s %s", text, i > 0 ? "," : "",
-                         node_text(&needs->nodes[i], arena));
+        const struct lq_node_disk *const node = &needs->nodes[i];
+
+        /* judge() speaks of the nodes that are unknown or lack room */
+        if (node->known && !lacks_room(node) &&
+            node->needed + needs->unsized * MIB > lq_disk_room(node) / 2 &&
+            (!tightest || lq_disk_room(node) < lq_disk_room(tightest))) {
+            tightest = node;
+        }
     }
-    if (needs->unsized > 0) {
-        text = lq_format(arena, "%s, and more for %s of unknown size", text,
-                         lq_counted(arena, needs->unsized, "message"));
+    if (!tightest) {
+        return NULL;
     }
-    return needs->count > 0 ? text : NULL;
+    return lq_format(
+        arena,
+        "the move takes up to %s of the %" PRIu64
+        " MiB of disk space left on node '%s'%s",
+        need_text(tightest, arena), lq_disk_room(tightest) / MIB,
+        tightest->name,
+        needs->unsized > 0
+            ? lq_format(arena, ", and more for %s of unknown size",
+                        lq_counted(arena, needs->unsized, "message"))
+            : "");
 }
 
 static void judge(struct lq_session *session, const struct lq_disk_needs *needs)

@@ -36,7 +36,10 @@ enum lq_status lq_disk_check(struct lq_session *session,
                              const struct lq_cluster *cluster,
                              struct lq_disk_needs *out) LQ_CHECK;
 
-/* The needs in a sentence; NULL if there are none. */
+/*
+ * A sentence if the move may take over half of a node's room, with 1 MiB for a
+ * message of unknown size; else NULL.
+ */
 const char *lq_disk_text(const struct lq_disk_needs *needs,
                          struct lq_arena *arena);
 

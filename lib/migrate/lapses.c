@@ -59,6 +59,13 @@ static void warn_of_policy(const struct lq_queue_facts *before,
                                         "%s, so give it one without",
                                         ignored)
                             : "");
+        lq_warning_about(
+            diags, LQ_HARM_UNKNOWN, "", after->planned->name,
+            lq_format(diags->arena, " will lose %s of policy '%s'%s%s", keys,
+                      policy->name,
+                      *ignored ? ", as the new type ignores a policy with "
+                               : "",
+                      ignored));
     }
 }
 
@@ -79,6 +86,8 @@ static void warn_of_type(const struct lq_queue_facts *before,
                        ? ": quorum queues have none before RabbitMQ 4.0, and "
                          "their own levels since"
                        : "");
+        lq_warning_about(diags, LQ_HARM_OTHER, "", name,
+                         " will lose the priorities of x-max-priority");
     }
     if (lq_setting_of(before, "x-delivery-limit").number == 0 &&
         !lq_setting_of(before, "x-dead-letter-exchange").text) {
@@ -87,6 +96,10 @@ static void warn_of_type(const struct lq_queue_facts *before,
                    "killed loses those in flight: give it a dead-letter "
                    "exchange by a policy first",
                    name);
+        lq_warning_about(
+            diags, LQ_HARM_LOSS, "", name,
+            " can deliver only once, so a killed run loses messages: set a "
+            "dead-letter exchange by a policy first");
     }
     if (before->target != LQ_TARGET_QUORUM &&
         deliveries.source == LQ_SET_BY_DEFAULT &&
@@ -96,6 +109,15 @@ static void warn_of_type(const struct lq_queue_facts *before,
                    "deliveries, as quorum queues do by default: give it a "
                    "dead-letter exchange or a delivery-limit",
                    name, (long long)deliveries.number);
+        lq_warning_about(
+            diags, LQ_HARM_LOSS, "", name,
+            lq_format(diags->arena,
+                      " will delete a message after %lld failed deliveries: %s",
+                      (long long)deliveries.number,
+                      after->planned->logical &&
+                              after->planned->role == LQ_ROLE_DEAD_LETTER
+                          ? "add '--policies'"
+                          : "set a dead-letter exchange or a delivery-limit"));
     }
 }
 
@@ -111,7 +133,8 @@ void lq_warn_of_lapses(const struct lq_queue_facts *before,
     warn_of_type(before, after, diags);
 }
 
-static enum lq_status warn_of_prefetch(struct lq_session *session)
+static enum lq_status warn_of_prefetch(struct lq_session *session,
+                                       bool has_trial)
 {
     struct lq_arena *const arena = session->diags->arena;
     json_t *channels = NULL;
@@ -136,12 +159,21 @@ static enum lq_status warn_of_prefetch(struct lq_session *session)
                        "quorum queues refuse: to use one, it must set the "
                        "prefetch per consumer",
                        lq_json_get_text(channel, "name", ""));
+            lq_warning_about(
+                session->diags, LQ_HARM_OTHER,
+                "quorum queues refuse the global prefetch of channel ",
+                lq_json_get_text(channel, "name", ""), ": set it per consumer");
         }
     }
     if (!is_shown) {
         lq_warning(session->diags, NULL,
                    "the broker does not show whether a consumer has a global "
                    "prefetch, which quorum queues refuse");
+        /* the trial finds out, and puts the former queue back */
+        if (has_trial) {
+            lq_warning_brief(session->diags,
+                             (struct lq_review_brief){.before = NULL});
+        }
     }
     return status;
 }
@@ -156,7 +188,7 @@ enum lq_status lq_warn_of_quorum(const struct lq_migrate_job *job)
         if (old && old->consumers > 0 &&
             lq_queue_is_quorum(items[i]->planned[LQ_ORIGINAL]) &&
             !lq_str_equal_or_null(old->type, "quorum")) {
-            return warn_of_prefetch(job->session);
+            return warn_of_prefetch(job->session, items[i]->handover != NULL);
         }
     }
     return LQ_OK;

@@ -15,7 +15,7 @@
 
 /* GitHub takes 65536 characters; the rest is for headings and the last note. */
 #define MOST_BYTES 60000
-#define MOST_NOTE_BYTES 2000 /* a risk may name thousands of queues */
+#define MOST_NOTE_BYTES 2000 /* an error may name thousands of queues */
 #define NOTE_COLUMNS 100
 
 struct markdown {
@@ -99,6 +99,31 @@ static enum lq_status end_page(struct markdown *page)
     return lq_writer_end(&page->writer);
 }
 
+/* Writes where the plan applies, and how long it takes or why it is refused. */
+static void write_outline(struct markdown *page,
+                          const struct lq_change_plan *about)
+{
+    const struct lilyq_steps_report *const report = &about->report;
+
+    if (report->broker) {
+        lq_write_texts(
+            &page->writer, "\n    ", report->broker,
+            report->vhost ? lq_format(page->arena, " vhost '%s'", report->vhost)
+                          : "",
+            "\n", NULL);
+    }
+    if (report->ending != LILYQ_STEPS_REFUSED && about->steps.items.count > 0) {
+        lq_write_texts(&page->writer, "\n",
+                       lq_duration_text(about, page->arena), "\n",
+                       lq_manual_text(&about->steps), NULL);
+    }
+    lq_write_text(&page->writer, about->is_preview ? LQ_PREVIEW_TEXT : "");
+    page->heading = "Why lilyq refuses this plan";
+    for (size_t i = 0; i < about->errors.count; ++i) {
+        add_note(page, lq_array_pointer(&about->errors, i));
+    }
+}
+
 enum lq_status lq_steps_markdown_render(const struct lq_change_plan *about,
                                         struct lq_arena *arena,
                                         const struct lilyq_sink *sink)
@@ -107,30 +132,23 @@ enum lq_status lq_steps_markdown_render(const struct lq_change_plan *about,
         "to create", "to change", "to replace",
         "to rename", "to delete", "left as they are"};
     const struct lq_changes *const changes = &about->changes;
-    const struct lq_array notes = lq_plan_notes(about, false, arena);
+    const struct lq_array notes = lq_plan_notes(about, true, arena);
+    const bool is_refused = about->report.ending == LILYQ_STEPS_REFUSED;
     struct markdown page = {.arena = arena, .room = MOST_BYTES};
     size_t counts[LQ_ACTION_COUNT] = {0};
 
-    for (size_t i = 0; i < changes->items.count; ++i) {
+    for (size_t i = 0; !is_refused && i < changes->items.count; ++i) {
         ++counts[lq_change_at(changes, i)->action];
     }
     lq_writer_init(&page.writer, sink);
     write_title(&page, about->command, counts, words,
-                about->report.ending == LILYQ_STEPS_REFUSED ? "refused"
-                                                            : "nothing to do");
-    if (about->report.ending == LILYQ_STEPS_REFUSED) {
-        lq_write_text(&page.writer,
-                      "\n**lilyq refuses this plan.** Its errors say why.\n");
-    } else if (about->steps.items.count > 0) {
-        lq_write_texts(&page.writer, "\n",
-                       lq_duration_text(&about->steps, arena), "\n", NULL);
-    }
-    lq_write_text(&page.writer, about->is_preview ? LQ_PREVIEW_TEXT : "");
+                is_refused ? "refused" : "nothing to do");
+    write_outline(&page, about);
     page.heading = "What to know";
     for (size_t i = 0; i < notes.count; ++i) {
         add_note(&page, lq_array_pointer(&notes, i));
     }
-    page.heading = "Changes";
+    page.heading = is_refused ? "Changes that will not be made" : "Changes";
     for (size_t i = 0; i < changes->items.count; ++i) {
         const struct lq_change *const change = lq_change_at(changes, i);
         const struct lq_array details = lq_change_details(change, arena);

@@ -3,6 +3,7 @@
 #include "base/hooks.h"
 #include "base/text.h"
 #include "explain/figure.h"
+#include "render/notes.h"
 #include "render/steps.h"
 #include "steps/backup.h"
 #include "steps/replaced.h"
@@ -21,20 +22,22 @@
 #define QUORUM_QUEUE_MILLIS 150
 #define MOVED_PER_MILLI 5
 
+#define ANY_REPLACEMENT                                                        \
+    "For duplicates, order and other limits of any replacement, see "
+
 /* Something to know before the steps are done. */
 struct risk {
     const char *code;
     bool (*holds)(const struct lq_step *step); /* for the object of the step */
-    const char *text;                          /* to precede the objects */
+    const char *text; /* precedes the objects in JSON; or NULL */
     const char *noun; /* for the objects; NULL: queues; "": none is named */
     bool prunes;      /* only the deletion of what is left over has it */
     bool announced;   /* by a run that nobody has reviewed, too */
-    /*
-     * What a summary says once for all queues, if `brief_holds` for any step.
-     * Without `brief_holds`, a summary has `text` and the queues.
-     */
-    const char *brief;
-    bool (*brief_holds)(const struct lq_step *step);
+    struct lq_review_brief
+        brief; /* for people; it gets the object of each step */
+    /* The steps for which people are told; NULL: all for which it holds. */
+    bool (*matters)(const struct lq_step *step);
+    bool needs_publishers; /* '--publishers-stopped' rules it out */
 };
 
 /* The last move of a queue that is replaced. */
@@ -96,7 +99,7 @@ static bool replaces(const struct lq_step *step)
 /* For a handover, a warning says whether the former declaration is accepted. */
 static bool replaces_without_trial(const struct lq_step *step)
 {
-    return replaces(step) && !step->handover;
+    return !step->handover && !(step->replaced && step->replaced->restored);
 }
 
 static bool moves_amqp10(const struct lq_step *step)
@@ -149,20 +152,30 @@ static bool is_bucket_unbound(const struct lq_step *step)
     return step->kind == LQ_STEP_UNBIND && step->role == LQ_ROLE_RETRY;
 }
 
-/* Only a queue that is bound gets a message along with its temporary queue. */
-static bool switches_bindings(const struct lq_step *step)
+/* Only exchanges feed an entry's retry and dead-letter queues. */
+static bool may_get_messages_by_name(const struct lq_step *step)
 {
-    return (step->is_fed && !lq_step_renames(step)) || retries_again(step);
+    return !strstr(step->name, LQ_RETRY_EXCHANGE_SUFFIX ".") &&
+           !strstr(step->name, LQ_DEAD_LETTER_QUEUE_SUFFIX);
 }
 
-static bool moves_backlog(const struct lq_step *step)
+static bool is_replaced_under_publishers(const struct lq_step *step)
 {
-    return step->kind == LQ_STEP_MOVE && step->messages > 0;
+    return !step->prunes && may_get_messages_by_name(step);
 }
 
+static bool is_main(const struct lq_step *step)
+{
+    return step->role == LQ_ROLE_MAIN;
+}
+
+/* A risk without a brief holds for every replacement: see lq_manual_text(). */
 static const struct risk risks[] = {
     {"consumers", needs_no_consumers,
-     "there must be no consumers until everything is done", .announced = false},
+     "there must be no consumers until everything is done",
+     .brief = {LQ_HARM_OTHER, "consumers of ",
+               " must be stopped until the run ends"},
+     .matters = is_main},
     {"connections-closed", is_trial,
      "consumers pause for some seconds and must reconnect, or the former "
      "queue is put back; a client of the same user, host and name that "
@@ -173,86 +186,113 @@ static const struct risk risks[] = {
      "messages keep their order, but for the moments in which the "
      "bindings are switched; a client that binds the queue itself causes "
      "duplicates",
-     .announced = true},
+     .announced = false /* a warning names the connections */},
     {"former-consumers", is_bucket_unbound,
      "consumers with the former configuration stop at their next retry, so "
      "restart them first",
-     .prunes = true},
+     .prunes = true,
+     .brief = {LQ_HARM_OTHER, "consumers that still use ",
+               " stop at their next retry, so restart them first"}},
     {"declarations", replaces,
      "applications that declare a queue themselves need the new arguments, "
      "or fail with 406 PRECONDITION_FAILED",
      .announced = true,
-     .brief = "clients that declare the old arguments fail with 406 "
-              "PRECONDITION_FAILED",
-     .brief_holds = replaces_without_trial},
+     .brief = {LQ_HARM_OTHER, "a client that declares ",
+               " as before may be refused (406): give it the new arguments"},
+     .matters = replaces_without_trial},
     {"messages-doubled", comes_back,
      "a message is duplicated if it arrives while both a queue and its "
      "temporary queue are bound",
-     .brief = "a message is duplicated if it arrives while the bindings are "
-              "switched",
-     .brief_holds = switches_bindings},
+     .announced = false},
     {"retries-doubled", retries_again,
      "a retry is duplicated if it arrives while both a bucket and its "
      "temporary queue are bound",
-     .brief = NULL /* part of the risk above */, .brief_holds = retries_again},
+     .announced = false},
     {"expiration-restarts", restarts_expiration,
      "the TTL of a moved message that has its own expiration starts again",
      .announced = false},
     {"direct-publish-lost", is_deleted,
      "stop publishers that use the default exchange; what they send to a "
      "queue by name is lost while the queue is deleted",
-     .brief = "stop publishers that use the default exchange; their messages "
-              "may be lost",
-     .brief_holds = is_deleted},
+     .brief = {LQ_HARM_LOSS, "what is sent to ",
+               " through the default exchange can be lost during the run: stop "
+               "such publishers"},
+     .matters = is_replaced_under_publishers, .needs_publishers = true},
+    {"direct-publish-lost", is_deleted, .prunes = true,
+     .brief = {LQ_HARM_LOSS, "what is still sent to ",
+               " through the default exchange is lost from now on"},
+     .matters = may_get_messages_by_name},
     {"renamed", is_renamed,
      "a renamed queue must have no consumers, what is sent to its old name is "
      "lost from now on, and a message is duplicated if it arrives while both "
      "queues are bound",
-     .announced = true},
+     .announced = true,
+     .brief =
+         {LQ_HARM_LOSS, "what is sent to ",
+          " by name is lost from now on, and consumers must use the new name"}},
     {"renamed-already-bound", moves_to_bound_queue,
      "the new queue is bound already, so the backlog goes behind newer "
      "messages, and those that both queues got are delivered twice",
-     .announced = true},
+     .announced = true,
+     .brief = {LQ_HARM_OTHER,
+               "the new queue is bound already, so the backlog of ",
+               " goes behind newer messages, and may repeat them"}},
     {"transfer-exchange", comes_back,
      "moved messages are delivered from an exchange '" LQ_ROAD_PREFIX
      "*', which "
      "stays; consumers that publish to it need the write permission",
-     .brief = "moved messages are delivered from an exchange '" LQ_ROAD_PREFIX
-              "*', which stays; consumers that publish to it need the write "
-              "permission",
-     .brief_holds = moves_backlog},
+     .announced = false},
     {"fewer-replicas", loses_replicas,
      "the new queue is replicated to fewer nodes than the one it replaces; a "
      "quorum queue starts with 3 members by default, and a classic queue has "
      "only the mirrors of an ha-mode policy",
-     .announced = true},
+     .announced = true,
+     .brief = {LQ_HARM_OTHER, "fewer nodes than before will have a replica of ",
+               ""}},
     {"temporary-fewer-replicas", waits_on_fewer_nodes,
      "messages wait in a temporary queue '*" LQ_TEMPORARY_SUFFIX
      "' that is replicated to fewer nodes than their own",
-     .announced = true},
+     .announced = true,
+     .brief = {LQ_HARM_OTHER, "during the run, the messages of ",
+               " are replicated to fewer nodes"}},
     {"amqp-1.0-fields", moves_amqp10,
      "messages that were published over AMQP 1.0 change; " LQ_AMQP10_LOSS,
-     .announced = true},
+     .announced = true,
+     .brief =
+         {LQ_HARM_LOSS, "AMQP 1.0 messages in ",
+          " lose the fields that AMQP 0-9-1 cannot carry, such as subject"}},
     {"exchange-replaced", replaces_exchange,
      "publishers must stay stopped until everything is done, since what they "
      "send meanwhile is lost",
-     .noun = "exchange"},
+     .noun = "exchange",
+     .brief = {LQ_HARM_LOSS, "what is published to ",
+               " during the run is lost: keep the publishers stopped"}},
     {"exchange-deleted", deletes_exchange,
      "a client that still publishes to a deleted exchange fails with 404, and "
      "what it sends just before is dropped",
-     .noun = "exchange", .prunes = true},
+     .noun = "exchange", .prunes = true,
+     .brief = {LQ_HARM_LOSS, "what is still published to ",
+               " is lost, and its publisher fails with 404"}},
     {"key-moved", moves_key,
      "a message is duplicated if it arrives in the moment in which a key that "
      "moves leads to both destinations",
-     .noun = "destination"},
+     .noun = "destination",
+     .brief =
+         {LQ_HARM_OTHER,
+          "a message is duplicated if it arrives just as its key moves to ",
+          ""}},
     {"access", changes_access,
      "a client that depends on a former password or permission is refused, "
      "and the connections of a deleted user are closed",
-     .noun = ""},
+     .noun = "",
+     .brief = {LQ_HARM_OTHER, "clients that depend on the former ",
+               " may be refused or closed"}},
     {"parameter-restarts", changes_parameter,
      "a shovel or federation link stops or restarts, and what it has in flight "
      "may be duplicated",
-     .noun = ""},
+     .noun = "",
+     .brief = {LQ_HARM_OTHER, "shovels or links of ",
+               " stop or restart, and may duplicate what is in flight"}},
 };
 
 /* The sentence on `count` objects; `names` lists all but the `last`. */
@@ -271,6 +311,21 @@ static const char *risk_text(const struct risk *risk, size_t count,
                            lq_buffer_text(names), last);
 }
 
+static bool has_risk(const struct lq_step *step, const struct risk *risk)
+{
+    return risk->holds(step) && (!risk->prunes || step->prunes);
+}
+
+/* The printable name of a step's object; a temporary queue has its queue's. */
+static const char *object_name(const struct lq_step *step,
+                               struct lq_arena *arena)
+{
+    size_t length = strlen(step->name);
+
+    (void)lq_name_ends(step->name, LQ_TEMPORARY_SUFFIX, &length);
+    return lq_printable(arena, step->name, length);
+}
+
 struct lq_array lq_plan_risks(const struct lq_change_plan *plan,
                               struct lq_arena *arena)
 {
@@ -286,33 +341,25 @@ struct lq_array lq_plan_risks(const struct lq_change_plan *plan,
         const char *last = NULL;
         size_t count = 0;
         struct lq_map named = {.arena = arena};
-        struct lq_risk item = {risk->code, .announced = risk->announced};
 
-        for (size_t i = 0; i < plan->steps.items.count; ++i) {
+        for (size_t i = 0; risk->text && i < plan->steps.items.count; ++i) {
             const struct lq_step *const step = lq_step_at(&plan->steps, i);
-            size_t length = strlen(step->name);
 
-            if (risk->holds(step) && (!risk->prunes || step->prunes) &&
+            if (has_risk(step, risk) &&
                 (!risk->noun ||
                  lq_map_keep(&named, step->name, step) == step)) {
-                (void)lq_name_ends(step->name, LQ_TEMPORARY_SUFFIX, &length);
                 lq_buffer_add(&names,
                               last ? lq_format(arena, ", '%s'", last) : "");
-                last = lq_printable(arena, step->name, length);
+                last = object_name(step, arena);
                 ++count;
-            }
-            if (risk->brief_holds && risk->brief_holds(step)) {
-                item.brief = risk->brief;
             }
         }
         if (count > 0) {
-            item.text = risk_text(risk, count, &names, last);
-        }
-        if (!risk->brief_holds) {
-            item.brief = item.text;
-        }
-        if (item.text || item.brief) {
-            lq_array_add(&found, &item, arena);
+            lq_array_add(
+                &found,
+                &(struct lq_risk){risk->code,
+                                  .text = risk_text(risk, count, &names, last)},
+                arena);
         }
     }
     return found;
@@ -326,34 +373,91 @@ static void add_text(struct lq_array *texts, const char *text,
     }
 }
 
+/* Adds the risks that apply: `all`, or those that are announced. */
+static void add_risks(struct lq_notes *notes, const struct lq_change_plan *plan,
+                      bool all)
+{
+    struct lq_arena *const arena = notes->arena;
+
+    for (size_t i = 0; i < plan->risks.count; ++i) {
+        const struct lq_risk *const risk = lq_array_at(&plan->risks, i);
+
+        lq_notes_add(notes, risk->brief, risk->vhost);
+    }
+    for (const struct risk *risk = risks; risk < risks + LQ_COUNT_OF(risks);
+         ++risk) {
+        struct lq_review_brief brief = risk->brief;
+        const bool applies =
+            brief.before && (all || risk->announced) &&
+            !(risk->needs_publishers && plan->publishers_stopped);
+
+        brief.code = risk->code;
+        for (size_t i = 0; applies && i < plan->steps.items.count; ++i) {
+            const struct lq_step *const step = lq_step_at(&plan->steps, i);
+
+            if (has_risk(step, risk) &&
+                (!risk->matters || risk->matters(step))) {
+                brief.object = lq_format(arena, step->record ? "%s" : "'%s'",
+                                         object_name(step, arena));
+                lq_notes_add(notes, brief, step->vhost);
+            }
+        }
+    }
+}
+
 struct lq_array lq_plan_notes(const struct lq_change_plan *plan, bool brief,
                               struct lq_arena *arena)
 {
-    const struct lq_array list = lq_plan_risks(plan, arena);
-    const struct lq_risk *const items = list.items;
-    struct lq_array notes = {.item_size = sizeof(const char *)};
+    struct lq_notes notes = lq_notes_new(arena);
 
     for (size_t i = 0; i < plan->warnings.count; ++i) {
-        add_text(&notes, lq_array_pointer(&plan->warnings, i), arena);
+        const char *const text = lq_array_pointer(&plan->warnings, i);
+        const struct lq_diag *const diag = lq_map_get(&plan->briefed, text);
+
+        if (!diag) {
+            lq_notes_add(&notes,
+                         (struct lq_review_brief){LQ_HARM_UNKNOWN, text, "",
+                                                  .object = ""},
+                         NULL);
+        }
+        for (size_t k = 0; diag && k < diag->briefs->count; ++k) {
+            lq_notes_add(
+                &notes,
+                *(const struct lq_review_brief *)lq_array_at(diag->briefs, k),
+                diag->vhost);
+        }
     }
-    for (size_t i = 0; i < list.count; ++i) {
-        add_text(&notes, brief ? items[i].brief : items[i].text, arena);
-    }
-    add_text(&notes, plan->disk_text, arena);
-    return notes;
+    add_risks(&notes, plan, true);
+    struct lq_array texts = lq_notes_texts(&notes, brief);
+    add_text(&texts, plan->disk_text, arena);
+    return texts;
 }
 
 void lq_steps_announce(const struct lq_change_plan *about,
                        const struct lilyq_hooks *hooks, struct lq_arena *arena)
 {
-    const struct lq_array list = lq_plan_risks(about, arena);
-    const struct lq_risk *const items = list.items;
+    struct lq_notes notes = lq_notes_new(arena);
 
-    for (size_t i = 0; i < list.count; ++i) {
-        if (items[i].announced && items[i].text) {
-            lq_hooks_notice(hooks, items[i].text);
+    add_risks(&notes, about, false);
+    const struct lq_array texts = lq_notes_texts(&notes, true);
+    for (size_t i = 0; i < texts.count; ++i) {
+        lq_hooks_notice(hooks, lq_array_pointer(&texts, i));
+    }
+}
+
+const char *lq_manual_text(const struct lq_steps *steps)
+{
+    const char *text = "";
+
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        if (lq_step_at(steps, i)->handover) {
+            return ANY_REPLACEMENT "lilyq-live(7).\n";
+        }
+        if (lq_step_at(steps, i)->replaced) {
+            text = ANY_REPLACEMENT "lilyq-migrate(1).\n";
         }
     }
+    return text;
 }
 
 const char *lq_change_sign(const struct lq_change *change)
@@ -410,12 +514,16 @@ struct lq_array lq_change_details(const struct lq_change *change,
     return lines;
 }
 
-const char *lq_duration_text(const struct lq_steps *steps,
+const char *lq_duration_text(const struct lq_change_plan *plan,
                              struct lq_arena *arena)
 {
+    const struct lq_steps *const steps = &plan->steps;
     uint64_t messages = 0;
     uint64_t millis = lq_steps_least_millis(steps);
     uint64_t round = 0; /* the waits that neighbouring deletions share */
+    bool moves = false;
+    /* also one that expires or is consumed; a preview's counts may be stale */
+    bool may_have_backlog = plan->is_preview;
 
     for (size_t i = 0; i < steps->items.count; ++i) {
         const struct lq_step *const step = lq_step_at(steps, i);
@@ -423,6 +531,8 @@ const char *lq_duration_text(const struct lq_steps *steps,
         const uint64_t wait =
             is_quorum ? QUORUM_ROUND_MILLIS : CLASSIC_ROUND_MILLIS;
 
+        moves |= step->kind == LQ_STEP_MOVE;
+        may_have_backlog |= step->messages > 0;
         /* the move back counts the messages of both queues */
         if (step->kind == LQ_STEP_MOVE && !lq_is_temporary(step->to)) {
             messages += step->messages;
@@ -436,8 +546,12 @@ const char *lq_duration_text(const struct lq_steps *steps,
         round = wait > round ? wait : round;
     }
     millis += messages / MOVED_PER_MILLI;
-    return lq_format(arena, "This moves %s, and takes about %s.",
-                     messages > 0 ? lq_counted(arena, messages, "message")
-                                  : "no messages",
+    const char *const idle =
+        moves && !may_have_backlog ? "No messages wait now. This" : "This";
+    return lq_format(arena, "%s takes about %s.",
+                     messages > 0
+                         ? lq_format(arena, "This moves %s, and",
+                                     lq_counted(arena, messages, "message"))
+                         : idle,
                      lq_duration_about((1 + millis / 1000) * 1000).text);
 }

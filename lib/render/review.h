@@ -10,13 +10,16 @@
     "\nOnly the deployment can check permissions, shovels, messages and "      \
     "exact counts.\n"
 
-/* The risks of a plan, as struct lq_risk. */
+/* All risks of a plan, for programs, as struct lq_risk. */
 struct lq_array lq_plan_risks(const struct lq_change_plan *plan,
                               struct lq_arena *arena);
 
-/* Its warnings, its risks, `brief` or not, and its need for disk space. */
+/* The warnings and risks that apply, for people; see lq_notes_texts(). */
 struct lq_array lq_plan_notes(const struct lq_change_plan *plan, bool brief,
                               struct lq_arena *arena);
+
+/* The line that points to what holds for every replacement; or "". */
+const char *lq_manual_text(const struct lq_steps *steps);
 
 /* "+ ", "~ ", "- " or "= " */
 const char *lq_change_sign(const struct lq_change *change);
@@ -26,7 +29,7 @@ struct lq_array lq_change_details(const struct lq_change *change,
                                   struct lq_arena *arena);
 
 /* "This moves 200 messages, and takes about 7 s." */
-const char *lq_duration_text(const struct lq_steps *steps,
+const char *lq_duration_text(const struct lq_change_plan *plan,
                              struct lq_arena *arena);
 
 #endif

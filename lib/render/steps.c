@@ -87,7 +87,9 @@ enum lq_status lq_steps_text_render(const struct lq_change_plan *about,
     /* the steps of a prune are its changes */
     const bool is_summary = format == LILYQ_STEPS_SUMMARY &&
                             !lq_str_equal(about->command, "prune");
-    const struct lq_array notes = lq_plan_notes(about, is_summary, arena);
+    const struct lq_array notes =
+        lq_plan_notes(about, format == LILYQ_STEPS_SUMMARY, arena);
+    const char *const manual = lq_manual_text(&about->steps);
     struct steps_printer printer = {
         .arena = arena, .about = about, .format = format};
 
@@ -102,9 +104,11 @@ enum lq_status lq_steps_text_render(const struct lq_change_plan *about,
     lq_write_text(&printer.writer, notes.count > 0 ? "\nWhat to know\n" : "");
     write_items(&printer, "  ! ", notes);
     if (syncs && about->steps.items.count > 0) {
-        lq_write_texts(&printer.writer, "\n",
-                       lq_duration_text(&about->steps, arena), "\n", NULL);
+        lq_write_texts(&printer.writer, "\n", lq_duration_text(about, arena),
+                       "\n", NULL);
     }
+    lq_write_texts(&printer.writer, *manual && !syncs ? "\n" : "", manual,
+                   NULL);
     lq_write_text(&printer.writer, about->is_preview ? LQ_PREVIEW_TEXT : "");
     lq_writer_fail(&printer.writer, lq_arena_status(arena, LQ_OK));
     return lq_writer_end(&printer.writer);

@@ -204,12 +204,10 @@ enum lq_status lq_steps_json_render(const struct lq_change_plan *about,
     lq_json_count(&json, "least_millis", lq_steps_least_millis(steps));
     lq_json_array_begin(&json, "risks");
     for (size_t i = 0; i < list.count; ++i) {
-        if (risks[i].text) {
-            lq_json_object_begin(&json, NULL);
-            lq_json_text(&json, "code", risks[i].code);
-            lq_json_text(&json, "text", risks[i].text);
-            lq_json_object_end(&json);
-        }
+        lq_json_object_begin(&json, NULL);
+        lq_json_text(&json, "code", risks[i].code);
+        lq_json_text(&json, "text", risks[i].text);
+        lq_json_object_end(&json);
     }
     lq_json_array_end(&json);
     lq_json_texts(&json, "warnings", about->warnings);

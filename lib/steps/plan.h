@@ -3,6 +3,8 @@
 #define LQ_STEPS_PLAN_H
 
 #include "base/buffer.h"
+#include "base/diag.h"
+#include "base/map.h"
 #include "base/quantity.h"
 #include "steps/change.h"
 #include "vhosts/earlier.h"
@@ -34,8 +36,8 @@ static inline uint64_t lq_disk_room(const struct lq_node_disk *node)
 struct lq_risk {
     const char *code; /* for programs to rely on */
     const char *text;
-    const char *brief; /* for a summary, which has named them; NULL: omit it */
-    bool announced;    /* by a run that nobody has reviewed, too */
+    struct lq_review_brief brief; /* of a risk that no step shows */
+    const char *vhost;            /* of that, in a whole file; else NULL */
 };
 
 /* It lives in the arena of the run. */
@@ -49,19 +51,23 @@ struct lq_change_plan {
     /* What has shaped it, beside the files. */
     json_t *options; /* of LILYQ_OPTION_SAVED_OPTIONS, or NULL */
     const struct lq_earlier *against; /* or NULL */
+    bool publishers_stopped;
     /* What it does. */
     struct lq_changes changes;
     struct lq_steps steps;    /* that make the changes */
     struct lq_array warnings; /* const char *, printable */
+    struct lq_map
+        briefed; /* warning -> its struct lq_diag, if that has briefs */
     struct lq_array
         risks; /* struct lq_risk: of its routes, which no step shows */
     struct lq_disk_needs disk;
-    const char *disk_text; /* the same in a sentence, or NULL */
+    const char *disk_text; /* of lq_disk_text() */
     const char *deletions; /* LILYQ_INFO_DELETIONS */
     size_t deletion_count; /* LILYQ_INFO_DELETION_COUNT */
     size_t kept_count;     /* LILYQ_INFO_KEPT_COUNT */
     /* What became of it. */
     struct lilyq_steps_report report;
+    struct lq_array errors;   /* const char *, printable: why it is refused */
     struct lq_array copies;   /* struct lq_queue_copy * */
     const char *rollback;     /* LILYQ_INFO_ROLLBACK */
     size_t deserted;          /* then LILYQ_INFO_NO_CONSUMER_COUNT */

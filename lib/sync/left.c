@@ -76,6 +76,27 @@ static void warn_of_renames(const struct lq_steps_run *run)
     }
 }
 
+/* Retired queues that somebody must empty share one item of the review. */
+static struct lq_review_brief retired_brief(const struct lq_run_part *part,
+                                            const struct lq_step *step,
+                                            const char *hint)
+{
+    struct lq_arena *const arena = part->about.live->arena;
+    const struct lq_live_queue *const queue =
+        lq_live_queue(part->about.live, step->name);
+
+    if (step->role == LQ_ROLE_RETRY ||
+        (queue && lq_str_equal_or_null(queue->type, "stream"))) {
+        return (struct lq_review_brief){LQ_HARM_OTHER, "", "", .object = hint};
+    }
+    return (struct lq_review_brief){
+        LQ_HARM_OTHER, "the run keeps ",
+        ": see 'lilyq dlq export' and 'lilyq dlq discard'",
+        .object = lq_format(arena, "%s in retired queue '%s'",
+                            lq_counted(arena, step->messages, "message"),
+                            lq_shown(arena, step->name))};
+}
+
 /* Lists what stays for a retired queue or another owner. */
 static void list_retained(struct lq_steps_run *run,
                           const struct lq_run_part *part)
@@ -96,7 +117,9 @@ static void list_retained(struct lq_steps_run *run,
             const char *const text = lq_text_in_vhost(hint, step->vhost, arena);
 
             lq_array_add(&run->plan.risks,
-                         &(struct lq_risk){"queue-retired", text, text, true},
+                         &(struct lq_risk){"queue-retired", text,
+                                           retired_brief(part, step, hint),
+                                           step->vhost},
                          arena);
         }
     }

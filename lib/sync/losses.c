@@ -6,6 +6,8 @@
 #include "prune/retire.h"
 #include "steps/deployed.h"
 
+#include <string.h>
+
 /* In the order of a run. Each lasts long enough for its state to do harm. */
 enum step_phase {
     PHASE_DECLARE,
@@ -89,13 +91,45 @@ static void note_retired(const struct vhost_check *check,
 }
 
 static void add_risk(const struct vhost_check *check, const char *code,
-                     const char *text)
+                     const char *text, struct lq_review_brief brief)
 {
     struct lq_arena *const arena = check->change.arena;
 
     text = lq_text_in_vhost(lq_shown(arena, text), check->vhost, arena);
+    brief.before = lq_shown(arena, brief.before);
+    brief.object = lq_shown(arena, brief.object);
+    brief.after = lq_shown(arena, brief.after);
     lq_array_add(&check->run->plan.risks,
-                 &(struct lq_risk){code, text, text, true}, arena);
+                 &(struct lq_risk){code, text, brief, check->vhost}, arena);
+}
+
+/* Words a loss around its queue, so that like losses share an item. */
+static struct lq_review_brief brief_of(const struct lq_message_loss *loss,
+                                       struct lq_arena *arena)
+{
+    const char *const lead =
+        loss->kind == LQ_LOSS_OVERFLOW ? "" : "dead letters may be dropped: ";
+    const char *const quoted = lq_format(arena, "'%s'", loss->queue);
+    const char *const at = strstr(loss->text, quoted);
+
+    if (loss->kind == LQ_LOSS_ROUTE) {
+        return (struct lq_review_brief){
+            LQ_HARM_LOSS, "rejected or expired messages of ",
+            " lose their dead-letter route, and are dropped",
+            .object = loss->key ? lq_format(arena, "%s with key '%s'", quoted,
+                                            loss->key)
+                                : quoted};
+    }
+    /* the text has the new name of a renamed queue */
+    if (!at) {
+        return (struct lq_review_brief){
+            LQ_HARM_LOSS, lq_format(arena, "%s%s", lead, loss->text), "",
+            .object = ""};
+    }
+    return (struct lq_review_brief){
+        LQ_HARM_LOSS,
+        lq_format(arena, "%s%.*s", lead, (int)(at - loss->text), loss->text),
+        at + strlen(quoted), .object = quoted};
 }
 
 /*
@@ -124,18 +158,35 @@ static void list_later_losses(const struct vhost_check *check,
         }
         if (loss->kind == LQ_LOSS_OVERFLOW) {
             lq_warning(diags, NULL, "%s", loss->text);
+            lq_warning_brief(diags, brief_of(loss, diags->arena));
         } else {
             add_risk(
                 check, "dead-letters-dropped",
                 lq_format(
                     diags->arena,
                     "from now on, a rejected or expired message %s dropped: %s",
-                    loss->kind == LQ_LOSS_ROUTE ? "is" : "may be", loss->text));
+                    loss->kind == LQ_LOSS_ROUTE ? "is" : "may be", loss->text),
+                brief_of(loss, diags->arena));
         }
     }
 }
 
-/* The same for each key of a publisher that is less sure to reach any queue. */
+/* Other bindings may still take some of the keys that a pattern matches. */
+static struct lq_review_brief unbound_brief(const struct lq_live_binding *ends,
+                                            struct lq_routing_key keys,
+                                            struct lq_arena *arena)
+{
+    return (struct lq_review_brief){
+        LQ_HARM_LOSS,
+        lq_format(arena, "what is published to exchange '%s' with %s ",
+                  ends->source, keys.is_pattern ? "a key like" : "key"),
+        keys.is_pattern ? " will reach no queue, unless another binding matches"
+                        : " will reach no queue",
+        .object = lq_format(arena, "'%s'", keys.text)};
+}
+
+/* Adds a risk for each key of a publisher that is less sure to reach any queue.
+ */
 static void list_unbound_keys(const struct vhost_check *check)
 {
     struct lq_arena *const arena = check->change.arena;
@@ -169,7 +220,8 @@ static void list_unbound_keys(const struct vhost_check *check)
                 lq_format(arena,
                           "what is still published with key '%s' is dropped, "
                           "since no queue gets it from exchange '%s'",
-                          ends.routing_key, ends.source));
+                          ends.routing_key, ends.source),
+                unbound_brief(&ends, keys, arena));
         }
     }
 }

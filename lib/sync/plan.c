@@ -547,13 +547,22 @@ static void describe(struct lq_steps_run *run, size_t first_diag)
     lq_run_check_others(run);
     lq_run_list_left(run);
     lq_array_init(&plan->warnings, sizeof(const char *));
+    lq_map_init(&plan->briefed, arena);
+    plan->publishers_stopped = run->migrate && run->migrate->publishers_stopped;
     for (size_t i = first_diag; i < run->diags->items.count; ++i) {
         const struct lq_diag *const diag = lq_diags_at(run->diags, i);
         const char *const text = lq_in_vhost(arena, diag->vhost, diag->text);
 
         if (diag->severity == LQ_WARNING &&
             lq_map_keep(&said, text, diag) == diag) {
+            struct lq_diag *const copy =
+                diag->briefs ? lq_alloc(arena, sizeof(*copy)) : NULL;
+
             lq_array_add(&plan->warnings, &text, arena);
+            if (copy) {
+                *copy = *diag;
+                lq_map_keep(&plan->briefed, text, copy);
+            }
         }
     }
     for (size_t i = 0; i < plan->changes.items.count; ++i) {

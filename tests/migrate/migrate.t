@@ -49,8 +49,7 @@ has "$out" "~ replace queue 'orders'
     x-single-active-consumer: true -> not set
     move 20 messages through a temporary queue; keep 1 binding
 ~ replace queue 'orders.retry.v2.1000ms'" 'and the queues that differ'
-has "$out" "there must be no consumers until everything is done: 2 queues,
-    'orders.dlq.v2' and 'orders'" \
+has "$out" "consumers of 'orders' must be stopped until the run ends" \
     'and says what to know'
 hasnt "$err" 'at least' 'but promises no time'
 migrate -n -v new.ini

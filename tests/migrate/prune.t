@@ -79,13 +79,8 @@ shows_a_dry_run() {
       9  delete queue 'orders.created.retry.v2.4000ms'
 
 What to know
-  ! consumers with the former configuration stop at their next retry, so restart
-    them first: 3 queues, 'orders.created.retry.v2.1000ms',
-    'orders.created.retry.v2.2000ms' and 'orders.created.retry.v2.4000ms'
-  ! stop publishers that use the default exchange; what they send to a queue by
-    name is lost while the queue is deleted: 3 queues,
-    'orders.created.retry.v2.1000ms', 'orders.created.retry.v2.2000ms' and
-    'orders.created.retry.v2.4000ms'
+  ! consumers that still use 'orders.created.retry.v2.1000ms' and 2 more stop at
+    their next retry, so restart them first
 lilyq: would take 9 steps on rabbit:5672 vhost '/'
 lilyq: to delete 3 bindings, 3 queues, use '--expect 3 --max-steps 9'
 END

@@ -88,9 +88,6 @@ def lists_the_values_of_new_objects(test):
 
 
 def has_its_warnings_in_every_view(test):
-    def letters(text):
-        return re.sub(r"\W", "", text)
-
     causes, more = ["priorit"], {}
     if broker.version() >= (4, 0):
         causes += ["max-length|'cap'", "deliver"]
@@ -99,12 +96,34 @@ def has_its_warnings_in_every_view(test):
     text, markdown, saved = dry_runs(test, definitions(queue("jobs", queue_type="quorum"), **more))
     for cause in causes:
         assert any(re.search(cause, warning) for warning in saved["warnings"]), (cause, saved)
-    for line in *saved["warnings"], *(risk["text"] for risk in saved["risks"]):
-        assert letters(line)[-60:] in letters(markdown), (line, markdown)
-    assert all(letters(line)[-60:] in letters(text) for line in saved["warnings"]), text
-    # The text has a short form of general risks, and none about moves if no message moves.
-    risks = [risk for risk in saved["risks"] if risk["code"] != "transfer-exchange"]
-    assert text.count("\n  ! ") >= len(saved["warnings"] + risks), (text, saved)
+        assert re.search(cause, text.partition("What to know")[2]), (cause, text)
+    assert all(" ".join(note.split()) in markdown for note in views.notes(text)), (text, markdown)
+    assert {"messages-doubled", "transfer-exchange"} <= {risk["code"] for risk in saved["risks"]}
+    assert text.count("lilyq-migrate(1)") == markdown.count("lilyq-migrate(1)") == 1, text
+
+
+def says_each_risk_once_for_many_queues(test):
+    names = [f"jobs{number}" for number in range(12)]
+    deploy(test, definitions(*(queue(name, max_priority=9) for name in names)))
+    after = definitions(*map(queue, names))
+    text = run(test, after, "sync", "-n", status=3).stdout
+    loss, *others = views.notes(text)
+    assert "lost" in loss and len(others) == 3 and not list(views.unreadable(text)), text
+    assert "No messages wait now" in text, text
+    whole = views.notes(run(test, after, "sync", "-nv", status=3).stdout)
+    assert len(whole) == 4 and all(f"'{name}'" in note for name in names for note in whole), whole
+    said = run(test, after, "sync", "--yes", "--publishers-stopped").stderr
+    assert views.notes(said) == others and "warning" not in said, said
+
+
+def says_in_markdown_where_and_why_it_refuses(test):
+    deploy(test)
+    typo = definitions(queue("jobs"), bindings=[binding("shpo", "jobs", "jobs")])
+    result = run(test, typo, "sync", "-n", "-o", "markdown", status=4)
+    reason = next(line for line in result.stderr.splitlines()
+                  if "shpo" in line and "warning" not in line).rpartition(": ")[2]
+    assert views.shows(views.rendered(result.stdout), "refused", broker.HOST, test.vhost.name,
+                       reason, "will not be made"), result
 
 
 def names_a_likely_rename(test):
@@ -389,6 +408,8 @@ CASES = [
     (lists_every_difference_of_a_queue,),
     (lists_the_values_of_new_objects,),
     (has_its_warnings_in_every_view,),
+    (says_each_risk_once_for_many_queues,),
+    (says_in_markdown_where_and_why_it_refuses,),
     (names_a_likely_rename,),
     (takes_a_rename_from_the_steps,),
     (takes_its_scope_from_the_steps, "--against before.json", "jobs new other stray"),

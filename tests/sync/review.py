@@ -336,6 +336,8 @@ def play(scenario, test):
     after = snapshot(vhost)
     changed = differences(before, after, scenario.renames)
 
+    yield from ((f"{form} notes", each) for form in ("text", "markdown")
+                for each in views.unreadable(dry[form].stdout))
     listed = views.blocks(dry["text"].stdout)
     yield from (("text hides", each) for each in hidden(changed, listed))
     yield from (("text invents", block) for block in listed

@@ -19,6 +19,19 @@ def blocks(text):
     return [" ".join(block.split()) for block in re.findall(r"(?m)^[+~-] .*(?:\n +\S.*)*", text)]
 
 
+def notes(text):
+    """Return the items under "What to know" in text or Markdown, with their line breaks."""
+    return re.findall(r"(?m)^ *! (.*(?:\n    .*)*)", text.partition("What to know")[2])
+
+
+def unreadable(text):
+    """Yield each rule that these items break."""
+    items = notes(text)
+    yield from (f"over two lines: {item}" for item in items if item.count("\n") > 1)
+    yield from (f"no object: {item}" for item in items if not re.search("'[^']*'", item))
+    yield from (f"twice: {item}" for item in set(items) if items.count(item) > 1)
+
+
 def page(markdown):
     return MarkdownIt("commonmark").enable(["table", "strikethrough"]).render(markdown)
 

@@ -79,10 +79,12 @@ static void names_places(void **state)
 static void begins_a_line_with_the_place(void **state)
 {
     const struct lq_diag error = {
-        {.file = "a.ini", .line = 3}, LQ_ERROR, "x", NULL};
-    const struct lq_diag warning = {{.file = "a.ini"}, LQ_WARNING, "x", NULL};
-    const struct lq_diag nowhere = {{.file = NULL}, LQ_ERROR, "x", NULL};
-    const struct lq_diag general = {{.file = NULL}, LQ_WARNING, "x", NULL};
+        {.file = "a.ini", .line = 3}, LQ_ERROR, "x", NULL, NULL};
+    const struct lq_diag warning = {
+        {.file = "a.ini"}, LQ_WARNING, "x", NULL, NULL};
+    const struct lq_diag nowhere = {{.file = NULL}, LQ_ERROR, "x", NULL, NULL};
+    const struct lq_diag general = {
+        {.file = NULL}, LQ_WARNING, "x", NULL, NULL};
 
     (void)state;
     assert_string_equal(lq_diag_line(&arena, &error), "a.ini:3: x");

@@ -76,7 +76,7 @@ static void adds_up_the_nodes_of_one_disk(void **state)
     assert_needs(&cluster, load, 800, 400);
 }
 
-static void says_what_is_unknown(void **state)
+static void speaks_only_of_scarce_room(void **state)
 {
     struct lq_arena *const arena = &((struct fixture *)*state)->arena;
     const struct lq_disk_load load = {.bytes = 1, .moves = 2, .home = "r@a"};
@@ -85,8 +85,15 @@ static void says_what_is_unknown(void **state)
     const char *text = NULL;
 
     lq_disk_estimate(&load, 1, &needs);
+    assert_null(lq_disk_text(&needs, arena));
+    each.name = "r@a";
+    each.known = true;
+    each.free = 1000 << 20;
+    assert_null(lq_disk_text(&needs, arena));
+    each.free = 10 << 20;
     text = lq_disk_text(&needs, arena);
-    assert_non_null(strstr(text, "1 MiB on each node (only a user with"));
+    assert_non_null(
+        strstr(text, "1 MiB of the 10 MiB of disk space left on node 'r@a'"));
     assert_non_null(strstr(text, "more for 7 messages of unknown size"));
     needs.count = 0;
     assert_null(lq_disk_text(&needs, arena));
@@ -98,7 +105,7 @@ int main(void)
         TEST(counts_each_move_to_a_quorum_queue_and_the_wal),
         TEST(credits_a_classic_source_to_its_own_node),
         TEST(adds_up_the_nodes_of_one_disk),
-        TEST(says_what_is_unknown),
+        TEST(speaks_only_of_scarce_room),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -35,6 +35,10 @@ static void derive(struct fixture *fixture, const struct lq_entry *entries,
     assert_int_equal(lq_migration_plan(&about, &fixture->arena, out), LQ_OK);
 }
 
+#define POINTER                                                                \
+    "\nFor duplicates, order and other limits of any replacement, see "        \
+    "lilyq-migrate(1).\n"
+
 enum form { TEXT, WHOLE, SUMMARY, JSON };
 
 static const char *render(struct fixture *fixture,
@@ -124,24 +128,17 @@ static void numbers_the_steps_and_tells_what_to_know(void **state)
         "     12  delete queue 'q.lilyq-migrate'\n"
         "\n"
         "What to know\n"
-        "  ! there must be no consumers until everything is done: queue 'q'\n"
-        "  ! applications that declare a queue themselves need the new "
-        "arguments, or fail with 406 PRECONDITION_FAILED: queue 'q'\n"
-        "  ! a message is duplicated if it arrives while both a queue and its "
-        "temporary queue are bound: queue 'q'\n"
-        "  ! the TTL of a moved message that has its own expiration starts "
-        "again: queue 'q'\n"
-        "  ! stop publishers that use the default exchange; what they send to "
-        "a queue by name is lost while the queue is deleted: queue 'q'\n"
-        "  ! moved messages are delivered from an exchange 'lilyq.migrate.*', "
-        "which stays; consumers that publish to it need the write permission: "
-        "queue 'q'\n");
+        "  ! what is sent to 'q' through the default exchange can be lost "
+        "during the run: stop such publishers\n"
+        "  ! consumers of 'q' must be stopped until the run ends\n"
+        "  ! a client that declares 'q' as before may be refused (406): give "
+        "it the new arguments\n" POINTER);
 }
 
 static void tells_what_a_quorum_queue_may_lose(void **state)
 {
     static const char *const line =
-        "by name is lost while the queue is deleted: queue 'q'\n";
+        "sent to 'q' through the default exchange can be lost";
     struct lq_entry entries[] = {entry_at(1, "q"), entry_at(1, "q")};
     struct lq_migration migration;
 
@@ -155,10 +152,9 @@ static void names_every_bucket(void **state)
 {
     static const char *const lines[] = {
         "\n      4  declare queue 'q.retry.v2.8000ms.lilyq-migrate'",
-        "\n  ! a retry is duplicated if it arrives while both a bucket and its "
-        "temporary queue are bound: 4 "
-        "queues, 'q.retry.v2.1000ms', 'q.retry.v2.2000ms', "
-        "'q.retry.v2.4000ms' and 'q.retry.v2.8000ms'\n"};
+        "\n  ! a client that declares 'q.retry.v2.1000ms', "
+        "'q.retry.v2.2000ms', 'q.retry.v2.4000ms' and 'q.retry.v2.8000ms' as "
+        "before"};
     struct fixture *const fixture = *state;
     struct lq_entry entries[] = {entry_at(1, "q"), entry_at(1, "q")};
     struct lq_migration migration;
@@ -178,29 +174,19 @@ static void sums_up_each_risk_that_applies_once(void **state)
 {
     struct lq_entry entries[] = {entry_at(1, "q"), entry_at(1, "q")};
     struct lq_migration migration;
-    struct lq_step *steps = NULL;
 
     entries[0].retry_attempts = entries[1].retry_attempts = 4;
     entries[1].queue_type = LQ_QUORUM;
     derive(*state, entries, &migration);
-    assert_non_null(strstr(render(*state, &migration, SUMMARY),
-                           "! moved messages are delivered from"));
-    steps = migration.steps.items.items;
-    for (size_t i = 0; i < migration.steps.items.count; ++i) {
-        steps[i].messages = 0;
-    }
     assert_string_equal(
-        strstr(render(*state, &migration, SUMMARY), "What to know"),
+        strstr(unwrapped(*state, &migration, SUMMARY), "What to know"),
         "What to know\n"
-        "  ! there must be no consumers until everything is done: 2 queues, "
-        "'q.dlq.v2'\n"
-        "    and 'q'\n"
-        "  ! clients that declare the old arguments fail with 406 "
-        "PRECONDITION_FAILED\n"
-        "  ! a message is duplicated if it arrives while the bindings are "
-        "switched\n"
-        "  ! stop publishers that use the default exchange; their messages may "
-        "be lost\n");
+        "  ! what is sent to 'q' through the default exchange can be lost "
+        "during the run: stop such publishers\n"
+        "  ! consumers of 'q' must be stopped until the run ends\n"
+        "  ! a client that declares 'q.dlq.v2', 'q', 'q.retry.v2.1000ms' and 3 "
+        "more as before may be refused (406): give it the new "
+        "arguments\n" POINTER);
 }
 
 static void gives_programs_every_detail(void **state)
