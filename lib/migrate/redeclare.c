@@ -9,8 +9,8 @@
 #include "steps/exchange.h"
 #include "steps/probe.h"
 
-#define RELAXED                                                                \
-    "quorum_queue.property_equivalence.relaxed_checks_on_redeclaration"
+/* Nodes with relaxed checks accept it, which only a spare queue can show. */
+#define NORMALLY "normally "
 
 /* What the new queue compares and finds different, but for its type; or NULL.
  */
@@ -55,11 +55,10 @@ static const char *verdict_on(const struct lq_session *session,
     const bool quorum = lq_queue_is_quorum(item->planned[LQ_ORIGINAL]);
 
     if (key) {
-        return lq_format(
-            session->diags->arena,
-            "is refused (406), as %s differs: use a policy for that, or start "
-            "a release with the new arguments just before the run",
-            key);
+        return lq_format(session->diags->arena,
+                         "is refused (406): start the new release first, or "
+                         "set %s by a policy",
+                         key);
     }
     if (quorum == lq_queue_is_quorum(item->restored)) {
         return "is accepted";
@@ -69,12 +68,10 @@ static const char *verdict_on(const struct lq_session *session,
             changed ? changed : session->live.default_queue_type, "quorum")) {
         return "is accepted, unless it names the former type";
     }
-    return lq_format(
-        session->diags->arena,
-        "is refused (406)%s: make the new type the vhost's default_queue_type "
-        "in the file and sync with '--whole-file', or start a release with the "
-        "new type just before the run",
-        quorum ? ", unless the nodes have " RELAXED : "");
+    return lq_format(session->diags->arena,
+                     "is %srefused (406): start the new release first, or set "
+                     "default_queue_type with '--whole-file'",
+                     quorum ? NORMALLY : "");
 }
 
 enum lq_status lq_redeclarations_review(const struct lq_migrate_job *job)
@@ -82,6 +79,7 @@ enum lq_status lq_redeclarations_review(const struct lq_migrate_job *job)
     struct lq_session *const session = job->session;
     struct lq_arena *const arena = session->diags->arena;
     const char *verdict = NULL;
+    size_t briefed = 0; /* replaced queues before those of `verdict` */
     struct lq_buffer queues = {.arena = arena};
     const enum lq_status status =
         job->input.handovers.count > 0
@@ -108,6 +106,17 @@ enum lq_status lq_redeclarations_review(const struct lq_migrate_job *job)
                        "a client that declares %s as before %s",
                        lq_buffer_text(&queues), verdict);
             queues.length = 0;
+            for (; briefed < i; ++briefed) {
+                const struct lq_replaced *const each =
+                    lq_array_pointer(&job->migration.replaced, briefed);
+
+                if (each->restored) {
+                    lq_warning_about(
+                        session->diags, LQ_HARM_OTHER, "declaring ",
+                        each->restored->name,
+                        lq_format(arena, " as before %s", verdict));
+                }
+            }
         }
         verdict = next;
         if (item) {
@@ -162,7 +171,7 @@ enum lq_status lq_redeclarations_probe(const struct lq_migrate_job *job)
             lq_array_pointer(&job->migration.replaced, i);
 
         if (item->restored && !item->live[LQ_TEMPORARY] &&
-            strstr(verdict_on(job->session, item), RELAXED) &&
+            strstr(verdict_on(job->session, item), NORMALLY) &&
             lq_can_probe(job->session, item->restored->name)) {
             return probe(job->session,
                          lq_transfer_exchange_name(item->restored->name,

@@ -15,6 +15,17 @@ like "$out" 'lilyq plan.*lilyq apply.*lilyq diff.*in sync.*lilyq sync' \
     'it plans, applies and compares'
 like "$out" 'lilyq sync --live.*-> .quorum.*closing connection .shop.*in sync.*handled all' \
     'sync replaces the queue under a consumer, which handles every message'
+
+# sync_output FILE: the words of the sync, without what depends on ports and timing.
+sync_output() {
+    sed -n '/^~ replace queue/,/^lilyq: in sync$/p' "$1" |
+        grep -vE 'in another order$|may be duplicated$|back before its queues$' |
+        sed -E 's/.*(; keep|takes about)/\1/; s/(steps in).*/\1/; s/[0-9]+/N/g' |
+        uniq | tr -s ' \n' ' '
+}
+is "$(sync_output "$out_file")" "$(sync_output "$root/README.md")" 'the README shows its output whole'
+is "$(sed '/takes about/q' "$out_file" | grep -cE '^  ! |warning: ')" 3 \
+    'whose review has three risks, and no warning'
 ok 'in two screens' test "$(wc -l <"$out_file")" -le 54
 is "$(ls -A scratch)" '' 'it leaves no file'
 port=$(grep -m 1 -oE '127\.0\.0\.1:[0-9]+' "$out_file" | head -n 1)

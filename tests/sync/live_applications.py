@@ -175,7 +175,7 @@ def closes_a_consumer_that_a_killed_run_has_cancelled(test):
 def says_that_consumers_have_not_returned(test):
     deploy(test, typed("classic"))
     with listed(test, Worker(test, delay=10 * broker.PATIENCE)):
-        assert "'jobs' as before is refused (406)" in warnings_of(test, typed("quorum"))
+        assert "'jobs' as before is normally refused" in warnings_of(test, typed("quorum"))
         said = run(test, typed("quorum"), *LIVE, *HASTY, status=5).stderr
     assert "a spare quorum queue refuses" in said, said
     assert "have not returned" in said and "in service" not in said, said
