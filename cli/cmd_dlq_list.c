@@ -141,6 +141,19 @@ static enum exit_code read_input(struct invocation *invocation)
                : EXIT_INVALID;
 }
 
+/* The sum is only a lower bound if a queue has no count. */
+static const char *sum_text(const struct lilyq_dlq_stock *stock,
+                            struct lq_arena *arena)
+{
+    const char *const sum = lq_counted(arena, stock->letters, "message");
+
+    if (stock->uncounted == 0) {
+        return sum;
+    }
+    return stock->letters > 0 ? lq_format(arena, "at least %s", sum)
+                              : "an unknown number of messages";
+}
+
 static enum exit_code run_command(struct invocation *invocation)
 {
     static const struct option_row *const about_scan[] = {
@@ -171,8 +184,7 @@ static enum exit_code run_command(struct invocation *invocation)
         return code;
     }
     report_note(
-        invocation, "%s in %s of %s vhost '%s'%s",
-        lq_counted(arena, stock.letters, "message"),
+        invocation, "%s in %s of %s vhost '%s'%s", sum_text(&stock, arena),
         lq_counted(arena, stock.queues - stock.missing, "dead-letter queue"),
         stock.source, stock.vhost,
         stock.missing > 0 ? lq_format(arena, "; %zu missing", stock.missing)

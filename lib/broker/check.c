@@ -9,9 +9,6 @@
 
 #include <unistd.h>
 
-/* How long a firewall may delay a run that does not need AMQP. */
-#define OPTIONAL_CONNECT_MILLIS 3000
-
 enum broker_evidence {
     EVIDENCE_NONE,
     EVIDENCE_OTHER_NAME,
@@ -149,8 +146,8 @@ static enum lq_status examine(void *data)
         check->way.stop = check->settings->stop;
         check->way.stop_data = check->settings->data;
         if (!is_required(route) && !route->check_writes &&
-            check->way.connect_timeout_millis > OPTIONAL_CONNECT_MILLIS) {
-            check->way.connect_timeout_millis = OPTIONAL_CONNECT_MILLIS;
+            check->way.connect_timeout_millis > LQ_OPTIONAL_CONNECT_MILLIS) {
+            check->way.connect_timeout_millis = LQ_OPTIONAL_CONNECT_MILLIS;
         }
         status = examine_way(check);
     }

@@ -4,6 +4,9 @@
 
 #include "broker/client.h"
 
+/* How long a firewall may delay a run that does not need AMQP. */
+#define LQ_OPTIONAL_CONNECT_MILLIS 3000
+
 /*
  * Does the check that the route asks for, over AMQP connections of its own,
  * unless the client has passed it. The client must have the API. LQ_OK, perhaps

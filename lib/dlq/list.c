@@ -1,8 +1,10 @@
 #include "dlq/list.h"
 
 #include "base/clock.h"
+#include "base/hooks.h"
 #include "base/quantity.h"
 #include "base/text.h"
+#include "broker/amqp/amqp.h"
 #include "broker/check.h"
 #include "compare/unfinished.h"
 #include "dlq/discover.h"
@@ -37,6 +39,91 @@ static enum lq_status discover(struct lq_client *client, struct lq_array *rows)
     return LQ_OK;
 }
 
+/* Whether the API shows 0 for a queue that reports only every few seconds. */
+static bool may_be_stale_zero(const struct lq_stock *row)
+{
+    return row->ready.known && row->total == 0 &&
+           (lq_stock_is(row, "quorum") || lq_stock_is(row, "stream"));
+}
+
+/*
+ * Counts rows over AMQP, if a URL names the broker. The API's user need not
+ * have that access, so a failure only leaves them unknown.
+ */
+static void try_amqp(const struct lq_client *client, struct lq_array *rows)
+{
+    const struct lq_route *const route = &client->route;
+    struct lq_diags causes;
+    struct lq_stages stages = {.diags = &causes, .hooks = *client->hooks};
+    enum lq_status status = LQ_LOST;
+
+    if (route->is_default || rows->count == 0) {
+        return;
+    }
+    lq_diags_init(&causes, client->diags->arena);
+    for (size_t i = 0; i < route->count && status == LQ_LOST; ++i) {
+        struct lq_connection way = route->ways[i];
+
+        way.deadline = client->api.peer.deadline;
+        way.stop = client->api.stop;
+        way.stop_data = client->api.data;
+        way.connect_timeout_millis = (unsigned)lq_min(
+            way.connect_timeout_millis, LQ_OPTIONAL_CONNECT_MILLIS);
+        status = lq_amqp_open(&way, &causes, &stages.broker);
+        if (status == LQ_OK) {
+            status = lq_stock_ask(&stages, rows->items, rows->count);
+            lq_amqp_close(stages.broker);
+        }
+    }
+    lq_arena_note(causes.arena, status);
+}
+
+/*
+ * Asks each quorum queue that looks empty for its present count, and tells of
+ * the zeros that stay unconfirmed. LQ_OK or LQ_NOMEM.
+ */
+static enum lq_status confirm_zeros(const struct lq_client *client,
+                                    struct lq_array *rows)
+{
+    struct lq_arena *const arena = client->diags->arena;
+    struct lq_array asked = {.item_size = sizeof(struct lq_stock)};
+    struct lq_map by_name = {.arena = arena};
+    size_t unconfirmed = 0;
+
+    for (size_t i = 0; i < rows->count; ++i) {
+        struct lq_stock *const row = lq_array_at(rows, i);
+        const struct lq_stock question = {.queue = lq_stock_queue(row)};
+
+        unconfirmed += may_be_stale_zero(row);
+        if (may_be_stale_zero(row) && lq_stock_is(row, "quorum")) {
+            lq_array_add(&asked, &question, arena);
+            lq_map_keep(&by_name, question.queue, row);
+        }
+    }
+    try_amqp(client, &asked);
+    for (size_t i = 0; i < asked.count; ++i) {
+        const struct lq_stock *const answer = lq_array_at(&asked, i);
+        struct lq_stock *const row = lq_map_get(&by_name, answer->queue);
+
+        unconfirmed -= answer->ready.known;
+        if (row && answer->total > 0) {
+            row->ready = answer->ready;
+            row->total = answer->total;
+            row->consumers = answer->consumers;
+            row->unacked = row->bytes = (struct lq_count){.known = false};
+        }
+    }
+    if (unconfirmed > 0) {
+        lq_hooks_notice(
+            client->hooks,
+            lq_format(arena,
+                      "the count of 0 for %s is some seconds old: quorum "
+                      "queues and streams report at intervals",
+                      lq_counted(arena, unconfirmed, "queue")));
+    }
+    return lq_arena_status(arena, LQ_OK);
+}
+
 /* Fills the rows from the management API, or else over AMQP. */
 static enum lq_status count(struct lq_client *client,
                             const struct lq_topology *plan,
@@ -48,7 +135,8 @@ static enum lq_status count(struct lq_client *client,
     if (client->management) {
         status = lq_stock_manage(client, plan, rows);
         *source = lq_client_api_address(client);
-        return status == LQ_OK ? lq_check_broker(client) : status;
+        status = status == LQ_OK ? lq_check_broker(client) : status;
+        return status == LQ_OK ? confirm_zeros(client, rows) : status;
     }
     status = lq_lazy_connect(&client->amqp);
     if (status == LQ_OK) {

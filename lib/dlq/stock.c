@@ -72,6 +72,9 @@ static void take_statistics(const json_t *queue, struct lq_stock *row)
     row->consumers = lq_count_in(queue, "consumers");
     row->limit_known = limit.known && row->bytes.known;
     row->delivery_limit = limit.number;
+    if (lq_stock_is(row, "stream")) {
+        row->ready = lq_count_in(queue, "messages");
+    }
 }
 
 /* `rows` has each struct lq_stock by the name of its queue. */
@@ -80,7 +83,7 @@ static enum lq_status read_statistics(const struct reading *reading,
 {
     static const char query[] =
         "columns=name,type,arguments,effective_policy_definition,delivery_"
-        "limit,message_bytes,consumers,vhost";
+        "limit,messages,message_bytes,consumers,vhost";
     const char *const vhost = reading->client->vhost;
     size_t own = 0;
     size_t foreign = 0;
@@ -167,8 +170,12 @@ static const char *filter_for(const struct lq_array *rows,
 static void take_totals(const struct lq_map *all, struct lq_stock *row)
 {
     const char *const name = lq_stock_queue(row);
-    const struct lq_queue_totals totals = lq_totals_of(all, name);
+    struct lq_queue_totals totals = lq_totals_of(all, name);
 
+    /* only the statistics count a stream */
+    if (lq_stock_is(row, "stream") && !totals.ready.known) {
+        totals.messages = totals.ready = row->ready;
+    }
     row->ready = totals.ready;
     row->unacked = totals.unacked;
     row->temporary =

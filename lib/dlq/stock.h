@@ -2,6 +2,7 @@
 #ifndef LQ_DLQ_STOCK_H
 #define LQ_DLQ_STOCK_H
 
+#include "base/text.h"
 #include "broker/broker.h"
 #include "broker/client.h"
 #include "dlq/scan.h"
@@ -48,6 +49,12 @@ struct lq_stock_list {
 static inline const char *lq_stock_queue(const struct lq_stock *row)
 {
     return row->logical ? row->logical->dead_letter_queue : row->queue;
+}
+
+/* Whether the broker has reported that type for the queue. */
+static inline bool lq_stock_is(const struct lq_stock *row, const char *type)
+{
+    return lq_str_equal_or_null(row->type, type);
 }
 
 /*

@@ -66,6 +66,12 @@ for letter in 1 2 3 4; do
     dead_letter orders.created "$letter"
 done
 dead_letter orders.paid 12345678
+is_enqueued() {
+    list -o json && [[ $(figures ready) == $'4\n1\n0' ]]
+}
+wait_until 'the messages are in their queues' is_enqueued
+list -m -o json
+is "$(figures ready)" $'4\n1\n0' 'a quorum queue is not shown as empty while its totals lag'
 list
 exits 0 'letters are listed over AMQP'
 is "$out" "QUEUE               TYPE     READY    %  CONSUMERS  NOTE

@@ -63,7 +63,8 @@ young      quorum      2        0      -   <1      -          -
 foreign    quorum      0        0      0    0      -          0  is a classic queue
 gone       quorum      -        -      -    -      -          -  missing: run 'lilyq apply'" \
     'and each has what is known of it'
-is "$err" "lilyq: 9 messages in 5 dead-letter queues of http://127.0.0.1:$port vhost '/'; 1 missing
+is "$err" "lilyq: the count of 0 for 1 queue is some seconds old: quorum queues and streams report at intervals
+lilyq: 9 messages in 5 dead-letter queues of http://127.0.0.1:$port vhost '/'; 1 missing
 lilyq: this list covers entries only; '--all-queues' finds every dead-letter queue" \
     'and they are summed up'
 is "$(grep -c '^GET ' requests)" 3 \
@@ -87,6 +88,7 @@ exits 0 'and takes what is printed'
 sed -i 's/"young.dlq.v2"/"other"/' totals-1
 list -o prometheus
 exits 1 'a queue without a number is a failure'
+has "$err" 'lilyq: at least 7 messages in 5' 'which makes the sum a lower bound'
 is "$(tail -n 1 <<<"$err")" \
     "lilyq: http://127.0.0.1:$port does not say how many messages are in 1 dead-letter queue" \
     'and told'
@@ -97,6 +99,17 @@ is "$(grep '^lilyq_dead_letters{' <<<"$out" | sed 's/.*dead_letter_queue=//')" \
 "foreign.dlq.v2"} 0' 'and has no sample'
 list --fail-above 3 -q
 exits 3 'but an alarm goes first'
+list --only young
+has "$err" 'lilyq: an unknown number of messages in 1' 'an unknown sum is not 0'
+
+sed -i 's/"young.dlq.v2","type":"quorum"/"young.dlq.v2","type":"stream","messages":10/' statistics-2
+list --only young -o json
+is "$status $(jq '.queues[0].ready' <<<"$out")" '0 10' 'a stream is counted by its statistics'
+
+reserve_port
+list --only unlimited --url "amqp://127.0.0.1:$closed_port"
+like "$status $err" '^0 lilyq: the count of 0 for 1 queue is some seconds old' \
+    'a 0 that AMQP cannot confirm is no failure'
 
 while IFS='|' read -r document text name; do
     echo "$document" >statistics-1
