@@ -144,16 +144,26 @@ enum lq_status lq_saved_steps_match(const struct lq_saved_steps *saved,
                    : LQ_NOMEM;
 }
 
-/* Fails the check unless the document has that member; takes the reference. */
+/*
+ * Fails the check unless the document has that member; takes the reference.
+ * `saved_how` precedes the value that it has instead.
+ */
 static void expect_member(struct lq_json_check *check, const char *key,
-                          json_t *value)
+                          json_t *value, const char *saved_how)
 {
     struct lq_arena *const arena = check->diags->arena;
+    const json_t *const found = json_object_get(check->document, key);
 
-    if (lq_json_keep(value, arena)) {
-        (void)lq_check_expect(
-            check, json_equal(json_object_get(check->document, key), value),
-            check->document, key, lq_json_describe(value, arena));
+    if (!lq_json_keep(value, arena) || json_equal(found, value)) {
+        return;
+    }
+    const char *const wanted = lq_json_describe(value, arena);
+    if (lq_check_expect(check, found != NULL, check->document, key, wanted)) {
+        check->status =
+            lq_error(check->diags, &(struct lq_place){.file = check->file},
+                     "was saved %s %s, not %s; '--dry-run -o json' saves the "
+                     "steps of this run",
+                     saved_how, lq_json_describe(found, arena), wanted);
     }
 }
 
@@ -199,9 +209,10 @@ enum lq_status lq_saved_steps_read(const struct lilyq_earlier *source,
         !lq_check_type(&check, check.document, JSON_OBJECT)) {
         return lq_check_status(&check);
     }
-    expect_member(&check, "format", json_string("lilyq-steps"));
-    expect_member(&check, "format_version", json_integer(1));
-    expect_member(&check, "command", json_string(command));
+    expect_member(&check, "format", json_string("lilyq-steps"), "in format");
+    expect_member(&check, "format_version", json_integer(1),
+                  "in format version");
+    expect_member(&check, "command", json_string(command), "by command");
     (void)lq_check_typed(&check, check.document, "steps", JSON_ARRAY);
     const json_t *const changes = json_object_get(check.document, "changes");
     *out = (struct lq_saved_steps){
@@ -338,7 +349,7 @@ enum lq_status lq_saved_changes_match(const struct lq_saved_steps *saved,
     struct lq_json_check check = {
         .diags = diags, .file = saved->file, .document = saved->document};
 
-    expect_member(&check, "vhost", lq_json_string(plan->vhost));
+    expect_member(&check, "vhost", lq_json_string(plan->vhost), "for vhost");
     if (!lq_check_ok(&check) || !saved->has_changes) {
         return lq_check_status(&check);
     }

@@ -293,7 +293,8 @@ static void refuses_what_is_no_list_of_such_steps(void **state)
 {
     static const char *const lines[] = {
         "saved.json: document must have 'format'",
-        "saved.json: command: must be 'migrate', not 'prune'"};
+        "saved.json: was saved by command 'prune', not 'migrate'; "
+        "'--dry-run -o json' saves the steps of this run"};
     const struct lq_migration nothing = {.steps.items.item_size =
                                              sizeof(struct lq_step)};
 
