@@ -284,8 +284,9 @@ void letters_report_undated(const struct invocation *invocation, size_t count)
     if (count > 0) {
         report_caveat(invocation,
                       "left out %s of unknown age; '--include-undated' "
-                      "includes them",
-                      lq_counted(invocation->arena, count, "message"));
+                      "includes %s",
+                      lq_counted(invocation->arena, count, "message"),
+                      lq_it_or_them(count));
     }
 }
 

@@ -88,6 +88,12 @@ size_t lq_line_length(const char *text, size_t columns);
 const char *lq_counted(struct lq_arena *arena, uint64_t count,
                        const char *noun);
 
+/* The pronoun for what lq_counted() has named. */
+static inline const char *lq_it_or_them(uint64_t count)
+{
+    return count == 1 ? "it" : "them";
+}
+
 /* Two texts, with the separator between them unless one is empty. */
 const char *lq_joined(struct lq_arena *arena, const char *left,
                       const char *separator, const char *right);

@@ -202,15 +202,15 @@ const char *lq_retired_hint(const struct lq_live *live,
     const char *const messages = lq_counted(arena, step->messages, "message");
     return step->role == LQ_ROLE_RETRY
                ? lq_format(arena,
-                           "retired queue '%s' has yet to return %s, so their "
-                           "route stays bound: sync again when they are back",
+                           "retired queue '%s' has yet to return %s, so its "
+                           "route stays bound: sync again when it is empty",
                            name, messages)
-               : lq_format(
-                     arena,
-                     "retired queue '%s' keeps %s: 'lilyq dlq export "
-                     "--dlq %s' prints them, and 'lilyq dlq discard --dlq "
-                     "%s' empties the queue",
-                     name, messages, word, word);
+               : lq_format(arena,
+                           "retired queue '%s' keeps %s: 'lilyq dlq export "
+                           "--dlq %s' prints %s, and 'lilyq dlq discard --dlq "
+                           "%s' empties the queue",
+                           name, messages, word, lq_it_or_them(step->messages),
+                           word);
 }
 
 void lq_advise_owner(const struct lq_owner_job *job,

@@ -69,12 +69,13 @@ static void check_messages(struct lq_dlq_job *job, size_t count)
             fewer(job, "--skip-refused", count - job->refused);
         const char *const option = skip ? skip : "--allow-refused";
 
-        REFUSE(
-            job, job->allow_refused ? NULL : option,
-            "%zu of %s would be refused again, the first because %s; "
-            "'--skip-refused' leaves them where they are; if the consumer does "
-            "not use Lily, '--allow-refused' replays them",
-            job->refused, counted(job, count), colon ? colon + 2 : words);
+        REFUSE(job, job->allow_refused ? NULL : option,
+               "%zu of %s would be refused again, the first because %s; "
+               "'--skip-refused' leaves %s; if the consumer does "
+               "not use Lily, '--allow-refused' replays %s",
+               job->refused, counted(job, count), colon ? colon + 2 : words,
+               job->refused == 1 ? "it where it is" : "them where they are",
+               lq_it_or_them(job->refused));
     }
     if (job->worn > 0) {
         REFUSE(job,

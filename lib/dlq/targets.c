@@ -517,7 +517,10 @@ static const char *describe(const struct lq_target_queue *target,
                         target->rekeyed)
             : "",
         target->info.stats.consumers == 0
-            ? "; it has no consumer, so they wait until one polls or subscribes"
+            ? lq_format(
+                  arena,
+                  "; it has no consumer, so %s until one polls or subscribes",
+                  target->messages == 1 ? "the message waits" : "they wait")
             : "");
 }
 

@@ -160,9 +160,9 @@ static void warn_hidden(struct lq_diags *diags,
     if (uncounted > 0) {
         lq_warning(
             diags, NULL,
-            "the consumers of %s are unknown: %s has no statistics for them",
+            "the consumers of %s are unknown: %s has no statistics for %s",
             lq_counted(diags->arena, uncounted, "waiting queue"),
-            graph->live->source);
+            graph->live->source, lq_it_or_them(uncounted));
     }
 }
 

@@ -175,9 +175,9 @@ static void check_queue(const struct checker *checker,
         item->former.ttl_millis == LQ_UNLIMITED) {
         (void)lq_error(checker->diags, NULL,
                        "queue '%s' has no x-message-ttl, so the %s that it "
-                       "holds would stay: move or remove them first",
-                       live->name,
-                       lq_counted(arena, live->messages, "message"));
+                       "holds would stay: move or remove %s first",
+                       live->name, lq_counted(arena, live->messages, "message"),
+                       lq_it_or_them(live->messages));
     }
     if (doubtful) {
         lq_warning(checker->diags, NULL,

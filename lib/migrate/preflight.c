@@ -414,15 +414,18 @@ static void take_depth(struct lq_session *session, const struct lq_flows *flows,
     backlog->held = depth->held.value;
     if (backlog->is_deleted && depth->consumers > 0) {
         (void)lq_session_refuse(
-            session, "queue '%s' has %s: stop them until everything is done%s",
+            session, "queue '%s' has %s: stop %s until everything is done%s",
             queue->name, lq_counted(arena, depth->consumers, "consumer"),
-            live_advice(lq_map_get(&flows->migration->replaced_index, queue->name)));
+            lq_it_or_them(depth->consumers),
+            live_advice(
+                lq_map_get(&flows->migration->replaced_index, queue->name)));
     } else if (backlog->is_deleted && depth->fresh &&
                depth->unacked.value > 0) {
         (void)lq_session_refuse(
-            session, "queue '%s' has %s: stop the client that got them",
+            session, "queue '%s' has %s: stop the client that got %s",
             queue->name,
-            lq_counted(arena, depth->unacked.value, "unacknowledged message"));
+            lq_counted(arena, depth->unacked.value, "unacknowledged message"),
+            lq_it_or_them(depth->unacked.value));
     }
 }
 

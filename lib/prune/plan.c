@@ -124,33 +124,45 @@ static void check_bindings(const struct pruner *pruner)
 static const char *advise(const struct pruner *pruner,
                           const struct lq_leftover *leaver)
 {
+    const char *const them = lq_it_or_them(leaver->queue->messages);
+
     if (leaver->phase == LQ_LEFT_BUCKETS) {
         const struct lq_queue_node *const bucket =
             lq_graph_node(&pruner->left.graph, leaver->queue->name);
 
         return bucket->out || (bucket->exchange && !bucket->key)
                    ? NULL
-                   : "they would expire into no queue; bind the main queue to "
+                   : "what expires there reaches no queue; bind the main queue "
+                     "to "
                      "the bucket's dead-letter exchange";
     }
     switch (leaver->step.role) {
     case LQ_ROLE_MAIN:
-        return "let its consumers empty the queue, unbind it with '--retire "
-               "QUEUE', or move them to its successor with 'lilyq sync "
-               "--rename OLD=NEW'";
+        return lq_format(
+            pruner->arena,
+            "let its consumers empty the queue, unbind it with '--retire "
+            "QUEUE', or move %s to its successor with 'lilyq sync "
+            "--rename OLD=NEW'",
+            leaver->queue->messages == 1 ? "the message" : them);
     case LQ_ROLE_RETRY:
-        return "they expire into the main queue; let its consumers empty both "
+        return "retries expire into the main queue; let its consumers empty "
+               "both "
                "queues";
     case LQ_ROLE_DEAD_LETTER:
         break;
     }
     if (leaver->successor) {
-        return pruner->about->moves_letters ? NULL
-                                            : "'--move-letters' moves them to "
-                                              "the current dead-letter queue";
+        return pruner->about->moves_letters
+                   ? NULL
+                   : lq_format(pruner->arena,
+                               "'--move-letters' moves %s to the current "
+                               "dead-letter queue",
+                               them);
     }
-    return "replay or discard them with 'lilyq dlq' and the file that had the "
-           "entry";
+    return lq_format(
+        pruner->arena,
+        "replay or discard %s with 'lilyq dlq' and the file that had the entry",
+        them);
 }
 
 static void check_queue(const struct pruner *pruner,
@@ -171,9 +183,10 @@ static void check_queue(const struct pruner *pruner,
                  "the management API does not say what queue '%s' holds", name);
     } else if (live->consumers > 0) {
         lq_error(pruner->diags, NULL,
-                 "queue '%s' has %s: stop them first, if they are not "
+                 "queue '%s' has %s: stop %s first, unless the queue is "
                  "another plan's",
-                 name, lq_counted(pruner->arena, live->consumers, "consumer"));
+                 name, lq_counted(pruner->arena, live->consumers, "consumer"),
+                 lq_it_or_them(live->consumers));
     } else if (advice) {
         lq_error(pruner->diags, NULL, "queue '%s' has %s: %s", name,
                  lq_counted(pruner->arena, live->messages, "message"), advice);
@@ -334,8 +347,7 @@ const char *lq_prune_unlisted(const struct lq_prune_case *about,
 
     return (change && change->after) ||
                    (about->listed && !lq_map_get(about->listed, id))
-               ? "the steps that were agreed to lack that; the next run lists "
-                 "it"
+               ? "it stays in the planned steps; a new run decides again"
                : NULL;
 }
 

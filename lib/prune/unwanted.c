@@ -94,9 +94,14 @@ static void keep_busy_retired(struct unwanted_search *search)
             continue;
         }
         if (queue->messages > 0 || queue->consumers > 0) {
-            lq_search_keep(
-                search, lq_search_find(search, LQ_QUEUE, queue->name),
-                "it is retired, but has messages or consumers", NULL);
+            const char *const load =
+                queue->messages > 0
+                    ? lq_counted(search->arena, queue->messages, "message")
+                    : lq_counted(search->arena, queue->consumers, "consumer");
+
+            lq_search_keep(search,
+                           lq_search_find(search, LQ_QUEUE, queue->name),
+                           lq_format(search->arena, "it has %s", load), NULL);
         }
         for (const struct lq_queue_edge *at = node->in; at; at = at->next_in) {
             const struct lq_live_queue *const from = at->from->queue;
@@ -554,12 +559,13 @@ enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
     lq_search_retain_policies(&search, false);
     struct lq_live before = without_policies(&search);
     keep_foreign_objects(&search);
-    keep_unreviewed(&search, false);
     keep_shovel_ends(&search);
     if (lq_queue_graph_build(&before, arena, &search.before) != LQ_OK) {
         return LQ_NOMEM;
     }
     keep_busy_retired(&search);
+    /* an object keeps its first reason, and this one says the least */
+    keep_unreviewed(&search, false);
     find_occupied(&search);
     enum lq_status status = run_rounds(&search, after);
     /* what has stayed so far is drift, and what stays from here on is not */

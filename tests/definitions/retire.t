@@ -52,8 +52,13 @@ like "$status $err" '^2 .*remove it from the files first' 'a queue of the file c
 write 'del(.queues[1], .bindings[1])'
 on_broker sync -n -o json --retire b d.json
 echo "$out" >steps.json
+jq '.vhost = "staging"' steps.json >staging.json
+on_broker sync --steps staging.json d.json
+like "$status $err" "^2 .*staging.json: was saved for vhost 'staging', not '$vhost'" \
+    'steps of another vhost are refused as such'
 on_broker sync --steps steps.json d.json
 is "$status $(queues), $(keys b)" '3 a b, ' 'saved steps retire a queue: it is unbound, and keeps its messages'
+has "$err" "will not delete queue 'b': it has 1 message" 'which is the reason given'
 paste_commands
 is "$failures$(wc -l <retired.jsonl)" 1 'the printed commands export and discard them'
 on_broker prune --expect 1 --retire b d.json

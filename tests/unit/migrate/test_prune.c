@@ -283,7 +283,7 @@ static void says_which_messages_are_in_the_way(void **state)
                  "queue, unbind it with '--retire QUEUE', or move "
                  "them to its successor with 'lilyq sync --rename OLD=NEW'"},
         {"gone.retry.v2.1000ms",
-         "queue 'gone.retry.v2.1000ms' has 2 messages: they expire into the "
+         "queue 'gone.retry.v2.1000ms' has 2 messages: retries expire into the "
          "main queue; let its consumers empty both queues"},
         {"gone.dlq.v2",
          "queue 'gone.dlq.v2' has 2 messages: replay or discard them with "
@@ -313,7 +313,7 @@ static void does_not_let_a_bucket_lose_what_it_holds(void **state)
     }
     assert_refused(
         &scene,
-        "queue 'q.retry.v2.700ms' has 1 message: they would expire into no "
+        "queue 'q.retry.v2.700ms' has 1 message: what expires there reaches no "
         "queue; bind the main queue to the bucket's dead-letter exchange");
 }
 
