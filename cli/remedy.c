@@ -14,7 +14,8 @@
 struct command_line {
     struct lq_buffer text;
     bool lacks_password; /* that the user gave in a URL or through a pipe */
-    bool lacks_input;    /* it names a file in place of a pipe */
+    bool reads_stdin;
+    const char *unsaved; /* the files that it names in place of pipes, or "" */
 };
 
 static void add_word(struct command_line *line, const char *word)
@@ -26,11 +27,16 @@ static void add_word(struct command_line *line, const char *word)
 static struct command_line begin(const struct invocation *invocation,
                                  const char *command)
 {
-    struct command_line line = {.text.arena = invocation->arena};
+    struct command_line line = {.text.arena = invocation->arena, .unsaved = ""};
 
     lq_buffer_add(&line.text,
                   lq_format(invocation->arena, "lilyq %s", command));
     return line;
+}
+
+static bool is_stdin(const char *path)
+{
+    return lq_str_equal(path, "-") || lq_str_equal(path, "/dev/stdin");
 }
 
 /* Whether another command cannot read the same input from this path. */
@@ -38,23 +44,26 @@ static bool is_piped(const char *path)
 {
     struct stat info;
 
-    return lq_str_equal(path, "-") || lq_str_equal(path, "/dev/stdin") ||
-           lq_has_prefix(path, "/dev/fd/") ||
+    return is_stdin(path) || lq_has_prefix(path, "/dev/fd/") ||
            (stat(path, &info) == 0 && S_ISFIFO(info.st_mode));
 }
 
 /*
- * Names a file "piped-ROLE" in place of a pipe. Until that file exists, the
- * command fails, rather than wait for input or take none for an empty file.
+ * Standard input stays as it is. The path of any other pipe means nothing to
+ * the next command, which gets a file "piped-ROLE" in its place.
  */
 static void add_input(struct command_line *line, const char *path,
                       const char *role)
 {
-    const bool piped = is_piped(path);
+    struct lq_arena *const arena = line->text.arena;
 
-    line->lacks_input |= piped;
-    add_word(line,
-             piped ? lq_format(line->text.arena, "piped-%s", role) : path);
+    if (is_stdin(path)) {
+        line->reads_stdin = true;
+    } else if (is_piped(path)) {
+        path = lq_format(arena, "piped-%s", role);
+        line->unsaved = lq_joined(arena, line->unsaved, " and ", path);
+    }
+    add_word(line, path);
 }
 
 /* The last '@' of the first `length` bytes, or NULL. */
@@ -138,11 +147,12 @@ static const char *finish(struct command_line *line,
         add_input(line, given->operands[i], lq_format(arena, "file%zu", i + 1));
     }
     return lq_format(
-        arena, "%s%s%s:%s%s", purpose,
+        arena, "%s%s%s%s:%s%s", purpose,
         line->lacks_password ? " (with the password in LILYQ_PASSWORD)" : "",
-        line->lacks_input ? " (a pipe cannot be read again, so first save its "
-                            "input in the 'piped-' file that this names)"
-                          : "",
+        line->reads_stdin ? " (with the same standard input)" : "",
+        *line->unsaved ? lq_format(arena, " (first save the piped input as %s)",
+                                   line->unsaved)
+                       : "",
         apart ? "\n  " : " ", lq_buffer_text(&line->text));
 }
 

@@ -1,6 +1,6 @@
 /*
  * Commands that a message suggests, ready to paste into a POSIX shell. They
- * have no password, and read no pipe; the message says what they need instead.
+ * have no password; the message says so, and which input they need again.
  */
 #ifndef CLI_REMEDY_H
 #define CLI_REMEDY_H

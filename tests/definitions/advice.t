@@ -166,10 +166,14 @@ run "$lilyq" diff --against - d.json <before.json
 is "$(commands)" 'sync --yes --max-deletions 0 d.json' 'a piped file that is not needed is left out'
 write '.queues -= [{name: "b"}]'
 run "$lilyq" diff --against <(cat before.json) - <d.json
-like "$err" 'first save its input.*: lilyq sync --against piped-against .* piped-file1$' \
-    'other pipes become files, which the user is told to save'
+like "$err" 'same standard input.* as piped-against\): lilyq sync --against piped-against .* -$' \
+    'standard input stays; other pipes become files, which the user is told to save'
 cp before.json piped-against
-cp d.json piped-file1
+piped=$err
+LILYQ_URL=$url LILYQ_MANAGEMENT_URL=${managed[1]} paste_commands
+compare --owns-vhost before.json
+exits 0 'without their input, the commands delete nothing'
+err=$(awk '{ print $0, "<d.json" }' <<<"$piped")
 LILYQ_URL=$url LILYQ_MANAGEMENT_URL=${managed[1]} paste_commands
 compare --owns-vhost d.json
 is "$status $failures" '0 ' 'and then the commands work'
