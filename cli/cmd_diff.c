@@ -172,8 +172,11 @@ static void summarize(const struct invocation *invocation,
     }
     if (neighbours > 0) {
         report_note(invocation,
-                    "%s may belong to another topology; see '--owns-vhost'",
-                    lq_counted(arena, neighbours, "resource"));
+                    "%s may belong to another topology; 'diff --owns-vhost' "
+                    "lists %s, and 'sync --against EARLIER' deletes what an "
+                    "earlier file had",
+                    lq_counted(arena, neighbours, "resource"),
+                    lq_it_or_them(neighbours));
     }
 }
 

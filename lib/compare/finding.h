@@ -160,6 +160,8 @@ struct lq_finding {
                      note */
     uint64_t messages;
     uint64_t consumers;
+    bool count_lags; /* `messages` may be some seconds old */
+    bool is_bound;   /* of a gone entry's queue: an exchange routes to it */
     const struct lq_live_policy *policy; /* that causes it, or NULL */
     bool by_operator;                    /* it is an operator policy */
     const char *queue;    /* of a policy: the first queue that this concerns;

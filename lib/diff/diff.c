@@ -76,6 +76,20 @@ struct lq_live_wants lq_diff_wants(const struct lq_topology *plan)
                                   .leaders_of = plan};
 }
 
+/* Only a classic queue gives the management API its present count. */
+static void mark_lagging_counts(const struct lq_live *live,
+                                struct lq_diff *diff)
+{
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        struct lq_finding *const at = lq_array_at(&diff->findings, i);
+        const struct lq_live_queue *const queue =
+            at->counted ? lq_live_queue(live, at->name) : NULL;
+
+        at->count_lags =
+            queue && queue->type && !lq_str_equal(queue->type, "classic");
+    }
+}
+
 /* Compares once more with the counts of the queues, if the findings need them.
  */
 static enum lq_status compare_with_api(struct vhost_diff *job,
@@ -109,6 +123,7 @@ static enum lq_status compare_with_api(struct vhost_diff *job,
     if (status == LQ_OK && lq_live_has(live, LQ_LIVE_HAS_FIGURES)) {
         status = lq_totals_update_live(client->management, job->diags, live);
         status = status == LQ_OK ? compare_live(job) : status;
+        mark_lagging_counts(live, diff);
     }
     return status == LQ_OK && job->request->source->policies
                ? lq_diff_reported(client->management, lq_v2_part(job->whole),

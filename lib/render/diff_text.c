@@ -155,6 +155,12 @@ static void write_advice(struct diff_printer *printer)
                                             lq_resource_word(kind)));
             }
         }
+        /* among several items, "1 queue" leaves open which one is meant */
+        if (lines.list.count > 1 && lq_str_equal(text, "1 queue") &&
+            line->last->resource == LQ_QUEUE) {
+            text = lq_format(arena, "%s ('%s')", text,
+                             lq_shown(arena, line->last->name));
+        }
         write_to_do(
             printer, lq_finding_kind(line->last->code),
             lq_joined(arena, text, ": ", advice_of(printer, line->last)));

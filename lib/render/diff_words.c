@@ -182,12 +182,19 @@ static const char *unseen_detail(const struct lq_finding *finding,
     return finding->field ? field_detail(finding, arena) : "not shown";
 }
 
-/* "3 messages, 1 consumer" */
+/* "3 messages, 1 consumer", or as much of that as is known. */
 static const char *figures(const struct lq_finding *finding,
                            struct lq_arena *arena)
 {
-    return lq_format(arena, "%s, %s",
-                     lq_counted(arena, finding->messages, "message"),
+    const char *const messages =
+        finding->messages == 0 && finding->count_lags
+            ? "empty some seconds ago"
+            : lq_counted(arena, finding->messages, "message");
+
+    if (!finding->counted) {
+        return finding->messages > 0 ? messages : "";
+    }
+    return lq_format(arena, "%s, %s", messages,
                      lq_counted(arena, finding->consumers, "consumer"));
 }
 
@@ -199,14 +206,9 @@ static const char *const outcomes[LQ_FINDING_CODE_COUNT] = {
     [LQ_EXTERNAL_EXCHANGE_MISSING] = "external",
     [LQ_EXTERNAL_QUEUE_MISSING] = "external",
     [LQ_EXTERNAL_BINDING_MISSING] = "external",
-    [LQ_EXCHANGE_CREATED] = "created",
-    [LQ_QUEUE_CREATED] = "created",
-    [LQ_BINDING_CREATED] = "created",
     [LQ_EXTERNAL_EXCHANGE_WANTED] = "external, and now wanted",
     [LQ_EXTERNAL_QUEUE_WANTED] = "external, and now wanted",
     [LQ_EXTERNAL_BINDING_WANTED] = "external, and now wanted",
-    [LQ_OWN_POLICY_CREATED] = "created",
-    [LQ_POLICY_CREATED] = "created",
     [LQ_POLICY_ORPHANED] = "no longer planned",
     [LQ_BINDING_EXTRA] = "not in the file",
     [LQ_EXCHANGE_UNDEFINED] = "not in the file",
@@ -247,11 +249,11 @@ static const char *unexpected_detail(const struct lq_finding *finding,
                                      struct lq_arena *arena)
 {
     const bool fills = finding->code == LQ_QUEUE_OF_GONE_ENTRY &&
-                       finding->role == LQ_ROLE_MAIN;
+                       finding->role == LQ_ROLE_MAIN && finding->is_bound;
     const char *const outcome = fills ? "belongs to no entry, and still fills"
                                 : finding->is_listed ? "has left the file"
                                       : outcomes[finding->code];
-    const char *const counts = finding->counted ? figures(finding, arena) : "";
+    const char *const counts = figures(finding, arena);
     const char *const field =
         finding->field ? lq_shown(arena, finding->field) : "";
     const char *const value =

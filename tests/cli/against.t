@@ -106,10 +106,10 @@ lilyq: to bring the broker in sync: lilyq sync --against old.ini --yes --max-del
 old 's/retry_attempts = 2/retry_attempts = 1/'
 exits 3 'a new bucket is a change'
 is "$out" "orders.created
-  + queue 'orders.created.retry.v2.2000ms': created
-  + binding from exchange 'orders.retry.v2' to queue 'orders.created.retry.v2.2000ms' with key 'orders.created.retry.2000ms': created" 'and is reported as created'
+  + queue 'orders.created.retry.v2.2000ms'
+  + binding from exchange 'orders.retry.v2' to queue 'orders.created.retry.v2.2000ms' with key 'orders.created.retry.2000ms'" 'and is reported as new'
 old 's/retry_attempts = 2/retry_attempts = 1/' -v
-has "$out" "  + queue 'orders.created.retry.v2.2000ms': created; classic, x-max-length 100, x-max-length-bytes 100000 (97.66 KiB), x-overflow reject-publish, x-message-ttl 2000
+has "$out" "  + queue 'orders.created.retry.v2.2000ms': classic, x-max-length 100, x-max-length-bytes 100000 (97.66 KiB), x-overflow reject-publish, x-message-ttl 2000
 " 'and -v says how it is declared'
 old 's/^queue_type.*/message_ttl_ms = 5/'
 exits 3 'another argument is a change'
@@ -119,7 +119,7 @@ is "$(grep '~' <<<"$out")" "  ~ queue 'billing': x-queue-type was 'classic', bec
   ~ 2 queues: a queue cannot be changed in place, so it is replaced, and keeps its messages: stop its consumers first" \
     'and the queues are to be replaced'
 old 's/^routing_key = billing/routing_key = bills/'
-is "$(grep '^  [-+]' <<<"$out")" "  + binding from exchange 'billing' to queue 'billing' with key 'billing': created
+is "$(grep '^  [-+]' <<<"$out")" "  + binding from exchange 'billing' to queue 'billing' with key 'billing'
   - binding from exchange 'billing' to queue 'billing' with key 'bills': left behind
   - 1 binding: messages with this routing key reach the queue until it is unbound" \
     'a binding that apply never removes is reported'
@@ -186,7 +186,7 @@ old 's/retry_attempts = 2/retry_attempts = 3/' -q
 is "$err" '' '--quiet has no summary'
 
 old '/^\[queue:billing/,$d' -o github
-is "$(head -1 <<<"$out")" "::error file=new.ini,line=14,title=billing%3A exchange created::exchange 'billing': created%0Aexchange 'billing.dlx.v2': created%0Adeclare with 'lilyq apply'" \
+is "$(head -1 <<<"$out")" "::error file=new.ini,line=14,title=billing%3A exchange created::exchange 'billing'%0Aexchange 'billing.dlx.v2'%0Adeclare with 'lilyq apply'" \
     'annotations are at the entry'
 run "$lilyq" diff --against new.ini -o junit - <old.ini
 has "$out" 'no longer planned' 'a JUnit report has a test for what is no longer planned'

@@ -250,6 +250,7 @@ is "$(sed '/^$/,$d' <<<"$out")" "virtual host '/'
   - binding from exchange 'billing' to queue 'billing' with key 'billing': belongs to no entry
   - binding from exchange 'billing.dlx.v2' to queue 'billing.dlq.v2' with key 'billing': belongs to no entry" \
     'the text names all that it had'
+has "$out" "- 1 queue ('billing.dlq.v2'): add the file" 'advice for one queue names it'
 like "$out" "stop the publishers.*then run 'lilyq prune --against FILE'" \
     'and says how to remove it'
 run "$lilyq" diff --owns-vhost --definitions all.json -o json fewer.ini
@@ -263,6 +264,9 @@ has "$out" "queue 'billing': belongs to no entry, and still fills" \
 run "$lilyq" diff --owns-vhost --definitions all.json -o github fewer.ini
 has "$out" "queue 'billing': belongs to no entry, and still fills%0Aadd" \
     'and annotations, each with what to do'
+jq 'del(.bindings[] | select(.destination == "billing"))' all.json >unbound.json
+run "$lilyq" diff --owns-vhost --definitions unbound.json fewer.ini
+has "$out" $'queue \'billing\': belongs to no entry\n' 'an unbound queue does not fill'
 jq 'del(.queues[] | select(.name == "billing"))
     | del(.bindings[] | select(.destination == "billing"))' all.json >part.json
 run "$lilyq" diff --owns-vhost --definitions part.json -o json fewer.ini
@@ -310,7 +314,7 @@ billing
 What to do
   ! 2 queues: retries come back sooner than planned, and a classic bucket deletes those that the main queue has no room for: exclude the queue from the policy
   ! 2 queues: the broker deletes the queue with its dead letters once nobody has read it for that long: exclude the queue from the policy
-  ! 1 queue: a full queue drops its oldest messages, which become dead letters untried, instead of refusing new ones, and at-least-once dead-lettering is off: exclude the queue from the policy, or set reject-publish" \
+  ! 1 queue ('billing'): a full queue drops its oldest messages, which become dead letters untried, instead of refusing new ones, and at-least-once dead-lettering is off: exclude the queue from the policy, or set reject-publish" \
     'and each change is printed, with the policy that causes it'
 is "$err" "lilyq: drift: 5 shadowed; compared with changed.json vhost '/'; policies were not compared ('--policies')" 'and counted'
 changed "del(.exchanges, .queues, .bindings | .[].vhost)

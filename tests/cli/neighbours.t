@@ -38,6 +38,8 @@ for exchange in billing shop; do
     exits 0 "a neighbour on exchange '$exchange' is no drift"
     is "$out" '' 'and has no findings'
     is "$(grep -c 'may belong to another topology' <<<"$err")" 1 'but one line'
+    like "$err" "'diff --owns-vhost' lists them, and 'sync --against EARLIER' deletes" \
+        'which gives each option its command'
     is "$(codes --policies --owns-vhost ours.ini)" \
         'binding-of-gone-entry exchange-orphaned own-policy-orphaned queue-of-gone-entry' \
         'unless the file owns the vhost'

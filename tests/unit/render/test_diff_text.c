@@ -93,7 +93,7 @@ static void a_new_queue_has_its_attributes_if_wanted(void **state)
     add(report, LQ_QUEUE_ORPHANED, 0)->declared = &queue;
     assert_string_equal(text(report), "orders.created\n"
                                       "  + queue 'orders.created'\n"
-                                      "  + queue 'orders.created': created\n"
+                                      "  + queue 'orders.created'\n"
                                       "  - queue 'orders.created': orphaned\n");
     report->fixture->sheet.length = 0;
     report->style.whole = true;
@@ -103,7 +103,7 @@ static void a_new_queue_has_its_attributes_if_wanted(void **state)
         "  + queue 'orders.created': classic, transient, auto-delete, "
         "x-max-length-bytes 1048576 (1 MiB), x-message-ttl 900000 (15 min), "
         "x-odd \\x1b\n"
-        "  + queue 'orders.created': created; classic, transient, auto-delete, "
+        "  + queue 'orders.created': classic, transient, auto-delete, "
         "x-max-length-bytes 1048576 (1 MiB), x-message-ttl 900000 (15 min), "
         "x-odd \\x1b\n"
         "  - queue 'orders.created': orphaned\n");
@@ -270,8 +270,8 @@ static void advice_that_findings_share_appears_once(void **state)
         strstr(text(report),
                "\n\033[1mWhat to do\033[0m\n"
                "  \033[32m+\033[0m 2 queues: declare with 'lilyq apply'\n"
-               "  \033[32m+\033[0m 1 queue: ask the owner to declare the "
-               "external resource\n"));
+               "  \033[32m+\033[0m 1 queue ('legacy'): ask the owner to "
+               "declare the external resource\n"));
 }
 
 static void cases_are_all_logical_queues_and_the_rest(void **state)
@@ -300,9 +300,25 @@ static void cases_are_all_logical_queues_and_the_rest(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+static void shows_no_unknown_or_stale_count_as_zero(void **state)
+{
+    struct report *const report = report_of(state);
+    struct lq_finding *const stale = add(report, LQ_QUEUE_ORPHANED, 0);
+
+    stale->counted = stale->count_lags = true;
+    add(report, LQ_QUEUE_ORPHANED, 4)->messages = 30;
+    assert_string_equal(
+        text(report),
+        "orders.created\n"
+        "  - queue 'orders.created': orphaned; empty some seconds ago, "
+        "0 consumers\n"
+        "  - queue 'orders.created.dlq.v2': orphaned; 30 messages\n");
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
+        TEST(shows_no_unknown_or_stale_count_as_zero),
         TEST(without_a_finding_there_is_no_text),
         TEST(three_alike_have_a_line_each_and_four_share_one),
         TEST(every_finding_has_a_line_if_wanted),
