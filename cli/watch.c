@@ -45,7 +45,7 @@ static void show_progress(void *data, size_t done, size_t total)
     if (watch->shows_problems) {
         input_show_problems(invocation);
     }
-    if (percent == watch->percent ||
+    if (total == 0 || percent == watch->percent ||
         lq_now_millis() - watch->start < PATIENCE_MILLIS) {
         return;
     }

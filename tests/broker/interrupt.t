@@ -76,6 +76,13 @@ if command -v script >/dev/null; then
     gate 'sleep 1.1'
     apply_to "$gate_url" -v lilyq.ini
     hasnt "$err" % 'shows none elsewhere'
+    gate 'sleep 1.1'
+    echo '{"policies": [{"name": "p", "pattern": "^b$", "definition": {"max-length": 9}}]}' >d.json
+    printf -v command '%q ' "$lilyq" sync --yes --url "$gate_url" \
+        --management-url "http://127.0.0.1:$BROKER_API_PORT" d.json
+    run script -qec "$command" /dev/null </dev/null
+    exits 0 'a sync runs on a terminal'
+    hasnt "$out" '% of 0' 'without a bar for a part that has nothing to do'
 else
     skip 'shows a bar on a terminal' 'script(1) makes the terminal'
 fi
