@@ -10,7 +10,7 @@
 #define LINE_COLUMNS 76 /* of an item in the text form, after its indent */
 #define MOST_NAMED 8
 
-struct note {
+struct review_note {
     struct lq_review_brief brief;
     struct lq_array objects; /* const char * */
 };
@@ -18,7 +18,7 @@ struct note {
 struct lq_notes lq_notes_new(struct lq_arena *arena)
 {
     return (struct lq_notes){.arena = arena,
-                             .items.item_size = sizeof(struct note *),
+                             .items.item_size = sizeof(struct review_note *),
                              .by_sentence.arena = arena,
                              .said.arena = arena};
 }
@@ -36,7 +36,7 @@ void lq_notes_add(struct lq_notes *notes, struct lq_review_brief brief,
         lq_format(arena, "%s\n%s", brief.before, brief.after);
     const char *const key =
         lq_format(arena, "%s\n%s", brief.code ? brief.code : sentence, object);
-    struct note *note = lq_map_get(&notes->by_sentence, sentence);
+    struct review_note *note = lq_map_get(&notes->by_sentence, sentence);
 
     if (lq_map_keep(&notes->said, key, key) != key) {
         return;
@@ -46,7 +46,7 @@ void lq_notes_add(struct lq_notes *notes, struct lq_review_brief brief,
         if (!note) {
             return;
         }
-        *note = (struct note){brief, {.item_size = sizeof(object)}};
+        *note = (struct review_note){brief, {.item_size = sizeof(object)}};
         lq_map_keep(&notes->by_sentence, sentence, note);
         lq_array_add(&notes->items, &note, arena);
     }
@@ -54,7 +54,7 @@ void lq_notes_add(struct lq_notes *notes, struct lq_review_brief brief,
 }
 
 /* The sentence with the first `named` objects. */
-static const char *sentence_of(const struct note *note, size_t named,
+static const char *sentence_of(const struct review_note *note, size_t named,
                                struct lq_arena *arena)
 {
     const size_t count = note->objects.count;
@@ -90,7 +90,8 @@ static bool fits_two_lines(const char *text)
     return !text[lq_line_length(text, LINE_COLUMNS)];
 }
 
-static const char *shortened(const struct note *note, struct lq_arena *arena)
+static const char *shortened(const struct review_note *note,
+                             struct lq_arena *arena)
 {
     size_t named = (size_t)lq_min(note->objects.count, MOST_NAMED);
     const char *text = sentence_of(note, named, arena);
@@ -108,7 +109,8 @@ struct lq_array lq_notes_texts(const struct lq_notes *notes, bool shortens)
 
     for (enum lq_harm harm = LQ_HARM_LOSS; harm < LQ_HARM_COUNT; ++harm) {
         for (size_t i = 0; i < notes->items.count; ++i) {
-            const struct note *const note = lq_array_pointer(&notes->items, i);
+            const struct review_note *const note =
+                lq_array_pointer(&notes->items, i);
 
             if (note->brief.harm == harm) {
                 const char *const text =
