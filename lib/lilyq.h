@@ -22,7 +22,7 @@
 extern "C" {
 #endif
 
-#define LILYQ_VERSION "0.6.0"
+#define LILYQ_VERSION "0.7.0"
 
 #define LILYQ_API __attribute__((visibility("default")))
 
