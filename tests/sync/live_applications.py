@@ -116,7 +116,7 @@ def switches_the_default_type(test, outcome):
             assert "as before is accepted" in said, said
             run(test, after, *LIVE, "--whole-file", *PATIENT)
         else:
-            assert "x-delivery-limit differs" in said, said
+            assert "set x-delivery-limit" in said, said
             in_background(lambda: worker.errors[406] > 2, lambda: test.lilyq.process.kill())
             run(test, after, *LIVE, "--whole-file", *PATIENT, status=-signal.SIGKILL)
             run(test, after, *LIVE, "--whole-file", *HASTY, status=5)
