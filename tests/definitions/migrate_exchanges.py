@@ -6,7 +6,7 @@ import json
 import signal
 import struct
 
-from migrate import BIND, binding, interrupt, policy, queue, run, send, type_of
+from migrate import BIND, binding, definitions, interrupt, policy, queue, run, send, type_of
 from migrate_counts import migrate_with
 
 import broker
@@ -104,6 +104,16 @@ def needs_the_flag(test):
     assert "or 'front'" in result.stderr, result
     assert "will match other messages" in result.stderr, result
     assert "to 'theirs'" in result.stderr and "to 'audit'" not in result.stderr, result
+
+
+def warns_that_wildcards_stop_matching(test):
+    def document(kind):
+        return definitions(queue("jobs"), bindings=[binding("shop", "jobs", "order.*")],
+                           exchanges=[{"name": "shop", "type": kind, "durable": True}])
+
+    run(test, document("topic"), "apply")
+    review = run(test, document("direct"), "sync", "-n", "--publishers-stopped", status=3).stdout
+    assert "no wildcards, so key 'order.*'" in review, review
 
 
 def leaves_an_extra_argument_to_sync(test):
@@ -382,6 +392,7 @@ CASES = [
         ({"durable": False}, {"auto_delete": True}),
         ({}, {"arguments": {"alternate-exchange": "audit"}}))),
     (needs_the_flag,),
+    (warns_that_wildcards_stop_matching,),
     (leaves_an_extra_argument_to_sync,),
     (keeps_a_route_for_dead_letters,),
     (holds_to_the_reviewed_type,),
