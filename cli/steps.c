@@ -124,9 +124,10 @@ static void report_rest(const struct invocation *invocation,
     }
     if (report->extras > 0) {
         report_note(invocation,
-                    "%s left by former plans: 'lilyq prune' deletes them, "
+                    "%s left by former plans: 'lilyq prune' deletes %s, "
                     "bindings of main queues only with '--against'",
-                    lq_counted(invocation->arena, report->extras, "resource"));
+                    lq_counted(invocation->arena, report->extras, "resource"),
+                    lq_it_or_them(report->extras));
     }
 }
 

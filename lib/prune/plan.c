@@ -48,6 +48,15 @@ static void check_kept(const struct pruner *pruner)
                 why ? why
                     : "if a former plan had that key, name its file with "
                       "'--against'; or else use '--owns-vhost --only ENTRY'");
+            if (!why) {
+                lq_warning_about(
+                    pruner->diags, LQ_HARM_OTHER,
+                    lq_format(pruner->arena,
+                              "'%s' stays bound to exchange '%s' with key ",
+                              queue, kept[i].binding->source),
+                    kept[i].binding->routing_key,
+                    ": '--against EARLIER' unbinds a former key");
+            }
         }
     }
 }

@@ -538,6 +538,7 @@ static void warn_default_type(const struct lq_records_job *job,
     const char *const type =
         lq_json_get_text(step->body, "default_queue_type", former);
     struct lq_buffer names = {.arena = job->diags->arena};
+    struct lq_array queues = {.item_size = sizeof(const char *)};
 
     for (size_t i = 0;
          former && !strstr(type, former) && i < live->queues.count; ++i) {
@@ -549,6 +550,7 @@ static void warn_default_type(const struct lq_records_job *job,
             lq_buffer_add(&names,
                           lq_format(names.arena, "%s'%s'",
                                     names.length > 0 ? ", " : "", queue->name));
+            lq_array_add(&queues, &queue->name, names.arena);
         }
     }
     if (names.length > 0) {
@@ -557,6 +559,12 @@ static void warn_default_type(const struct lq_records_job *job,
                    "an existing %s queue without 'x-queue-type': first give "
                    "that argument to the applications that declare %s",
                    type, former, lq_buffer_text(&names));
+    }
+    for (size_t i = 0; i < queues.count; ++i) {
+        lq_warning_about(job->diags, LQ_HARM_OTHER,
+                         "with the new default type, clients must declare ",
+                         lq_array_pointer(&queues, i),
+                         " with 'x-queue-type', or are refused (406)");
     }
 }
 

@@ -77,6 +77,10 @@ enum lq_status lq_private_copy_decide(struct lq_session *session,
                UNPROVEN ": a copy of the moved messages is kept in directory "
                         "'%s'; " FULL_CHECK,
                directory);
+    lq_warning_about(session->diags, LQ_HARM_LOSS,
+                     "without the tag 'monitoring', a partition may go unseen, "
+                     "so a copy of the moved messages is kept in directory ",
+                     directory, "");
     return LQ_OK;
 }
 
