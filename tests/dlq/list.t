@@ -147,12 +147,14 @@ if at_least 4.0 && ! at_least 4.3; then
     exits 4 'an alarm on age is refused, because it cannot see that queue'
 fi
 free_to_look
-settles $'5\n5\n0' ready
+# Until the API has these totals, a list needs one more login to confirm a 0.
+settles $'5 0\n5 0\n0 0' ready unacknowledged || bail_out 'the totals do not settle'
+new_user scanner '.*' '.*' '.*'
+api PUT "users/$user" "{\"password\":\"$BROKER_PASSWORD\",\"tags\":\"administrator\"}"
 logins() {
-    cat "$BROKER_DIR"/log/*.log | grep -c "granted access to vhost '$vhost'"
+    cat "$BROKER_DIR"/log/*.log | grep -c "'$user' .*granted access to vhost '$vhost'"
 }
-before=$(logins)
-list -m --scan 3 -o json
+url=$user_url list -m --scan 3 -o json
 exits 0 'letters are looked at'
 cp "$out_file" list.json
 is "$(jq -c '.queues[] | .scan | [.letters?, .undated?, .oldest_died_at_source?,
@@ -162,9 +164,9 @@ is "$(jq -c '.queues[] | .scan | [.letters?, .undated?, .oldest_died_at_source?,
 [null,null,null]' 'and say why and when they died'
 run /usr/bin/python3 -m jsonschema -i list.json "$root/man/schema/lilyq-dlq-list.schema.json"
 exits 0 'which the schema knows'
-list # one more login: what was before it is in the log when it is
-for ((tries = 0; tries < patience * 10 && $(logins) < before + 3; tries++)); do pause 0.1; done
-is "$(($(logins) - before))" 3 'by the same two connections in all queues'
+url=$user_url list # one more login: what was before it is in the log when it is
+for ((tries = 0; tries < patience * 10 && $(logins) < 3; tries++)); do pause 0.1; done
+is "$(logins)" 3 'by the same two connections in all queues'
 list -m --scan 100 --fail-older 3d
 exits 0 'no letter is older than three days'
 is "$(grep -oE '(OLDEST|~).*[^ ]' <<<"$out" | sed -E 's/ +/ /g')" 'OLDEST REASONS
