@@ -1,50 +1,46 @@
-# Benchmarks; each script in tests/bench describes its own.
+# Benchmarks; tests/bench/all describes them, and tests/bench/verdict.py what fails.
 
-BENCH_RUNS ?= 11
-BENCH_BROKER_RUNS ?= 5
 BENCH_PROGRAMS := $(addprefix $(BUILD)/bench/,time_process phases sync take)
 
-# The commit that bench-instructions and check-compare compare with, and where it is built.
+# The commit that the benchmarks and check-compare compare with, and where it is built.
 LAST_RELEASE := 6de8acc0
 RELEASE_TREE := $(BUILD)/release-$(LAST_RELEASE)
 
-.PHONY: bench bench-build bench-instructions bench-plan bench-broker
+.PHONY: bench bench-instructions bench-plan bench-broker
 
-# The names are those of tests/bench/all.
-PLAN_BENCHMARKS := plan lint growth
-BROKER_BENCHMARKS := migrate management mcp list definitions replay broker
-run_benchmarks = MAKE='$(MAKE)' BENCH_RUNS=$(BENCH_RUNS) BENCH_BROKER_RUNS=$(BENCH_BROKER_RUNS) \
-	tests/bench/all $(BUILD)
-
-bench: bench-build ## run all benchmarks, and list the figures that miss their limits
-	@$(run_benchmarks) instructions $(PLAN_BENCHMARKS) $(BROKER_BENCHMARKS)
-
-bench-build:
-	.mk/packages $(BENCH_BROKER_PACKAGES)
-	$(MAKE) -j$(JOBS) all $(BENCH_PROGRAMS) $(addprefix $(BUILD)/tests/broker/,carry letters)
-
+# Each is NAME or NAME.PART.
+BENCHMARKS ?= instructions plan growth dlq apply migrate
+BENCH_DRIVERS := $(addprefix $(BUILD)/tests/broker/,carry letters)
 # A shallow clone or an archive has no earlier release to build.
+BENCH_RELEASED = $(if $(filter file,$(origin RELEASED)),$(shell \
+	git cat-file -e $(LAST_RELEASE) 2>/dev/null && echo $(RELEASED)),$(RELEASED))
+
+run_benchmarks = \
+	$(if $(BENCH_RELEASED),,echo 'not compared: this needs a clone that has commit $(LAST_RELEASE)';) \
+	RELEASED=$(BENCH_RELEASED) tests/bench/all $(BUILD)
+
+bench: ## run all BENCHMARKS against the last release, and list the missed goals
+	.mk/packages $(BENCH_BROKER_PACKAGES)
+	$(MAKE) -j$(JOBS) $(BUILD)/lilyq $(BENCH_RELEASED) $(BENCH_PROGRAMS) $(BENCH_DRIVERS)
+	@$(run_benchmarks) $(BENCHMARKS)
+
 bench-instructions: ## count instructions of plan, lint and diff against the last release
 	.mk/packages $(BENCH_PACKAGES)
-	@if git cat-file -e $(LAST_RELEASE) 2>/dev/null; then \
-		$(MAKE) -j$(JOBS) $(BUILD)/lilyq $(RELEASE_TREE)/build/lilyq && \
-		tests/bench/instructions $(BUILD)/lilyq $(RELEASE_TREE)/build/lilyq; \
-	else \
-		echo 'not counted: this needs a clone that has commit $(LAST_RELEASE)'; \
-	fi
+	$(MAKE) -j$(JOBS) $(BUILD)/lilyq $(BENCH_RELEASED)
+	@$(run_benchmarks) instructions
+
+bench-plan: ## measure planning: time, memory, the split in phases
+	.mk/packages $(BENCH_PACKAGES)
+	$(MAKE) -j$(JOBS) $(BUILD)/lilyq $(BENCH_RELEASED) $(BENCH_PROGRAMS)
+	@$(run_benchmarks) plan growth
+
+bench-broker: ## measure the other commands, on BROKER_ROOT's RabbitMQ or Debian's
+	@$(MAKE) bench BENCHMARKS='dlq apply migrate'
 
 $(RELEASE_TREE)/build/lilyq:
 	mkdir -p $(RELEASE_TREE)
 	git archive $(LAST_RELEASE) | tar -x -C $(RELEASE_TREE)
 	$(MAKE) -C $(RELEASE_TREE) BUILD=build build/lilyq >/dev/null
-
-bench-plan: ## measure planning: time, memory, the split in phases
-	.mk/packages $(BENCH_PACKAGES)
-	$(MAKE) -j$(JOBS) all $(BENCH_PROGRAMS)
-	@$(run_benchmarks) $(PLAN_BENCHMARKS)
-
-bench-broker: bench-build ## measure the other commands, on BROKER_ROOT's RabbitMQ or Debian's
-	@$(run_benchmarks) $(BROKER_BENCHMARKS)
 
 $(BENCH_PROGRAMS): $(BUILD)/bench/%: $(BUILD)/obj/tests/bench/%.o \
 		$(BUILD)/liblilyq.a

@@ -1,21 +1,13 @@
-#!/usr/bin/python3
-"""Checks that ten times the definitions take at most 12 times the CPU time.
-
-    growth.py BUILD [RUNS [INPUT...]]
-
-Each input has objects that refer to each other. The figure is the median over pairs of runs.
-"""
+"""Limits the CPU time and the memory that ten times the definitions take, without a broker."""
 
 import json
-import os
-import statistics
-import subprocess
-import sys
-import tempfile
 from pathlib import Path
 
-MAX_RATIO = 12
-DIFF = ["diff", "--owns-vhost", "--definitions", "old.json", "new.json"]
+import timing
+from timing import command
+from verdict import Bench, Job
+
+ROUNDS = timing.size(3)
 
 
 def queue(name: str, vhost: str = "/", **arguments: object) -> dict:
@@ -71,41 +63,79 @@ def vhosts(size: int, new: bool) -> dict:
             "queues": [queue("jobs", name, max_length=100 + new) for name in names]}
 
 
-INPUTS = {"shovels": (shovels, DIFF), "policies": (policies, DIFF), "routes": (routes, DIFF),
-          "patterns": (policies, ["lint", "old.json"]),
-          "vhosts": (vhosts, ["diff", "--against", "old.json", "new.json"])}
+def binding(source: str, key: str, destination: str) -> dict:
+    """Return a binding to a queue."""
+    return {"source": source, "vhost": "/", "destination": destination,
+            "destination_type": "queue", "routing_key": key, "arguments": {}}
 
 
-def cpu_seconds(command: list, folder: Path) -> float:
-    """Run lilyq, which must reach a verdict."""
-    with subprocess.Popen(command, cwd=folder, stdout=subprocess.DEVNULL,
-                          stderr=subprocess.DEVNULL) as process:
-        _, status, usage = os.wait4(process.pid, 0)
-    if os.waitstatus_to_exitcode(status) not in (0, 3):
-        sys.exit(f"FAILED: {command}")
-    return usage.ru_utime + usage.ru_stime
+def services(size: int) -> dict:
+    """Services of four queues on shared topic exchanges; each has one warning."""
+    queues, bindings = [], []
+    for number in range(size // 4):
+        name = f"service{number}"
+        queues += [
+            queue(name, dead_letter_exchange="retry"),
+            queue(f"{name}.retry", message_ttl=5000, dead_letter_exchange="events"),
+            queue(f"{name}.jobs", queue_type="quorum"),
+            queue(f"{name}.dlq", queue_type="quorum"),
+        ]
+        bindings += [
+            binding("events", f"{name}.*", name),
+            binding("retry", f"{name}.#", f"{name}.retry"),
+            binding("events", f"jobs.{name}", f"{name}.jobs"),
+            binding("dlx", f"#.{name}", f"{name}.dlq"),
+        ]
+    exchanges = [{"name": name, "vhost": "/", "type": "topic"}
+                 for name in ("events", "retry", "dlx")]
+    jobs = policy("jobs", r"\.jobs$", {"dead-letter-exchange": "dlx"}, "all")
+    return {"rabbit_version": "4.3.0", "exchanges": exchanges, "queues": queues,
+            "bindings": bindings, "policies": [jobs]}
 
 
-def main(build: str, runs: str = "11", *chosen: str) -> bool:
-    """Print the ratio of each input; return whether one is over the limit."""
-    missed = False
-    for name in chosen or INPUTS:
-        make, words = INPUTS[name]
-        command = [Path(build, "lilyq").resolve(), *words]
-        with tempfile.TemporaryDirectory() as top:
-            folders = {size: Path(top, str(size)) for size in (2000, 20_000)}
-            for size, folder in folders.items():
-                folder.mkdir()
-                for file, new in ("old.json", False), ("new.json", True):
-                    (folder / file).write_text(json.dumps(make(size, new)))
-            pairs = [[cpu_seconds(command, folder) for folder in folders.values()]
-                     for _ in range(int(runs))]
-        ratio = statistics.median(large / small for small, large in pairs)
-        print(f"{words[0]}, ten times the {name:10} {ratio:6.1f} ",
-              f"{'MISSED' if ratio > MAX_RATIO else 'met'}: at most {MAX_RATIO}", flush=True)
-        missed |= ratio > MAX_RATIO
-    return missed
+def lint(bench: Bench) -> None:
+    """Measure lint --all-queues, which must find each warning."""
+    queues = timing.size(100_000, 400)
+    runs = []
+    for size in queues, queues // 10:
+        Path(f"{size}.json").write_text(json.dumps(services(size)))
+        runs.append(command(f"lint --all-queues --definitions {size}.json",
+                            says=f"0 errors, {size // 4} warnings, 0 notes"))
+    bench.growth(ROUNDS, Job(f"lint --all-queues, {queues} queues", runs[0], max_mib=200), runs[1])
 
 
-if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]))
+def copies(bench: Bench) -> None:
+    """Measure plan and diff of ten copies of the large topology."""
+    def renamed(item: dict, copy: int) -> dict:
+        return {key: f"{value}{copy or ''}" if key in ("name", "source", "destination") else value
+                for key, value in item.items()}
+
+    document = {kind: [renamed(item, copy) for copy in range(10) for item in items]
+                for kind, items in timing.write_large().items()}
+    Path("copies.json").write_text(json.dumps(document))
+    for words in "plan -q {0}", "diff -q --definitions {0} {0}":
+        job = Job(f"{words.split()[0]} of definitions, {len(document['queues'])} queues",
+                  command(words.format("copies.json")), max_mib=230)
+        bench.growth(ROUNDS, job, command(words.format("large.json")))
+
+
+def references(bench: Bench) -> None:
+    """Measure definitions whose objects refer to each other."""
+    diff = "diff --owns-vhost --definitions {0} {1}"
+    largest = timing.size(20_000, 200)
+    for name, make, words in (
+            ("diff, a shovel for every four queues", shovels, diff),
+            ("diff, half of the policies deleted", policies, diff),
+            ("diff, a dead-letter route that a policy sets", routes, diff),
+            ("diff, a virtual host for each queue", vhosts, "diff --against {0} {1}"),
+            ("lint, a policy for every four queues", policies, "lint {0}")):
+        runs = []
+        for size in largest, largest // 10:
+            files = f"old-{size}.json", f"new-{size}.json"
+            for file, new in zip(files, (False, True)):
+                Path(file).write_text(json.dumps(make(size, new)))
+            runs.append(command(words.format(*files), statuses=(0, 3)))
+        bench.growth(ROUNDS, Job(name, runs[0]), runs[1])
+
+
+PARTS = (lint, copies, references)

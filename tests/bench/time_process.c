@@ -1,29 +1,34 @@
 /*
- * Runs a command many times, its output discarded, and prints the median,
- * least and greatest wall time in milliseconds and the greatest peak memory in
- * KiB:
+ * Runs a command with its output discarded, and prints its exit status (-1 for
+ * a signal), wall seconds, CPU seconds and peak MiB:
  *
- *     time_process RUNS COMMAND [ARGUMENT]...
+ *     time_process COMMAND [ARGUMENT]...
+ *
+ * Python cannot do this itself: a child's peak includes its parent's memory.
  */
 #include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
-static double now_millis(void)
+static double now_seconds(void)
 {
     struct timespec now;
 
     clock_gettime(CLOCK_MONOTONIC, &now);
-    return (double)now.tv_sec * 1e3 + (double)now.tv_nsec / 1e6;
+    return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
+}
+
+static double seconds_of(struct timeval time)
+{
+    return (double)time.tv_sec + (double)time.tv_usec / 1e6;
 }
 
 static void become(char **command)
 {
-    const int null = open("/dev/null", O_RDWR);
+    const int null = open("/dev/null", O_RDWR | O_CLOEXEC);
 
     dup2(null, STDIN_FILENO);
     dup2(null, STDOUT_FILENO);
@@ -32,50 +37,29 @@ static void become(char **command)
     _exit(127);
 }
 
-/* The wall time of one run, or -1 when it failed. */
-static double run_once(char **command)
-{
-    const double start = now_millis();
-    const pid_t child = fork();
-    int status;
-
-    if (child == 0) {
-        become(command);
-    }
-    if (child < 0 || waitpid(child, &status, 0) != child || status != 0) {
-        return -1;
-    }
-    return now_millis() - start;
-}
-
-static int ascending(const void *a, const void *b)
-{
-    const double left = *(const double *)a;
-    const double right = *(const double *)b;
-
-    return (left > right) - (left < right);
-}
-
 int main(int argc, char **argv)
 {
-    const long runs = argc > 2 ? strtol(argv[1], NULL, 10) : 0;
-    double times[1000];
+    const double start = now_seconds();
     struct rusage usage;
+    pid_t child;
+    int status;
 
-    if (runs < 1 || runs > 1000) {
-        fprintf(stderr, "usage: time_process RUNS COMMAND [ARGUMENT]...\n");
+    if (argc < 2) {
+        fprintf(stderr, "usage: time_process COMMAND [ARGUMENT]...\n");
         return 2;
     }
-    for (long i = 0; i < runs; ++i) {
-        times[i] = run_once(argv + 2);
-        if (times[i] < 0) {
-            fprintf(stderr, "time_process: %s failed\n", argv[2]);
-            return 1;
-        }
+    child = fork();
+    if (child == 0) {
+        become(argv + 1);
     }
-    qsort(times, (size_t)runs, sizeof(*times), ascending);
+    if (child < 0 || waitpid(child, &status, 0) != child) {
+        perror("time_process");
+        return 1;
+    }
     getrusage(RUSAGE_CHILDREN, &usage);
-    printf("%.2f %.2f %.2f %ld\n", times[runs / 2], times[0], times[runs - 1],
-           usage.ru_maxrss);
+    printf("%d %f %f %f\n", WIFEXITED(status) ? WEXITSTATUS(status) : -1,
+           now_seconds() - start,
+           seconds_of(usage.ru_utime) + seconds_of(usage.ru_stime),
+           (double)usage.ru_maxrss / 1024);
     return 0;
 }

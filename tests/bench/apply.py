@@ -1,0 +1,253 @@
+"""Measures apply, diff and dlq list on a broker, beside other ways to do the same."""
+
+import contextlib
+import json
+import shlex
+import subprocess
+import sys
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+
+import broker
+import node
+import relay
+from timing import BUILD, command, lilyq, size, timed, write_large, write_topology
+from verdict import Bench, Job, Sample, baseline
+
+AMQP = "apply over AMQP"
+API = "apply with the API"
+DIRECT = "apply --no-preflight"
+DEFINITIONS = "apply of definitions with the API"
+IMPORT = "POST /api/definitions"
+LOOP = "rabbitmq-c"
+LINKED = "rabbitmq-c with libcurl"  # which lilyq loads at every start
+ADMIN = "rabbitmqadmin"
+
+
+def declare(method: str, topology: str, vhost: str, port: int | None = None) -> Sample:
+    """Declare a topology of `write_topology` by one of the methods above."""
+    if method == IMPORT:
+        return node.curl(f"definitions/{vhost}", f"{topology}.json")
+    if method == ADMIN:
+        return timed("sh", "-e", f"{topology}.sh", vhost)
+    if method in (LOOP, LINKED):
+        return timed(BUILD / "bench/sync", port or broker.setting("PORT"), vhost,
+                     broker.setting("USER"), f"{topology}.json",
+                     LD_PRELOAD="libcurl.so.4" if method == LINKED else "")
+    return lilyq("apply -q " + {
+        AMQP: f"--url {node.url(vhost, port)} {topology}.ini",
+        DIRECT: f"--url {node.url(vhost, port)} --no-preflight {topology}.ini",
+        API: f"{node.managed(vhost)} {topology}.ini",
+        DEFINITIONS: f"{node.managed(vhost)} {topology}.json"}[method])
+
+
+def declare_new(method: str, topology: str, vhost: str) -> Sample:
+    """Do so in an empty vhost, which must then have every object."""
+    sample = declare(method, topology, vhost)
+    found = broker.api("GET", f"definitions/{vhost}")
+    for kind, items in json.loads(Path(f"{topology}.json").read_text()).items():
+        assert len(found[kind]) == len(items), f"{method} declared {len(found[kind])} {kind}"
+    return sample
+
+
+def jobs_for(state: str, run: Callable[[str], Sample], *methods: str) -> list[Job]:
+    """Return a job for each method; those that do not use lilyq are baselines."""
+    return [Job(f"{method}, {state}", partial(run, method),
+                compared=method in (AMQP, API, DIRECT, DEFINITIONS)) for method in methods]
+
+
+def write_admin_script(topology: str, document: dict) -> bool:
+    """Write the script for ADMIN; return False if the broker does not offer that program."""
+    if subprocess.run(["curl", "-sfO", f"{node.api_url()}/cli/rabbitmqadmin"]).returncode:
+        return False
+    fields = {"exchange": ("name", "type", "durable"),
+              "queue": ("name", "durable", "auto_delete", "arguments"),
+              "binding": ("source", "destination", "routing_key")}
+    with open(f"{topology}.sh", "w", encoding="utf-8") as script:
+        for kind, keys in fields.items():
+            for item in document[f"{kind}s"]:
+                words = [f"{key}=" + json.dumps(item[key]).strip('"') for key in keys]
+                print(sys.executable, f'rabbitmqadmin -H {broker.HOST} -P "$BROKER_API_PORT"',
+                      '-u "$BROKER_USER" -p "$BROKER_PASSWORD" -V "$1" declare', kind,
+                      shlex.join(words), file=script)
+    return True
+
+
+def one_entry(bench: Bench) -> None:
+    """Declare one entry with three buckets: in a new vhost, and again."""
+    def new(method: str) -> Sample:
+        with broker.Vhost("bench") as empty:
+            return declare_new(method, "small", empty.name)
+
+    document = write_topology("small", "small")
+    with broker.Vhost("bench") as vhost:
+        repeat = partial(declare, topology="small", vhost=vhost.name)
+        repeat(API)
+        for state, run, more in ("new", new, []), ("again", repeat, [API]):
+            amqp, direct, loop, linked, *_ = bench.measure(
+                size(7), *jobs_for(state, run, AMQP, DIRECT, LOOP, LINKED, IMPORT, *more))
+            bench.ratio(direct, linked, 1.15)
+            bench.ratio(amqp, loop)
+    if write_admin_script("small", document):
+        bench.measure(1, *jobs_for("new", new, ADMIN))
+
+
+def first(bench: Bench) -> None:
+    """Declare the large topology in a new vhost."""
+    def new(method: str) -> Sample:
+        with node.discarding() as stack:
+            with broker.Vhost("bench") as vhost:  # a new broker first loads its code
+                declare(method, "small", vhost.name)
+            return declare_new(method, "large", stack.enter_context(broker.Vhost("bench")).name)
+
+    write_topology("small", "small")
+    bench.say(f"{len(write_large()['queues'])} queues")
+    amqp, direct, imported, api, definitions, loop = bench.measure(
+        1, *jobs_for("new", new, AMQP, DIRECT, IMPORT, API, DEFINITIONS, LOOP))
+    recent = broker.version() >= (4, 1)
+    for job in direct, api:
+        bench.ratio(job, imported, 0.6 if recent else 0.65)
+    bench.ratio(direct, loop, None if recent else 0.45)
+    # Each queue that is found missing closes a channel: over a quarter of the time.
+    bench.ratio(amqp, imported, 0.9)
+    bench.ratio(definitions, api, 1.15)
+    bench.ratio(definitions, imported, 1)
+
+
+def measure_repeats(bench: Bench, vhost: str) -> None:
+    """Measure apply and diff where nothing differs."""
+    repeat = partial(declare, topology="large", vhost=vhost)
+    plain, managed = f"-q --url {node.url(vhost)}", f"-q {node.managed(vhost)}"
+    loop, imported = bench.measure(1, *jobs_for("again", repeat, LOOP, IMPORT))
+    _, amqp, amqp_definitions, amqp_diff = bench.measure(
+        size(3), *jobs_for("again", repeat, DIRECT, AMQP),
+        Job("apply of definitions over AMQP, again", command(f"apply {plain} large.json")),
+        Job("diff over AMQP", command(f"diff {plain} large.ini")))
+    definitions, api, get, diff, diff_definitions = bench.measure(
+        size(5), *jobs_for("again", repeat, DEFINITIONS, API),
+        baseline("GET /api/definitions", partial(node.curl, f"definitions/{vhost}")),
+        Job("diff with the API", command(f"diff {managed} large.ini")),
+        Job("diff of definitions with the API", command(f"diff {managed} large.json")))
+    recent = broker.version() >= (4, 1)
+    bench.ratio(amqp, loop, 0.2 if recent else 0.45)
+    bench.ratio(amqp, imported)
+    bench.ratio(amqp_diff, loop)
+    bench.ratio(api, loop, 0.35 if recent else None)
+    bench.ratio(api, get, 1.5)
+    for goal in 1.45, 1.3, 1.15:
+        bench.ratio(diff, get, goal)
+    # One request is all of that job, and parsing the file takes about 15 % as long.
+    bench.ratio(definitions, api, 1.25)
+    bench.ratio(amqp_definitions, amqp, 1.15)
+    bench.ratio(diff_definitions, diff, 1.15)
+
+
+def measure_round_trips(bench: Bench, vhost: str) -> None:
+    """Estimate the round trips of a repeated apply from what 10 ms more for each cost."""
+    write_topology("small", "some", 1)
+    port = broker.setting("PORT")
+    with relay.Relay(port, relay.Delay, "0") as near, relay.Relay(port, relay.Delay, "5") as far:
+        for topology, rounds in ("small", size(3)), ("large", 1):
+            for method in DIRECT, AMQP:
+                run = partial(declare, method, topology, vhost)
+                slow, fast = bench.measure(
+                    rounds, Job(f"{method}, {topology}, 10 ms away", partial(run, far.port)),
+                    baseline("without the delay", partial(run, near.port)))
+                bench.figure("round trips", (slow.seconds - fast.seconds) / 0.01)
+
+
+def again(bench: Bench) -> None:
+    """Measure the commands that find the large topology on the broker."""
+    bench.say(f"{len(write_large()['queues'])} queues")
+    with node.discarding() as stack:
+        vhost = stack.enter_context(broker.Vhost("bench")).name
+        declare_new(API, "large", vhost)
+        measure_repeats(bench, vhost)
+        measure_round_trips(bench, vhost)
+        # By now the broker has the first statistics of every queue.
+        plain = f"-q {node.managed(vhost)} large.ini"
+        totals = f"queues/{vhost}?disable_stats=true&enable_queue_totals=true"
+        bench.ratio(*bench.measure(size(5), Job("dlq list", command(f"dlq list {plain}")),
+                                   baseline("GET of all totals", partial(node.curl, totals))), 1.15)
+        # An owner's list makes the definitions of its vhost larger for everybody.
+        other = stack.enter_context(broker.Vhost("bench")).name
+        owned = f"-q --owner bench {node.managed(other)} large.ini"
+        lilyq(f"apply {owned}")
+        for verb in "diff", "apply":
+            jobs = bench.measure(size(4), Job(f"{verb} with an owner", command(f"{verb} {owned}")),
+                                 baseline(f"{verb} without", command(f"{verb} {plain}")))
+            bench.ratio(*jobs, 1.1)
+
+
+def write_whole(count: int) -> dict:
+    """Write COUNT.json, with so many vhosts of 200 bound queues and a user each; return it."""
+    names = [f"whole{i}" for i in range(count)]
+    queues = [(vhost, f"q{i}") for vhost in names for i in range(size(200))]
+    plain = {"durable": True, "auto_delete": False, "arguments": {}}
+    document = {
+        "vhosts": [{"name": name} for name in names],
+        "users": [{"name": name, "password": "bench", "tags": []} for name in names],
+        "permissions": [{"user": name, "vhost": name, "configure": "", "write": ".*", "read": ".*"}
+                        for name in names],
+        "exchanges": [{"name": "in", "vhost": name, "type": "direct", **plain} for name in names],
+        "queues": [{"name": queue, "vhost": vhost, **plain} for vhost, queue in queues],
+        "bindings": [{"source": "in", "vhost": vhost, "destination": queue, "routing_key": queue,
+                      "destination_type": "queue", "arguments": {}} for vhost, queue in queues]}
+    Path(f"{count}.json").write_text(json.dumps(document))
+    return document
+
+
+def whole_file(bench: Bench) -> None:
+    """Measure apply --whole-file. Only a dry run takes 200 vhosts, to spare the broker."""
+    def apply(file: str, options: str = "", status: int = 0) -> Sample:
+        return lilyq(f"apply -q --whole-file {options} {node.managed('%2F')} {file}",
+                     statuses=(status,))
+
+    def new(run: Callable[[str], Sample], count: int) -> Sample:
+        with node.discarding() as stack:
+            sample = run(f"{count}.json")
+            for kind in "vhosts", "users":
+                for item in documents[count][kind]:
+                    stack.callback(broker.api, "DELETE", f"{kind}/{item['name']}")
+            found = broker.api("GET", "definitions")["queues"]
+            created = sum(queue["vhost"].startswith("whole") for queue in found)
+            assert created == len(documents[count]["queues"]), f"{created} queues were created"
+        return sample
+
+    few, some, many = size(2), size(20, 2), size(200, 20)
+    documents = {count: write_whole(count) for count in (few, some, many)}
+    dry_run = Job(f"apply --whole-file --dry-run, {many} vhosts",
+                  partial(apply, f"{many}.json", "-n", 3), max_mib=180)
+    bench.growth(size(3), dry_run, partial(apply, f"{some}.json", "-n", 3))
+    real = Job(f"apply --whole-file, {some} vhosts", partial(new, apply, some), max_mib=180)
+    bench.growth(1, real, partial(new, apply, few))
+    post = partial(node.curl, "definitions")
+    bench.ratio(real, *bench.measure(1, baseline(IMPORT, partial(new, post, some))), 0.7)
+
+
+def count_connections(names: list[str]) -> dict[str, int]:
+    """Return by command the API connections of a run in vhosts where there is nothing to do."""
+    Path("whole.json").write_text(json.dumps({
+        "vhosts": [{"name": name} for name in names],
+        "queues": [{"vhost": name, "name": "jobs", "durable": True} for name in names]}))
+    lilyq(f"apply -q --whole-file {node.managed(names[0])} whole.json")
+    counts = {}
+    for words in ("diff whole.json", "apply whole.json", "sync --yes whole.json",
+                  "prune --owns-vhost --expect 0 whole.json", "export"):
+        with relay.Relay(broker.setting("API_PORT"), relay.Link) as api:
+            lilyq(f"{words} -q --whole-file {node.managed(names[0], api.port)}")
+            counts[words.split()[0]] = len(api.links)
+    return counts
+
+
+def connections(bench: Bench) -> None:
+    """Limit the connections to the API for 20 vhosts to those for 2."""
+    with contextlib.ExitStack() as stack:
+        names = [stack.enter_context(broker.Vhost("bench")).name for _ in range(size(20, 3))]
+        few, many = count_connections(names[:2]), count_connections(names)
+    for verb, count in many.items():
+        bench.limit(f"{verb}, connections for {len(names)} vhosts, as for 2", count, few[verb])
+
+
+PARTS = (one_entry, connections, again, first, whole_file)

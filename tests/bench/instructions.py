@@ -1,0 +1,45 @@
+"""Counts instructions with callgrind, which a busy machine does not disturb.
+
+Both programs must be built with the same compiler and flags.
+"""
+
+import os
+import re
+import subprocess
+import tempfile
+from concurrent.futures import ThreadPoolExecutor
+
+from timing import generate, save, write_large
+from verdict import Bench
+
+MAX_RATIO = 1.05  # to the last release
+
+
+def millions(program: str, words: str) -> float:
+    """Return the millions of instructions of a run, which must succeed."""
+    with tempfile.NamedTemporaryFile("r") as profile:
+        subprocess.run(["valgrind", "-q", "--tool=callgrind",
+                        f"--callgrind-out-file={profile.name}", program, *words.split(), "-q"],
+                       env={"PATH": os.environ["PATH"]}, stdout=subprocess.DEVNULL, check=True)
+        return int(re.search(r"^summary: (\d+)", profile.read(), re.MULTILINE)[1]) / 1e6
+
+
+def count(bench: Bench) -> None:
+    """Compare plan, lint and diff with the last release's."""
+    if not bench.release:
+        return
+    queues = len(write_large()["queues"])
+    generate("small.ini", "small")
+    save("large.json", bench.release,
+         *"plan -q -o definitions --policies --broker-version 4.2 large.ini".split())
+    jobs = {"plan, one entry": "plan small.ini"}
+    for kind, file in ("entries", "large.ini"), ("definitions", "large.json"):
+        for words in "plan", "lint --fail-on error", "diff --definitions large.json":
+            jobs[f"{words.split()[0]}, {queues} queues as {kind}"] = f"{words} {file}"
+    with ThreadPoolExecutor() as pool:
+        for name, words in jobs.items():
+            new, old = pool.map(millions, (bench.program, bench.release), (words, words))
+            bench.limit(f"{name}, {new:.1f} M / last release {old:.1f} M", new / old, MAX_RATIO)
+
+
+PARTS = (count,)

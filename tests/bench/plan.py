@@ -1,0 +1,51 @@
+"""Measures plan and diff of files, beside jq, which reads and writes the same JSON."""
+
+import subprocess
+from pathlib import Path
+
+from timing import BUILD, command, generate, save, size, timed, write_large
+from verdict import Bench, Job, baseline
+
+ROUNDS = size(5)
+
+
+def beside_jq(bench: Bench, job: Job, file: str, goal: float) -> None:
+    """Measure a job that reads or writes the file."""
+    bench.ratio(*bench.measure(ROUNDS, job, baseline("jq", lambda: timed("jq", ".", file))), goal)
+
+
+def plan(bench: Bench) -> None:
+    """Measure each format, and the phases within the process."""
+    queues = f"{len(write_large()['queues'])} queues"
+    generate("plain.ini", "plain")
+    bench.measure(ROUNDS, baseline("starting any process", lambda: timed("true")),
+                  Job("start-up alone", command("--version")),
+                  *(Job(f"plan -o {form}, {queues}", command(f"plan -o {form} large.ini"))
+                    for form in ("tree", "definitions", "dot", "mermaid")))
+    for name, file, max_mib in (queues, "large.ini", 20), ("10000 entries", "plain.ini", None):
+        save("saved.json", bench.program, "plan", "-q", file)
+        beside_jq(bench, Job(f"plan, {name}", command(f"plan {file}"), max_mib), "saved.json", 0.45)
+        times = subprocess.check_output([BUILD / "bench/phases", str(ROUNDS), file]).split()
+        for phase, millis in zip(("parse", "plan", "render"), times):
+            bench.figure(f"ms to {phase}", float(millis))
+
+
+def diff(bench: Bench) -> None:
+    """Measure diff against definitions and against a saved plan."""
+    name = f"diff, {len(write_large()['queues'])} queues"
+    save("saved.json", bench.program, "plan", "-q", "large.ini")
+    save("live.json", bench.program, "plan", "-q", "-o", "definitions", "large.ini")
+    Path("empty.json").write_text('{"exchanges": [], "queues": [], "bindings": []}')
+    in_sync = Job(f"{name} in definitions", command("diff -q --definitions live.json large.ini"))
+    beside_jq(bench, in_sync, "live.json", 0.8)
+    missing = "diff -q --fail-on different --definitions"
+    bench.measure(ROUNDS, Job(f"{name}, all missing", command(f"{missing} empty.json large.ini")),
+                  Job(f"{name} in a saved plan", command("diff -q --against saved.json large.ini")))
+    others = size(1_000_000, 1000)
+    generate("others.json", "others", others)
+    generate("small.ini", "small")
+    bench.measure(1, Job(f"diff beside {others} other queues",
+                         command(f"{missing} others.json small.ini"), max_mib=220))
+
+
+PARTS = (plan, diff)
