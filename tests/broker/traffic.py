@@ -245,15 +245,22 @@ class Consumer(Link):
         print(self.verdict)
 
 
+def is_drained(channel, queue):
+    """Asks the broker, because a busy one may be silent while messages wait."""
+    ready = channel.queue_declare(queue, passive=True).method.message_count
+    return ready + channel.get_waiting_message_count() == 0
+
+
 def tally(framework, count, log, queues):
     with open(log, encoding='ascii') as file:
         found = file.read().split()
     for queue in queues:
         for _, properties, _ in framework.channel.consume(
                 queue, auto_ack=True, inactivity_timeout=1):
-            if properties is None:
+            if properties is not None:
+                found.append(number_of(properties))
+            elif is_drained(framework.channel, queue):
                 break
-            found.append(number_of(properties))
         framework.channel.cancel()
     lost = {str(number) for number in range(1, int(count) + 1)} - set(found)
     print('lost', len(lost), 'doubled', len(found) - len(set(found)),

@@ -5,9 +5,12 @@
 # KILL_ROUNDS=50 BROKER_KILL_ROUNDS=15 kills so many for each type of queue,
 # which takes an hour.
 
+BROKER_PORT=none # lib.sh starts no broker: each case does
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 # shellcheck source=tests/broker/traffic.sh
 . "$here/traffic.sh"
+# shellcheck source=tests/faults/parallel.sh
+. "$root/tests/faults/parallel.sh"
 
 window=256 # messages that one death may leave in two queues
 
@@ -66,7 +69,10 @@ rounds() {
     done
 }
 
-for type in ${TYPES:-classic quorum}; do
+# Kills runs and brokers with queues of $type, on a broker that no other case uses.
+kills() {
+    at_exit "node_stop '$tap_scratch/node'"
+    node_start "$tap_scratch/node" || bail_out 'the broker did not start'
     entry 9 'retry_attempts = 1' 'retry_backoff_millis = 200' "queue_type = $type" >0.ini
     entry 8 'retry_attempts = 1' 'retry_backoff_millis = 200' "queue_type = $type" >1.ini
     begin 0.ini
@@ -76,7 +82,12 @@ for type in ${TYPES:-classic quorum}; do
     whole=$(((${EPOCHREALTIME/./} - start) / 1000))
     rounds run "${KILL_ROUNDS:-5}"
     rounds broker "${BROKER_KILL_ROUNDS:-2}"
-done
+    no_password_shown
+}
 
-no_password_shown
+for type in ${TYPES:-classic quorum}; do
+    start_case kills
+done
+finish_cases
+
 done_testing

@@ -7,6 +7,8 @@
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 # shellcheck source=tests/broker/traffic.sh
 . "$here/traffic.sh"
+# shellcheck source=tests/faults/parallel.sh
+. "$root/tests/faults/parallel.sh"
 
 lines=('retry_backoff_millis = 400' 'max_retry_backoff_millis = 900'
     'retry_attempts = 3')
@@ -57,20 +59,21 @@ changes() {
 }
 
 for type in ${TYPES:-classic quorum}; do
-    changes 'another backoff' 's/^retry_backoff.*/retry_backoff_millis = 300/'
-    changes 'another cap' 's/^max_retry.*/max_retry_backoff_millis = 700/'
-    changes 'more attempts' 's/^retry_attempts.*/retry_attempts = 5/'
-    changes 'jitter' '$a retry_jitter_ratio = 0.1'
-    also=mail changes 'an entry less' '/^.queue:mail/,$d'
-    changes 'other bounds of buckets' 's/^\(retention.retry.*= \)9/\18/'
-    changes 'other bounds' 's/^\(retention.*= \)9/\18/' stopped
-    changes 'another dead-letter exchange' '$a dead_letter_exchange = graveyard' stopped
-    changes 'another exchange' 's/^exchange_name.*/exchange_name = shop/' stopped
+    start_case changes 'another backoff' 's/^retry_backoff.*/retry_backoff_millis = 300/'
+    start_case changes 'another cap' 's/^max_retry.*/max_retry_backoff_millis = 700/'
+    start_case changes 'more attempts' 's/^retry_attempts.*/retry_attempts = 5/'
+    start_case changes 'jitter' '$a retry_jitter_ratio = 0.1'
+    also=mail start_case changes 'an entry less' '/^.queue:mail/,$d'
+    start_case changes 'other bounds of buckets' 's/^\(retention.retry.*= \)9/\18/'
+    start_case changes 'other bounds' 's/^\(retention.*= \)9/\18/' stopped
+    start_case changes 'another dead-letter exchange' '$a dead_letter_exchange = graveyard' stopped
+    start_case changes 'another exchange' 's/^exchange_name.*/exchange_name = shop/' stopped
     case $type in
-    classic) changes 'quorum queues' 's/classic/quorum/' stopped ;;
-    quorum) changes 'classic queues' 's/quorum/classic/' stopped ;;
+    classic) start_case changes 'quorum queues' 's/classic/quorum/' stopped ;;
+    quorum) start_case changes 'classic queues' 's/quorum/classic/' stopped ;;
     esac
 done
+finish_cases
 
 no_password_shown
 done_testing
