@@ -53,14 +53,16 @@ publish 21 9999 0.2 >arrived &
 publisher=$!
 
 # A consumer that reconnects, and prints its messages until the file `stop` exists.
+# It stays away while the file `paused` exists.
 deadline=$((SECONDS + 2 * patience))
 until [[ -e stop ]] || ((SECONDS > deadline)); do
+    [[ ! -e paused ]] || { sleep 0.2 && continue; }
     pika 'import os
 for method, _, body in channel.consume("mail", inactivity_timeout=0.2):
     if method:
         channel.basic_ack(method.delivery_tag)
         print(body.decode(), flush=True)
-    if os.path.exists("stop"):
+    if os.path.exists("stop") or os.path.exists("paused"):
         break' 2>/dev/null || sleep 0.5
 done >mail &
 is_consumed() {
@@ -68,10 +70,22 @@ is_consumed() {
 }
 wait_until 'the API shows the consumer' is_consumed
 
+has_no_consumer() {
+    [[ $(pika 'print(channel.queue_declare("mail", passive=True).method.consumer_count)') == 0 ]]
+}
+
 mkdir bin && ln -s "$lilyq" bin/lilyq
 export LILYQ_URL=$url LILYQ_MANAGEMENT_URL=${managed[1]}
 statuses=()
 while IFS= read -r -d '' command; do
+    # Before 3.12, a policy cannot apply to the classic queues alone.
+    if [[ $command == *--dry-run* ]] && ! at_least 3.12; then
+        PATH=$PWD/bin:$PATH run bash -c "$command" </dev/null
+        exits 4 'this version cannot change the policy beside a consumer'
+        has "$err" 'or stop the consumers' 'and the refusal says what to do'
+        touch paused
+        wait_until 'the consumer has left' has_no_consumer
+    fi
     PATH=$PWD/bin:$PATH run bash -c "$command" </dev/null
     statuses+=("$status")
     diag "\$ $command"$'\n'"$err"
@@ -79,7 +93,8 @@ while IFS= read -r -d '' command; do
 done < <(commands)
 is "${statuses[*]}" '0 0 0 0 3 0' 'only the dry run finds something'
 ok 'the publisher is still connected' kill -0 "$publisher"
-has "$err" 'closing connection' 'the consumer was running'
+[[ -e paused ]] || has "$err" 'closing connection' 'the consumer was running'
+rm -f paused
 pika 'channel.basic_publish("", "mail", "hello")'
 wait_until 'it consumes the new queue' grep -q hello mail
 cp arrived confirmed && touch stop
@@ -97,7 +112,7 @@ isnt "$(<confirmed)" '' 'of which there were some'
 
 # Prints the node of each queue, which for a quorum queue is that of its leader.
 homes() {
-    api GET "queues/$vhost?disable_stats=true" | jq -c 'sort_by(.name) | map([.name, .node])'
+    api GET "queues/$vhost?disable_stats=true" | jq -c 'sort_by(.name) | map([.name, .node // .leader])'
 }
 
 new_vhost
