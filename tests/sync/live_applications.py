@@ -167,7 +167,7 @@ def closes_a_consumer_that_a_killed_run_has_cancelled(test):
             run(test, typed("quorum"), *LIVE, *PATIENT, port=proxy.port, status=-signal.SIGKILL)
         said = run(test, typed("quorum"), *LIVE, *PATIENT).stderr
     assert "an earlier run has cancelled" in said and type_of(test) == "quorum", said
-    moved, stated = (int(number) for number in re.findall(r"(\d+) messages? (?:moved|may be)", said))
+    moved, stated = map(int, re.findall(r"(\d+) messages? (?:moved|may be)", said))
     assert stated <= moved, said
     assert "lilyq-closes" not in str(test.vhost.topology().bindings)
 
