@@ -397,9 +397,9 @@ static void update_count(struct lq_live_queue *queue, uint64_t messages)
 static const char *live_advice(const struct lq_replaced *item)
 {
     if (item && item->renames) {
-        return "; not even '--live' can keep them, as they ask for the old name";
+        return "; '--live' cannot help, as consumers ask for the old name";
     }
-    return item && lq_may_hand_over(item) ? ", or keep them with '--live'" : "";
+    return item && lq_may_hand_over(item) ? ", or add '--live'" : "";
 }
 
 static void take_depth(struct lq_session *session, const struct lq_flows *flows, struct lq_backlog *backlog,
