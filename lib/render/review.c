@@ -276,7 +276,8 @@ static const struct risk risks[] = {
      .noun = "exchange",
      .brief = {.harm = LQ_HARM_LOSS,
                "what is published to ",
-               " during the run is lost: keep the publishers stopped"}},
+               " during the run is lost: keep the publishers stopped"},
+     .needs_publishers = true},
     {"exchange-deleted", deletes_exchange,
      "a client that still publishes to a deleted exchange fails with 404, and "
      "what it sends just before is dropped",

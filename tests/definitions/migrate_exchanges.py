@@ -114,6 +114,7 @@ def warns_that_wildcards_stop_matching(test):
     run(test, document("topic"), "apply")
     review = run(test, document("direct"), "sync", "-n", "--publishers-stopped", status=3).stdout
     assert "no wildcards, so key 'order.*'" in review, review
+    assert "keep the publishers" not in " ".join(review.split()), review
 
 
 def leaves_an_extra_argument_to_sync(test):
