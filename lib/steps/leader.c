@@ -147,12 +147,20 @@ enum lq_status lq_leader_restore(struct lq_session *session,
         return status;
     }
     *renewed = true;
-    depth = lq_depth_of(queue->name);
-    return lq_delete_queues(session,
-                            &(struct lq_deletion){.depth = &depth,
-                                                  .replacement = queue,
-                                                  .never_bound = true},
-                            1);
+    /*
+     * RabbitMQ 3.10 may still have the directory of a former queue under this
+     * name, and would look for the messages there after a restart. Only the
+     * deletion of a running queue removes that entry, so this is done twice.
+     */
+    for (unsigned round = 0; round < 2 && status == LQ_OK; ++round) {
+        depth = lq_depth_of(queue->name);
+        status = lq_delete_queues(session,
+                                  &(struct lq_deletion){.depth = &depth,
+                                                        .replacement = queue,
+                                                        .never_bound = true},
+                                  1);
+    }
+    return status;
 }
 
 enum lq_status lq_leader_renew(struct lq_session *session,

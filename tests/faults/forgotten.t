@@ -16,9 +16,16 @@ migrate() {
     printf '%s\n' "$out" "$err" >>"$seen"
 }
 
+kill_and_restart() {
+    node_end "$BROKER_DIR/server"
+    node_boot "$BROKER_DIR"
+    node_await "$BROKER_DIR" || bail_out 'the broker did not start again'
+}
+
 new_vhost
 queue orders 'queue_type = quorum' 'retry_attempts = 2' >old.ini
 sed 's/^\(retention.*\) = /&9/' old.ini >new.ini
+queue mail 'queue_type = quorum' 'retry_attempts = 0' | tee -a old.ini >>new.ini
 apply -q old.ini
 letters 0 5 | "$build/tests/broker/letters" "$url" put orders orders >put.out 2>&1 ||
     bail_out "cannot publish: $(<put.out)"
@@ -35,9 +42,12 @@ for name in other "${stand_ins[@]}"; do
     node_ctl eval "[{dets:delete(T, '${vhost}_$name'), dets:sync(T)} || T <- dets:all()]." \
         >eval.out 2>&1 || bail_out "cannot make it forget: $(<eval.out)"
 done
-node_end "$BROKER_DIR/server"
-node_boot "$BROKER_DIR"
-node_await "$BROKER_DIR" || bail_out 'the broker did not start again'
+# a replacement that is not bound yet: the entry of the deleted queue was written down last
+api DELETE "bindings/$vhost/e/orders/q/mail/mail" >unbind.out
+node_ctl eval "[{dets:insert(T, {'${vhost}_mail', <<\"GONE\">>}), dets:sync(T)} ||
+    T <- dets:all(), dets:member(T, '${vhost}_mail')]." >eval.out 2>&1 ||
+    bail_out "cannot make it forget: $(<eval.out)"
+kill_and_restart
 
 run "$build/tests/migrate/walk" -m "http://127.0.0.1:$BROKER_API_PORT" "$url" \
     'delete quorum other'
@@ -51,6 +61,11 @@ migrate new.ini
 exits 0 'stand-ins that the broker forgot are declared once more'
 is "$(take orders | jq -r '.body | fromjson.order' | paste -sd ' ')" '0 1 2 3 4' \
     'every message is there'
+letters 0 3 | "$build/tests/broker/letters" "$url" put orders mail >put.out 2>&1 ||
+    bail_out "cannot publish: $(<put.out)"
+kill_and_restart
+is "$(take mail | jq -r '.body | fromjson.order' | paste -sd ' ')" '0 1 2' \
+    'a queue that was declared once more keeps its messages over a restart'
 
 no_password_shown
 done_testing
