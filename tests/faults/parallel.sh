@@ -41,9 +41,9 @@ run_case() {
 
 start_case() {
     local -r number=${#case_pids[@]}
-    while (($(running_cases | wc -l) >= ${PARALLEL_CASES:-5})); do
-        pause 0.5
-    done
+    local running
+    mapfile -t running < <(running_cases)
+    ((${#running[@]} < ${PARALLEL_CASES:-5})) || wait -n "${running[@]}"
     run_case "$number" "$@" >"$tap_scratch/case-$number.tap" &
     case_pids+=($!)
 }
