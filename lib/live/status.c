@@ -165,8 +165,7 @@ enum lq_status lq_live_ask_leaders(struct lq_management *management,
                                    const struct lq_topology *plan,
                                    struct lq_diags *diags, struct lq_live *live)
 {
-    const char *first_unknown = NULL;
-    size_t unknown = 0;
+    struct lq_array unknown = {.item_size = sizeof(const char *)};
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < plan->queue_count && status == LQ_OK; ++i) {
@@ -182,19 +181,26 @@ enum lq_status lq_live_ask_leaders(struct lq_management *management,
         }
         if (has_leader != LQ_LIVE_UNKNOWN || queue->down) {
             queue->leaderless = has_leader != LQ_LIVE_YES;
-        } else if (!queue->counted && unknown++ == 0) {
-            first_unknown = queue->name;
+        } else if (!queue->counted) {
+            lq_array_add(&unknown, &queue->name, diags->arena);
         }
     }
-    if (status == LQ_OK && unknown > 0) {
+    if (status == LQ_OK && unknown.count > 0) {
         lq_warning(
             diags, NULL,
             "no statistics for quorum queue '%s'%s: unless the queue is new "
             "or metrics are disabled, it has no leader; check with "
             "'rabbitmq-queues quorum_status'",
-            first_unknown,
-            unknown > 1 ? lq_format(diags->arena, " and %zu more", unknown - 1)
-                        : "");
+            (const char *)lq_array_pointer(&unknown, 0),
+            unknown.count > 1
+                ? lq_format(diags->arena, " and %zu more", unknown.count - 1)
+                : "");
+    }
+    for (size_t i = 0; status == LQ_OK && i < unknown.count; ++i) {
+        lq_warning_about(diags, LQ_HARM_OTHER, "unless it is new, queue ",
+                         lq_array_pointer(&unknown, i),
+                         " may lack a leader: see 'rabbitmq-queues "
+                         "quorum_status'");
     }
     return status;
 }
