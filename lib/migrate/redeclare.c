@@ -5,6 +5,7 @@
 #include "live/defaults.h"
 #include "live/planned.h"
 #include "model/arguments.h"
+#include "model/violations.h"
 #include "steps/demand.h"
 #include "steps/exchange.h"
 #include "steps/probe.h"
@@ -55,10 +56,13 @@ static const char *verdict_on(const struct lq_session *session,
     const bool quorum = lq_queue_is_quorum(item->planned[LQ_ORIGINAL]);
 
     if (key) {
-        return lq_format(session->diags->arena,
-                         "is refused (406): start the new release first, or "
-                         "set %s by a policy",
-                         key);
+        return lq_format(
+            session->diags->arena,
+            lq_policy_can_set(key)
+                ? "is refused (406): start the new release first, or "
+                  "set %s by a policy"
+                : "is refused (406) for its %s: start the new release first",
+            key);
     }
     if (quorum == lq_queue_is_quorum(item->restored)) {
         return "is accepted";

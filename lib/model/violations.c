@@ -578,3 +578,14 @@ bool lq_policy_depends_on_setup(const struct lq_policy *policy,
     }
     return needs_pcre1(policy->pattern, arena);
 }
+
+bool lq_policy_can_set(const char *argument)
+{
+    for (size_t i = 0; i < RULE_COUNT && lq_has_prefix(argument, "x-"); ++i) {
+        if ((rules[i].owners & OF_POLICY) &&
+            lq_str_equal(rules[i].key, argument + strlen("x-"))) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -66,6 +66,9 @@ bool lq_has_deprecated_locator(const struct lq_array *violations);
 const char *lq_violations_text(const struct lq_array *violations,
                                struct lq_arena *arena);
 
+/* Whether a policy can set what an argument such as "x-max-length" sets. */
+bool lq_policy_can_set(const char *argument);
+
 /*
  * Whether the version does not tell if a broker takes a policy: that depends on
  * its plugins, on its deprecated features or on its Erlang.
