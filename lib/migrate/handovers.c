@@ -6,6 +6,7 @@
 #include "migrate/preflight.h"
 #include "migrate/redeclare.h"
 #include "steps/amqp10.h"
+#include "steps/closing_keys.h"
 #include "steps/consumers.h"
 #include "steps/temporary.h"
 #include "transfer/depth.h"
@@ -258,4 +259,30 @@ enum lq_status lq_handovers_find(struct lq_migrate_job *job)
         status = lq_redeclarations_review(job);
     }
     return lq_unless_refused(job->session, status);
+}
+
+enum lq_status lq_handovers_check_cancelled(const struct lq_migrate_job *job)
+{
+    struct lq_array cancelled = {.item_size = sizeof(json_t *)};
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < job->migration.replaced.count && status == LQ_OK;
+         ++i) {
+        const struct lq_replaced *const item =
+            lq_array_pointer(&job->migration.replaced, i);
+
+        status = lq_cancelled_find(
+            job->session, item->planned[LQ_TEMPORARY]->name, &cancelled);
+    }
+    for (size_t i = 0; i < cancelled.count; ++i) {
+        const json_t *const found = lq_array_pointer(&cancelled, i);
+
+        lq_session_refuse(
+            job->session,
+            "an earlier run may have cancelled the consumers of connection "
+            "'%s': add '--live', which closes it, or stop its application",
+            lq_json_get_text(found, "user_provided_name",
+                             lq_json_get_text(found, "name", "")));
+    }
+    return status;
 }

@@ -11,4 +11,11 @@
  */
 enum lq_status lq_handovers_find(struct lq_migrate_job *job) LQ_CHECK;
 
+/*
+ * For a run without handovers: adds an error for each open connection whose
+ * consumers a killed run may have cancelled. LQ_OK also with such errors.
+ */
+enum lq_status
+lq_handovers_check_cancelled(const struct lq_migrate_job *job) LQ_CHECK;
+
 #endif

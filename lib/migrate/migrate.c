@@ -154,8 +154,10 @@ static enum lq_status check(struct lq_migrate_job *job)
         lq_replicas_check(job->session, &job->migration.steps, &job->cluster);
     const bool members_online = status == LQ_OK;
 
-    if (status == LQ_OK && job->request->attach_millis > 0) {
-        status = lq_handovers_find(job);
+    if (status == LQ_OK) {
+        status = job->request->attach_millis > 0
+                     ? lq_handovers_find(job)
+                     : lq_handovers_check_cancelled(job);
     }
     if (status == LQ_OK) {
         status =

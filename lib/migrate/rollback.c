@@ -252,6 +252,31 @@ static enum lq_status restore_default_type(const struct lq_rollback *rollback,
     return lq_default_type_set(session, former);
 }
 
+/*
+ * Closes the connections whose consumers a deletion has cancelled, while the
+ * temporary queues still name them. A failure does not end the rollback.
+ */
+static void close_cancelled(const struct lq_rollback *rollback,
+                            struct lq_session *session)
+{
+    const struct lq_array *const items = &rollback->migration->replaced;
+    struct lq_map failed = {.arena = session->diags->arena}; /* by handover */
+
+    for (size_t i = 0; i < items->count && session->surveyed; ++i) {
+        const struct lq_replaced *const item = lq_array_pointer(items, i);
+        struct lq_handover *const handover = lq_switched_by(item);
+
+        if (handover && !lq_map_get(&failed, handover->name)) {
+            handover->has_cancelled =
+                lq_close_cancelled(session,
+                                   item->planned[LQ_TEMPORARY]->name) != LQ_OK;
+            if (handover->has_cancelled) {
+                lq_map_keep(&failed, handover->name, handover);
+            }
+        }
+    }
+}
+
 /* Waits for the consumers that were closed, and names the queues that get none.
  */
 static enum lq_status await_return(struct lq_rollback *rollback,
@@ -267,9 +292,18 @@ static enum lq_status await_return(struct lq_rollback *rollback,
         const char *const queue = item->planned[LQ_ORIGINAL]->name;
         struct lq_queue_stats stats;
 
-        if (!handover || (!handover->resumes && handover->clients.count == 0) ||
-            (status = lq_queue_stats_read(session, queue, &stats)) != LQ_OK ||
-            stats.consumers > 0) {
+        if (handover && handover->has_cancelled) {
+            lq_error(session->diags, NULL,
+                     "queue '%s' may have lost consumers, whose connections "
+                     "could not be closed",
+                     queue);
+            ++rollback->deserted;
+            ++i;
+        } else if (!handover ||
+                   (!handover->resumes && handover->clients.count == 0) ||
+                   (status = lq_queue_stats_read(session, queue, &stats)) !=
+                       LQ_OK ||
+                   stats.consumers > 0) {
             ++i;
         } else if (lq_now_millis() >
                    lq_max(began, handover->began) + RETURN_MILLIS) {
@@ -336,6 +370,7 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
             lq_worse(verified, leave_out_outgrown(rollback, session, &back));
         verified =
             lq_worse(verified, restore_default_type(rollback, session, &back));
+        close_cancelled(rollback, session);
         lq_steps_add_all(&steps, &back.steps, arena);
         status = lq_worse(lq_execute(&execution), verified);
     }

@@ -4,12 +4,12 @@
 #include "base/hooks.h"
 #include "base/text.h"
 #include "broker/url.h"
-#include "steps/demand.h"
-#include "steps/exchange.h"
+#include "steps/closing_keys.h"
+#include "transfer/depth.h"
 
 #define SUBSCRIBE_MILLIS 2000 /* for a client that is back to consume */
 #define POLL_MILLIS 500
-#define RECORD_PREFIX "lilyq-closes " /* of a binding key; a name follows */
+#define CLOCK_SKEW_MILLIS 5000 /* assumed between lilyq and the broker */
 
 static enum lq_status close_one(struct lq_session *session, const char *name,
                                 const char *text)
@@ -41,57 +41,28 @@ enum lq_status lq_close_connections(struct lq_session *session,
     return status;
 }
 
-enum lq_status lq_closings_record(struct lq_session *session,
-                                  const char *temporary,
-                                  const struct lq_array *closings)
+enum lq_status lq_close_cancelled(struct lq_session *session,
+                                  const char *temporary)
 {
-    struct lq_transfer_exchange exchange;
+    struct lq_array cancelled = {.item_size = sizeof(json_t *)};
+    enum lq_status status = lq_cancelled_find(session, temporary, &cancelled);
 
-    lq_transfer_exchange_init(&exchange, session, temporary);
-    enum lq_status status =
-        lq_transfer_exchange_bind(&exchange, lq_bytes_of(""));
-    for (size_t i = 0; i < closings->count && status == LQ_OK; ++i) {
-        const struct lq_closing *const closing = lq_array_pointer(closings, i);
-        const struct lq_binding record = {
-            .source = exchange.exchange.name,
-            .destination = temporary,
-            .routing_key = lq_format(session->diags->arena,
-                                     RECORD_PREFIX "%.240s", closing->name)};
-
-        status = lq_demand_one(
-            session, (struct lq_request){LQ_BIND_QUEUE, {.binding = &record}});
-    }
-    return status;
-}
-
-enum lq_status lq_close_recorded(struct lq_session *session,
-                                 const char *temporary)
-{
-    const size_t prefix = strlen(RECORD_PREFIX);
-    enum lq_status status = LQ_OK;
-
-    for (const struct lq_live_binding *at =
-             lq_live_bindings_to(&session->live, temporary);
-         at && status == LQ_OK; at = at->next) {
-        json_t *found = NULL;
+    for (size_t i = 0; i < cancelled.count && status == LQ_OK; ++i) {
+        const json_t *const found = lq_array_pointer(&cancelled, i);
+        const char *const name = lq_json_get_text(found, "name", "");
+        const char *const text = lq_format(
+            session->diags->arena,
+            "connection '%s': an earlier attempt has cancelled its consumers",
+            lq_json_get_text(found, "user_provided_name", name));
         bool closes = false;
 
-        if (!lq_name_is_road(at->source) ||
-            strncmp(at->routing_key, RECORD_PREFIX, prefix) != 0) {
-            continue;
-        }
-        const char *const name = at->routing_key + prefix;
-        status = lq_ask_about(session, "connections", name, &found);
-        if (lq_json_text_is(found, "vhost", session->connection.vhost)) {
-            status = lq_closing_is_safe(session, name, &closes);
-        }
+        status = lq_closing_is_safe(session, name, &closes);
         if (closes) {
-            status = close_one(
-                session, name,
-                lq_format(session->diags->arena,
-                          "connection '%s': an earlier run has cancelled its "
-                          "consumers",
-                          lq_json_get_text(found, "user_provided_name", name)));
+            status = close_one(session, name, text);
+        } else if (status == LQ_OK) {
+            lq_warning(session->diags, NULL,
+                       "cannot safely close %s, so restart its application",
+                       text);
         }
     }
     return status;
@@ -101,7 +72,8 @@ enum lq_status lq_note_connections(struct lq_session *session,
                                    struct lq_handover *handover)
 {
     struct lq_arena *const arena = session->diags->arena;
-    const bool is_first = handover->connections.count == 0;
+    const bool is_first =
+        handover->connections.count == 0 && handover->closed_at == 0;
     json_t *list = NULL;
     /* only this list has a connection at once */
     const enum lq_status status =
@@ -141,7 +113,9 @@ enum lq_status lq_close_early(struct lq_session *session,
 
         status = lq_ask_about(session, "connections", names[i], &found);
         if (found &&
-            lq_map_get(&handover->clients, lq_client_of(found, arena))) {
+            lq_map_get(&handover->clients, lq_client_of(found, arena)) &&
+            lq_count_in(found, "connected_at").value + CLOCK_SKEW_MILLIS >=
+                handover->closed_at) {
             /* it may be another process of that user and host */
             status = lq_closing_is_safe(session, names[i], &closes);
         }

@@ -14,22 +14,16 @@ enum lq_status lq_close_connections(struct lq_session *session,
                                     const struct lq_array *closings) LQ_CHECK;
 
 /*
- * Stores the names of connections on the broker, before a deletion cancels
- * their consumers: as keys that bind a temporary queue to its transfer
- * exchange. The keys change no route, and go with the queue.
+ * Closes the connections of lq_cancelled_find(), and warns of each that cannot
+ * be closed without loss.
  */
-enum lq_status lq_closings_record(struct lq_session *session,
-                                  const char *temporary,
-                                  const struct lq_array *closings) LQ_CHECK;
-
-/* Closes the connections that a killed run has recorded, and that are still
- * open. */
-enum lq_status lq_close_recorded(struct lq_session *session,
-                                 const char *temporary) LQ_CHECK;
+enum lq_status lq_close_cancelled(struct lq_session *session,
+                                  const char *temporary) LQ_CHECK;
 
 /*
  * Notes the vhost's connections: before the first attempt, and after each.
- * Those that the first call has not seen are early.
+ * Those that the first call has not seen are early; after an earlier run's
+ * closing, all are.
  */
 enum lq_status lq_note_connections(struct lq_session *session,
                                    struct lq_handover *handover) LQ_CHECK;

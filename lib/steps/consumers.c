@@ -1,5 +1,6 @@
 #include "steps/consumers.h"
 
+#include "base/sha256.h"
 #include "base/text.h"
 #include "broker/url.h"
 #include "live/status.h"
@@ -59,6 +60,14 @@ enum lq_status lq_consumers_list(struct lq_session *session,
         }
     }
     return status;
+}
+
+bool lq_is_single_active(const struct lq_queue *queue)
+{
+    const struct lq_argument *const argument =
+        lq_argument_of_key(queue, "single-active-consumer");
+
+    return argument && argument->number;
 }
 
 uint64_t lq_consumers_of(const struct lq_consumers *consumers,
@@ -138,9 +147,7 @@ static enum lq_status check_consumer(struct lq_session *session,
     const struct lq_queue *const planned =
         item ? item->planned[LQ_ORIGINAL] : NULL;
     const bool quorum = planned && lq_queue_is_quorum(planned);
-    const struct lq_argument *const argument =
-        planned ? lq_argument_of_key(planned, "single-active-consumer") : NULL;
-    const bool single = argument && argument->number;
+    const bool single = planned && lq_is_single_active(planned);
     json_t *channel = NULL;
     const enum lq_status status =
         quorum ? lq_ask_about(session, "channels", consumer->channel, &channel)
@@ -337,10 +344,14 @@ enum lq_status lq_default_exchange_is_used(struct lq_session *session,
 
 const char *lq_client_of(const json_t *connection, struct lq_arena *arena)
 {
-    return lq_format(arena, "%s\n%s\n%s",
-                     lq_json_get_text(connection, "user", ""),
-                     lq_json_get_text(connection, "peer_host", ""),
-                     lq_json_get_text(connection, "user_provided_name", ""));
+    const struct lq_bytes text = lq_bytes_of(
+        lq_format(arena, "%s\n%s\n%s", lq_json_get_text(connection, "user", ""),
+                  lq_json_get_text(connection, "peer_host", ""),
+                  lq_json_get_text(connection, "user_provided_name", "")));
+    char digest[LQ_SHA256_TEXT];
+
+    lq_sha256(&text, 1, digest);
+    return lq_format(arena, "%s", digest);
 }
 
 enum lq_status lq_closing_is_safe(struct lq_session *session,

@@ -48,6 +48,9 @@ struct lq_consumers {
 enum lq_status lq_consumers_list(struct lq_session *session,
                                  struct lq_consumers *out) LQ_CHECK;
 
+/* Whether a queue has a single active consumer. */
+bool lq_is_single_active(const struct lq_queue *queue);
+
 /* How many of the listed consumers are those of a queue. */
 uint64_t lq_consumers_of(const struct lq_consumers *consumers,
                          const char *queue);
@@ -81,7 +84,7 @@ enum lq_status lq_consumers_have_work(struct lq_session *session,
 enum lq_status lq_default_exchange_is_used(struct lq_session *session,
                                            bool *out) LQ_CHECK;
 
-/* What a connection of the API keeps when its client connects again. */
+/* A hash of what a connection keeps when its client connects again. */
 const char *lq_client_of(const json_t *connection, struct lq_arena *arena);
 
 /*

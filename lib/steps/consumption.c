@@ -254,6 +254,7 @@ static bool drops_requeued(const struct lq_stage *all)
         if (depth->consumers == 0 || depth->empty) {
             continue;
         }
+        drops |= item->restored && item->restored->auto_delete;
         drops |=
             limits->drops_head &&
             depth->total.value >
@@ -381,8 +382,8 @@ enum lq_status lq_await_consumption(const struct lq_stage *stage)
                      "with '--drain-timeout'; '--close-busy' %s",
                      backlog.busy->queue, lq_depth_text(backlog.busy, arena),
                      lq_counted(arena, backlog.busy->consumers, "consumer"),
-                     drops_requeued(&all) ? "cannot help, as a limit or TTL "
-                                            "could drop the held messages"
+                     drops_requeued(&all) ? "cannot help, as the queue could "
+                                            "drop the held messages"
                                           : "has held messages delivered again")
                : keep_waiting(stage, &backlog, starved);
 }

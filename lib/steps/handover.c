@@ -8,16 +8,13 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "steps/closing.h"
+#include "steps/closing_keys.h"
 #include "steps/default_type.h"
 #include "steps/leader.h"
 
 #include <inttypes.h>
 
 #define POLL_MILLIS 100
-#define CLOSING_MILLIS 3000 /* for the broker to drop closed consumers */
-#define CLOSING_POLL_MILLIS 10
-/* For a message by name to show; most clients stay away for longer. */
-#define UNWATCHED_MILLIS 600
 #define RETRY_MILLIS 500
 #define ATTEMPTS_MILLIS 30000
 #define MAX_CLOSINGS 6
@@ -70,7 +67,7 @@ static enum lq_status vacate(const struct lq_stage *stage,
     enum lq_status status = lq_queue_stats_read(session, step->name, &stats);
 
     while (status == LQ_OK && stats.consumers > 0 && lq_now_millis() < until) {
-        status = lq_session_sleep(session, CLOSING_POLL_MILLIS);
+        status = lq_session_sleep(session, LQ_CLOSING_POLL_MILLIS);
         status = status == LQ_OK
                      ? lq_queue_stats_read(session, step->name, &stats)
                      : status;
@@ -91,10 +88,9 @@ static bool should_close_last(const struct lq_stage *stage)
 {
     for (size_t i = 0; i < stage->count; ++i) {
         if (stage->steps[i].type == LQ_QUORUM &&
-            lq_argument_of_key(restores(stage)
-                                   ? stage->steps[i].planned
-                                   : stage->steps[i].replaced->restored,
-                               "single-active-consumer")) {
+            lq_is_single_active(restores(stage)
+                                    ? stage->steps[i].planned
+                                    : stage->steps[i].replaced->restored)) {
             return false;
         }
     }
@@ -254,11 +250,8 @@ static enum lq_status attempt(const struct lq_stage *stage)
         list_deletions(stage, closes_last, unproven);
 
     status = lq_arena_status(session->diags->arena, status);
-    if (status == LQ_OK && closes_last) {
-        lq_queue_run_of(stage->execution, stage->steps->partner)->has_exchange =
-            true;
-        status = lq_closings_record(session, stage->steps->partner,
-                                    &consumers.closings);
+    if (status == LQ_OK && consumers.closings.count > 0) {
+        status = lq_closing_keys_write(stage, &consumers.closings, closes_last);
     }
     status = status == LQ_OK ? prepare(stage, &deletions) : status;
     if (status != LQ_OK) {
@@ -269,13 +262,10 @@ static enum lq_status attempt(const struct lq_stage *stage)
         return put_back(stage, deletions.items);
     }
     if (!closes_last) {
-        status = lq_close_connections(session, handover, &consumers.closings);
+        status = lq_watch_closing(stage, &consumers.closings);
     }
-    if (status == LQ_OK && handover->is_unwatched) {
-        handover->is_unwatched = false;
-        status = lq_session_sleep(session, UNWATCHED_MILLIS);
-    }
-    const uint64_t until = closes_last ? 0 : lq_now_millis() + CLOSING_MILLIS;
+    const uint64_t until =
+        closes_last ? 0 : lq_now_millis() + LQ_CLOSING_MILLIS;
     for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
         if (!lq_run_at(stage, i)->is_replaced) {
             status = vacate(stage, &stage->steps[i], until);
@@ -290,10 +280,14 @@ static enum lq_status attempt(const struct lq_stage *stage)
         lq_note_deletions(stage->execution, deletions.items, deletions.count);
     }
     status = lq_worse(status, lq_note_connections(session, handover));
-    return closes_last
-               ? lq_worse(status, lq_close_connections(session, handover,
-                                                       &consumers.closings))
-               : status;
+    if (closes_last) {
+        const enum lq_status closed =
+            lq_close_connections(session, handover, &consumers.closings);
+
+        handover->has_cancelled = closed != LQ_OK;
+        status = lq_worse(status, closed);
+    }
+    return status;
 }
 
 /* Makes an attempt, and sets `due` if it has failed and another may work. */
@@ -400,6 +394,24 @@ static enum lq_status restore(const struct lq_stage *all, const char *deserted)
             closed));
 }
 
+/* Goes on with the closing of a killed run, if there was any. */
+static enum lq_status resume_closing(const struct lq_stage *all)
+{
+    struct lq_session *const session = all->execution->session;
+    struct lq_handover *const handover = all->steps->handover;
+    enum lq_status status = LQ_OK;
+
+    handover->has_read_keys = true;
+    lq_closing_keys_read(all);
+    if (handover->closed_at > 0) {
+        status = lq_note_connections(session, handover);
+    }
+    for (size_t i = 0; i < all->count && status == LQ_OK; ++i) {
+        status = lq_close_cancelled(session, all->steps[i].partner);
+    }
+    return status;
+}
+
 enum lq_status lq_await_consumers(const struct lq_stage *stage)
 {
     struct lq_execution *const execution = stage->execution;
@@ -421,11 +433,8 @@ enum lq_status lq_await_consumers(const struct lq_stage *stage)
             deserted = step->name;
         }
     }
-    for (;
-         status == LQ_OK && any_switched && handover->records_read < all.count;
-         ++handover->records_read) {
-        status = lq_close_recorded(execution->session,
-                                   all.steps[handover->records_read].partner);
+    if (status == LQ_OK && any_switched && !handover->has_read_keys) {
+        status = resume_closing(&all);
     }
     if (status != LQ_OK || !any_switched) {
         return status;
@@ -452,12 +461,15 @@ enum lq_status lq_count_consumers(struct lq_execution *execution,
 {
     struct lq_session *const session = execution->session;
     const uint64_t before = lq_queue_run_of(execution, step->name)->consumers;
+    /* a quorum queue counts only the active consumer */
+    const uint64_t wanted =
+        lq_queue_is_quorum(step->planned) && lq_is_single_active(step->planned)
+            ? lq_min(before, 1)
+            : before;
     struct lq_queue_stats stats;
     enum lq_status status = lq_queue_stats_read(session, step->name, &stats);
 
-    /* a quorum queue counts only the active one */
-    while (status == LQ_OK && stats.consumers < before &&
-           !lq_argument_of_key(step->planned, "single-active-consumer")) {
+    while (status == LQ_OK && stats.consumers < wanted) {
         if (lq_now_millis() >
             step->handover->began + execution->attach_millis) {
             lq_warning(session->diags, NULL,

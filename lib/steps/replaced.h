@@ -67,13 +67,14 @@ struct lq_handover {
     struct lq_consumption consumption;
     struct lq_consumer *watcher; /* looks for messages by name; or NULL */
     uint64_t watch_ends;         /* 0: that has not begun */
-    bool is_unwatched; /* the next attempt must look for them instead */
     bool is_busy;    /* the next attempt closes consumers that hold messages */
     bool was_busy;   /* an attempt has done so */
     bool has_passed; /* its trial */
     uint64_t failed_at;    /* of the first attempt that has failed; 0: none */
     unsigned closings;     /* attempts that have come as far as closing */
-    size_t records_read;   /* of `queues`, by lq_close_recorded() */
+    bool has_read_keys;    /* of closing_keys.h */
+    bool has_cancelled;    /* consumers whose connections it failed to close */
+    uint64_t closed_at;    /* lq_unix_millis() of an earlier run's closing */
     const char *closed;    /* the connections that were closed last */
     struct lq_map clients; /* set: lq_client_of() each closed connection */
     struct lq_map

@@ -13,6 +13,9 @@
     "somebody publishes to queue '%s' by name, through the default exchange, " \
     "which cannot be redirected: stop that publisher first"
 
+#define LQ_CLOSING_MILLIS 3000 /* for the broker to drop closed consumers */
+#define LQ_CLOSING_POLL_MILLIS 10
+
 /* Messages that were published one after another, and expire together. */
 struct lq_expiry {
     uint64_t at; /* lq_now_millis() at the earliest */
@@ -47,6 +50,7 @@ struct lq_queue_run {
     /* Of a queue of a handover. */
     bool is_awaited;      /* it is unbound, and its consumers are to empty it */
     bool is_missing;      /* when its trial last looked */
+    bool is_unwatched;    /* only lq_watch_closing() sees messages by name */
     bool was_fed;         /* with messages of its temporary queue */
     bool accepts_by_name; /* late messages by name prove no publisher */
     bool warned_of_expiry;
@@ -55,6 +59,7 @@ struct lq_queue_run {
     uint64_t
         checked; /* of those: known to be unique, or counted as duplicates */
     uint64_t idle_since; /* it has none ready while some wait; 0: not so */
+    uint64_t given_back; /* ready once its closed consumers were gone */
     uint64_t shrank_at;  /* when its total last fell */
 };
 
@@ -158,6 +163,14 @@ enum lq_status lq_count_waiting(struct lq_execution *execution,
  */
 enum lq_status lq_watch_by_name(const struct lq_stage *stage,
                                 uint64_t latest) LQ_CHECK;
+
+/*
+ * by_name.c: closes each struct lq_closing *. If a queue is unwatched, it then
+ * looks for a moment, and refuses on a message by name, or if a consumer has
+ * returned that could hide such a message.
+ */
+enum lq_status lq_watch_closing(const struct lq_stage *stage,
+                                const struct lq_array *closings) LQ_CHECK;
 
 /* by_name.c: ends the watch, if any, and requeues what it has got. */
 void lq_watch_end(struct lq_handover *handover);

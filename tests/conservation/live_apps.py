@@ -72,6 +72,7 @@ class Consumer(Application):
         super().__init__(vhost, name, delay)
         self.queues = queues
         self.prefetch = prefetch
+        self.exclusive = False
         self.work = 0  # seconds for each message
         self.handled = collections.Counter()  # by message id
         self.longest_pause = 0  # seconds between two messages of a queue
@@ -80,7 +81,8 @@ class Consumer(Application):
     def serve(self, channel):
         channel.basic_qos(prefetch_count=self.prefetch)
         for queue in self.queues:
-            channel.basic_consume(queue, functools.partial(self.handle, queue))
+            channel.basic_consume(queue, functools.partial(self.handle, queue),
+                                  exclusive=self.exclusive)
         self.listen(channel)
 
     def listen(self, channel):

@@ -4,14 +4,15 @@ Runs these cases beside those of live_cases.py, and prints TAP.
 """
 
 import contextlib
+import itertools
 import re
 import signal
 
 import live_cases
 import pika
 from live_cases import (HASTY, LIVE, PATIENT, PORT, ROUTE, Watch, Worker, await_handling,
-                        in_background, listed, traffic, typed, warnings_of)
-from migrate import DECLARE, DELETE, binding, definitions, queue, run, type_of
+                        in_background, is_quorum, listed, traffic, typed, warnings_of)
+from migrate import DECLARE, DELETE, UNBIND, binding, definitions, queue, run, type_of
 from sync_cases import deploy, request
 
 import broker
@@ -56,6 +57,17 @@ def with_retries(kind):
 
 def count(test, name):
     return test.vhost.channel.queue_declare(name, passive=True).method.message_count
+
+
+def consumers_of(test):
+    """Return the number of consumers of queue "jobs", or None if it is missing."""
+    channel = test.vhost.connect(1, "counter")
+    try:
+        return channel.queue_declare("jobs", passive=True).method.consumer_count
+    except pika.exceptions.ChannelClosedByBroker:
+        return None
+    finally:
+        broker.disconnect(channel)
 
 
 def lets_a_new_release_take_over(test):
@@ -151,6 +163,34 @@ def closes_a_client_again_that_found_no_queue(test):
     assert worker.times_closed == 2
 
 
+def closes_a_client_that_found_no_queue_after_a_kill(test):
+    deploy(test, typed("classic"))
+    deleted, missed = [], []
+
+    def subscribe_once(channel):
+        if not missed:
+            broker.wait_until(lambda: "jobs" not in test.vhost.topology().queues, "it is gone")
+            missed.append(True)
+            while not worker.stopping.is_set():
+                channel.connection.process_data_events(0.2)
+
+    def kill_before_the_declaration(data):
+        if request(DELETE, "jobs") in data:
+            deleted.append(True)
+        elif deleted and request(DECLARE, "jobs") in data:
+            test.lilyq.process.kill()
+            raise ConnectionAbortedError
+
+    worker, other = Worker(test), Worker(test, name="retrying")
+    with traffic(test, worker, other):
+        worker.prepare = subscribe_once
+        with relay.Relay(PORT, Watch, kill_before_the_declaration) as proxy:
+            run(test, typed("quorum"), *LIVE, *PATIENT, port=proxy.port, status=-signal.SIGKILL)
+        broker.wait_until(lambda: missed, "the client has missed its queue")
+        run(test, typed("quorum"), *LIVE, *PATIENT)
+        assert consumers_of(test) == 2 and worker.times_closed == 2
+
+
 def closes_a_consumer_that_a_killed_run_has_cancelled(test):
     deploy(test, typed("classic"))
     deletions = []
@@ -165,11 +205,48 @@ def closes_a_consumer_that_a_killed_run_has_cancelled(test):
     with traffic(test, Worker(test, delay=0)):
         with relay.Relay(PORT, Watch, kill_after_the_deletion) as proxy:
             run(test, typed("quorum"), *LIVE, *PATIENT, port=proxy.port, status=-signal.SIGKILL)
+        said = run(test, typed("quorum"), "sync", "--yes", status=4).stderr
+        assert "connection 'shop-7': add '--live'" in said, said
         said = run(test, typed("quorum"), *LIVE, *PATIENT).stderr
-    assert "an earlier run has cancelled" in said and type_of(test) == "quorum", said
+    assert "an earlier attempt has cancelled" in said and type_of(test) == "quorum", said
     moved, stated = map(int, re.findall(r"(\d+) messages? (?:moved|may be)", said))
     assert stated <= moved, said
-    assert "lilyq-closes" not in str(test.vhost.topology().bindings)
+    assert "lilyq-c" not in str(test.vhost.topology().bindings)
+
+
+def meets_a_failed_closing_after_the_deletion(test, failures):
+    """The second attempt deletes first. The API then denies so many closings."""
+    class Denying(relay.Link):
+        def forward(self, side, data):
+            if side == "client" and data.startswith(b"DELETE /api/connections") and (
+                    3 < next(closings) <= 3 + failures):
+                side, data = "server", b"HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n"
+            super().forward(side, data)
+
+    def let_both_return(data):
+        if request(DELETE, "jobs") in data or (request(DECLARE, "jobs") in data and all(
+                worker.times_closed == 1 for worker in workers) and not is_quorum(test)):
+            broker.wait_until(lambda: consumers_of(test) in (None, 2), "both clients are back")
+
+    deploy(test, typed("classic"))
+    closings = itertools.count(1)
+    workers = Worker(test, delay=0), Worker(test, name="shop-8", delay=0)
+    with (listed(test, *workers), relay.Relay(PORT, Watch, let_both_return) as proxy,
+          relay.Relay(broker.setting("API_PORT"), Denying) as api):
+        test.lilyq.ports["API_PORT"] = api.port
+        said = run(test, typed("quorum"), *LIVE, *PATIENT, port=proxy.port, status=5).stderr
+        if failures == 1:
+            broker.wait_until(lambda: consumers_of(test) == 2, "both consume")
+        else:
+            assert "may have lost consumers" in said and "in service" not in said, said
+
+
+def misses_a_consumer_that_stood_by(test):
+    deploy(test, typed("classic", single_active_consumer=True))
+    after = typed("classic", single_active_consumer=True, max_priority=3)
+    with listed(test, Worker(test), Worker(test, name="gone", delay=10 * broker.PATIENCE)):
+        said = run(test, after, *LIVE, "--attach-timeout", "20s").stderr
+    assert "has 1 of the 2 consumers" in said, said
 
 
 def says_that_consumers_have_not_returned(test):
@@ -237,6 +314,36 @@ def closes_no_busy_consumer_whose_message_could_be_dropped(test, setting):
         assert "'--close-busy' cannot help" in said and worker.times_closed == 0, said
 
 
+def closes_a_busy_consumer_whose_backlog_came_by_name(test):
+    deploy(test, typed("classic"))
+    ledger, worker = Ledger(), Holder(test)
+    worker.prefetch = 1
+    options = (*LIVE, *PATIENT, "--close-busy", "--drain-timeout", "2s")
+    ledger.fill(test.vhost.channel, ("", "jobs"), "jobs", 5)
+    with listed(test, worker):
+        said = run(test, typed("quorum"), *options, status=5).stderr
+        assert "and add '--publishers-stopped'" in said, said
+        run(test, typed("quorum"), *options, "--publishers-stopped")
+        await_handling(worker, ledger)
+
+
+def closes_no_busy_consumer_of_an_auto_delete_queue(test):
+    def send(data):
+        if request(UNBIND, "jobs") in data and not worker.held:
+            test.fill([1])
+            broker.wait_until(lambda: worker.held, "the consumer holds a message")
+
+    deploy(test, definitions({**queue("jobs"), "auto_delete": True}))
+    worker = Holder(test)
+    with listed(test, worker), relay.Relay(PORT, Watch, send) as proxy:
+        broker.wait_until(lambda: "messages" in broker.api("GET", f"queues/{test.vhost.name}/jobs"),
+                          "the statistics show that it is empty")
+        said = run(test, typed("quorum"), *LIVE, "--close-busy", "--publishers-stopped",
+                   "--drain-timeout", "2s", port=proxy.port, status=5).stderr
+        assert "'--close-busy' cannot help" in said and worker.times_closed == 0, said
+        assert "by a policy" not in said, said
+
+
 def spares_a_namesake_whose_own_queue_has_a_message(test):
     deploy(test, typed("classic"))
 
@@ -288,34 +395,76 @@ def stops_only_for_its_own_messages_by_name(test):
 
 
 def knows_of_a_publisher_by_name_whose_rate_is_0(test):
-    def statistics():
-        found = broker.api("GET", f"exchanges/{test.vhost.name}/amq.default")
+    def statistics(query=""):
+        found = broker.api("GET", f"exchanges/{test.vhost.name}/amq.default{query}")
         return found.get("message_stats", {}).get("publish_in_details", {})
 
-    deploy(test, typed("classic"))
-    with listed(test, Worker(test)):
+    def is_recent():
+        return statistics("?msg_rates_age=30&msg_rates_incr=5").get("avg_rate")
+
+    def was_checked_in_time():
         with live_apps.Publisher(test.vhost, Ledger(), {"jobs": ("", "jobs")}, 0.05):
-            broker.wait_until(lambda: statistics().get("rate"), "the broker shows a rate")
+            broker.wait_until(lambda: statistics().get("rate") and is_recent(), "it has a rate")
         broker.wait_until(lambda: not statistics().get("rate"), "the rate is 0")
-        assert "default exchange" in warnings_of(test, typed("quorum"))
+        said.append(warnings_of(test, typed("quorum")))
+        return is_recent()  # a busy machine may take longer than the broker remembers
+
+    deploy(test, typed("classic"))
+    said = []
+    with listed(test, Worker(test)):
+        broker.wait_until(was_checked_in_time, "lilyq has run within 30 s of the last message")
+    assert "default exchange" in said[-1], said
 
 
-def looks_behind_a_single_active_consumer(test, name, status):
+def run_beside_messages_by_name(test, worker, name, *options, status):
+    """Replace the queue of a worker that lilyq cannot watch, while queue `name` is fed by name."""
     def document(kind):
-        return definitions(queue("jobs", queue_type=kind, single_active_consumer=True),
-                           queue("replies"))
+        jobs = queue("jobs", queue_type=kind, single_active_consumer=not worker.exclusive)
+        return definitions(jobs, queue("replies"))
 
     deploy(test, document("classic"))
-    with listed(test, Worker(test, delay=5)), \
+    with traffic(test, worker), \
             live_apps.Publisher(test.vhost, Ledger(), {name: ("", name)}, 0.05):
         broker.wait_until(lambda: "default exchange" in warnings_of(test, document("quorum")),
                           "it warns")
-        run(test, document("quorum"), *LIVE, *PATIENT, status=status)
+        return run(test, document("quorum"), *LIVE, *PATIENT, *options, status=status).stderr
+
+
+def looks_behind_a_single_active_consumer(test, name, delay):
+    said = run_beside_messages_by_name(test, Worker(test, delay=delay), name,
+                                       status=5 if name == "jobs" else 0)
+    assert ("somebody publishes to queue 'jobs'" in said) == (name == "jobs"), said
+
+
+def cannot_look_behind_an_exclusive_consumer_that_is_back_at_once(test):
+    worker = Worker(test, delay=0)
+    worker.exclusive = True
+    said = run_beside_messages_by_name(test, worker, "jobs", status=5)
+    assert "returned too soon" in said, said
+
+
+def looks_behind_a_busy_consumer(test, kind):
+    worker = Holder(test, delay=5)
+    worker.exclusive = kind == "exclusive"
+    said = run_beside_messages_by_name(test, worker, "jobs", "--close-busy", "--drain-timeout",
+                                       "2s", status=5)
+    assert "somebody publishes to queue 'jobs'" in said, said
 
 
 CASES = [
-    (looks_behind_a_single_active_consumer, "replies", 0),
+    (looks_behind_a_single_active_consumer, "replies", 5),
+    (looks_behind_a_single_active_consumer, "replies", 0.1),
     (looks_behind_a_single_active_consumer, "jobs", 5),
+    (looks_behind_a_single_active_consumer, "jobs", 0.1),
+    (cannot_look_behind_an_exclusive_consumer_that_is_back_at_once,),
+    (looks_behind_a_busy_consumer, "single active"),
+    (looks_behind_a_busy_consumer, "exclusive"),
+    (closes_a_client_that_found_no_queue_after_a_kill,),
+    (meets_a_failed_closing_after_the_deletion, 1),
+    (meets_a_failed_closing_after_the_deletion, 99),
+    (misses_a_consumer_that_stood_by,),
+    (closes_a_busy_consumer_whose_backlog_came_by_name,),
+    (closes_no_busy_consumer_of_an_auto_delete_queue,),
     (knows_of_a_publisher_by_name_whose_rate_is_0,),
     (lets_a_new_release_take_over,),
     (puts_all_queues_of_an_entry_back,),

@@ -1,0 +1,176 @@
+#include "steps/closing_keys.h"
+
+#include "base/clock.h"
+#include "base/sha256.h"
+#include "base/text.h"
+#include "steps/consumers.h"
+#include "steps/demand.h"
+#include "steps/exchange.h"
+#include "steps/stage.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* The beginnings of the keys. A hash stands for a name of any length. */
+#define CONNECTION_KEY "lilyq-closes "   /* NAME */
+#define CLIENT_KEY "lilyq-client "       /* UNIX_MILLIS HASH */
+#define CONSUMERS_KEY "lilyq-consumers " /* COUNT HASH, of a queue */
+
+static const char *queue_hash(const char *queue, struct lq_arena *arena)
+{
+    const struct lq_bytes name = lq_bytes_of(queue);
+    char digest[LQ_SHA256_TEXT];
+
+    lq_sha256(&name, 1, digest);
+    return lq_format(arena, "%s", digest);
+}
+
+static void add_key(struct lq_array *keys, const char *key,
+                    struct lq_arena *arena)
+{
+    lq_array_add(keys, &key, arena);
+}
+
+/* The keys to write: const char *. */
+static struct lq_array list_keys(const struct lq_stage *stage,
+                                 const struct lq_array *closings, bool cancels)
+{
+    struct lq_arena *const arena = stage->execution->session->diags->arena;
+    struct lq_array keys = {.item_size = sizeof(const char *)};
+    struct lq_map clients = {.arena = arena};
+
+    for (size_t i = 0; i < closings->count; ++i) {
+        const struct lq_closing *const closing = lq_array_pointer(closings, i);
+
+        if (cancels) {
+            add_key(&keys,
+                    lq_format(arena, CONNECTION_KEY "%.240s", closing->name),
+                    arena);
+        }
+        if (lq_map_keep(&clients, closing->client, closing) == closing) {
+            add_key(&keys,
+                    lq_format(arena, CLIENT_KEY "%" PRIu64 " %s",
+                              (uint64_t)lq_unix_millis(), closing->client),
+                    arena);
+        }
+    }
+    /* the trial itself requires one consumer */
+    for (size_t i = 0; i < stage->count; ++i) {
+        if (lq_run_at(stage, i)->consumers > 1) {
+            add_key(&keys,
+                    lq_format(arena, CONSUMERS_KEY "%" PRIu64 " %s",
+                              lq_run_at(stage, i)->consumers,
+                              queue_hash(stage->steps[i].name, arena)),
+                    arena);
+        }
+    }
+    return keys;
+}
+
+enum lq_status lq_closing_keys_write(const struct lq_stage *stage,
+                                     const struct lq_array *closings,
+                                     bool cancels)
+{
+    struct lq_session *const session = stage->execution->session;
+    const char *const temporary = stage->steps->partner;
+    const struct lq_array keys = list_keys(stage, closings, cancels);
+    struct lq_transfer_exchange exchange;
+
+    lq_queue_run_of(stage->execution, temporary)->has_exchange = true;
+    lq_transfer_exchange_init(&exchange, session, temporary);
+    enum lq_status status =
+        lq_transfer_exchange_bind(&exchange, lq_bytes_of(""));
+    for (size_t i = 0; i < keys.count && status == LQ_OK; ++i) {
+        const struct lq_binding binding = {.source = exchange.exchange.name,
+                                           .destination = temporary,
+                                           .routing_key =
+                                               lq_array_pointer(&keys, i)};
+
+        status = lq_demand_one(
+            session, (struct lq_request){LQ_BIND_QUEUE, {.binding = &binding}});
+    }
+    return lq_arena_status(session->diags->arena, status);
+}
+
+/* What follows `prefix` in the key of a binding, or NULL for another binding.
+ */
+static const char *value_of(const struct lq_live_binding *binding,
+                            const char *prefix)
+{
+    return lq_name_is_road(binding->source) &&
+                   lq_has_prefix(binding->routing_key, prefix)
+               ? binding->routing_key + strlen(prefix)
+               : NULL;
+}
+
+/* Takes "COUNT HASH" as the former consumers of the queue with that hash. */
+static void read_consumers(const struct lq_stage *all, const char *value)
+{
+    struct lq_arena *const arena = all->execution->session->diags->arena;
+    char *rest = NULL;
+    const uint64_t count = strtoull(value, &rest, 10);
+
+    for (size_t i = 0; i < all->count && *rest == ' '; ++i) {
+        struct lq_queue_run *const run = lq_run_at(all, i);
+
+        if (lq_str_equal(rest + 1, queue_hash(all->steps[i].name, arena))) {
+            run->consumers = lq_max(run->consumers, count);
+        }
+    }
+}
+
+/* Takes "UNIX_MILLIS HASH" as a client that was closed. */
+static void read_client(struct lq_handover *handover, const char *value)
+{
+    char *rest = NULL;
+    const uint64_t at = strtoull(value, &rest, 10);
+
+    if (*rest == ' ') {
+        lq_map_keep(&handover->clients, rest + 1, value);
+        handover->closed_at =
+            handover->closed_at > 0 ? lq_min(handover->closed_at, at) : at;
+    }
+}
+
+void lq_closing_keys_read(const struct lq_stage *all)
+{
+    const struct lq_session *const session = all->execution->session;
+
+    all->steps->handover->clients.arena = session->diags->arena;
+    for (size_t i = 0; i < all->count; ++i) {
+        for (const struct lq_live_binding *at =
+                 lq_live_bindings_to(&session->live, all->steps[i].partner);
+             at; at = at->next) {
+            const char *const client = value_of(at, CLIENT_KEY);
+            const char *const consumers = value_of(at, CONSUMERS_KEY);
+
+            if (client) {
+                read_client(all->steps->handover, client);
+            } else if (consumers) {
+                read_consumers(all, consumers);
+            }
+        }
+    }
+}
+
+enum lq_status lq_cancelled_find(struct lq_session *session,
+                                 const char *temporary, struct lq_array *out)
+{
+    enum lq_status status = LQ_OK;
+
+    for (const struct lq_live_binding *at =
+             lq_live_bindings_to(&session->live, temporary);
+         at && status == LQ_OK; at = at->next) {
+        const char *const name = value_of(at, CONNECTION_KEY);
+        json_t *found = NULL;
+
+        if (name) {
+            status = lq_ask_about(session, "connections", name, &found);
+        }
+        if (lq_json_text_is(found, "vhost", session->connection.vhost)) {
+            lq_array_add(out, &found, session->diags->arena);
+        }
+    }
+    return status;
+}
