@@ -140,6 +140,7 @@ def deletes_no_queue_while_a_node_is_down(test):
         assert NODE in classic.run(entry(limit=2000), "migrate", status=4).stderr
         if HAS_MIRRORS:
             assert OFFLINE in mirrored.run(entry(limit=2000), "migrate", status=4).stderr
+        if HAS_MIRRORS and broker.version() >= (3, 13):  # 3.10 forgets the stopped mirror
             assert OFFLINE in refusal_without_monitoring(mirrored, entry(limit=2000))
         assert OFFLINE in refusal_without_monitoring(test, RAISED)
 

@@ -14,6 +14,7 @@ from fixture import entry
 NODE = broker.setting("NAME", VICTIM)
 PEERS = [broker.setting("NAME", node) for node in (1, 2)]
 HAS_MNESIA = broker.version() < (4, 2)
+SHOWS_SPLIT = broker.version() >= (3, 13)  # before, a node that is split off looks stopped
 MINORITY = f"minority of the cluster, node '{NODE}', cut off"
 OLD, NEW = entry(), entry(limit=2000)
 NUMBERS = list(range(30))
@@ -76,6 +77,15 @@ def assert_no_witness(test, user):
         assert MINORITY in said and not re.search(r"\bstart\b", said), said
 
 
+def await_split(test, user):
+    def is_noticed():
+        if SHOWS_SPLIT:
+            return "partitioned" in test.run(OLD, "diff", *user).stderr
+        return any(each.get("partitions") for each in broker.api("GET", "nodes"))
+
+    broker.wait_until(is_noticed, "the nodes have noticed the split")
+
+
 def trusts_no_node_that_is_cut_off(test):
     users = [(account(test, tags), account(test, tags, VICTIM))
              for tags in ("monitoring", "management")]
@@ -95,12 +105,11 @@ def trusts_no_node_that_is_cut_off(test):
         assert NODE in test.run(NEW, "migrate", status=4).stderr
         reconnect()
         for in_majority, in_minority in users if HAS_MNESIA else ():
-            broker.wait_until(lambda user=in_majority: "partitioned" in test.run(
-                OLD, "diff", *user).stderr, "the nodes have noticed the split")
+            await_split(test, in_majority)
             assert_no_witness(test, in_minority)
             for plan, command, status in (OLD, "apply", 0), (NEW, "migrate", 4):
                 said = test.run(plan, command, *in_majority, status=status).stderr
-                assert f"restarting node '{NODE}'" in said, said
+                assert (f"restarting node '{NODE}'" if SHOWS_SPLIT else NODE) in said, said
     assert test.vhost.topology() == declared
     test.run(NEW, "migrate")
     assert not copies(test)
