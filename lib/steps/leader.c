@@ -124,13 +124,26 @@ static bool is_led_to(const struct lq_session *session, const char *queue)
     return at != NULL;
 }
 
+/* Replaces an unbound queue. One that `is_new` has only ready messages. */
+static enum lq_status declare_anew(struct lq_session *session,
+                                   const struct lq_queue *queue, bool is_new)
+{
+    struct lq_depth depth = lq_depth_of(queue->name);
+
+    depth.only_ready = is_new;
+    return lq_delete_queues(session,
+                            &(struct lq_deletion){.depth = &depth,
+                                                  .replacement = queue,
+                                                  .never_bound = true},
+                            1);
+}
+
 enum lq_status lq_leader_restore(struct lq_session *session,
                                  const struct lq_queue *queue, bool *renewed)
 {
     const struct lq_live_queue *const live =
         lq_live_queue(&session->live, queue->name);
     struct lq_queue_stats stats = {.ready = 0};
-    struct lq_depth depth;
     size_t led = 0;
     enum lq_status status = LQ_OK;
 
@@ -147,18 +160,21 @@ enum lq_status lq_leader_restore(struct lq_session *session,
         return status;
     }
     *renewed = true;
+    status = declare_anew(session, queue, false);
+    if (status != LQ_OK) {
+        return status;
+    }
     /*
      * RabbitMQ 3.10 may still have the directory of a former queue under this
      * name, and would look for the messages there after a restart. Only the
-     * deletion of a running queue removes that entry, so this is done twice.
+     * deletion of a running queue removes that entry.
      */
-    for (unsigned round = 0; round < 2 && status == LQ_OK; ++round) {
-        depth = lq_depth_of(queue->name);
-        status = lq_delete_queues(session,
-                                  &(struct lq_deletion){.depth = &depth,
-                                                        .replacement = queue,
-                                                        .never_bound = true},
-                                  1);
+    status = declare_anew(session, queue, true);
+    if (status != LQ_OK) {
+        lq_warning(session->diags, NULL,
+                   "before RabbitMQ 3.13, queue '%s' may not survive a "
+                   "restart: empty and delete it before the next run",
+                   queue->name);
     }
     return status;
 }
