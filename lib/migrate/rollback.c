@@ -252,9 +252,19 @@ static enum lq_status restore_default_type(const struct lq_rollback *rollback,
     return lq_default_type_set(session, former);
 }
 
+static bool declares_a_queue(const struct lq_steps *steps)
+{
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        if (lq_step_at(steps, i)->kind == LQ_STEP_DECLARE_QUEUE) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /*
- * Closes the connections whose consumers a deletion has cancelled, while the
- * temporary queues still name them. A failure does not end the rollback.
+ * Closes the connections whose consumers a deletion has cancelled, as the
+ * session's survey names them. A failure does not end the rollback.
  */
 static void close_cancelled(const struct lq_rollback *rollback,
                             struct lq_session *session)
@@ -370,9 +380,16 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
             lq_worse(verified, leave_out_outgrown(rollback, session, &back));
         verified =
             lq_worse(verified, restore_default_type(rollback, session, &back));
-        close_cancelled(rollback, session);
         lq_steps_add_all(&steps, &back.steps, arena);
+        /* a client must find its queue when it returns */
+        const bool declares = declares_a_queue(&steps);
+        if (!declares) {
+            close_cancelled(rollback, session);
+        }
         status = lq_worse(lq_execute(&execution), verified);
+        if (declares) {
+            close_cancelled(rollback, session);
+        }
     }
     rollback->in_service =
         execution.in_service && verified == LQ_OK &&

@@ -137,14 +137,18 @@ enum lq_status lq_watch_by_name(const struct lq_stage *stage, uint64_t latest)
 
 /*
  * Whether the watcher can stand by on a queue. The closing then makes it the
- * active consumer, before any client that returns.
+ * active consumer, before any client that returns. What it gets costs a
+ * delivery, and a held message may have none left.
  */
 static bool can_stand_by(const struct lq_stage *stage, size_t index)
 {
     const struct lq_replaced *const item = stage->steps[index].replaced;
 
     return lq_run_at(stage, index)->is_unwatched &&
-           lq_is_single_active(item->restored) && item->former.deliveries != 0;
+           lq_is_single_active(item->restored) &&
+           (stage->steps->handover->is_busy
+                ? item->former.deliveries == LQ_UNLIMITED
+                : item->former.deliveries != 0);
 }
 
 static enum lq_status stand_by(const struct lq_stage *stage)

@@ -50,10 +50,11 @@ enum lq_status lq_close_cancelled(struct lq_session *session,
     for (size_t i = 0; i < cancelled.count && status == LQ_OK; ++i) {
         const json_t *const found = lq_array_pointer(&cancelled, i);
         const char *const name = lq_json_get_text(found, "name", "");
-        const char *const text = lq_format(
-            session->diags->arena,
-            "connection '%s': an earlier attempt has cancelled its consumers",
-            lq_json_get_text(found, "user_provided_name", name));
+        const char *const text =
+            lq_format(session->diags->arena,
+                      "connection '%s': an earlier attempt may have cancelled "
+                      "its consumers",
+                      lq_json_get_text(found, "user_provided_name", name));
         bool closes = false;
 
         status = lq_closing_is_safe(session, name, &closes);

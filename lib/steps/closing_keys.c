@@ -136,7 +136,11 @@ static void read_client(struct lq_handover *handover, const char *value)
 void lq_closing_keys_read(const struct lq_stage *all)
 {
     const struct lq_session *const session = all->execution->session;
+    bool was_missing = false;
 
+    for (size_t i = 0; i < all->count; ++i) {
+        was_missing |= !all->steps[i].replaced->live[LQ_ORIGINAL];
+    }
     all->steps->handover->clients.arena = session->diags->arena;
     for (size_t i = 0; i < all->count; ++i) {
         for (const struct lq_live_binding *at =
@@ -145,7 +149,7 @@ void lq_closing_keys_read(const struct lq_stage *all)
             const char *const client = value_of(at, CLIENT_KEY);
             const char *const consumers = value_of(at, CONSUMERS_KEY);
 
-            if (client) {
+            if (client && was_missing) {
                 read_client(all->steps->handover, client);
             } else if (consumers) {
                 read_consumers(all, consumers);

@@ -19,7 +19,11 @@ enum lq_status lq_closing_keys_write(const struct lq_stage *stage,
                                      const struct lq_array *closings,
                                      bool cancels) LQ_CHECK;
 
-/* Gives the queues of a handover the clients and counts of an earlier run. */
+/*
+ * Gives the queues of a handover the counts of an earlier run. The handover
+ * gets the clients only if that run has left a queue missing, since each later
+ * connection of a client has then met the missing queue.
+ */
 void lq_closing_keys_read(const struct lq_stage *all);
 
 /*

@@ -208,7 +208,7 @@ def closes_a_consumer_that_a_killed_run_has_cancelled(test):
         said = run(test, typed("quorum"), "sync", "--yes", status=4).stderr
         assert "connection 'shop-7': add '--live'" in said, said
         said = run(test, typed("quorum"), *LIVE, *PATIENT).stderr
-    assert "an earlier attempt has cancelled" in said and type_of(test) == "quorum", said
+    assert "attempt may have cancelled" in said and type_of(test) == "quorum", said
     moved, stated = map(int, re.findall(r"(\d+) messages? (?:moved|may be)", said))
     assert stated <= moved, said
     assert "lilyq-c" not in str(test.vhost.topology().bindings)
@@ -451,7 +451,38 @@ def looks_behind_a_busy_consumer(test, kind):
     assert "somebody publishes to queue 'jobs'" in said, said
 
 
+def spends_no_delivery_of_a_held_message(test):
+    def document(limit):
+        jobs = queue("jobs", queue_type="quorum", single_active_consumer=True,
+                     delivery_limit=limit, dead_letter_exchange="shop",
+                     dead_letter_routing_key="dead")
+        return definitions(jobs, queue("dead"), queue("replies"))
+
+    deploy(test, document(1))
+    ledger, worker = Ledger(), Holder(test, delay=5)
+    ledger.fill(test.vhost.channel, ROUTE, "jobs", 1)
+    with listed(test, worker), \
+            live_apps.Publisher(test.vhost, Ledger(), {"replies": ("", "replies")}, 0.05):
+        broker.wait_until(lambda: "default exchange" in warnings_of(test, document(2)), "it warns")
+        run(test, document(2), *LIVE, *PATIENT, "--close-busy", "--drain-timeout", "2s")
+        assert count(test, "dead") == 0
+        await_handling(worker, ledger)
+
+
+def closes_no_working_consumer_after_a_kill(test):
+    deploy(test, typed("classic"))
+    worker = Worker(test, delay=8)
+    with listed(test, worker, Worker(test, delay=10 * broker.PATIENCE)):
+        in_background(lambda: is_quorum(test), lambda: test.lilyq.process.kill())
+        run(test, typed("quorum"), *LIVE, *PATIENT, status=-signal.SIGKILL)
+        live_cases.await_a_consumer(test)
+        said = run(test, typed("quorum"), *LIVE, "--attach-timeout", "10s").stderr
+        assert "has 1 of the 2 consumers" in said and worker.times_closed == 1, said
+
+
 CASES = [
+    (spends_no_delivery_of_a_held_message,),
+    (closes_no_working_consumer_after_a_kill,),
     (looks_behind_a_single_active_consumer, "replies", 5),
     (looks_behind_a_single_active_consumer, "replies", 0.1),
     (looks_behind_a_single_active_consumer, "jobs", 5),
