@@ -179,6 +179,28 @@ enum lq_status lq_leader_restore(struct lq_session *session,
     return status;
 }
 
+/* A queue that a client begins to use meanwhile stays, and that is LQ_OK. */
+static enum lq_status replace_unless_used(struct lq_session *session,
+                                          struct lq_deletion *deletions,
+                                          size_t count)
+{
+    const size_t errors = session->diags->error_count;
+    const char *busy = NULL;
+
+    session->busy = &busy;
+    const enum lq_status status = lq_delete_queues(session, deletions, count);
+    session->busy = NULL;
+    if (status != LQ_REFUSED || !busy) {
+        return status;
+    }
+    bool has_failed = session->diags->error_count > errors ||
+                      lq_session_is_cancelled(session);
+    for (size_t i = 0; i < count; ++i) {
+        has_failed |= deletions[i].deleted && deletions[i].replaced_at == 0;
+    }
+    return has_failed ? lq_session_refuse(session, "%s", busy) : LQ_OK;
+}
+
 enum lq_status lq_leader_renew(struct lq_session *session,
                                const struct lq_queue *const *queues,
                                size_t count)
@@ -208,6 +230,6 @@ enum lq_status lq_leader_renew(struct lq_session *session,
     if (status != LQ_OK || renewed == 0) {
         return status;
     }
-    status = lq_delete_queues(session, deletions, renewed);
+    status = replace_unless_used(session, deletions, renewed);
     return status == LQ_OK ? lq_leader_settle(session) : status;
 }

@@ -27,6 +27,7 @@ NUMBERS = list(range(30))
 UNBIND_JOBS = b"\x00\x32\x00\x32\x00\x00\x04jobs\x04shop\x04jobs"  # not the permission check
 DELETE_JOBS = b"\x00\x32\x00\x28\x00\x00\x04jobs"
 DECLARED_JOBS = b"\x00\x32\x00\x0b\x04jobs"  # declare-ok has no reserved field
+COUNT_JOBS = b"\x00\x32\x00\x0a\x00\x00\x04jobs\x01"  # a passive declaration
 DECLARE_DLQ = b"\x00\x32\x00\x0a\x00\x00\x0bjobs.dlq.v2"
 
 
@@ -246,6 +247,26 @@ def replaces_a_new_member_that_does_not_run(test):
     assert_migrated(test)
 
 
+def resumes_although_the_new_queue_comes_into_use(test):
+    """The resumed run would renew that queue, once it has proven it empty."""
+    def kill_once_it_is_replaced(data):
+        if DELETE_JOBS in data:
+            deleted.append(True)
+        elif deleted and test.vhost.topology().queues.get("jobs", {}).get("x-max-length") == 2000:
+            test.lilyq.process.kill()
+            raise ConnectionAbortedError
+
+    test.run(QUORUM, "apply")
+    test.fill(NUMBERS[1:])
+    deleted = []
+    with relay.Relay(broker.setting("PORT"), relay.Watch, kill_once_it_is_replaced) as link:
+        test.run(RAISED, "migrate", status=-signal.SIGKILL, port=link.port)
+    polls = [lambda: None] * 12
+    with before(COUNT_JOBS, *polls, lambda: test.fill([0], exchange="")) as link:
+        test.run(RAISED, "migrate", port=link.port)
+    assert sorted(set(test.take())) == NUMBERS
+
+
 def rolls_back_when_a_node_stops_before_the_deletion(test):
     result, left = migrate_while_a_node_stops(test, UNBIND_JOBS)
     assert "30 messages moved; every queue is in service" in result.last_line, result
@@ -298,6 +319,7 @@ SLOW_CASES = (
     sees_that_a_sole_member_or_a_former_leader_is_offline,
     says_how_to_end_maintenance_mode,
     replaces_a_new_member_that_does_not_run,
+    resumes_although_the_new_queue_comes_into_use,
     rolls_back_when_a_node_stops_before_the_deletion,
     withholds_messages_when_a_member_misses_the_deletion,
     rolls_back_through_another_node_when_its_own_is_killed,
