@@ -329,7 +329,8 @@ def closes_a_busy_consumer_whose_backlog_came_by_name(test):
 
 def closes_no_busy_consumer_of_an_auto_delete_queue(test):
     def send(data):
-        if request(UNBIND, "jobs") in data and not worker.held:
+        # with its key, it is not the check of permissions
+        if request(UNBIND, "jobs") + b"\x04shop\x04jobs" in data and not worker.held:
             test.fill([1])
             broker.wait_until(lambda: worker.held, "the consumer holds a message")
 
@@ -395,19 +396,17 @@ def stops_only_for_its_own_messages_by_name(test):
 
 
 def knows_of_a_publisher_by_name_whose_rate_is_0(test):
-    def statistics(query=""):
-        found = broker.api("GET", f"exchanges/{test.vhost.name}/amq.default{query}")
-        return found.get("message_stats", {}).get("publish_in_details", {})
-
-    def is_recent():
-        return statistics("?msg_rates_age=30&msg_rates_incr=5").get("avg_rate")
+    def has(rate):
+        found = broker.api(
+            "GET", f"exchanges/{test.vhost.name}/amq.default?msg_rates_age=30&msg_rates_incr=5")
+        return found.get("message_stats", {}).get("publish_in_details", {}).get(rate)
 
     def was_checked_in_time():
         with live_apps.Publisher(test.vhost, Ledger(), {"jobs": ("", "jobs")}, 0.05):
-            broker.wait_until(lambda: statistics().get("rate") and is_recent(), "it has a rate")
-        broker.wait_until(lambda: not statistics().get("rate"), "the rate is 0")
+            broker.wait_until(lambda: has("rate") and has("avg_rate"), "the broker shows a rate")
+        broker.wait_until(lambda: not has("rate"), "the rate is 0")
         said.append(warnings_of(test, typed("quorum")))
-        return is_recent()  # a busy machine may take longer than the broker remembers
+        return has("avg_rate")  # a busy machine may take longer than the broker remembers
 
     deploy(test, typed("classic"))
     said = []
