@@ -144,24 +144,32 @@ static enum lq_status read_backlog(const struct lq_stage *all,
     return status;
 }
 
-/* Says what is left, and how long that takes at the rate so far. */
+/* How long `left` messages take at the rate so far; LQ_UNLIMITED: no rate. */
+static uint64_t millis_for(const struct lq_consumption *wait, uint64_t left)
+{
+    const uint64_t taken = wait->highest - lq_min(wait->highest, left);
+
+    return taken > 0 ? left * (lq_now_millis() - wait->began) / taken
+                     : LQ_UNLIMITED;
+}
+
+/* Says what is left, and how long that takes. */
 static void report_backlog(const struct lq_stage *stage, uint64_t left,
                            const char *queue)
 {
     struct lq_session *const session = stage->execution->session;
     struct lq_arena *const arena = session->diags->arena;
-    const struct lq_consumption *const wait =
-        &stage->steps->handover->consumption;
-    const uint64_t taken = wait->highest - lq_min(wait->highest, left);
-    const uint64_t elapsed = lq_now_millis() - wait->began;
+    const uint64_t millis =
+        millis_for(&stage->steps->handover->consumption, left);
 
     lq_hooks_notice(
         session->hooks,
-        lq_format(arena, "waiting for the consumers of queue '%s': %s left%s",
-                  lq_shown(arena, queue), lq_counted(arena, left, "message"),
-                  taken > 0 ? lq_format(arena, ", about %" PRIu64 " s",
-                                        left * elapsed / taken / 1000 + 1)
-                            : ""));
+        lq_format(
+            arena, "waiting for the consumers of queue '%s': %s left%s",
+            lq_shown(arena, queue), lq_counted(arena, left, "message"),
+            millis != LQ_UNLIMITED
+                ? lq_format(arena, ", about %" PRIu64 " s", millis / 1000 + 1)
+                : ""));
 }
 
 /*
@@ -306,8 +314,11 @@ static enum lq_status keep_waiting(const struct lq_stage *stage,
         backlog->left > 0 && now >= wait->reviewed + REVIEW_MILLIS;
     enum lq_status status = LQ_OK;
 
-    handover->due =
-        now + lq_min(POLL_MILLIS + backlog->left, LONGEST_POLL_MILLIS);
+    /* consumers are idle from the backlog's end until a reading shows it */
+    const uint64_t extra =
+        lq_min(backlog->left, millis_for(wait, backlog->left) / 2);
+
+    handover->due = now + lq_min(POLL_MILLIS + extra, LONGEST_POLL_MILLIS);
     if (reviews) {
         wait->reviewed = now;
         report_backlog(stage, backlog->left, backlog->busy->queue);
