@@ -514,3 +514,23 @@ enum lq_status lq_cluster_check(struct lq_client *client,
     }
     return status == LQ_NOMEM ? LQ_NOMEM : LQ_OK;
 }
+
+const char *lq_cluster_incomplete(struct lq_client *client)
+{
+    const struct lq_api_nodes *const nodes = client->api.nodes;
+    struct lq_cluster cluster;
+
+    if (!client->management) {
+        return NULL;
+    }
+    client->whole_until = 0; /* a node may have stopped since */
+    const enum lq_status status = read_quietly(
+        client, nodes ? nodes->current : 0, client->vhost, &cluster);
+
+    if (cluster.partition.state == LQ_CLUSTER_INCOMPLETE ||
+        cluster.partition.state == LQ_CLUSTER_MINORITY) {
+        return lq_partition_text(&cluster.partition, client->diags->arena);
+    }
+    return status == LQ_OK ? NULL
+                           : "the management API does not say which nodes run";
+}

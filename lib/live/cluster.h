@@ -91,4 +91,12 @@ enum lq_status lq_cluster_check(struct lq_client *client,
                                 const struct lq_topology *plan,
                                 const char *vhost) LQ_CHECK;
 
+/*
+ * Why the API may not show all queues and bindings of the client's virtual
+ * host: a node is stopped or cut off, or the API does not say. The text is
+ * printable. NULL if this user sees no sign of that, or the client has no
+ * management API. Asks afresh, and reports nothing.
+ */
+const char *lq_cluster_incomplete(struct lq_client *client);
+
 #endif
