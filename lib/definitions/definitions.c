@@ -255,6 +255,7 @@ static struct vhost_part *part_of(struct vhost_parts *parts, const char *vhost,
         part->plan = begin_plan(parts->input, entries);
         part->plan.vhost = name;
         part->plan.listed = true;
+        part->plan.follows_url = part->plan.logical_count > 0;
         part->objects.end = &part->objects.first;
         *parts->end = part;
         parts->end = &part->next;
@@ -271,6 +272,7 @@ static void distribute(struct lq_objects *all, struct vhost_parts *parts)
     struct lq_default_type *type = NULL;
 
     while ((at = all->first) && (part = part_of(parts, at->vhost, NULL))) {
+        part->plan.follows_url |= !at->vhost;
         all->first = at->next;
         at->next = NULL;
         *part->objects.end = at;

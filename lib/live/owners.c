@@ -1,32 +1,12 @@
 #include "live/owners.h"
 
-#include "base/base64.h"
 #include "base/buffer.h"
-#include "base/inflate.h"
 #include "base/sha256.h"
 #include "base/text.h"
 #include "live/planned.h"
-#include "live/system.h"
 #include "model/names.h"
 
 #include <string.h>
-
-/* The arguments of a part, in the order of their keys. All are strings, whose
- * type an export and an import keep. */
-#define FORMAT_KEY "x-lilyq-format"
-#define LINES_KEY "x-lilyq-lines"
-#define PACKED_KEY "x-lilyq-packed" /* in place of LINES_KEY: zlib, base64 */
-#define DIGEST_KEY "x-lilyq-sha256"
-#define FORMAT 1U
-
-/* A bind must fit into one frame, which has 128 KiB by default. */
-#define PART_BYTES 60000U
-/* Longer lines are packed, since every reading of the vhost carries them. */
-#define MOST_PLAIN_BYTES 8000U
-/* A packed part that unpacks to more is damaged. */
-#define MOST_UNPACKED_BYTES (1U << 20U)
-/* The hexadecimal digits of a digest in a routing key or a line. */
-#define SHORT_DIGEST 24
 
 struct lq_line_set lq_line_set_new(struct lq_arena *arena)
 {
@@ -44,7 +24,35 @@ void lq_line_set_add(struct lq_line_set *set, const char *line)
     }
 }
 
-static const char *digest_of(const char *text, struct lq_arena *arena)
+void lq_line_set_add_all(struct lq_line_set *to, const struct lq_line_set *from)
+{
+    for (size_t i = 0; i < from->items.count; ++i) {
+        lq_line_set_add(to, lq_line_at(from, i));
+    }
+}
+
+struct lq_array lq_lines_lacking(const struct lq_line_set *set,
+                                 const struct lq_line_set *other)
+{
+    struct lq_array lines = {.item_size = sizeof(const char *)};
+
+    for (size_t i = 0; i < set->items.count; ++i) {
+        const char *const line = lq_line_at(set, i);
+
+        if (!other || !lq_line_set_has(other, line)) {
+            lq_array_add(&lines, &line, set->index.arena);
+        }
+    }
+    return lines;
+}
+
+bool lq_line_is_object(const char *line)
+{
+    return !lq_str_equal(line, LQ_LINE_WHOLE_FILE) &&
+           !lq_has_prefix(line, LQ_LINE_RETIRED " ");
+}
+
+const char *lq_list_digest(const char *text, struct lq_arena *arena)
 {
     const struct lq_bytes bytes = lq_bytes_of(text);
     char digest[LQ_SHA256_TEXT];
@@ -109,8 +117,8 @@ static const char *arguments_digest(const struct lq_live_arguments *arguments,
         lq_buffer_add(&text, lq_line_join(words, LQ_COUNT_OF(words), arena));
         lq_buffer_add(&text, "\n");
     }
-    return lq_format(arena, "%.*s", SHORT_DIGEST,
-                     digest_of(lq_buffer_text(&text), arena));
+    return lq_format(arena, "%.*s", LQ_SHORT_DIGEST,
+                     lq_list_digest(lq_buffer_text(&text), arena));
 }
 
 const char *lq_live_binding_line(const struct lq_live_binding *binding,
@@ -204,7 +212,7 @@ void lq_external_lines(const struct lq_topology *plan,
     }
 }
 
-static struct lq_owner_list *find_list(const struct lq_live *live,
+struct lq_owner_list *lq_owner_list_of(const struct lq_live *live,
                                        const char *owner)
 {
     for (size_t i = 0; owner && i < live->lists.count; ++i) {
@@ -215,110 +223,6 @@ static struct lq_owner_list *find_list(const struct lq_live *live,
         }
     }
     return NULL;
-}
-
-/* Finds or adds the list that an exchange holds; NULL when out of memory. */
-static struct lq_owner_list *list_in(struct lq_live *live, const char *exchange)
-{
-    const char *const owner = exchange + strlen(LQ_OWNER_PREFIX);
-    struct lq_owner_list *list = find_list(live, owner);
-
-    if (!list && (list = lq_alloc(live->arena, sizeof(*list)))) {
-        *list = (struct lq_owner_list){.owner = owner,
-                                       .lines = lq_line_set_new(live->arena),
-                                       .parts.item_size = sizeof(void *)};
-        live->lists.item_size = sizeof(void *);
-        lq_array_add(&live->lists, &list, live->arena);
-    }
-    return list;
-}
-
-bool lq_live_take_list_exchange(struct lq_live *live, const char *name)
-{
-    return lq_has_prefix(name, LQ_OWNER_PREFIX) && list_in(live, name);
-}
-
-static const char *text_of(const struct lq_live_binding *part, const char *key)
-{
-    const struct lq_live_argument *const value =
-        lq_live_argument(&part->arguments, key);
-
-    return value && value->type == LQ_LIVE_STRING ? value->text : "";
-}
-
-/* A copy of the lines of a part of this format; NULL if they are damaged. */
-static char *lines_of(const struct lq_live_binding *part,
-                      struct lq_arena *arena)
-{
-    const char *const packed = text_of(part, PACKED_KEY);
-    const char *const stored = *packed ? packed : text_of(part, LINES_KEY);
-    struct lq_bytes bytes = lq_bytes_of(stored);
-
-    if (!lq_str_equal(text_of(part, DIGEST_KEY), digest_of(stored, arena)) ||
-        (*packed && (!lq_base64_read(packed, arena, &bytes) ||
-                     lq_inflate(bytes, MOST_UNPACKED_BYTES, arena, &bytes) !=
-                         LQ_INFLATE_OK))) {
-        return NULL;
-    }
-    return lq_copy(arena, (const char *)bytes.at, bytes.length);
-}
-
-/* Adds the lines of a part to a list, or else sets the list's `fault`. */
-static void read_part(const struct lq_live_binding *part,
-                      struct lq_owner_list *list, struct lq_arena *arena)
-{
-    uint64_t format = 0;
-
-    if (lq_parse_u64(text_of(part, FORMAT_KEY), &format) == LQ_NUMBER_OK &&
-        format > FORMAT) {
-        list->fault =
-            lq_format(arena,
-                      "has format %s, and this lilyq reads format %u: use a "
-                      "later release",
-                      text_of(part, FORMAT_KEY), FORMAT);
-        return;
-    }
-    char *line = format == FORMAT ? lines_of(part, arena) : NULL;
-    if (!line) {
-        list->fault = lq_format(
-            arena,
-            "is damaged: delete the binding with key '%s' of exchange "
-            "'%s'; the owner's next deployment lists its file again",
-            part->routing_key, part->source);
-    }
-    for (char *end = NULL; line && (end = strchr(line, '\n')); line = end + 1) {
-        *end = '\0';
-        lq_line_set_add(&list->lines, line);
-    }
-}
-
-bool lq_live_take_list_binding(struct lq_live *live,
-                               const struct lq_live_binding *binding)
-{
-    struct lq_arena *const arena = live->arena;
-    const bool from_list = lq_has_prefix(binding->source, LQ_OWNER_PREFIX);
-    const bool to_list = binding->to_exchange &&
-                         lq_has_prefix(binding->destination, LQ_OWNER_PREFIX);
-    struct lq_owner_list *const list =
-        to_list && lq_str_equal(binding->source, binding->destination)
-            ? list_in(live, binding->source)
-            : NULL;
-
-    if (!list) {
-        return from_list || to_list;
-    }
-    lq_live_order(&binding->arguments);
-    lq_array_add(&list->parts, &binding, arena);
-    if (!list->fault) {
-        read_part(binding, list, arena);
-    }
-    return true;
-}
-
-const struct lq_owner_list *lq_owner_list_of(const struct lq_live *live,
-                                             const char *owner)
-{
-    return find_list(live, owner);
 }
 
 bool lq_list_has_spared(const struct lq_topology *plan,
@@ -347,7 +251,8 @@ bool lq_list_has_spared(const struct lq_topology *plan,
 const struct lq_owner_list *lq_list_of_plan(const struct lq_topology *plan,
                                             const struct lq_live *live)
 {
-    const struct lq_owner_list *const list = find_list(live, plan->owner);
+    const struct lq_owner_list *const list =
+        lq_owner_list_of(live, plan->owner);
     const bool is_only_named =
         plan->listed &&
         plan->exchange_count + plan->queue_count + plan->policy_count == 0;
@@ -362,7 +267,7 @@ const struct lq_owner_list *lq_list_of_plan(const struct lq_topology *plan,
 bool lq_owner_lists(const struct lq_live *live, const char *owner,
                     const char *kind, const char *name)
 {
-    const struct lq_owner_list *const list = find_list(live, owner);
+    const struct lq_owner_list *const list = lq_owner_list_of(live, owner);
 
     return list &&
            lq_line_set_has(&list->lines, lq_line_of(kind, name, live->arena));
@@ -384,82 +289,4 @@ const char *lq_other_owner(const struct lq_live *live, const char *owner,
         }
     }
     return first;
-}
-
-struct lq_exchange lq_list_exchange(const char *owner, struct lq_arena *arena)
-{
-    static const struct lq_argument purpose = {LQ_PURPOSE_ARGUMENT, LQ_LONGSTR,
-                                               "lilyq-owner", 0};
-
-    /* It is not internal: 'rabbitmqctl export_definitions' would leave it out
-       but keep its bindings, and the import of that file would fail. */
-    return (struct lq_exchange){.name =
-                                    lq_name_join(arena, LQ_OWNER_PREFIX, owner),
-                                .arguments = &purpose,
-                                .argument_count = 1};
-}
-
-/* The routing keys of the parts of a list, which may be NULL, as one text. */
-static const char *keys_of(const struct lq_owner_list *list,
-                           struct lq_arena *arena)
-{
-    struct lq_array keys = {.item_size = sizeof(const char *)};
-
-    for (size_t i = 0; list && i < list->parts.count; ++i) {
-        const struct lq_live_binding *const part =
-            lq_array_pointer(&list->parts, i);
-
-        lq_array_add(&keys, &part->routing_key, arena);
-    }
-    lq_array_sort(&keys, lq_compare_names);
-    return lq_line_join(keys.items, keys.count, arena);
-}
-
-static struct lq_binding part_of(const char *exchange, const char *text,
-                                 const char *former_keys,
-                                 struct lq_arena *arena)
-{
-    const struct lq_bytes bytes = lq_bytes_of(text);
-    const bool packs = bytes.length > MOST_PLAIN_BYTES;
-    const char *const stored =
-        packs ? lq_base64(lq_deflate(bytes, arena), arena) : text;
-    const char *const digest = digest_of(stored, arena);
-    const struct lq_argument arguments[] = {
-        {FORMAT_KEY, LQ_LONGSTR, lq_format(arena, "%u", FORMAT), 0},
-        {packs ? PACKED_KEY : LINES_KEY, LQ_LONGSTR, stored, 0},
-        {DIGEST_KEY, LQ_LONGSTR, digest, 0}};
-
-    return (struct lq_binding){
-        .source = exchange,
-        .destination = exchange,
-        .to_exchange = true,
-        .routing_key = lq_format(
-            arena, "%.*s", SHORT_DIGEST,
-            digest_of(lq_name_join(arena, digest, former_keys), arena)),
-        .arguments = lq_clone(arena, arguments, sizeof(arguments)),
-        .argument_count = LQ_COUNT_OF(arguments)};
-}
-
-struct lq_array lq_list_parts(const char *owner, const struct lq_array *lines,
-                              const struct lq_owner_list *present,
-                              struct lq_arena *arena)
-{
-    const char *const exchange = lq_list_exchange(owner, arena).name;
-    const char *const former_keys = keys_of(present, arena);
-    struct lq_array parts = {.item_size = sizeof(struct lq_binding)};
-    struct lq_buffer text = {.arena = arena};
-
-    lq_array_sort(lines, lq_compare_names);
-    for (size_t i = 0; i < lines->count; ++i) {
-        lq_buffer_add(&text, lq_array_pointer(lines, i));
-        lq_buffer_add(&text, "\n");
-        if (text.length >= PART_BYTES || i + 1 == lines->count) {
-            const struct lq_binding part =
-                part_of(exchange, lq_buffer_text(&text), former_keys, arena);
-
-            lq_array_add(&parts, &part, arena);
-            text = (struct lq_buffer){.arena = arena};
-        }
-    }
-    return parts;
 }

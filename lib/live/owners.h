@@ -1,10 +1,9 @@
 /*
  * The list of what an owner has deployed, as a virtual host holds it.
  *
- * A list is a set of lines, one for each object, such as "queue orders". The
- * bindings of the exchange "lilyq.owner.NAME" to itself are its parts: each has
- * some lines in an argument, and the list is their union. Lines are compared,
- * never parsed, so their spelling is part of the format: see lilyq-owner(7).
+ * A list is a set of lines, one for each object, such as "queue orders". Lines
+ * are compared as texts, so their spelling is part of the format: see
+ * lilyq-owner(7). live/list_parts.h reads and writes them.
  */
 #ifndef LQ_LIVE_OWNERS_H
 #define LQ_LIVE_OWNERS_H
@@ -39,12 +38,39 @@ static inline bool lq_line_set_has(const struct lq_line_set *set,
     return lq_map_get(&set->index, line) != NULL;
 }
 
+static inline const char *lq_line_at(const struct lq_line_set *set,
+                                     size_t index)
+{
+    return lq_array_pointer(&set->items, index);
+}
+
+void lq_line_set_add_all(struct lq_line_set *to,
+                         const struct lq_line_set *from);
+
+/* The lines of `set` that `other`, which may be NULL, lacks: const char *. */
+struct lq_array lq_lines_lacking(const struct lq_line_set *set,
+                                 const struct lq_line_set *other);
+
+/* Whether a line stands for an object or a record, and is no mere mark. */
+bool lq_line_is_object(const char *line);
+
 struct lq_owner_list {
     const char *owner;
     struct lq_line_set lines;
-    struct lq_array parts; /* const struct lq_live_binding * */
-    const char *fault;     /* why it cannot be used, with the remedy; or NULL */
+    struct lq_line_set scope; /* of a whole file: see vhosts/scope.h */
+    struct lq_array parts; /* const struct lq_live_binding *, counted or not */
+    struct lq_line_set counted;  /* routing keys of the parts that count */
+    struct lq_line_set replaced; /* the same of parts that others replace */
+    bool is_copy;      /* it has parts of another vhost, which do not count */
+    bool lacks_vhost;  /* a part counts that release 0.7.0 has written */
+    const char *fault; /* why it cannot be used, with the remedy; or NULL */
 };
+
+/* The hexadecimal digits of a digest in a routing key or a line. */
+#define LQ_SHORT_DIGEST 24
+
+/* The SHA-256 of a text, in hexadecimal. */
+const char *lq_list_digest(const char *text, struct lq_arena *arena);
 
 /* Returns a line of these words; a byte that is no plain ASCII becomes %XX. */
 const char *lq_line_join(const char *const *words, size_t count,
@@ -70,14 +96,6 @@ void lq_plan_lines(const struct lq_topology *plan, struct lq_line_set *out);
 void lq_external_lines(const struct lq_topology *plan,
                        const struct lq_live *live, struct lq_line_set *out);
 
-/*
- * Take an exchange or binding that belongs to a list into `live->lists`, and
- * return true; it is then no object of `live`. The binding must stay in place.
- */
-bool lq_live_take_list_exchange(struct lq_live *live, const char *name);
-bool lq_live_take_list_binding(struct lq_live *live,
-                               const struct lq_live_binding *binding);
-
 static inline const struct lq_owner_list *
 lq_owner_list_at(const struct lq_live *live, size_t index)
 {
@@ -85,8 +103,8 @@ lq_owner_list_at(const struct lq_live *live, size_t index)
 }
 
 /* The list of an owner, who may be NULL; NULL if `live` has no such list. */
-const struct lq_owner_list *lq_owner_list_of(const struct lq_live *live,
-                                             const char *owner);
+struct lq_owner_list *lq_owner_list_of(const struct lq_live *live,
+                                       const char *owner);
 
 /*
  * The list of a plan's owner, if what the plan lacks of it has left the files;
@@ -108,17 +126,5 @@ bool lq_owner_lists(const struct lq_live *live, const char *owner,
 /* The first name of an owner but `owner` whose list has a line; or NULL. */
 const char *lq_other_owner(const struct lq_live *live, const char *owner,
                            const char *line);
-
-/* The exchange that holds the list of an owner. */
-struct lq_exchange lq_list_exchange(const char *owner, struct lq_arena *arena);
-
-/*
- * Sorts `lines`, which are const char *, and returns the parts that hold them,
- * as struct lq_binding. Their routing keys depend on the parts of `present`,
- * which may be NULL, so that no run can remove a part that it has not read.
- */
-struct lq_array lq_list_parts(const char *owner, const struct lq_array *lines,
-                              const struct lq_owner_list *present,
-                              struct lq_arena *arena);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "broker/http/management.h"
+#include "live/list_parts.h"
 #include "live/object.h"
 
 #include <string.h>
@@ -175,6 +176,15 @@ static void end_list(struct lq_live_reader *reader, const struct part *part)
     live->parts |= part->bit;
     if (part->bit == LQ_LIVE_HAS_QUEUES) {
         lq_find_types(live);
+    }
+    if (part->bit == LQ_LIVE_HAS_BINDINGS) {
+        /* the export of one vhost need not name it */
+        const bool is_guessed =
+            reader->finds_vhost && !reader->names_ours && !reader->lists_ours;
+
+        lq_live_read_lists(live, live->origin ? live->origin
+                                 : is_guessed ? NULL
+                                              : live->vhost);
     }
 }
 

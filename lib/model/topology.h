@@ -197,6 +197,7 @@ struct lq_topology {
     const struct lq_topology *spared;
     /* It is in a list with one for each vhost; that with entries is first. */
     bool listed;
+    bool follows_url; /* then: it has the objects that name no vhost */
     const struct lq_topology *next;
     const struct lq_topology *whole; /* if '--only' chose this part of it */
 };

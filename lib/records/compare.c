@@ -203,13 +203,32 @@ static bool is_creator_permission(const struct lq_records *live,
            lq_str_equal(lq_record_text(record, "read"), ".*");
 }
 
+/* Whether another owner, or another environment, lists a record. */
+static bool has_keeper(const struct lq_records_job *job,
+                       const struct lq_record *record)
+{
+    return job->lists &&
+           lq_broker_keeper(job->lists,
+                            lq_record_line(record, job->diags->arena))
+               .owner;
+}
+
+/*
+ * Whether a record is in a vhost where a run with an owner deletes only what it
+ * lists: the files do not name the vhost, or another environment deploys there.
+ */
+static bool is_out_of_scope(const struct lq_records_job *job,
+                            const struct lq_record *record)
+{
+    return job->lists && record->vhost && record->kind != LQ_RECORD_VHOST &&
+           !lq_map_get(&job->lists->in_scope, record->vhost);
+}
+
 bool lq_is_kept_access(const struct lq_records_job *job,
                        const struct lq_record *permission)
 {
     return lq_map_get(&job->wanted->by_id, permission->id) ||
-           (job->lists &&
-            lq_broker_other_owner(
-                job->lists, lq_record_line(permission, job->diags->arena))) ||
+           has_keeper(job, permission) || is_out_of_scope(job, permission) ||
            !lq_records_vhost(job->wanted, permission->vhost);
 }
 
@@ -247,12 +266,11 @@ static bool judge_listed(const struct lq_records_job *job,
                                              ? lq_map_get(&places->needed, user)
                                              : NULL;
 
-    if (lq_broker_other_owner(job->lists, line)) {
+    if (has_keeper(job, record)) {
         return true;
     }
     if (!lq_broker_lists_own(job->lists, line)) {
-        return need && lq_broker_other_owner(
-                           job->lists, lq_record_line(need, differ->arena));
+        return need && has_keeper(job, need);
     }
     if (need) {
         add(differ, LILYQ_NOTE, "undefined",
@@ -275,9 +293,10 @@ static bool is_of_others(const struct lq_records_job *job,
 {
     const char *const line = lq_record_line(record, job->diags->arena);
 
-    return lq_broker_other_owner(job->lists, line) ||
+    return has_keeper(job, record) ||
            (record->kind == LQ_RECORD_PERMISSION &&
-            !lq_records_vhost(job->wanted, record->vhost) &&
+            (!lq_records_vhost(job->wanted, record->vhost) ||
+             is_out_of_scope(job, record)) &&
             !lq_map_get(&job->wanted->by_id, record->id) &&
             !lq_broker_lists_own(job->lists, line));
 }
@@ -311,7 +330,12 @@ static void judge_extra(const struct lq_records_job *job,
         return;
     } else if (of_user || owned ||
                (in_vhost && record->kind == LQ_RECORD_VHOST_LIMIT)) {
-        add(differ, LILYQ_UNEXPECTED, "extra", "not in the files");
+        if (is_out_of_scope(job, record)) {
+            add(differ, LILYQ_NOTE, "undefined",
+                "not in the files, but outside the vhosts of this deployment");
+        } else {
+            add(differ, LILYQ_UNEXPECTED, "extra", "not in the files");
+        }
     } else if (in_vhost || !record->vhost ||
                (record->kind == LQ_RECORD_VHOST &&
                 !lq_str_equal(record->vhost, "/"))) {

@@ -1,5 +1,6 @@
 #include "records/listed.h"
 
+#include "base/text.h"
 #include "broker/url.h"
 #include "live/read.h"
 #include "model/names.h"
@@ -75,29 +76,51 @@ enum lq_status lq_broker_lists_fetch(struct lq_management *api,
     return lq_arena_status(diags->arena, status);
 }
 
+static bool owner_lists(const struct lq_broker_lists *lists,
+                        const struct lq_live *live, const char *line)
+{
+    const struct lq_owner_list *const list =
+        lq_owner_list_of(live, lists->owner);
+
+    return list && !list->fault && lq_line_set_has(&list->lines, line);
+}
+
 bool lq_broker_lists_own(const struct lq_broker_lists *lists, const char *line)
 {
     for (size_t i = 0; i < lists->vhosts.count; ++i) {
-        const struct lq_owner_list *const list =
-            lq_owner_list_of(lq_array_pointer(&lists->vhosts, i), lists->owner);
+        const struct lq_live *const live = lq_array_pointer(&lists->vhosts, i);
 
-        if (list && !list->fault && lq_line_set_has(&list->lines, line)) {
+        if (owner_lists(lists, live, line) &&
+            lq_map_get(&lists->in_scope, live->vhost)) {
             return true;
         }
     }
     return false;
 }
 
-const char *lq_broker_other_owner(const struct lq_broker_lists *lists,
+const char *lq_keeper_text(struct lq_keeper keeper, struct lq_arena *arena)
+{
+    return lq_shown(arena, keeper.vhost
+                               ? lq_format(arena, "owner '%s' of vhost '%s'",
+                                           keeper.owner, keeper.vhost)
+                               : lq_format(arena, "owner '%s'", keeper.owner));
+}
+
+struct lq_keeper lq_broker_keeper(const struct lq_broker_lists *lists,
                                   const char *line)
 {
     const char *other = NULL;
 
     for (size_t i = 0; !other && i < lists->vhosts.count; ++i) {
-        other = lq_other_owner(lq_array_pointer(&lists->vhosts, i),
-                               lists->owner, line);
+        const struct lq_live *const live = lq_array_pointer(&lists->vhosts, i);
+
+        if (owner_lists(lists, live, line) &&
+            !lq_map_get(&lists->in_scope, live->vhost)) {
+            return (struct lq_keeper){lists->owner, live->vhost};
+        }
+        other = lq_other_owner(live, lists->owner, line);
     }
-    return other;
+    return (struct lq_keeper){other, NULL};
 }
 
 const char *lq_record_line(const struct lq_record *record,

@@ -11,6 +11,9 @@ struct lq_broker_lists {
     /* struct lq_live *, by name, each with nothing but its `lists`. */
     struct lq_array vhosts;
     struct lq_map by_vhost;
+    /* The set of the vhosts whose lists are the run's: see vhosts/scope.h. In
+       any other vhost, a list of `owner` is that of another environment. */
+    struct lq_map in_scope;
 };
 
 /* Reads the lists for `out->owner`. Returns as lq_management_json(). */
@@ -18,11 +21,21 @@ enum lq_status lq_broker_lists_fetch(struct lq_management *api,
                                      struct lq_diags *diags,
                                      struct lq_broker_lists *out) LQ_CHECK;
 
-/* Whether the run's owner lists a line in any vhost. */
+/* Whether the run's owner lists a line in a vhost of its scope. */
 bool lq_broker_lists_own(const struct lq_broker_lists *lists, const char *line);
 
-/* Another owner that does, or NULL. */
-const char *lq_broker_other_owner(const struct lq_broker_lists *lists,
+/* Who else lists an object. */
+struct lq_keeper {
+    const char *owner; /* NULL: nobody */
+    const char
+        *vhost; /* of another environment of the run's owner; else NULL */
+};
+
+/* "owner 'post'" or "owner 'shop' of vhost 'staging'", printable. */
+const char *lq_keeper_text(struct lq_keeper keeper, struct lq_arena *arena);
+
+/* Another owner, or another environment, that lists a line in any vhost. */
+struct lq_keeper lq_broker_keeper(const struct lq_broker_lists *lists,
                                   const char *line);
 
 /* The line of a record: its kind and its keys, which are no secrets. */

@@ -12,11 +12,10 @@
 
 /* Whether a finding only says that another owner's object is not planned. */
 static bool is_neighbour(const struct lq_finding *finding,
-                         const struct lq_live *live,
-                         const struct lq_steps_run *run)
+                         const struct lq_live *live, const char *owner)
 {
     return lq_finding_mender(finding) == LILYQ_MENDS_PRUNE &&
-           lq_finding_other_owner(finding, live, run->wanted.owner);
+           lq_finding_other_owner(finding, live, owner);
 }
 
 /* Lists what differs in a vhost once all steps are taken. */
@@ -44,7 +43,8 @@ static void list_differences(struct lq_steps_run *run,
         if (lq_finding_kind(at->code) < LILYQ_UNVERIFIED &&
             at->resource != LQ_VHOST && at->code != LQ_BINDING_UNDEFINED &&
             at->code != LQ_BINDING_OF_GONE_ENTRY &&
-            !(run->wanted.owner && is_neighbour(at, &after, run))) {
+            !(run->wanted.owner &&
+              is_neighbour(at, &after, vhost->all->owner))) {
             const struct lq_step step = lq_deletion_of(at, vhost->name);
 
             lq_changes_keep(&run->plan.changes, &step,
@@ -145,14 +145,19 @@ void lq_run_list_left(struct lq_steps_run *run)
         return;
     }
     warn_of_renames(run);
-    for (const struct lq_vhost *at = &run->wanted.first;
-         at && !run->refused &&
-         run->plan.steps.items.count + lq_diff_drift(&run->drift->diff) +
-                 run->drift->neighbours.findings.count >
-             0;
-         at = at->next) {
-        if (!at->name || !lq_topology_is_empty(at->plan)) {
-            list_differences(run, at);
+    if (run->refused || run->plan.steps.items.count +
+                                lq_diff_drift(&run->drift->diff) +
+                                run->drift->neighbours.findings.count ==
+                            0) {
+        return;
+    }
+    const struct lq_array pairs =
+        lq_survey_pairs(&run->survey, &run->wanted, NULL);
+    for (size_t i = 0; i < pairs.count; ++i) {
+        const struct lq_vhost_pair *const pair = lq_array_at(&pairs, i);
+
+        if (!pair->now.name || !lq_topology_is_empty(pair->now.plan)) {
+            list_differences(run, &pair->now);
         }
     }
 }

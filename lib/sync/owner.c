@@ -102,20 +102,17 @@ void lq_run_check_others(struct lq_steps_run *run)
             continue;
         }
         const char *const line = line_of(change, diags->arena);
-        const char *const other =
-            live ? lq_other_owner(live, run->wanted.owner, line)
-                 : lq_broker_other_owner(lists, line);
-        if (other && deletes) {
-            lq_error(
-                diags, NULL,
-                "cannot %s: owner '%s' lists it; first remove it from that "
-                "owner's file, and deploy that",
-                change->text, other);
-        } else if (other) {
+        const struct lq_keeper other = lq_owner_keeper(&run->owner, live, line);
+        if (other.owner && deletes) {
+            lq_error(diags, NULL,
+                     "cannot %s: %s lists it; first remove it from that "
+                     "owner's file, and deploy that",
+                     change->text, lq_keeper_text(other, diags->arena));
+        } else if (other.owner) {
             lq_warning(diags, NULL,
-                       "the run will %s, which owner '%s' lists too; that "
+                       "the run will %s, which %s lists too; that "
                        "owner's next sync may change it back",
-                       change->text, other);
+                       change->text, lq_keeper_text(other, diags->arena));
         }
         for (size_t k = 0; deletes && k < (live ? 1 : lists->vhosts.count);
              ++k) {

@@ -486,7 +486,7 @@ static enum lq_status plan_prune(struct lq_steps_run *run)
         pair->has_left |=
             lq_topology_is_empty(pair->before ? pair->before : pair->now.plan);
         if ((!pair->has_left ||
-             (lists && lq_owner_list_of(lists, run->wanted.owner))) &&
+             (lists && lq_owner_list_of(lists, pair->now.all->owner))) &&
             lq_survey_has_vhost(&run->survey)) {
             status = add_deletions(run, pair);
         }

@@ -6,7 +6,7 @@
 #include "records/listed.h"
 #include "json/dump.h"
 
-bool lq_list_may_replace(const struct lq_survey *survey, const char *owner)
+bool lq_list_may_unbind(const struct lq_survey *survey, const char *owner)
 {
     return !survey->records.wanted ||
            lq_records_permit_binding(
@@ -175,8 +175,7 @@ enum lq_status lq_list_store(const struct lq_survey *survey,
                              const struct lq_list_change *change)
 {
     struct lq_client *const client = survey->client;
-    const struct lq_array parts = lq_list_parts(
-        change->owner, &change->lines, change->present, client->diags->arena);
+    const struct lq_array parts = lq_list_parts(change, client->diags->arena);
 
     if (client->diags->arena->failed) {
         return LQ_NOMEM;
@@ -185,7 +184,7 @@ enum lq_status lq_list_store(const struct lq_survey *survey,
         return store_over_amqp(client, change, &parts);
     }
     const enum lq_status status = import_parts(client, change->owner, &parts);
-    return status == LQ_OK && change->replaces
+    return status == LQ_OK && change->replaces && change->may_unbind
                ? delete_parts(client, change, &parts)
                : status;
 }

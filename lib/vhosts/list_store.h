@@ -2,21 +2,14 @@
 #ifndef LQ_VHOSTS_LIST_STORE_H
 #define LQ_VHOSTS_LIST_STORE_H
 
-#include "live/owners.h"
+#include "live/list_parts.h"
 #include "vhosts/survey.h"
-
-struct lq_list_change {
-    const char *owner;
-    const struct lq_owner_list *present; /* as it was read; NULL: no list yet */
-    struct lq_array lines;               /* const char *, to write */
-    bool replaces; /* the parts of `present` are removed afterwards */
-};
 
 /*
  * Whether the run may remove parts in the client's vhost. A whole file is
  * deployed by an administrator, who may lack a permission there.
  */
-bool lq_list_may_replace(const struct lq_survey *survey, const char *owner);
+bool lq_list_may_unbind(const struct lq_survey *survey, const char *owner);
 
 /*
  * Makes a change in the client's vhost: over AMQP or, for a whole file, through

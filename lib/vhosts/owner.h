@@ -20,6 +20,14 @@ struct lq_owner_job {
     struct lq_map states;
 };
 
+/* What is known of a vhost: its reading, or else its lists; or NULL. */
+const struct lq_live *lq_owner_reading(const struct lq_survey *survey,
+                                       const struct lq_vhost *vhost);
+
+/* Who else lists a line of a vhost. `live` may be NULL for a record. */
+struct lq_keeper lq_owner_keeper(const struct lq_owner_job *job,
+                                 const struct lq_live *live, const char *line);
+
 /*
  * LQ_REFUSED with an error if the list of `owner`, who may be NULL, is damaged
  * or of a later format; otherwise LQ_OK.
@@ -36,7 +44,10 @@ enum lq_status lq_owner_check_list(const struct lq_live *live,
 const char *lq_owner_mismatch(const struct lq_owner_job *job,
                               const struct lq_array *renames);
 
-/* Warns if the list has entries, and their file has only named the broker. */
+/*
+ * Warns of what the owner lists, but the run leaves alone: entries whose file
+ * has only named the broker, and other environments.
+ */
 void lq_owner_warn_spared(const struct lq_owner_job *job);
 
 /* All three, for a run that will write. LQ_OK, or LQ_REFUSED with errors. */
@@ -44,8 +55,9 @@ enum lq_status lq_owner_check(const struct lq_owner_job *job,
                               const struct lq_array *renames) LQ_CHECK;
 
 /*
- * Gives the next call of lq_owner_record() a further line for a vhost, whose
- * name is as in struct lq_vhost. The line stays while its object exists.
+ * list_update.c: gives the next call of lq_owner_record() a further line for a
+ * vhost, whose name is as in struct lq_vhost. The line stays while its object
+ * exists.
  */
 void lq_owner_add_line(struct lq_owner_job *job, const char *vhost,
                        const char *line);
@@ -57,9 +69,9 @@ enum lq_record_time {
 };
 
 /*
- * Makes the lists hold what the run may create, what the files have and exists,
- * and what they held before and exists. Writes nothing to a list that does.
- * LQ_OK, LQ_REFUSED, LQ_LOST, LQ_INVALID or LQ_NOMEM.
+ * list_update.c: makes the lists hold what the run may create, what the files
+ * have and exists, and what they held before and exists. Writes nothing to a
+ * list that does. LQ_OK, LQ_REFUSED, LQ_LOST, LQ_INVALID or LQ_NOMEM.
  */
 enum lq_status lq_owner_record(struct lq_owner_job *job,
                                enum lq_record_time time) LQ_CHECK;

@@ -11,13 +11,17 @@ static enum lq_status fetch_records(void *data)
 {
     struct lq_survey *const survey = data;
     const struct lq_client *const client = survey->client;
-    const enum lq_status status =
+    enum lq_status status =
         lq_records_fetch(client->management, client->diags, &survey->live);
 
-    return status == LQ_OK && survey->lists.owner
-               ? lq_broker_lists_fetch(client->management, client->diags,
-                                       &survey->lists)
-               : status;
+    if (status != LQ_OK || !survey->lists.owner) {
+        return status;
+    }
+    status = lq_broker_lists_fetch(client->management, client->diags,
+                                   &survey->lists);
+    survey->scope = lq_scope_find(survey->wanted, &survey->live, survey->home,
+                                  &survey->lists);
+    return lq_arena_status(client->diags->arena, status);
 }
 
 enum lq_status lq_survey_open(struct lq_survey *survey,
@@ -38,6 +42,7 @@ enum lq_status lq_survey_open(struct lq_survey *survey,
     if (status != LQ_OK) {
         return status;
     }
+    survey->wanted = wanted;
     survey->home = survey->client->vhost;
     survey->records.diags = diags;
     lq_map_init(&survey->readings, diags->arena);
@@ -63,16 +68,10 @@ enum lq_status lq_survey_again(struct lq_survey *survey)
                : LQ_OK;
 }
 
-/* A file for a single vhost may have the same owner as the whole file. */
-static bool is_of_whole_file(const struct lq_owner_list *list)
+bool lq_survey_is_foreign(const struct lq_survey *survey, const char *vhost)
 {
-    for (size_t i = 0; i < list->lines.items.count; ++i) {
-        if (lq_has_prefix(lq_array_pointer(&list->lines.items, i),
-                          LQ_LINE_RECORD " ")) {
-            return true;
-        }
-    }
-    return lq_line_set_has(&list->lines, LQ_LINE_WHOLE_FILE);
+    return survey->lists.owner && lq_map_get(&survey->lists.by_vhost, vhost) &&
+           !lq_map_get(&survey->lists.in_scope, vhost);
 }
 
 struct lq_array lq_survey_pairs(const struct lq_survey *survey,
@@ -85,16 +84,23 @@ struct lq_array lq_survey_pairs(const struct lq_survey *survey,
     struct lq_map named = {.arena = arena};
 
     for (size_t i = 0; survey->lists.owner && i < pairs.count; ++i) {
-        lq_map_keep(&named, ((struct lq_vhost_pair *)pairs.items)[i].now.name,
-                    survey);
+        struct lq_vhost_pair *const pair = lq_array_at(&pairs, i);
+        const struct lq_topology *const ownerless =
+            lq_survey_is_foreign(survey, pair->now.name)
+                ? lq_plan_with_owner(pair->now.all, NULL, arena)
+                : NULL;
+
+        lq_map_keep(&named, pair->now.name, survey);
+        if (ownerless) {
+            pair->now = lq_vhost_of(ownerless, pair->now.name);
+        }
     }
     for (size_t i = 0; i < survey->lists.vhosts.count; ++i) {
         const struct lq_live *const live =
             lq_array_pointer(&survey->lists.vhosts, i);
-        const struct lq_owner_list *const list =
-            lq_owner_list_of(live, wanted->owner);
         const struct lq_topology *const plan =
-            list && !lq_map_get(&named, live->vhost) && is_of_whole_file(list)
+            !lq_map_get(&named, live->vhost) &&
+                    !lq_survey_is_foreign(survey, live->vhost)
                 ? lq_clone(arena, &nothing, sizeof(nothing))
                 : NULL;
 

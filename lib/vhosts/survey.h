@@ -3,16 +3,18 @@
 #define LQ_VHOSTS_SURVEY_H
 
 #include "live/source.h"
-#include "records/listed.h"
 #include "vhosts/earlier.h"
+#include "vhosts/scope.h"
 
 struct lq_survey {
-    struct lq_client *client;      /* the caller closes it */
-    const char *home;              /* the vhost that the connection names */
-    struct lq_records live;        /* of the broker, for the whole file */
-    struct lq_records_job records; /* has `wanted` only for the whole file */
-    struct lq_broker_lists lists;  /* for a whole file that has an owner */
-    struct lq_live empty;          /* a new vhost, once one is needed */
+    struct lq_client *client;       /* the caller closes it */
+    const char *home;               /* the vhost that the connection names */
+    struct lq_records live;         /* of the broker, for the whole file */
+    struct lq_records_job records;  /* has `wanted` only for the whole file */
+    struct lq_broker_lists lists;   /* for a whole file that has an owner */
+    struct lq_scope scope;          /* the same */
+    const struct lq_wanted *wanted; /* for which it was opened */
+    struct lq_live empty;           /* a new vhost, once one is needed */
     /* By vhost, a struct lq_live that lq_survey_read() gives without asking. */
     struct lq_map readings;
 };
@@ -32,9 +34,13 @@ enum lq_status lq_survey_open(struct lq_survey *survey,
 /* After writes: drops the `readings`, and reads the records again, if any. */
 enum lq_status lq_survey_again(struct lq_survey *survey) LQ_CHECK;
 
+/* Whether the owner's list in a vhost is that of another environment. */
+bool lq_survey_is_foreign(const struct lq_survey *survey, const char *vhost);
+
 /*
  * As lq_vhost_pairs(), followed by the vhosts that have left the whole file of
- * an owner. The survey need not be open.
+ * an owner. Outside its scope, a plan has no owner: the list there is respected
+ * like that of another owner. The survey need not be open.
  */
 struct lq_array lq_survey_pairs(const struct lq_survey *survey,
                                 const struct lq_wanted *wanted,

@@ -115,10 +115,22 @@ static enum lq_status add_definitions(struct lq_wanted *wanted,
                           : status;
 }
 
-/*
- * Returns copies of a list of plans, and of their v2 parts, that have the
- * owner; NULL when out of memory.
- */
+struct lq_topology *lq_plan_with_owner(const struct lq_topology *plan,
+                                       const char *owner,
+                                       struct lq_arena *arena)
+{
+    struct lq_topology *const copy = lq_alloc_array(arena, 2, sizeof(*copy));
+
+    if (copy) {
+        copy[0] = *plan;
+        copy[1] = *lq_v2_part(plan);
+        copy[0].owner = copy[1].owner = owner;
+        copy->entries = copy->entries ? &copy[1] : NULL;
+    }
+    return copy;
+}
+
+/* The same for a list of plans. */
 static const struct lq_topology *with_owner(const struct lq_topology *list,
                                             const char *owner,
                                             struct lq_arena *arena)
@@ -127,15 +139,11 @@ static const struct lq_topology *with_owner(const struct lq_topology *list,
 
     while (*link) {
         struct lq_topology *const copy =
-            lq_alloc_array(arena, 2, sizeof(*copy));
+            lq_plan_with_owner(*link, owner, arena);
 
         if (!copy) {
             return NULL;
         }
-        copy[0] = **link;
-        copy[1] = *lq_v2_part(*link);
-        copy[0].owner = copy[1].owner = owner;
-        copy->entries = copy->entries ? &copy[1] : NULL;
         *link = copy;
         link = &copy->next;
     }

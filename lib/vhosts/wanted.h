@@ -44,6 +44,11 @@ const char *lq_wanted_file(const struct lq_wanted *wanted);
 struct lq_topology lq_wanted_nothing(const struct lq_wanted *wanted,
                                      const char *vhost);
 
+/* Copies a plan and its v2 part, with that owner; NULL when out of memory. */
+struct lq_topology *lq_plan_with_owner(const struct lq_topology *plan,
+                                       const char *owner,
+                                       struct lq_arena *arena);
+
 /* A vhost of which all is chosen. `name` may be NULL. */
 struct lq_vhost lq_vhost_of(const struct lq_topology *plan, const char *name);
 

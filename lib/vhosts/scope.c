@@ -1,0 +1,274 @@
+#include "vhosts/scope.h"
+
+#include "base/text.h"
+
+/*
+ * How many lists hold the records and the whole scope. With one list, they
+ * would go with its vhost. With all lists, they would take quadratic space.
+ */
+#define FEWEST_HOLDERS 2
+#define MOST_HOLDERS 16
+
+struct scope_search {
+    const struct lq_wanted *wanted;
+    struct lq_broker_lists *lists;
+    const char *home;
+    struct lq_scope scope;
+    struct lq_map plans;         /* struct lq_topology of the files, by vhost */
+    struct lq_line_set deployed; /* LQ_SCOPE_VHOST lines, present or former */
+    struct lq_line_set named;    /* the scopes of the lists in those vhosts */
+    bool has_topology;           /* the files have one, in any vhost */
+    bool follows_url;            /* the URL chooses where a topology goes */
+    bool upgrades;               /* release 0.7.0 has deployed these files */
+};
+
+static bool has_line(const struct lq_line_set *lines, const char *word,
+                     const char *vhost)
+{
+    return lq_line_set_has(lines, lq_line_of(word, vhost, lines->index.arena));
+}
+
+static void add_line(struct lq_line_set *lines, const char *word,
+                     const char *vhost)
+{
+    lq_line_set_add(lines, lq_line_of(word, vhost, lines->index.arena));
+}
+
+bool lq_scope_names(const struct lq_owner_list *list, const char *vhost)
+{
+    return list && has_line(&list->scope, LQ_SCOPE_VHOST, vhost);
+}
+
+bool lq_list_is_of_whole_file(const struct lq_owner_list *list)
+{
+    for (size_t i = 0; list && i < list->lines.items.count; ++i) {
+        if (lq_has_prefix(lq_line_at(&list->lines, i), LQ_LINE_RECORD " ")) {
+            return true;
+        }
+    }
+    return list && lq_line_set_has(&list->lines, LQ_LINE_WHOLE_FILE);
+}
+
+/* Whether release 0.7.0 has written the list of a whole file. */
+static bool lacks_scope(const struct lq_owner_list *list)
+{
+    return list->scope.items.count == 0 && lq_list_is_of_whole_file(list);
+}
+
+/* The list of the owner in a vhost; NULL if it has none, or an empty list. */
+static const struct lq_owner_list *list_in(const struct scope_search *search,
+                                           const char *vhost)
+{
+    const struct lq_live *const live =
+        lq_map_get(&search->lists->by_vhost, vhost);
+    const struct lq_owner_list *const list =
+        live ? lq_owner_list_of(live, search->lists->owner) : NULL;
+
+    return list && (list->fault || list->lines.items.count > 0) ? list : NULL;
+}
+
+static const char *listing_vhost_at(const struct scope_search *search,
+                                    size_t index)
+{
+    return ((const struct lq_live *)lq_array_pointer(&search->lists->vhosts,
+                                                     index))
+        ->vhost;
+}
+
+static bool has_topology(const struct scope_search *search, const char *vhost)
+{
+    const struct lq_topology *const plan = lq_map_get(&search->plans, vhost);
+
+    return plan && !lq_topology_is_empty(plan);
+}
+
+/*
+ * Whether the files deploy to a vhost, and do not merely name it. Files without
+ * any topology deploy to all their vhosts, but empty only the vhost of the URL.
+ */
+static bool is_target(const struct scope_search *search, const char *vhost)
+{
+    const struct lq_owner_list *const list = list_in(search, vhost);
+
+    if (search->has_topology || !lq_map_get(&search->plans, vhost)) {
+        return has_topology(search, vhost);
+    }
+    return !list || !lq_line_set_has(&list->lines, LQ_LINE_WHOLE_FILE) ||
+           lq_str_equal(vhost, search->home) ||
+           !lq_map_get(&search->plans, search->home);
+}
+
+/*
+ * Whether another environment has written the list in a vhost that both deploy
+ * to. Only their URLs tell that from a file in which one vhost has replaced
+ * another.
+ */
+static bool is_of_other_url(const struct scope_search *search,
+                            const char *vhost)
+{
+    const struct lq_owner_list *const list = list_in(search, vhost);
+
+    if (!lq_scope_names(list, vhost) || !is_target(search, search->home) ||
+        has_line(&list->scope, LQ_SCOPE_URL, search->home) ||
+        (!search->follows_url && lq_scope_names(list, search->home))) {
+        return false;
+    }
+    for (size_t i = 0; i < search->lists->vhosts.count; ++i) {
+        const char *const other = listing_vhost_at(search, i);
+
+        if (has_line(&list->scope, LQ_SCOPE_URL, other)) {
+            return !has_topology(search, other) &&
+                   lq_scope_names(list_in(search, other), vhost);
+        }
+    }
+    return false;
+}
+
+/* Adds a vhost to the scope, with what its list names. */
+static void join(struct scope_search *search, const char *word,
+                 const char *vhost)
+{
+    const struct lq_owner_list *const list = list_in(search, vhost);
+
+    lq_map_keep(&search->lists->in_scope, vhost, vhost);
+    add_line(&search->scope.lines, word, vhost);
+    /* a vhost that has left a deployment gives no right to the rest of it */
+    if (lq_scope_names(list, vhost)) {
+        add_line(&search->deployed, LQ_SCOPE_VHOST, vhost);
+        lq_line_set_add_all(&search->named, &list->scope);
+    }
+    for (size_t i = 0; list && i < list->lines.items.count; ++i) {
+        if (lq_has_prefix(lq_line_at(&list->lines, i), LQ_LINE_RECORD " ")) {
+            lq_line_set_add(&search->scope.records,
+                            lq_line_at(&list->lines, i));
+        }
+    }
+}
+
+/* Adds the vhosts that the files deploy to, if they exist or will. */
+static void join_targets(struct scope_search *search,
+                         const struct lq_records *live)
+{
+    struct lq_scope *const scope = &search->scope;
+    bool has_list = false;
+
+    for (const struct lq_vhost *at = &search->wanted->first; at;
+         at = at->next) {
+        const struct lq_owner_list *const list = list_in(search, at->name);
+
+        if (!is_target(search, at->name) || is_of_other_url(search, at->name) ||
+            !(list || lq_records_vhost(live, at->name) ||
+              lq_records_vhost(search->wanted->records, at->name))) {
+            continue;
+        }
+        join(search, LQ_SCOPE_VHOST, at->name);
+        add_line(&search->deployed, LQ_SCOPE_VHOST, at->name);
+        if (lq_str_equal(at->name, search->home)) {
+            add_line(&scope->lines, LQ_SCOPE_URL, at->name);
+        }
+        /* a holder must exist before any other list drops the records */
+        if (scope->holders.items.count < MOST_HOLDERS || (list && !has_list)) {
+            lq_line_set_add(&scope->holders, at->name);
+        }
+        has_list |= list != NULL;
+        search->upgrades |= list && lacks_scope(list);
+    }
+    scope->is_recorded = search->named.items.count > 0;
+}
+
+/* Whether the list in a further vhost belongs to the scope as found so far. */
+static bool belongs(const struct scope_search *search, const char *vhost)
+{
+    const struct lq_owner_list *const list = list_in(search, vhost);
+    const bool is_in_files = lq_map_get(&search->plans, vhost);
+    const bool is_named = has_line(&search->named, LQ_SCOPE_VHOST, vhost) ||
+                          has_line(&search->named, LQ_SCOPE_OTHER, vhost);
+
+    if (!list || is_target(search, vhost)) {
+        return false;
+    }
+    /* the run then stops at a list that it cannot read */
+    if (list->fault || lacks_scope(list)) {
+        return is_named || (search->upgrades && !search->follows_url &&
+                            lq_records_vhost(search->wanted->records, vhost));
+    }
+    return (is_named || is_in_files) &&
+           lq_lines_lacking(&list->scope, &search->deployed).count <
+               list->scope.items.count &&
+           !is_of_other_url(search, vhost);
+}
+
+/* Adds the vhosts that the files merely name, and gives the records a copy. */
+static void join_named(struct scope_search *search)
+{
+    struct lq_line_set *const holders = &search->scope.holders;
+
+    for (const struct lq_vhost *at = &search->wanted->first; at;
+         at = at->next) {
+        if (!list_in(search, at->name)) {
+            lq_map_keep(&search->lists->in_scope, at->name, at);
+        }
+        if (holders->items.count < FEWEST_HOLDERS &&
+            !is_target(search, at->name) &&
+            lq_map_get(&search->lists->in_scope, at->name) &&
+            lq_records_vhost(search->wanted->records, at->name)) {
+            lq_line_set_add(holders, at->name);
+            add_line(&search->scope.lines, LQ_SCOPE_OTHER, at->name);
+        }
+    }
+}
+
+struct lq_scope lq_scope_find(const struct lq_wanted *wanted,
+                              const struct lq_records *live, const char *home,
+                              struct lq_broker_lists *lists)
+{
+    struct lq_arena *const arena = lists->by_vhost.arena;
+    const struct lq_line_set empty = lq_line_set_new(arena);
+    struct scope_search search = {.wanted = wanted,
+                                  .lists = lists,
+                                  .home = home,
+                                  .scope = {empty, empty, empty, false},
+                                  .plans.arena = arena,
+                                  .deployed = empty,
+                                  .named = empty};
+
+    lq_map_init(&lists->in_scope, arena);
+    for (const struct lq_vhost *at = &wanted->first; at; at = at->next) {
+        lq_map_keep(&search.plans, at->name, at->all);
+        search.has_topology |= !lq_topology_is_empty(at->all);
+        search.follows_url |= at->all->follows_url;
+    }
+    join_targets(&search, live);
+    for (size_t count = 0; count < lists->in_scope.count;) {
+        count = lists->in_scope.count;
+        for (size_t i = 0; i < lists->vhosts.count; ++i) {
+            const char *const vhost = listing_vhost_at(&search, i);
+
+            if (!lq_map_get(&lists->in_scope, vhost) &&
+                belongs(&search, vhost)) {
+                join(&search, LQ_SCOPE_OTHER, vhost);
+            }
+        }
+    }
+    join_named(&search);
+    return search.scope;
+}
+
+/* A list that is no holder names the holders, which name the rest. */
+struct lq_line_set lq_scope_lines(const struct lq_scope *scope,
+                                  const char *vhost)
+{
+    struct lq_arena *const arena = scope->lines.index.arena;
+    const char *const own = lq_line_of(LQ_SCOPE_VHOST, vhost, arena);
+    struct lq_line_set lines = lq_line_set_new(arena);
+
+    for (size_t i = 0; i < scope->lines.items.count; ++i) {
+        const char *const line = lq_line_at(&scope->lines, i);
+
+        if (i <= MOST_HOLDERS || lq_line_set_has(&scope->holders, vhost) ||
+            lq_str_equal(line, own) || lq_has_prefix(line, LQ_SCOPE_URL " ")) {
+            lq_line_set_add(&lines, line);
+        }
+    }
+    return lines;
+}
