@@ -180,6 +180,16 @@ static void summarize(const struct invocation *invocation,
     }
 }
 
+static void report_owners(const struct invocation *invocation)
+{
+    const char *rest = info_text(invocation, LILYQ_INFO_OWNERS);
+
+    while (rest && *rest) {
+        report_detail(invocation, "%s",
+                      lq_next_part(&rest, "\n", invocation->arena));
+    }
+}
+
 /* Compares, and shows the problems. Without EXIT_DONE there are no findings. */
 static enum exit_code compare(struct invocation *invocation,
                               const struct lilyq_policy_options *policies,
@@ -277,6 +287,7 @@ static enum exit_code run_command(struct invocation *invocation)
     if (code != EXIT_DONE) {
         return code;
     }
+    report_owners(invocation);
     summarize(invocation, &drift, chosen);
     input_tell_left_out(invocation, "compared");
     const bool has_drift = fails(&drift, chosen ? chosen : DIFFERENCES);

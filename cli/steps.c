@@ -196,6 +196,40 @@ static enum exit_code report_drift(struct invocation *invocation)
     return EXIT_DRIFT;
 }
 
+/* Says how a run without steps has ended. */
+static void report_no_steps(const struct invocation *invocation,
+                            const struct stepping *stepping,
+                            const struct lilyq_steps_report *report)
+{
+    struct lq_arena *const arena = invocation->arena;
+    const size_t staying = info_count(invocation, LILYQ_INFO_STAYING_COUNT);
+
+    if (staying > 0) {
+        report_note(invocation, "no steps on %s, but %s that the files lack %s",
+                    steps_place(arena, report),
+                    lq_counted(arena, staying, "object"),
+                    staying == 1 ? "stays" : "stay");
+    } else if (info_count(invocation, LILYQ_INFO_ADOPTED_COUNT) == 0) {
+        report_note(invocation, "nothing to %s on %s", stepping->verb,
+                    steps_place(arena, report));
+    }
+}
+
+static void report_adopted(const struct invocation *invocation,
+                           const struct lilyq_steps_report *report)
+{
+    const size_t count = info_count(invocation, LILYQ_INFO_ADOPTED_COUNT);
+
+    if (count > 0) {
+        report_note(invocation, "%s %s for owner '%s' on %s",
+                    report->ending == LILYQ_STEPS_DRY ? "would adopt"
+                                                      : "adopted",
+                    lq_counted(invocation->arena, count, "object"),
+                    info_text(invocation, LILYQ_INFO_OWNER),
+                    steps_place(invocation->arena, report));
+    }
+}
+
 static enum exit_code conclude(struct invocation *invocation,
                                const struct stepping *stepping,
                                const struct lilyq_steps_report *report)
@@ -205,9 +239,9 @@ static enum exit_code conclude(struct invocation *invocation,
     switch (report->ending) {
     case LILYQ_STEPS_DRY:
     case LILYQ_STEPS_DONE:
+        report_adopted(invocation, report);
         if (report->steps == 0) {
-            report_note(invocation, "nothing to %s on %s", stepping->verb,
-                        steps_place(arena, report));
+            report_no_steps(invocation, stepping, report);
         } else if (report->ending == LILYQ_STEPS_DRY) {
             report_note(invocation, "would take %s on %s",
                         lq_counted(arena, report->steps, "step"),
@@ -254,7 +288,8 @@ static enum lilyq_steps_format text_format(const struct invocation *invocation)
 
 /* The steps are what a dry run is for, and what a document has in any case. */
 static enum exit_code print_steps(struct invocation *invocation,
-                                  const struct lilyq_steps_report *report)
+                                  const struct lilyq_steps_report *report,
+                                  bool was_asked)
 {
     const enum lilyq_steps_format forms[] = {
         text_format(invocation), LILYQ_STEPS_JSON, LILYQ_STEPS_MARKDOWN};
@@ -262,12 +297,14 @@ static enum exit_code print_steps(struct invocation *invocation,
 
     if (report->ending == LILYQ_STEPS_UNTOUCHED ||
         (form == 0 && report->steps == 0 &&
-         info_count(invocation, LILYQ_INFO_KEPT_COUNT) == 0)) {
+         info_count(invocation, LILYQ_INFO_KEPT_COUNT) == 0 &&
+         info_count(invocation, LILYQ_INFO_STAYING_COUNT) == 0 &&
+         info_count(invocation, LILYQ_INFO_ADOPTED_COUNT) == 0)) {
         return EXIT_DONE;
     }
     if (form == 0 && !steps_dry(invocation)) {
         /* nobody was asked about what stays */
-        if (report->steps == 0 && !invocation->reporter.quiet) {
+        if (report->steps == 0 && !was_asked && !invocation->reporter.quiet) {
             steps_show(invocation);
         }
         return EXIT_DONE;
@@ -328,6 +365,7 @@ bool steps_reviewed(const struct invocation *invocation)
 struct agreement {
     struct invocation *invocation;
     const struct stepping *stepping;
+    bool asked;
     bool denied;
 };
 
@@ -336,6 +374,7 @@ static bool agrees(void *data, const struct lilyq_steps_report *found)
     struct agreement *const agreement = data;
 
     input_show_problems(agreement->invocation);
+    agreement->asked = true;
     agreement->denied =
         !agreement->stepping->agree(agreement->invocation, found);
     return !agreement->denied;
@@ -378,7 +417,7 @@ static enum exit_code act(struct invocation *invocation,
                           struct lilyq_steps_options wanted)
 {
     const bool asks = stepping->asks && !wanted.dry_run;
-    struct agreement agreement = {invocation, stepping, false};
+    struct agreement agreement = {invocation, stepping, false, false};
     struct lilyq_earlier found = {.name = "steps"};
     struct lilyq_steps_report report;
     struct target target;
@@ -401,8 +440,9 @@ static enum exit_code act(struct invocation *invocation,
     code = call(invocation, stepping, &target.connection, &wanted, &report);
     /* without steps, only the list of an owner may have to change */
     if (code == EXIT_DONE && asks && report.ending == LILYQ_STEPS_DRY &&
-        (report.steps > 0 ? agrees(&agreement, &report)
-                          : info_text(invocation, LILYQ_INFO_OWNER) != NULL)) {
+        (report.steps + info_count(invocation, LILYQ_INFO_ADOPTED_COUNT) > 0
+             ? agrees(&agreement, &report)
+             : info_text(invocation, LILYQ_INFO_OWNER) != NULL)) {
         found.text = steps_text(invocation, LILYQ_STEPS_JSON);
         found.length = strlen(found.text);
         wanted.steps = &found;
@@ -412,7 +452,7 @@ static enum exit_code act(struct invocation *invocation,
     if (code != EXIT_DONE || agreement.denied) {
         return agreement.denied ? EXIT_CONFLICT : code;
     }
-    printed = print_steps(invocation, &report);
+    printed = print_steps(invocation, &report, agreement.asked);
     report_deleted(invocation);
     code = conclude(invocation, stepping, &report);
     return code == EXIT_DONE ? printed : code;

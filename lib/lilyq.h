@@ -320,6 +320,16 @@ enum lilyq_info {
      * prune or sync lists as staying.
      */
     LILYQ_INFO_KEPT_COUNT,
+    /*
+     * Number: the existing objects that the last sync or migrate has put on the
+     * list of its owner, or would. That takes no step.
+     */
+    LILYQ_INFO_ADOPTED_COUNT,
+    /* Number: the objects that have left the owner's files, but stay. */
+    LILYQ_INFO_STAYING_COUNT,
+    /* Text: a line for each owner that the last diff saw, with its list's size.
+     */
+    LILYQ_INFO_OWNERS,
 };
 
 /* A command of the program that ends drift. The run owns it. */

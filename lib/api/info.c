@@ -112,6 +112,13 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
                                           : lq_config_owner(&run->config));
     case LILYQ_INFO_KEPT_COUNT:
         return number(run->steps.command, run->steps.kept_count);
+    case LILYQ_INFO_ADOPTED_COUNT:
+        return number(run->steps.command,
+                      run->steps.claims.counts[LQ_CLAIM_ADOPT]);
+    case LILYQ_INFO_STAYING_COUNT:
+        return number(run->steps.command, run->steps.staying_count);
+    case LILYQ_INFO_OWNERS:
+        return text(run->compared ? run->drift.owners : NULL);
     case LILYQ_INFO_DELETED:
         return text(lq_buffer_text(&run->steps.deleted));
     case LILYQ_INFO_REMEDY_OPTIONS:

@@ -10,6 +10,8 @@
 #include "compare/amqp.h"
 #include "compare/unfinished.h"
 #include "policy/options.h"
+#include "vhosts/claims.h"
+#include "vhosts/list_store.h"
 
 /* One virtual host, from its check to its writes. */
 struct vhost_apply {
@@ -575,6 +577,24 @@ static void begin_list(struct lq_apply_run *run, bool with_api)
     }
 }
 
+/* Says what the run adopts. A dry run also asks whether it could list that. */
+static enum lq_status check_claims(struct lq_apply_run *run)
+{
+    const bool is_dry = run->report->mode == LILYQ_DRY_RUN;
+    struct lq_claims claims;
+    enum lq_status status = lq_claims_find(&run->owner, &claims);
+
+    if (status == LQ_OK && is_dry && claims.changes_lines) {
+        status = lq_list_probe(run->survey, claims.owner, &run->vhosts->live);
+    }
+    if (status == LQ_OK) {
+        lq_claims_announce(&claims, is_dry, run->survey->client->hooks,
+                           run->diags->arena);
+    }
+    run->conflict = status == LQ_REFUSED;
+    return status;
+}
+
 enum lq_status lq_apply_check(const struct lq_apply_request *request,
                               struct lq_diags *diags,
                               struct lq_apply_report *report,
@@ -617,6 +637,9 @@ enum lq_status lq_apply_check(const struct lq_apply_request *request,
     }
     if (status == LQ_OK) {
         status = refuse_conflicts(run);
+    }
+    if (status == LQ_OK && run->owner.survey) {
+        status = check_claims(run);
     }
     if (status != LQ_OK || report->mode == LILYQ_DRY_RUN) {
         end(run, status);

@@ -365,6 +365,9 @@ static const struct finding_row rows[] = {
     [LQ_OBJECT_NEEDED] = {"object-still-needed", NOTE,
                           "it has left the file, and a later sync deletes it "
                           "once nothing needs it"},
+    [LQ_OBJECT_RELEASED] = {"object-released", NOTE,
+                            "sync only takes it off the owner's list; to have "
+                            "it deleted, first remove what uses it"},
     [LQ_OBJECT_OF_OTHER] = {"object-of-other-owner", NOTE,
                             "only a deployment of that owner deletes it"},
 };

@@ -17,6 +17,7 @@ struct listed_search {
     struct lq_diff *diff;
     struct lq_map left;  /* set of the listed lines that the plan lacks */
     struct lq_map known; /* by line, what lq_diff_all() calls unplanned */
+    struct lq_line_set external; /* in the plan: such an object stays */
     struct lq_own entries;
     struct lq_map old_names; /* of renamed queues, by their new names */
     struct lq_map moving;    /* set of those old names: a rename ends them */
@@ -47,7 +48,7 @@ static const char *line_of(const struct lq_finding *finding,
                : "";
 }
 
-/* Fills in `left` and `planned`. What is external has not left. */
+/* Fills in `left`, `external` and `planned`. */
 static void find_left_lines(struct listed_search *search,
                             const struct lq_owner_list *list,
                             struct lq_line_set *planned)
@@ -55,12 +56,11 @@ static void find_left_lines(struct listed_search *search,
     const struct lq_topology *const plan = search->plan;
 
     lq_plan_lines(plan, planned);
-    lq_external_lines(plan, search->live, planned);
+    lq_external_lines(plan, search->live, &search->external);
     for (size_t i = 0; i < list->lines.items.count; ++i) {
         const char *const line = lq_array_pointer(&list->lines.items, i);
 
-        if (!lq_line_set_has(planned, line) &&
-            !lq_other_owner(search->live, plan->owner, line)) {
+        if (!lq_line_set_has(planned, line)) {
             lq_map_keep(&search->left, line, line);
         }
     }
@@ -76,6 +76,8 @@ static void add_left(struct listed_search *search, struct lq_finding finding,
 {
     /* a line of the present file would mislead */
     static const struct lq_place removed;
+    const struct lq_keeper keeper = {
+        lq_other_owner(search->live, search->plan->owner, line), NULL};
 
     if ((finding.resource == LQ_QUEUE ||
          (finding.binding && !finding.to_exchange)) &&
@@ -83,7 +85,14 @@ static void add_left(struct listed_search *search, struct lq_finding finding,
         return;
     }
     finding.place = finding.logical ? NULL : &removed;
-    finding.is_listed = true;
+    finding.is_listed =
+        !keeper.owner && !lq_line_set_has(&search->external, line);
+    if (!finding.is_listed) {
+        finding.code = LQ_OBJECT_RELEASED;
+        finding.reason = lq_release_reason(keeper, search->arena);
+        finding.advice =
+            keeper.owner ? lq_keeper_advice(keeper, search->arena) : NULL;
+    }
     lq_array_add(&search->found, &(struct listed_finding){line, finding},
                  search->arena);
 }
@@ -166,10 +175,11 @@ static bool binding_has_left(const struct listed_search *search,
         binding->to_exchange
             ? NULL
             : lq_map_get(&search->old_names, binding->destination);
+    const char *const former_line =
+        former.destination ? lq_live_binding_line(&former, search->arena) : "";
     return lq_map_get(&search->left, line) ||
-           (former.destination &&
-            lq_map_get(&search->left,
-                       lq_live_binding_line(&former, search->arena)));
+           (lq_map_get(&search->left, former_line) &&
+            !lq_other_owner(search->live, search->plan->owner, former_line));
 }
 
 static void find_bindings(struct listed_search *search,
@@ -325,6 +335,7 @@ enum lq_status lq_diff_listed(const struct lq_topology *plan,
                                    .renamed.arena = arena,
                                    .left.arena = arena,
                                    .known.arena = arena,
+                                   .external = lq_line_set_new(arena),
                                    .entry_sources.arena = arena,
                                    .found.item_size =
                                        sizeof(struct listed_finding)};

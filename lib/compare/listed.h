@@ -8,9 +8,10 @@
  * Revises the findings of lq_diff_all() for a whole plan that has an owner.
  * Each live object that only the owner lists, and that the plan lacks, gets the
  * finding that lq_change() gives it if an earlier file has it, with
- * `is_listed`. `renames` has former names of queues by their new names, or is
- * NULL: a renamed queue has not left, and passes on its listed bindings. LQ_OK
- * or LQ_NOMEM.
+ * `is_listed`. If it is external, or another owner lists it too, it gets a
+ * note. `renames` has former names of queues by their new names, or is NULL: a
+ * renamed queue has not left, and passes on its listed bindings. LQ_OK or
+ * LQ_NOMEM.
  */
 enum lq_status lq_diff_listed(const struct lq_topology *plan,
                               const struct lq_live *live,

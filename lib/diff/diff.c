@@ -517,6 +517,7 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
                                .arena = diags->arena,
                                .commands = commands};
     struct lq_records synced = {0};
+    struct lq_buffer owners = {.arena = diags->arena};
     enum lq_status status = lq_arena_status(diags->arena, LQ_OK);
 
     *out = (struct lq_diff_document){0};
@@ -554,6 +555,7 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
             advice.is_missing = !lq_survey_has_vhost(&survey);
             advise_vhost(&job, &advice);
         }
+        lq_describe_owners(&job.live, &owners);
         if (wanted->owner && job.live.arena) {
             known.home = job.live.vhost;
             lq_map_keep(&known.readings, job.live.vhost,
@@ -568,6 +570,7 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
     lq_survey_enter(&survey, NULL);
     diags->vhost = NULL;
     out->plan = wanted->first.plan;
+    out->owners = lq_buffer_text(&owners);
     out->has_policies = source->policies != NULL;
     /* Then what is outside the topologies. */
     if (status == LQ_OK) {

@@ -244,3 +244,32 @@ void lq_advise_owner(const struct lq_owner_job *job,
         }
     }
 }
+
+void lq_describe_owners(const struct lq_live *live, struct lq_buffer *out)
+{
+    struct lq_arena *const arena = out->arena;
+    struct lq_array texts = {.item_size = sizeof(const char *)};
+
+    for (size_t i = 0; i < live->lists.count; ++i) {
+        const struct lq_owner_list *const list = lq_owner_list_at(live, i);
+        size_t count = 0;
+
+        for (size_t k = 0; k < list->lines.items.count; ++k) {
+            count += lq_line_is_object(lq_line_at(&list->lines, k));
+        }
+        const char *const text = lq_format(
+            arena, "owner '%s' lists %s in vhost '%s'%s\n",
+            lq_shown(arena, list->owner),
+            list->fault ? "an unknown number of objects"
+                        : lq_counted(arena, count, "object"),
+            lq_shown(arena, live->vhost),
+            list->is_copy
+                ? "; a list that was copied from another vhost does not count"
+                : "");
+        lq_array_add(&texts, &text, arena);
+    }
+    lq_array_sort(&texts, lq_compare_names);
+    for (size_t i = 0; i < texts.count; ++i) {
+        lq_buffer_add(out, lq_array_pointer(&texts, i));
+    }
+}

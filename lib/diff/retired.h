@@ -38,4 +38,8 @@ void lq_advise_owner(const struct lq_owner_job *job,
                      const struct lq_diff_document *drift,
                      struct lq_array *commands);
 
+/* Adds a printable line for each owner of a vhost, with the size of its list.
+ */
+void lq_describe_owners(const struct lq_live *live, struct lq_buffer *out);
+
 #endif

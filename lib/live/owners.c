@@ -2,6 +2,7 @@
 
 #include "base/buffer.h"
 #include "base/sha256.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "live/planned.h"
 #include "model/names.h"
@@ -289,4 +290,38 @@ const char *lq_other_owner(const struct lq_live *live, const char *owner,
         }
     }
     return first;
+}
+
+const char *lq_keeper_text(struct lq_keeper keeper, struct lq_arena *arena)
+{
+    return lq_shown(arena, keeper.vhost
+                               ? lq_format(arena, "owner '%s' of vhost '%s'",
+                                           keeper.owner, keeper.vhost)
+                               : lq_format(arena, "owner '%s'", keeper.owner));
+}
+
+const char *lq_release_reason(struct lq_keeper keeper, struct lq_arena *arena)
+{
+    return keeper.owner ? lq_format(arena, "has left the file, but %s lists it",
+                                    lq_keeper_text(keeper, arena))
+                        : "is still used by the file, but no longer declared";
+}
+
+const char *lq_keeper_advice(struct lq_keeper keeper, struct lq_arena *arena)
+{
+    return lq_shown(
+        arena,
+        keeper.vhost
+            ? lq_format(
+                  arena,
+                  "a sync of the environment in vhost '%s' deletes what leaves "
+                  "its files too; if there is none, see lilyq-owner(7)",
+                  keeper.vhost)
+            : lq_format(arena,
+                        "if '%s' is a mistyped or former name of this owner, "
+                        "also sync with "
+                        "'--owner %s', then delete exchange '" LQ_OWNER_PREFIX
+                        "%s'",
+                        keeper.owner, lq_shell_quoted(arena, keeper.owner),
+                        keeper.owner));
 }

@@ -127,4 +127,20 @@ bool lq_owner_lists(const struct lq_live *live, const char *owner,
 const char *lq_other_owner(const struct lq_live *live, const char *owner,
                            const char *line);
 
+/* Who else lists an object. */
+struct lq_keeper {
+    const char *owner; /* NULL: nobody */
+    const char
+        *vhost; /* of another environment of the run's owner; else NULL */
+};
+
+/* "owner 'post'" or "owner 'shop' of vhost 'staging'", printable. */
+const char *lq_keeper_text(struct lq_keeper keeper, struct lq_arena *arena);
+
+/* Why a listed object stays: for a keeper, or else as external. Printable. */
+const char *lq_release_reason(struct lq_keeper keeper, struct lq_arena *arena);
+
+/* How to end the list of a keeper that should not have one, printable. */
+const char *lq_keeper_advice(struct lq_keeper keeper, struct lq_arena *arena);
+
 #endif

@@ -265,24 +265,32 @@ static bool judge_listed(const struct lq_records_job *job,
     const struct lq_record *const need = record->kind == LQ_RECORD_USER
                                              ? lq_map_get(&places->needed, user)
                                              : NULL;
+    const struct lq_keeper keeper = lq_broker_keeper(job->lists, line);
+    const char *stays = NULL;
 
-    if (has_keeper(job, record)) {
-        return true;
-    }
     if (!lq_broker_lists_own(job->lists, line)) {
-        return need && has_keeper(job, need);
+        return keeper.owner || (need && has_keeper(job, need));
     }
-    if (need) {
-        add(differ, LILYQ_NOTE, "undefined",
+    if (keeper.owner) {
+        stays = lq_release_reason(keeper, differ->arena);
+    } else if (need) {
+        stays =
             lq_format(differ->arena, "has left the file, but the %s needs it",
-                      lq_record_label(need, differ->arena)));
+                      lq_record_label(need, differ->arena));
     } else if ((record->kind == LQ_RECORD_USER ||
                 record->kind == LQ_RECORD_PERMISSION) &&
                lq_own_password(job, user)) {
-        add(differ, LILYQ_NOTE, "undefined",
-            "has left the file, but is the run's own access");
+        stays = "has left the file, but is the run's own access";
     } else {
         add(differ, LILYQ_UNEXPECTED, "orphaned", "has left the file");
+        return true;
+    }
+    struct lq_record_finding *const note =
+        add(differ, LILYQ_NOTE, "undefined", stays);
+    if (note) {
+        note->is_needed = !keeper.owner;
+        note->advice =
+            keeper.owner ? lq_keeper_advice(keeper, differ->arena) : NULL;
     }
     return true;
 }

@@ -109,21 +109,31 @@ const char *lq_record_user(const struct lq_record *record)
         record->fields, record->kind == LQ_RECORD_USER ? "name" : "user", NULL);
 }
 
+const char *lq_kind_label(const struct lq_kind_row *row,
+                          const char *const *keys, struct lq_arena *arena)
+{
+    const char *at = row->label;
+    const char *label = "";
+
+    for (size_t i = 0; row->keys[i]; ++i) {
+        const int length = (int)strcspn(at, "%");
+
+        label = lq_format(arena, "%s%.*s'%s'", label, length, at, keys[i]);
+        at += length + 1;
+    }
+    return lq_shown(arena, label);
+}
+
 const char *lq_record_label(const struct lq_record *record,
                             struct lq_arena *arena)
 {
     const struct lq_kind_row *const row = &lq_record_kinds[record->kind];
-    const char *const *key = row->keys;
-    const char *label = "";
+    const char *keys[LQ_COUNT_OF(row->keys)] = {NULL};
 
-    for (const char *at = row->label; *key; ++key) {
-        const int length = (int)strcspn(at, "%");
-
-        label = lq_format(arena, "%s%.*s'%s'", label, length, at,
-                          lq_record_text(record, *key));
-        at += length + 1;
+    for (size_t i = 0; row->keys[i]; ++i) {
+        keys[i] = lq_record_text(record, row->keys[i]);
     }
-    return lq_shown(arena, label);
+    return lq_kind_label(row, keys, arena);
 }
 
 void lq_set_member(json_t *object, const char *key, json_t *value,

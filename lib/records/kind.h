@@ -117,6 +117,10 @@ bool lq_is_impossible_hash(const json_t *user, struct lq_arena *arena);
  */
 const char *lq_refusal_line(const char *reason, struct lq_arena *arena);
 
+/* As lq_record_label(), for a record with these values of the row's `keys`. */
+const char *lq_kind_label(const struct lq_kind_row *row,
+                          const char *const *keys, struct lq_arena *arena);
+
 /* secret.c: a text without percent-encoding; itself if that is malformed. */
 const char *lq_percent_decoded(const char *text, struct lq_arena *arena);
 

@@ -98,14 +98,6 @@ bool lq_broker_lists_own(const struct lq_broker_lists *lists, const char *line)
     return false;
 }
 
-const char *lq_keeper_text(struct lq_keeper keeper, struct lq_arena *arena)
-{
-    return lq_shown(arena, keeper.vhost
-                               ? lq_format(arena, "owner '%s' of vhost '%s'",
-                                           keeper.owner, keeper.vhost)
-                               : lq_format(arena, "owner '%s'", keeper.owner));
-}
-
 struct lq_keeper lq_broker_keeper(const struct lq_broker_lists *lists,
                                   const char *line)
 {
@@ -135,6 +127,29 @@ const char *lq_record_line(const struct lq_record *record,
         words[count++] = lq_record_text(record, *key);
     }
     return lq_line_join(words, count, arena);
+}
+
+const char *lq_line_subject(const char *line, struct lq_arena *arena)
+{
+    const char *words[] = {"", "", "", "", "", ""}; /* a binding has the most */
+
+    for (size_t i = 0; line && i < LQ_COUNT_OF(words); ++i) {
+        words[i] = lq_percent_decoded(lq_next_part(&line, " ", arena), arena);
+    }
+    for (size_t i = 0; i < LQ_RECORD_KINDS; ++i) {
+        if (lq_str_equal(words[0], LQ_LINE_RECORD) &&
+            lq_str_equal(words[1], lq_record_kinds[i].resource)) {
+            return lq_kind_label(&lq_record_kinds[i], words + 2, arena);
+        }
+    }
+    return lq_shown(
+        arena,
+        lq_str_equal(words[0], LQ_LINE_BINDING)
+            ? lq_format(arena,
+                        "binding from exchange '%s' to %s '%s' with key '%s'%s",
+                        words[1], words[2], words[3], words[4],
+                        *words[5] ? " and arguments" : "")
+            : lq_format(arena, "%s '%s'", words[0], words[1]));
 }
 
 void lq_records_lines(const struct lq_records *records, struct lq_line_set *out)

@@ -24,16 +24,6 @@ enum lq_status lq_broker_lists_fetch(struct lq_management *api,
 /* Whether the run's owner lists a line in a vhost of its scope. */
 bool lq_broker_lists_own(const struct lq_broker_lists *lists, const char *line);
 
-/* Who else lists an object. */
-struct lq_keeper {
-    const char *owner; /* NULL: nobody */
-    const char
-        *vhost; /* of another environment of the run's owner; else NULL */
-};
-
-/* "owner 'post'" or "owner 'shop' of vhost 'staging'", printable. */
-const char *lq_keeper_text(struct lq_keeper keeper, struct lq_arena *arena);
-
 /* Another owner, or another environment, that lists a line in any vhost. */
 struct lq_keeper lq_broker_keeper(const struct lq_broker_lists *lists,
                                   const char *line);
@@ -41,6 +31,9 @@ struct lq_keeper lq_broker_keeper(const struct lq_broker_lists *lists,
 /* The line of a record: its kind and its keys, which are no secrets. */
 const char *lq_record_line(const struct lq_record *record,
                            struct lq_arena *arena);
+
+/* The object of any line in words, such as "queue 'a'", printable. */
+const char *lq_line_subject(const char *line, struct lq_arena *arena);
 
 /* Adds the lines of all records but the vhosts, which lilyq never deletes. */
 void lq_records_lines(const struct lq_records *records,

@@ -121,7 +121,9 @@ struct lq_record_finding {
     const char *field; /* "read", "value.ack-mode"; NULL: the whole record */
     json_t *planned;   /* of the field; NULL: not set, or a secret */
     json_t *actual;
-    const char *text; /* "user 'app': missing", printable */
+    const char *text;   /* "user 'app': missing", printable */
+    const char *advice; /* printable; NULL: that of its kind */
+    bool is_needed; /* a note: it has left the files, but cannot be deleted */
 };
 
 enum lq_record_phase {

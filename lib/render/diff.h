@@ -23,6 +23,7 @@ struct lq_diff_document {
     const char *source;  /* an address or a file, printable */
     const char *vhost;   /* of the source; NULL: it has none */
     const char *version; /* of the broker, or NULL: unknown */
+    const char *owners;  /* LILYQ_INFO_OWNERS */
 };
 
 /*

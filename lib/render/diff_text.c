@@ -356,6 +356,9 @@ const char *lq_record_advice(const struct lq_record_finding *finding)
         [LILYQ_UNVERIFIED] = "to verify, use '--whole-file' as an "
                              "administrator, with the file's variables set"};
 
+    if (finding->advice) {
+        return finding->advice;
+    }
     return advice[finding->kind]
                ? advice[finding->kind]
                : "may be another team's; add it to the file if it is yours";
@@ -369,6 +372,7 @@ static void write_records(struct diff_printer *printer, bool advises)
     const unsigned synced =
         printer->about->syncs_records ? printer->style->fail_on : 0;
     bool told[LILYQ_FINDING_COUNT] = {false};
+    struct lq_map said = {.arena = printer->arena};
 
     for (size_t i = 0; i < list->count; ++i) {
         const struct lq_record_finding *const at = &findings[i];
@@ -377,7 +381,8 @@ static void write_records(struct diff_printer *printer, bool advises)
 
         if (!advises) {
             write_item(printer, at->kind, at->text);
-        } else if (!told[at->kind] && !is_synced) {
+        } else if (!is_synced &&
+                   lq_map_keep(&said, lq_record_advice(at), at) == at) {
             write_to_do(
                 printer, at->kind,
                 lq_format(printer->arena, "records: %s", lq_record_advice(at)));

@@ -124,21 +124,50 @@ static void write_outline(struct markdown *page,
     }
 }
 
+static void add_lines(struct markdown *page, const char *sign,
+                      struct lq_array texts)
+{
+    for (size_t i = 0; i < texts.count; ++i) {
+        add_item(page,
+                 lq_format(page->arena, "%s%s\n", sign,
+                           (const char *)lq_array_pointer(&texts, i)),
+                 0);
+    }
+}
+
+/* The claims come last, since they may be all objects of the files. */
+static void add_claims(struct markdown *page, const struct lq_claims *claims)
+{
+    const char *const adoption = lq_adoption_text(claims, page->arena);
+
+    add_lines(page, "= ",
+              lq_claims_texts(claims, LQ_CLAIM_RELEASE, page->arena));
+    if (adoption) {
+        add_item(page, lq_format(page->arena, "+ %s\n", adoption), 0);
+    }
+    add_lines(page, "    ",
+              lq_claims_texts(claims, LQ_CLAIM_ADOPT, page->arena));
+}
+
 enum lq_status lq_steps_markdown_render(const struct lq_change_plan *about,
                                         struct lq_arena *arena,
                                         const struct lilyq_sink *sink)
 {
-    static const char *const words[LQ_ACTION_COUNT + 1] = {
-        "to create", "to change", "to replace",
-        "to rename", "to delete", "left as they are"};
+    static const char *const words[] = {
+        "to create", "to change",        "to replace", "to rename",
+        "to delete", "left as they are", "to adopt",   NULL};
     const struct lq_changes *const changes = &about->changes;
     const struct lq_array notes = lq_plan_notes(about, true, arena);
     const bool is_refused = about->report.ending == LILYQ_STEPS_REFUSED;
     struct markdown page = {.arena = arena, .room = MOST_BYTES};
-    size_t counts[LQ_ACTION_COUNT] = {0};
+    size_t counts[LQ_COUNT_OF(words)] = {0};
 
     for (size_t i = 0; !is_refused && i < changes->items.count; ++i) {
         ++counts[lq_change_at(changes, i)->action];
+    }
+    if (!is_refused) {
+        counts[LQ_ACTION_KEEP] += about->claims.counts[LQ_CLAIM_RELEASE];
+        counts[LQ_ACTION_COUNT] = about->claims.counts[LQ_CLAIM_ADOPT];
     }
     lq_writer_init(&page.writer, sink);
     write_title(&page, about->command, counts, words,
@@ -161,6 +190,7 @@ enum lq_status lq_steps_markdown_render(const struct lq_change_plan *about,
         }
         add_item(&page, lines, 0);
     }
+    add_claims(&page, &about->claims);
     return end_page(&page);
 }
 

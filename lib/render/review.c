@@ -443,6 +443,10 @@ struct lq_array lq_plan_notes(const struct lq_change_plan *plan, bool brief,
     }
     add_risks(&notes, plan, true);
     struct lq_array texts = lq_notes_texts(&notes, brief);
+    const struct lq_array advice = lq_claims_advice(&plan->claims, arena);
+    for (size_t i = 0; i < advice.count; ++i) {
+        add_text(&texts, lq_array_pointer(&advice, i), arena);
+    }
     add_text(&texts, plan->disk_text, arena);
     return texts;
 }

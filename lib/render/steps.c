@@ -56,6 +56,21 @@ static void write_items(struct steps_printer *printer, const char *label,
     }
 }
 
+static void write_claims(struct steps_printer *printer)
+{
+    const struct lq_claims *const claims = &printer->about->claims;
+    struct lq_arena *const arena = printer->arena;
+    const char *const adoption = lq_adoption_text(claims, arena);
+
+    if (adoption) {
+        write_item(printer, "+ ", adoption);
+    }
+    write_items(printer, "    ",
+                lq_claims_texts(claims, LQ_CLAIM_ADOPT, arena));
+    write_items(printer, "= ",
+                lq_claims_texts(claims, LQ_CLAIM_RELEASE, arena));
+}
+
 /* What stays comes last, and may be all that the neighbours have. */
 static void write_changes(struct steps_printer *printer)
 {
@@ -94,6 +109,7 @@ enum lq_status lq_steps_text_render(const struct lq_change_plan *about,
         .arena = arena, .about = about, .format = format};
 
     lq_writer_init(&printer.writer, sink);
+    write_claims(&printer);
     if (is_summary || syncs || about->steps.items.count == 0) {
         write_changes(&printer);
     }

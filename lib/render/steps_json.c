@@ -152,6 +152,26 @@ static void write_change(struct lq_json *json, const struct lq_change *change,
     lq_json_object_end(json);
 }
 
+static void write_claims(struct lq_json *json, const struct lq_claims *claims,
+                         struct lq_arena *arena)
+{
+    lq_json_lines_begin(json, "claims");
+    for (size_t i = 0; i < claims->items.count; ++i) {
+        const struct lq_claim *const claim = lq_array_at(&claims->items, i);
+
+        lq_json_object_begin(json, NULL);
+        lq_json_text(json, "action", lq_claim_codes[claim->action]);
+        lq_json_text(json, "line", claim->line);
+        if (claim->vhost) {
+            lq_json_text(json, "vhost", claim->vhost);
+        }
+        lq_json_text(json, "text", lq_claim_text(claim, arena));
+        lq_json_text(json, "other_owner", claim->keeper.owner);
+        lq_json_object_end(json);
+    }
+    lq_json_lines_end(json);
+}
+
 /* The earlier file as a saved plan, which has none of its secrets. */
 static json_t *earlier_plan(const struct lq_earlier *earlier,
                             struct lq_arena *arena)
@@ -219,6 +239,9 @@ enum lq_status lq_steps_json_render(const struct lq_change_plan *about,
         write_change(&json, lq_change_at(&about->changes, i), arena);
     }
     lq_json_lines_end(&json);
+    if (about->claims.owner) {
+        write_claims(&json, &about->claims, arena);
+    }
     lq_json_lines_begin(&json, "steps");
     for (size_t i = 0; i < steps->items.count; ++i) {
         write_step(&json, lq_step_at(steps, i),

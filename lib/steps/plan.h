@@ -7,6 +7,7 @@
 #include "base/map.h"
 #include "base/quantity.h"
 #include "steps/change.h"
+#include "vhosts/claims.h"
 #include "vhosts/earlier.h"
 
 /* The disk of a node, in bytes, while messages move. */
@@ -54,6 +55,7 @@ struct lq_change_plan {
     bool publishers_stopped;
     /* What it does. */
     struct lq_changes changes;
+    struct lq_claims claims;
     struct lq_steps steps;    /* that make the changes */
     struct lq_array warnings; /* const char *, printable */
     struct lq_map
@@ -65,6 +67,7 @@ struct lq_change_plan {
     const char *deletions; /* LILYQ_INFO_DELETIONS */
     size_t deletion_count; /* LILYQ_INFO_DELETION_COUNT */
     size_t kept_count;     /* LILYQ_INFO_KEPT_COUNT */
+    size_t staying_count;  /* LILYQ_INFO_STAYING_COUNT */
     /* What became of it. */
     struct lilyq_steps_report report;
     struct lq_array errors;   /* const char *, printable: why it is refused */

@@ -341,6 +341,42 @@ enum lq_status lq_changes_require(const struct lq_changes *changes,
     return status;
 }
 
+/*
+ * Refuses each adoption that was not saved as a claim. An application may have
+ * declared an object that was to be created. Steps without claims allow any.
+ */
+static enum lq_status require_claims(const struct lq_saved_steps *saved,
+                                     const struct lq_claims *claims,
+                                     struct lq_diags *diags)
+{
+    struct lq_arena *const arena = diags->arena;
+    const json_t *const list = json_object_get(saved->document, "claims");
+    struct lq_map agreed = {.arena = arena};
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < json_array_size(list); ++i) {
+        const json_t *const item = json_array_get(list, i);
+
+        lq_map_keep(&agreed,
+                    lq_in_vhost(arena, lq_json_get_text(item, "vhost", NULL),
+                                lq_json_get_text(item, "line", "")),
+                    item);
+    }
+    for (size_t i = 0; list && i < claims->items.count; ++i) {
+        const struct lq_claim *const claim = lq_array_at(&claims->items, i);
+
+        if (claim->action == LQ_CLAIM_ADOPT &&
+            !lq_map_get(&agreed,
+                        lq_in_vhost(arena, claim->vhost, claim->line))) {
+            lq_error(diags, NULL,
+                     CHANGED "the run would adopt %s, but that is not listed",
+                     saved->file, lq_claim_text(claim, arena));
+            status = LQ_REFUSED;
+        }
+    }
+    return status;
+}
+
 enum lq_status lq_saved_changes_match(const struct lq_saved_steps *saved,
                                       const struct lq_change_plan *plan,
                                       bool allows_fewer, struct lq_diags *diags)
@@ -356,6 +392,7 @@ enum lq_status lq_saved_changes_match(const struct lq_saved_steps *saved,
     enum lq_status status = lq_changes_require(
         &plan->changes, &saved->changes,
         lq_format(arena, "'%s' was saved", saved->file), diags);
+    status = lq_worse(status, require_claims(saved, &plan->claims, diags));
     for (size_t i = 0; i < saved->changes.items.count && !allows_fewer; ++i) {
         const struct lq_change *const then = lq_change_at(&saved->changes, i);
 

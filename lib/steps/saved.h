@@ -37,9 +37,9 @@ enum lq_status lq_changes_require(const struct lq_changes *changes,
                                   struct lq_diags *diags) LQ_CHECK;
 
 /*
- * The same for a plan and the saved changes, if the file has any. Unless it
- * `allows_fewer`, also refuses each saved change that is neither made nor
- * planned. LQ_INVALID if the steps were saved for another vhost.
+ * The same for a plan and the saved changes and claims, if the file has any.
+ * Unless it `allows_fewer`, also refuses each saved change that is neither made
+ * nor planned. LQ_INVALID if the steps were saved for another vhost.
  */
 enum lq_status lq_saved_changes_match(const struct lq_saved_steps *saved,
                                       const struct lq_change_plan *plan,

@@ -125,6 +125,28 @@ static void list_retained(struct lq_steps_run *run,
     }
 }
 
+/* Lists the records that have left the files, but that something needs. */
+static void list_needed_records(struct lq_steps_run *run)
+{
+    struct lq_arena *const arena = run->diags->arena;
+
+    for (size_t i = 0; i < run->drift->records.count; ++i) {
+        const struct lq_record_finding *const at =
+            lq_array_at(&run->drift->records, i);
+
+        if (at->is_needed) {
+            const struct lq_step step = {.kind = LQ_STEP_DELETE_RECORD,
+                                         .name =
+                                             lq_record_label(at->record, arena),
+                                         .record = at->record};
+
+            lq_changes_keep(&run->plan.changes, &step,
+                            lq_format(arena, "leave %s", at->text));
+            ++run->plan.staying_count;
+        }
+    }
+}
+
 void lq_run_list_left(struct lq_steps_run *run)
 {
     struct lq_arena *const arena = run->diags->arena;
@@ -133,6 +155,8 @@ void lq_run_list_left(struct lq_steps_run *run)
         const struct lq_steps *const kept = &lq_part_at(run, i)->kept;
 
         list_retained(run, lq_part_at(run, i));
+        run->plan.staying_count += lq_part_at(run, i)->retained.items.count +
+                                   (run->wanted.owner ? kept->items.count : 0);
         for (size_t k = 0; k < kept->items.count; ++k) {
             const struct lq_step *const step = lq_step_at(kept, k);
 
@@ -144,6 +168,7 @@ void lq_run_list_left(struct lq_steps_run *run)
     if (!run->apply) {
         return;
     }
+    list_needed_records(run);
     warn_of_renames(run);
     if (run->refused || run->plan.steps.items.count +
                                 lq_diff_drift(&run->drift->diff) +

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "steps/replaced.h"
+#include "vhosts/list_store.h"
 
 enum lq_status lq_run_check_owner(struct lq_steps_run *run)
 {
@@ -121,6 +122,54 @@ void lq_run_check_others(struct lq_steps_run *run)
         }
     }
     run->refused |= diags->error_count > errors;
+}
+
+/* Whether the steps delete or retire an object of a list, which may be NULL. */
+static bool removes_listed(const struct lq_steps_run *run,
+                           const struct lq_owner_list *list)
+{
+    struct lq_arena *const arena = run->diags->arena;
+    const struct lq_run_part *const part = lq_run_part_in(run, NULL, false);
+    bool removes = false;
+
+    for (size_t i = 0; list && !removes && i < run->plan.changes.items.count;
+         ++i) {
+        const struct lq_change *const change =
+            lq_change_at(&run->plan.changes, i);
+
+        removes = change->action == LQ_ACTION_DELETE &&
+                  lq_line_set_has(&list->lines, line_of(change, arena));
+    }
+    for (size_t i = 0; list && part && i < part->retained.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&part->retained, i);
+
+        removes |=
+            step->may_retire &&
+            !lq_line_set_has(&list->lines,
+                             lq_line_of(LQ_LINE_RETIRED, step->name, arena));
+    }
+    return removes;
+}
+
+enum lq_status lq_run_plan_claims(struct lq_steps_run *run)
+{
+    const char *const owner = run->wanted.owner;
+    const struct lq_live *const live = lq_run_reading(run, &run->wanted.first);
+    struct lq_claims *const claims = &run->plan.claims;
+    enum lq_status status = owner ? lq_claims_find(&run->owner, claims) : LQ_OK;
+
+    if (status != LQ_OK || !owner) {
+        return status;
+    }
+    run->plan.staying_count += claims->counts[LQ_CLAIM_RELEASE];
+    /* a run that writes the list before its first step finds out in time */
+    if (claims->changes_lines
+            ? run->options->dry_run
+            : removes_listed(run, lq_owner_list_of(live, owner))) {
+        status = lq_list_probe(&run->survey, owner, live);
+    }
+    run->refused |= status == LQ_REFUSED;
+    return status == LQ_REFUSED ? LQ_OK : status;
 }
 
 /* A rename brings all bindings along, also those that have left the files. */

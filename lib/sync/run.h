@@ -163,6 +163,12 @@ enum lq_status lq_run_check_owner(struct lq_steps_run *run) LQ_CHECK;
  */
 void lq_run_check_others(struct lq_steps_run *run);
 
+/*
+ * owner.c: finds the claims of a plan that has its changes. Sets `refused` if
+ * the list has to change, and the user may not write it. LQ_OK or LQ_NOMEM.
+ */
+enum lq_status lq_run_plan_claims(struct lq_steps_run *run) LQ_CHECK;
+
 /* owner.c: lists what the steps will create. Returns as lq_owner_record(). */
 enum lq_status lq_run_record_before(struct lq_steps_run *run) LQ_CHECK;
 

@@ -304,8 +304,12 @@ static enum lq_status narrow_policies(struct lq_steps_run *run)
 enum lq_status lq_run_take(struct lq_steps_run *run)
 {
     const bool any_steps = run->plan.report.steps > 0;
-    enum lq_status status = any_steps ? lq_run_record_before(run) : LQ_OK;
 
+    if (any_steps && !run->is_reviewed) {
+        lq_claims_announce(&run->plan.claims, false, run->survey.client->hooks,
+                           run->diags->arena);
+    }
+    enum lq_status status = any_steps ? lq_run_record_before(run) : LQ_OK;
     if (status == LQ_OK) {
         status = take_parts(run, true);
     }

@@ -6,6 +6,8 @@
 #include "records/listed.h"
 #include "json/dump.h"
 
+#define ACCESS_REFUSED 403 /* a reply code of AMQP */
+
 bool lq_list_may_unbind(const struct lq_survey *survey, const char *owner)
 {
     return !survey->records.wanted ||
@@ -14,27 +16,84 @@ bool lq_list_may_unbind(const struct lq_survey *survey, const char *owner)
                lq_list_exchange(owner, survey->client->diags->arena).name);
 }
 
-static enum lq_status send_request(struct lq_client *client, const char *owner,
-                                   struct lq_request request)
+static enum lq_status ask(struct lq_client *client, struct lq_request request,
+                          bool writes, struct lq_answer *out)
 {
     struct lq_stages stages = {.broker = &client->amqp.broker,
                                .diags = client->diags};
-    struct lq_answer answer = {.kind = LQ_UNSENT};
-    enum lq_status status = lq_stages_reserve(&stages, 1);
 
-    if (status == LQ_OK) {
-        lq_stages_add(&stages, request, &answer);
-        status = lq_stages_run(&stages, true);
+    if (lq_stages_reserve(&stages, 1) != LQ_OK) {
+        return LQ_NOMEM;
     }
-    if (answer.kind != LQ_DENIED) {
-        return status;
-    }
+    lq_stages_add(&stages, request, out);
+    return lq_stages_run(&stages, writes);
+}
+
+static enum lq_status refuse(const struct lq_client *client, const char *owner,
+                             const struct lq_answer *denial)
+{
     lq_error(client->diags, NULL,
              "cannot write the list of owner '%s': %s; the user needs the "
              "permissions configure, write and read for exchange '%s'",
-             owner, answer.shown ? answer.shown : answer.text,
+             owner, denial->shown ? denial->shown : denial->text,
              lq_list_exchange(owner, client->diags->arena).name);
-    return status == LQ_OK ? LQ_REFUSED : status;
+    return LQ_REFUSED;
+}
+
+static enum lq_status send_request(struct lq_client *client, const char *owner,
+                                   struct lq_request request)
+{
+    struct lq_answer answer = {.kind = LQ_UNSENT};
+    const enum lq_status status = ask(client, request, true, &answer);
+
+    return answer.kind == LQ_DENIED
+               ? lq_worse(status, refuse(client, owner, &answer))
+               : status;
+}
+
+/* A broker checks the permissions before it looks at a request. */
+enum lq_status lq_list_probe(const struct lq_survey *survey, const char *owner,
+                             const struct lq_live *live)
+{
+    struct lq_client *const client = survey->client;
+    const struct lq_diags before = *client->diags;
+    const struct lq_exchange exchange = lq_list_exchange(owner, before.arena);
+    const struct lq_binding missing = {.source = exchange.name,
+                                       .destination = exchange.name,
+                                       .to_exchange = true,
+                                       .routing_key = "probe"};
+    struct lq_answer answer = {.kind = LQ_UNSENT};
+
+    /* an import needs no permission, and a dry run no URL for AMQP */
+    if (survey->records.wanted || client->is_preview ||
+        client->route.is_default) {
+        return LQ_OK;
+    }
+    enum lq_status status = lq_lazy_connect(&client->amqp);
+    if (status == LQ_OK && !lq_owner_list_of(live, owner) &&
+        !client->amqp.broker.foreign) {
+        status = ask(
+            client,
+            (struct lq_request){LQ_COMPARE_EXCHANGE, {.exchange = &exchange}},
+            false, &answer);
+    }
+    if (status == LQ_OK && answer.code != ACCESS_REFUSED) {
+        status = ask(
+            client, (struct lq_request){LQ_UNBIND_QUEUE, {.binding = &missing}},
+            false, &answer);
+    }
+    lq_lazy_close(&client->amqp);
+    if (answer.code == ACCESS_REFUSED) {
+        return refuse(client, owner, &answer);
+    }
+    if (status != LQ_OK) {
+        lq_diags_excuse(client->diags, &before);
+        lq_warning(
+            client->diags, NULL,
+            "not checked: whether the user may write the list of owner '%s'",
+            owner);
+    }
+    return status == LQ_NOMEM ? status : LQ_OK;
 }
 
 static enum lq_status store_over_amqp(struct lq_client *client,

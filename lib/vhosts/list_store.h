@@ -18,4 +18,13 @@ bool lq_list_may_unbind(const struct lq_survey *survey, const char *owner);
 enum lq_status lq_list_store(const struct lq_survey *survey,
                              const struct lq_list_change *change) LQ_CHECK;
 
+/*
+ * Asks the broker over AMQP whether the user may write the list of an owner,
+ * and changes nothing. `live` is the client's vhost. LQ_REFUSED with an error
+ * if the user may not, or LQ_NOMEM. Else LQ_OK, with a warning if there is no
+ * answer.
+ */
+enum lq_status lq_list_probe(const struct lq_survey *survey, const char *owner,
+                             const struct lq_live *live) LQ_CHECK;
+
 #endif

@@ -72,7 +72,7 @@ static bool has_backup(const struct lq_live *live)
 
 /* What a reading says of the lines that the run does not require. */
 struct line_judge {
-    const struct lq_list_target *target;
+    struct lq_list_target *target;
     const struct lq_live *live;
     struct lq_line_set planned;  /* chosen or not */
     struct lq_line_set external; /* in the plan */
@@ -80,7 +80,10 @@ struct line_judge {
     bool keeps_records;
 };
 
-/* Whether the object of a line is the owner's, and may exist. */
+/*
+ * Whether the object of a line is the owner's, and may exist. If it exists but
+ * is now external or a keeper's, adds the line to `released`.
+ */
 static bool stays_listed(const struct line_judge *judge, const char *line)
 {
     const struct lq_owner_job *const job = judge->target->job;
@@ -97,9 +100,15 @@ static bool stays_listed(const struct line_judge *judge, const char *line)
     if (is_shown && !lq_line_set_has(&judge->target->present, line)) {
         return false;
     }
-    return lq_line_set_has(&judge->planned, line) ||
-           !(lq_line_set_has(&judge->external, line) ||
-             lq_owner_keeper(job, judge->live, line).owner);
+    if (lq_line_set_has(&judge->planned, line)) {
+        return true;
+    }
+    if (lq_line_set_has(&judge->external, line) ||
+        lq_owner_keeper(job, judge->live, line).owner) {
+        lq_line_set_add(&judge->target->released, line);
+        return false;
+    }
+    return true;
 }
 
 /*
@@ -198,7 +207,7 @@ void lq_list_decide(struct lq_list_target *target, const struct lq_live *live)
                           !lq_scope_names(list, live->vhost);
 
     target->lines = target->required;
-    target->present = target->scope = empty;
+    target->present = target->released = target->scope = empty;
     target->added = lq_lines_lacking(&target->required, held);
     target->dropped = empty.items;
     /* the usual run finds the list as its file, and needs no more work */
