@@ -362,25 +362,31 @@ static void name_definitions(struct options *given)
     given->operand_count = exists(own) ? 2 : 1;
 }
 
+/* Whether a file exists, and no option such as '--against' names it. */
+static bool is_unnamed(const struct invocation *invocation, const char *file)
+{
+    const struct options *const given = &invocation->options;
+    struct stat usual;
+    struct stat named;
+    bool is = stat(file, &usual) == 0;
+
+    for (size_t i = 0; is && i < given->count; ++i) {
+        is = given->values[i].row->kind != OPTION_INPUT_FILE ||
+             stat(given->values[i].text, &named) != 0 ||
+             named.st_ino != usual.st_ino;
+    }
+    return is;
+}
+
 /*
  * Whether definitions.json can stand in for entry files. It cannot if an option
  * such as '--against' names it: a file never differs from itself.
  */
 static bool can_take_definitions(const struct invocation *invocation)
 {
-    const struct options *const given = &invocation->options;
-    struct stat usual;
-    struct stat named;
-    bool can = !invocation->reporter.agent &&
-               option_applies(invocation->command, from_vhost_options[0]) &&
-               stat(DEFINITIONS_FILE, &usual) == 0;
-
-    for (size_t i = 0; can && i < given->count; ++i) {
-        can = given->values[i].row->kind != OPTION_INPUT_FILE ||
-              stat(given->values[i].text, &named) != 0 ||
-              named.st_ino != usual.st_ino;
-    }
-    return can;
+    return !invocation->reporter.agent &&
+           option_applies(invocation->command, from_vhost_options[0]) &&
+           is_unnamed(invocation, DEFINITIONS_FILE);
 }
 
 /*
@@ -404,6 +410,29 @@ static void add_definitions_file(const struct invocation *invocation,
                        "that are meant");
     } else if (!earlier || has_definitions(earlier)) {
         load_file(invocation->run, DEFINITIONS_FILE, LILYQ_INPUT_AUTO, loading);
+    }
+}
+
+/* Tells a run that finds leftovers which default files it has not loaded. */
+static void name_skipped_files(const struct invocation *invocation,
+                               struct loading *loading)
+{
+    const struct command *const command = invocation->command;
+    const bool skips_framework =
+        !strstr(info_text(invocation, LILYQ_INFO_ENTRY_FILES),
+                framework_file()) &&
+        is_unnamed(invocation, framework_file());
+    const bool skips_definitions = !definitions_file(invocation) &&
+                                   is_unnamed(invocation, DEFINITIONS_FILE);
+
+    if (loading->status == LILYQ_OK &&
+        (command == &cmd_sync || command == &cmd_prune ||
+         command == &cmd_diff)) {
+        loading->status = lilyq_set_option_text(
+            invocation->run, LILYQ_OPTION_SKIPPED_FILES,
+            lq_joined(invocation->arena,
+                      skips_framework ? framework_file() : "", "\n",
+                      skips_definitions ? DEFINITIONS_FILE : ""));
     }
 }
 
@@ -523,6 +552,7 @@ static struct loading load_all(const struct invocation *invocation,
         load_file(invocation->run, default_file(), input, &loading);
         add_framework_file(invocation, needs_entries, &loading);
         add_definitions_file(invocation, &loading);
+        name_skipped_files(invocation, &loading);
         return loading;
     }
     for (size_t i = 0;

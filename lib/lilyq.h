@@ -216,6 +216,9 @@ enum lilyq_option {
     /* 0 or 1: the caller shows the text of any steps before they are taken, so
      * the warnings that this text has are no problems too */
     LILYQ_OPTION_REVIEW_SHOWN,
+    /* text, for lilyq_plan(): lines with the paths of files that are not
+     * deployed, but whose objects lilyq_prune() and lilyq_sync() must keep */
+    LILYQ_OPTION_SKIPPED_FILES,
 };
 
 /*

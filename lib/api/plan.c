@@ -5,6 +5,7 @@
 #include "plan/plan.h"
 #include "render/plan.h"
 #include "vhosts/choose.h"
+#include "vhosts/skipped.h"
 
 /* A run that ran out of memory once may lack input, so it never plans. */
 static enum lilyq_status end_load(struct lilyq *run, enum lq_status status)
@@ -74,6 +75,9 @@ enum lilyq_status lilyq_plan(struct lilyq *run)
         .listed = whole,
         .owned = run->wanted.owner != NULL,
         .records = whole};
+    run->wanted.skipped = lq_skipped_read(
+        &run->wanted, lq_option_text(run, LILYQ_OPTION_SKIPPED_FILES),
+        &run->arena);
     enum lq_status status = lq_wanted_plan(&run->wanted, &run->diags);
     if (status == LQ_OK && run->diags.error_count > run->option_errors) {
         status = LQ_INVALID;

@@ -368,6 +368,9 @@ static const struct finding_row rows[] = {
     [LQ_OBJECT_RELEASED] = {"object-released", NOTE,
                             "sync only takes it off the owner's list; to have "
                             "it deleted, first remove what uses it"},
+    [LQ_OBJECT_SKIPPED] = {"object-of-skipped-file", NOTE,
+                           "name the files that are meant; sync then deletes "
+                           "what they lack"},
     [LQ_OBJECT_OF_OTHER] = {"object-of-other-owner", NOTE,
                             "only a deployment of that owner deletes it"},
 };

@@ -120,6 +120,7 @@ enum lq_finding_code {
     LQ_QUEUE_RETIRED,  /* it has left the files, and stays for its messages */
     LQ_OBJECT_NEEDED,  /* the same, for a retired queue or another owner */
     LQ_OBJECT_RELEASED, /* it has left the files, and only leaves the list */
+    LQ_OBJECT_SKIPPED,  /* a file that is not read has it: compare/skipped.h */
     LQ_OBJECT_OF_OTHER /* it would be left over, but another owner lists it */
 };
 

@@ -32,8 +32,8 @@ struct listed_finding {
     struct lq_finding finding;
 };
 
-static const char *line_of(const struct lq_finding *finding,
-                           struct lq_arena *arena)
+const char *lq_finding_line(const struct lq_finding *finding,
+                            struct lq_arena *arena)
 {
     static const char *const kinds[LQ_VHOST + 1] = {
         [LQ_EXCHANGE] = LQ_LINE_EXCHANGE,
@@ -306,7 +306,7 @@ static void replace_findings(struct listed_search *search)
         const struct lq_finding *const at = lq_diff_at(&before, i);
 
         if (!is_unplanned(at) ||
-            !lq_map_get(&replaced, line_of(at, search->arena))) {
+            !lq_map_get(&replaced, lq_finding_line(at, search->arena))) {
             lq_diff_add(search->diff, at, search->arena);
         }
     }
@@ -353,7 +353,7 @@ enum lq_status lq_diff_listed(const struct lq_topology *plan,
         const struct lq_finding *const at = lq_diff_at(diff, i);
 
         if (is_unplanned(at)) {
-            lq_map_keep(&search.known, line_of(at, arena), at);
+            lq_map_keep(&search.known, lq_finding_line(at, arena), at);
         }
     }
     find_renames(&search, renames ? renames : &(struct lq_map){0});
@@ -369,7 +369,8 @@ const char *lq_finding_other_owner(const struct lq_finding *finding,
                                    const char *owner)
 {
     return live->lists.count > 0
-               ? lq_other_owner(live, owner, line_of(finding, live->arena))
+               ? lq_other_owner(live, owner,
+                                lq_finding_line(finding, live->arena))
                : NULL;
 }
 

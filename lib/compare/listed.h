@@ -18,6 +18,10 @@ enum lq_status lq_diff_listed(const struct lq_topology *plan,
                               const struct lq_map *renames,
                               struct lq_diff *diff) LQ_CHECK;
 
+/* The line of the object of a finding; "" for the vhost. */
+const char *lq_finding_line(const struct lq_finding *finding,
+                            struct lq_arena *arena);
+
 /* An owner but `owner` that lists the object of a finding; or NULL. */
 const char *lq_finding_other_owner(const struct lq_finding *finding,
                                    const struct lq_live *live,

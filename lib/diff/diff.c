@@ -7,6 +7,7 @@
 #include "compare/listed.h"
 #include "compare/neighbours.h"
 #include "compare/reported.h"
+#include "compare/skipped.h"
 #include "compare/unfinished.h"
 #include "diff/advise.h"
 #include "diff/renames.h"
@@ -356,6 +357,10 @@ static enum lq_status compare_vhost(struct vhost_diff *job,
     lq_warn_unplanned_temporaries(job->vhost->plan, &job->live, job->diags);
     if (status == LQ_OK && !request->wanted->records) {
         status = check_compared(job);
+    }
+    if (status == LQ_OK && job->live.arena &&
+        (job->whole->owner || job->owns_vhost)) {
+        lq_diff_spare_skipped(job->whole, &job->live, &drift->diff);
     }
     if (status == LQ_OK && !job->owns_vhost) {
         status =

@@ -160,6 +160,14 @@ struct lq_logical {
     struct lq_capacity capacity; /* main + buckets + DLQ */
 };
 
+/* A file that a run sees, but does not deploy. Its objects are not left over. */
+struct lq_skipped_file {
+    const char *name; /* printable */
+    /* With each of its vhosts, and its owner; NULL: the file has errors. */
+    const struct lq_topology *plan;
+    const struct lq_skipped_file *next;
+};
+
 /*
  * The whole topology, in declaration order: every exchange, then every
  * queue, then every binding. Owned by the arena it was built in.
@@ -176,6 +184,7 @@ struct lq_topology {
     size_t bucket_count;
     struct lq_capacity capacity;
     const char *owner; /* names the deployment, see live/owners.h; or NULL */
+    const struct lq_skipped_file *skipped; /* the first of them, or NULL */
     /* The rest is zero unless definitions files add to the entries. */
     const struct lq_topology *entries; /* the v2 part; it has these logicals */
     const char *vhost;                 /* NULL: the files fit any */

@@ -5,12 +5,14 @@
 #include "compare/compare.h"
 #include "compare/defined.h"
 #include "compare/listed.h"
+#include "compare/skipped.h"
 #include "live/planned.h"
 #include "live/system.h"
 #include "policy/options.h"
 #include "prune/renamed.h"
 #include "prune/retire.h"
 #include "prune/unwanted.h"
+#include "steps/change.h"
 
 /* Whether entries alone, without an earlier plan, do not tell whose it is. */
 static bool is_stray(const struct lq_finding *finding)
@@ -123,6 +125,39 @@ static void drop_retired(const struct lq_map *retired, struct lq_diff *diff)
     }
 }
 
+/*
+ * Spares what skipped files have.
+ * Saved steps against an earlier file may delete it: the skipped file may be
+ * that earlier file, whose name they lack.
+ */
+static void spare_skipped(const struct lq_prune_case *about,
+                          struct lq_diff *diff)
+{
+    struct lq_arena *const arena = about->live->arena;
+    const struct lq_diff all = *diff;
+    struct lq_diff spared = {.counts = {0}};
+
+    for (size_t i = 0; i < all.findings.count; ++i) {
+        lq_diff_add(&spared, lq_diff_at(&all, i), arena);
+    }
+    lq_diff_spare_skipped(lq_whole(about->plan), about->live, &spared);
+    *diff = (struct lq_diff){.counts = {0}};
+    for (size_t i = 0; i < spared.findings.count; ++i) {
+        const struct lq_finding *at = lq_diff_at(&spared, i);
+
+        if (at->code == LQ_OBJECT_SKIPPED && about->before && about->reviewed) {
+            const struct lq_step step = lq_deletion_of(at, about->vhost);
+            const struct lq_change *const change =
+                lq_map_get(&about->reviewed->by_id, lq_step_id(&step, arena));
+
+            at = change && change->action == LQ_ACTION_DELETE
+                     ? lq_diff_at(&all, i)
+                     : at;
+        }
+        lq_diff_add(diff, at, arena);
+    }
+}
+
 /* Everything that differs from the earlier plan, or else from the broker. */
 static enum lq_status find_all(const struct lq_prune_case *about,
                                struct lq_arena *arena, struct lq_diff *out)
@@ -149,6 +184,11 @@ static enum lq_status find_all(const struct lq_prune_case *about,
         lq_diff_mark_moved(&about->moved, out);
         lq_diff_mark_inherited(about, arena, out);
         lq_diff_spare_others(plan, about->live, out);
+    }
+    /* otherwise, only leftovers of the plan's own entries are deleted */
+    if (status == LQ_OK && plan->skipped &&
+        (plan->owner || about->owns_vhost || about->before)) {
+        spare_skipped(about, out);
     }
     return status;
 }

@@ -5,6 +5,7 @@
 #include "compare/chosen.h"
 #include "compare/defined.h"
 #include "compare/listed.h"
+#include "compare/skipped.h"
 #include "diff/retired.h"
 #include "prune/retire.h"
 #include "prune/unwanted.h"
@@ -31,6 +32,9 @@ static void list_differences(struct lq_steps_run *run,
             LQ_OK ||
         lq_diff_listed(lq_whole(vhost->plan), &after, NULL, &diff) != LQ_OK) {
         return;
+    }
+    if (run->wanted.owner) {
+        lq_diff_spare_skipped(lq_whole(vhost->plan), &after, &diff);
     }
     if (vhost->plan->whole) {
         lq_diff_keep_part(vhost->plan, NULL, arena, &diff);
@@ -147,6 +151,26 @@ static void list_needed_records(struct lq_steps_run *run)
     }
 }
 
+/* Lists what may have left the files, but stays since a file is skipped. */
+static void list_skipped(struct lq_steps_run *run)
+{
+    struct lq_arena *const arena = run->diags->arena;
+
+    for (size_t i = 0; i < run->drift->diff.findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(&run->drift->diff, i);
+
+        if (at->code == LQ_OBJECT_SKIPPED && at->is_listed) {
+            const struct lq_step step = lq_deletion_of(at, at->vhost);
+
+            lq_changes_keep(&run->plan.changes, &step,
+                            lq_format(arena, "leave %s: %s",
+                                      lq_finding_subject(at, arena),
+                                      at->reason));
+            ++run->plan.staying_count;
+        }
+    }
+}
+
 void lq_run_list_left(struct lq_steps_run *run)
 {
     struct lq_arena *const arena = run->diags->arena;
@@ -169,6 +193,7 @@ void lq_run_list_left(struct lq_steps_run *run)
         return;
     }
     list_needed_records(run);
+    list_skipped(run);
     warn_of_renames(run);
     if (run->refused || run->plan.steps.items.count +
                                 lq_diff_drift(&run->drift->diff) +

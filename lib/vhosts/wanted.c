@@ -130,20 +130,21 @@ struct lq_topology *lq_plan_with_owner(const struct lq_topology *plan,
     return copy;
 }
 
-/* The same for a list of plans. */
+/* The same for a list of plans, which also get the skipped files. */
 static const struct lq_topology *with_owner(const struct lq_topology *list,
-                                            const char *owner,
+                                            const struct lq_wanted *wanted,
                                             struct lq_arena *arena)
 {
     const struct lq_topology **link = &list;
 
     while (*link) {
         struct lq_topology *const copy =
-            lq_plan_with_owner(*link, owner, arena);
+            lq_plan_with_owner(*link, wanted->owner, arena);
 
         if (!copy) {
             return NULL;
         }
+        copy->skipped = wanted->skipped;
         *link = copy;
         link = &copy->next;
     }
@@ -168,8 +169,8 @@ enum lq_status lq_wanted_plan(struct lq_wanted *wanted, struct lq_diags *diags)
     wanted->definitions.count = config->definitions.count;
     plan = status == LQ_OK ? plan : NULL;
     status = lq_worse(status, add_definitions(wanted, diags, &plan));
-    if (status == LQ_OK && plan && wanted->owner) {
-        plan = with_owner(plan, wanted->owner, diags->arena);
+    if (status == LQ_OK && plan && (wanted->owner || wanted->skipped)) {
+        plan = with_owner(plan, wanted, diags->arena);
     }
     for (; status == LQ_OK && plan && vhost; plan = plan->next) {
         struct lq_vhost *const next =

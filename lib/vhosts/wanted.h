@@ -22,6 +22,7 @@ struct lq_wanted {
     const struct lq_config *config;
     /* Names the deployment, and so goes into each plan; or NULL. */
     const char *owner;
+    const struct lq_skipped_file *skipped; /* for each plan too; or NULL */
     /* How to read the definitions files; `files`, `count` and `spared` are
      * filled in. */
     struct lq_definitions_input definitions;
