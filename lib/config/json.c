@@ -3,6 +3,7 @@
 #include "base/excerpt.h"
 #include "base/text.h"
 #include "config/consumer.h"
+#include "config/owner.h"
 #include "config/value.h"
 #include "model/entry.h"
 #include "model/schema.h"
@@ -395,6 +396,8 @@ void lq_json_load(struct lq_config *config, const char *file, const char *text,
             lq_arena_note(diags->arena, LQ_NOMEM);
         }
         load_tree(config, file, document, diags);
+        lq_warn_misspelt_owner(&(struct lq_json_source){file, text, length},
+                               document, diags);
         (void)json_object_clear(document); /* frees it before the arena would */
     }
     json_decref(list.items);

@@ -1,5 +1,6 @@
 #include "config/owner.h"
 
+#include "base/ascii.h"
 #include "base/text.h"
 #include "model/owner_name.h"
 #include "json/scan.h"
@@ -28,11 +29,11 @@ static const char *read_name(const struct lq_json_scan *scan,
                                                                         : NULL;
 }
 
-/* Advances to the member's key; false if the document has none. */
-static bool find_member(struct lq_json_scan *scan)
+/* Advances to a top-level key; false if the document lacks it. */
+static bool find_member(struct lq_json_scan *scan, const char *key)
 {
     while (lq_json_scan_next(scan)) {
-        if (scan->depth == 1 && lq_json_scan_is_key(scan, LQ_OWNER_MEMBER)) {
+        if (scan->depth == 1 && lq_json_scan_is_key(scan, key)) {
             return true;
         }
     }
@@ -47,7 +48,7 @@ void lq_config_note_owner(struct lq_config *config,
         lq_json_scan_of(document->text, document->length);
     struct lq_named_owner **end = &config->owners;
 
-    if (!find_member(&scan)) {
+    if (!find_member(&scan, LQ_OWNER_MEMBER)) {
         return;
     }
     while (*end) {
@@ -59,6 +60,41 @@ void lq_config_note_owner(struct lq_config *config,
             (struct lq_place){.file = document->file, .line = scan.line};
         (*end)->name =
             lq_json_scan_next(&scan) ? read_name(&scan, arena) : NULL;
+    }
+}
+
+/* Whether a key is near the member's, whatever its case and punctuation. */
+static bool means_owner(const char *key)
+{
+    static const char *const words[] = {"owner", "lilyqowner"};
+    char letters[32] = "";
+    size_t length = 0;
+
+    for (; *key && length + 1 < sizeof(letters); ++key) {
+        if (lq_ascii_is_alnum(*key)) {
+            letters[length++] = lq_ascii_lower(*key);
+        }
+    }
+    return lq_suggest(letters, words, LQ_COUNT_OF(words)) != NULL;
+}
+
+void lq_warn_misspelt_owner(const struct lq_json_source *source,
+                            json_t *document, struct lq_diags *diags)
+{
+    struct lq_json_scan scan = lq_json_scan_of(source->text, source->length);
+    void *at = json_object_iter(document);
+
+    while (at && !means_owner(json_object_iter_key(at))) {
+        at = json_object_iter_next(document, at);
+    }
+    if (at && !json_object_get(document, LQ_OWNER_MEMBER)) {
+        const char *const key = json_object_iter_key(at);
+        const struct lq_place place = {
+            .file = source->file,
+            .line = find_member(&scan, key) ? scan.line : 0};
+
+        lq_warning(diags, &place,
+                   "'%s' is ignored; did you mean '" LQ_OWNER_MEMBER "'?", key);
     }
 }
 

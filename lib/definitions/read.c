@@ -6,10 +6,10 @@
 #include "definitions/object.h"
 
 #include "base/text.h"
+#include "config/owner.h"
 #include "live/object.h"
 #include "live/planned.h"
 #include "model/names.h"
-#include "model/owner_name.h"
 
 #include <string.h>
 
@@ -344,14 +344,10 @@ static struct lq_place member_place(const struct file_reader *reader,
 static void check_list(struct file_reader *reader, const char *key,
                        const json_t *value)
 {
-    static const char *const owner[] = {LQ_OWNER_MEMBER};
     const bool known = lq_word_index(key, lists, LIST_COUNT) < LQ_OBJECT_KINDS;
-    const char *meant = lq_suggest(key, lists, LQ_OBJECT_KINDS);
+    const char *const meant = lq_suggest(key, lists, LQ_OBJECT_KINDS);
     struct lq_place place;
 
-    if (!meant && !lq_str_equal(key, LQ_OWNER_MEMBER)) {
-        meant = lq_suggest(key, owner, LQ_COUNT_OF(owner));
-    }
     if (known && !json_is_array(value) && !json_is_null(value)) {
         place = member_place(reader, key);
         lq_error(reader->diags, &place, "'%s' must be an array", key);
@@ -399,6 +395,7 @@ static void finish(struct file_reader *reader, json_t *document,
         check_list(reader, json_object_iter_key(at),
                    json_object_iter_value(at));
     }
+    lq_warn_misspelt_owner(reader->file, document, reader->diags);
     note_default_type(reader, document, NULL, 0);
     objects->original_vhost = lq_json_get_text(document, "original_vhost_name",
                                                objects->original_vhost);

@@ -103,6 +103,27 @@ exits 0 'the owner of an earlier file does not count'
 sed s/lilyq_owner/lilyq-owner/ shop.json >misspelt.json
 run "$lilyq" plan misspelt.json
 has "$err" "'lilyq-owner' is ignored; did you mean 'lilyq_owner'?" 'a misspelt member is named'
+for key in owner Owner lilyqOwner x-owner LILYQ_OWNER x-lilyq-owner lilyq_onwer; do
+    for list in exchanges queues; do
+        printf '{"%s": [],\n"%s": "shop"}\n' "$list" "$key" >near.json
+        run "$lilyq" plan near.json audit.json
+        like "$status $err" "^0 near.json:2: warning: '$key' is ignored; did you mean 'lilyq_owner'" \
+            "and so is '$key' beside $list"
+    done
+done
+for file in shop.json entries.json; do
+    jq '.owner = "Team Shop"' "$file" >both.json
+    run "$lilyq" plan both.json
+    hasnt "$err" ignored "but not if $file has the member too"
+done
+jq '.ownership = 1 | .other = {owner: "x"}' deep.json >far.json
+run "$lilyq" plan far.json
+is "$status $err" '0 ' 'nor another word, or a nested member'
+for section in defaults queue:a; do
+    printf '[%s]\nowner = shop\n' "$section" >misplaced.ini
+    run "$lilyq" plan misplaced.ini
+    has "$err" "misplaced.ini:2: [$section] 'owner' belongs in [broker]" "the key is refused in [$section]"
+done
 for option in -v --whole-file; do
     run "$lilyq" plan "$option" shop.json
     hasnt "$out$err" lilyq_owner "plan $option says nothing of the member"
