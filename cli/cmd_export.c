@@ -93,7 +93,9 @@ const struct command cmd_export = {
         "diff and apply take the file.\n"
         "\n"
         "It leaves out secrets, and what belongs to a connection, the broker, "
-        "its plugins or a run of lilyq. It needs the management API "
+        "its plugins or a run of lilyq. With --owner, it also leaves out other "
+        "owners' objects, retired queues, and auto-delete queues that the "
+        "owner has not deployed. It needs the management API "
         "(--management-url), and changes nothing.",
     .examples = "  lilyq export --management-url http://localhost:15672 > "
                 "definitions.json\n"

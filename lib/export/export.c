@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "compare/compare.h"
 #include "compare/worker.h"
+#include "export/owned.h"
 #include "export/quorum.h"
 #include "live/cluster.h"
 #include "live/defaults.h"
@@ -24,9 +25,10 @@ struct export_job {
     struct lq_diags *diags;
     struct lq_arena *arena;
     struct lq_client *client;
+    struct lq_owned_export owned;
     bool whole; /* every virtual host, and the records */
     bool to_quorum;
-    struct lq_quorum_source source; /* if `to_quorum` */
+    struct lq_quorum_source source; /* has the reading of each vhost */
     struct lq_records records;      /* if `whole` */
     struct lq_topology topology;    /* the first of those that were read */
 };
@@ -41,8 +43,19 @@ struct sorted_object {
     "'%s' of vhost '%s' is left out: it deletes itself, and a worker seems "   \
     "to declare it on demand"
 
-static void take_exchanges(const struct lq_live *live, struct lq_diags *diags,
-                           struct lq_topology *out)
+/*
+ * What an owner omits is external. It is not written, but a conversion to
+ * quorum queues still sees it.
+ */
+static enum lq_ownership ownership_of(const struct lq_line_set *omitted,
+                                      const char *line)
+{
+    return lq_line_set_has(omitted, line) ? LQ_EXTERNAL : LQ_FRAMEWORK_MANAGED;
+}
+
+static void take_exchanges(const struct lq_live *live,
+                           const struct lq_line_set *omitted,
+                           struct lq_diags *diags, struct lq_topology *out)
 {
     const struct lq_live_exchange *const *const all = live->exchanges.items;
     struct lq_array list = {.item_size = sizeof(struct lq_exchange)};
@@ -51,13 +64,15 @@ static void take_exchanges(const struct lq_live *live, struct lq_diags *diags,
         if (lq_is_system_exchange(live, all[i]->name)) {
             continue;
         }
-        if (lq_is_worker_exchange(live, all[i]->name)) {
+        if (!out->owner && lq_is_worker_exchange(live, all[i]->name)) {
             lq_warning(diags, NULL, "exchange " LEFT_TO_WORKER, all[i]->name,
                        live->vhost);
         } else {
-            const struct lq_exchange item =
+            struct lq_exchange item =
                 lq_planned_exchange_of(all[i], live->arena);
 
+            item.ownership = ownership_of(
+                omitted, lq_line_of(LQ_LINE_EXCHANGE, item.name, live->arena));
             lq_array_add(&list, &item, live->arena);
         }
     }
@@ -66,9 +81,12 @@ static void take_exchanges(const struct lq_live *live, struct lq_diags *diags,
     out->exchange_count = list.count;
 }
 
-static bool is_exported(const struct lq_live *live, const char *queue)
+/* With an owner, lq_omitted_lines() decides on the queues of workers. */
+static bool is_taken(const struct lq_live *live, const char *owner,
+                     const char *queue)
 {
-    return !lq_is_worker_queue(live, queue) &&
+    return lq_live_queue(live, queue) &&
+           (owner || !lq_is_worker_queue(live, queue)) &&
            !lq_is_system_queue(live, queue) && !lq_is_temporary(queue);
 }
 
@@ -89,17 +107,20 @@ static struct lq_queue queue_of(const struct lq_live *live,
     return queue;
 }
 
-static void take_queues(const struct lq_live *live, struct lq_diags *diags,
-                        struct lq_topology *out)
+static void take_queues(const struct lq_live *live,
+                        const struct lq_line_set *omitted,
+                        struct lq_diags *diags, struct lq_topology *out)
 {
     struct lq_array list = {.item_size = sizeof(struct lq_queue)};
 
     for (size_t i = 0; i < live->queues.count; ++i) {
         const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
 
-        if (is_exported(live, queue->name)) {
-            const struct lq_queue item = queue_of(live, queue);
+        if (is_taken(live, out->owner, queue->name)) {
+            struct lq_queue item = queue_of(live, queue);
 
+            item.ownership = ownership_of(
+                omitted, lq_line_of(LQ_LINE_QUEUE, item.name, live->arena));
             lq_array_add(&list, &item, live->arena);
         } else if (lq_is_temporary(queue->name)) {
             lq_warning(diags, NULL,
@@ -117,7 +138,9 @@ static void take_queues(const struct lq_live *live, struct lq_diags *diags,
     out->queue_count = list.count;
 }
 
-static void take_bindings(const struct lq_live *live, struct lq_topology *out)
+static void take_bindings(const struct lq_live *live,
+                          const struct lq_line_set *omitted,
+                          struct lq_topology *out)
 {
     struct lq_binding *items = NULL;
     struct lq_array list = {.item_size = sizeof(struct sorted_object)};
@@ -126,8 +149,9 @@ static void take_bindings(const struct lq_live *live, struct lq_topology *out)
         const struct lq_live_binding *const at = lq_live_binding_at(live, i);
 
         if (!lq_is_system_binding(live, at) &&
-            (at->to_exchange ? !lq_is_worker_exchange(live, at->destination)
-                             : is_exported(live, at->destination))) {
+            (at->to_exchange
+                 ? out->owner || !lq_is_worker_exchange(live, at->destination)
+                 : is_taken(live, out->owner, at->destination))) {
             lq_array_add(&list,
                          &(struct sorted_object){
                              lq_live_binding_id(at, live->arena), at},
@@ -138,16 +162,22 @@ static void take_bindings(const struct lq_live *live, struct lq_topology *out)
     out->bindings = items =
         lq_alloc_array(live->arena, list.count, sizeof(*items));
     for (size_t i = 0; items && i < list.count; ++i) {
-        const struct lq_binding *const binding = lq_planned_binding_of(
-            ((const struct sorted_object *)list.items)[i].object, live->arena);
+        const struct lq_live_binding *const at =
+            ((const struct sorted_object *)list.items)[i].object;
+        struct lq_binding *const binding =
+            lq_planned_binding_of(at, live->arena);
 
         if (binding) {
+            binding->ownership =
+                ownership_of(omitted, lq_live_binding_line(at, live->arena));
             items[out->binding_count++] = *binding;
         }
     }
 }
 
+/* `omitted` is NULL for operator policies, which are records. */
 static void take_policies(const struct lq_array *policies,
+                          const struct lq_line_set *omitted,
                           struct lq_arena *arena, const struct lq_policy **out,
                           size_t *count)
 {
@@ -158,7 +188,10 @@ static void take_policies(const struct lq_array *policies,
             lq_live_policy_at(policies, i);
 
         if (!lq_has_prefix(policy->name, LQ_FORMER_POLICY_PREFIX) &&
-            !lq_name_is_migration_policy(policy->name)) {
+            !lq_name_is_migration_policy(policy->name) &&
+            !(omitted &&
+              lq_line_set_has(
+                  omitted, lq_line_of(LQ_LINE_POLICY, policy->name, arena)))) {
             const struct lq_policy item = lq_planned_policy_of(policy, arena);
 
             lq_array_add(&list, &item, arena);
@@ -236,12 +269,12 @@ static enum lq_status read_vhost(struct export_job *job,
     }
     if (status == LQ_OK && job->to_quorum) {
         status = lq_live_ask_shovels(client->management, &live);
-        lq_map_keep(&job->source.readings, live.vhost,
-                    lq_clone(job->arena, &live, sizeof(live)));
     }
     if (status != LQ_OK) {
         return status;
     }
+    lq_map_keep(&job->source.readings, live.vhost,
+                lq_clone(job->arena, &live, sizeof(live)));
     if (job->to_quorum &&
         !lq_str_equal_or_null(live.default_queue_type, "classic")) {
         live.default_queue_type = NULL; /* so that each queue names its type */
@@ -255,15 +288,19 @@ static enum lq_status read_vhost(struct export_job *job,
             job->diags, NULL,
             "this user may not see shovels, whose queues must stay classic");
     }
-    *out = (struct lq_topology){.vhost = live.vhost, .listed = true};
-    take_exchanges(&live, job->diags, out);
-    take_queues(&live, job->diags, out);
-    take_bindings(&live, out);
-    take_policies(&live.policies, job->arena, &out->policies,
+    const struct lq_line_set omitted =
+        lq_omitted_lines(&job->owned, &live, job->diags);
+
+    *out = (struct lq_topology){
+        .vhost = live.vhost, .owner = job->owned.owner, .listed = true};
+    take_exchanges(&live, &omitted, job->diags, out);
+    take_queues(&live, &omitted, job->diags, out);
+    take_bindings(&live, &omitted, out);
+    take_policies(&live.policies, &omitted, job->arena, &out->policies,
                   &out->policy_count);
     if (live.operator_policies.count > 0 &&
         (job->to_quorum || (!record && is_overridden(*out, &live)))) {
-        take_policies(&live.operator_policies, job->arena,
+        take_policies(&live.operator_policies, NULL, job->arena,
                       &out->operator_policies, &out->operator_policy_count);
     }
     return lq_arena_status(job->arena, LQ_OK);
@@ -322,6 +359,10 @@ static enum lq_status read_whole(struct export_job *job)
         }
         last = next;
     }
+    if (status == LQ_OK && job->owned.owner) {
+        lq_omit_records(&job->owned, &job->source.readings, job->diags,
+                        &job->records);
+    }
     return status;
 }
 
@@ -331,6 +372,7 @@ static enum lq_status read_broker(void *data)
     struct export_job *const job = data;
 
     lq_map_init(&job->source.readings, job->arena);
+    job->owned.in_force = lq_line_set_new(job->arena);
     return job->whole ? read_whole(job) : read_vhost(job, NULL, &job->topology);
 }
 
@@ -392,6 +434,7 @@ enum lq_status lq_export(struct lq_client *client, bool whole, bool to_quorum,
     struct export_job job = {.diags = client->diags,
                              .arena = client->diags->arena,
                              .client = client,
+                             .owned = {.owner = owner, .to_quorum = to_quorum},
                              .whole = whole,
                              .to_quorum = to_quorum,
                              .topology.listed = true};

@@ -7,9 +7,9 @@
 /*
  * Writes what a broker holds as a definitions file: the client's virtual host,
  * or with `whole` every virtual host and the records; with `to_quorum`, after
- * lq_convert_to_quorum(). The file names `owner`, unless that is NULL. The
- * client must have the management API. Returns as lq_live_fetch(), or LQ_IO if
- * the sink refuses.
+ * lq_convert_to_quorum(). With an `owner`, the file names it, and lacks what
+ * export/owned.h finds. The client must have the management API. Returns as
+ * lq_live_fetch(), or LQ_IO if the sink refuses.
  */
 enum lq_status lq_export(struct lq_client *client, bool whole, bool to_quorum,
                          const char *owner,

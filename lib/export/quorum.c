@@ -17,6 +17,7 @@ struct vhost_state {
     struct lq_topology plan;
     struct lq_live live;         /* of `plan`, with its operator policies */
     struct lq_policies policies; /* of `live` */
+    struct lq_array omitted;     /* policies of the broker that `plan` lacks */
 };
 
 /* Whether only classic queues use a policy key, or its argument. */
@@ -121,6 +122,11 @@ static void read_state(struct vhost_state *state, const char *version,
 
     lq_arena_note(arena, lq_live_of(&state->plan, arena, live));
     live->version = version;
+    for (size_t i = 0; i < state->omitted.count; ++i) {
+        lq_arena_note(arena,
+                      lq_live_add_policy(live, &live->policies,
+                                         lq_array_pointer(&state->omitted, i)));
+    }
     for (size_t i = 0; i < state->plan.operator_policy_count; ++i) {
         struct lq_policy policy = state->plan.operator_policies[i];
 
@@ -134,6 +140,29 @@ static void read_state(struct vhost_state *state, const char *version,
         }
     }
     lq_arena_note(arena, lq_policies_init(&state->policies, live, arena));
+}
+
+/* The policies that an owner's export leaves out. They stay as they are. */
+static struct lq_array list_omitted(const struct lq_topology *plan,
+                                    const struct lq_live *reading,
+                                    struct lq_arena *arena)
+{
+    struct lq_array omitted = {.item_size = sizeof(void *)};
+    struct lq_map planned = {.arena = arena};
+
+    for (size_t i = 0; i < plan->policy_count; ++i) {
+        lq_map_keep(&planned, plan->policies[i].name, plan);
+    }
+    for (size_t i = 0; plan->owner && reading && i < reading->policies.count;
+         ++i) {
+        const struct lq_live_policy *const policy =
+            lq_live_policy_at(&reading->policies, i);
+
+        if (!lq_map_get(&planned, policy->name)) {
+            lq_array_add(&omitted, &policy, arena);
+        }
+    }
+    return omitted;
 }
 
 /* The policy that a queue has in a state, or NULL. */
@@ -266,6 +295,7 @@ static size_t convert_vhost(struct lq_topology *plan,
         lq_alloc_array(arena, plan->queue_count, sizeof(*lost));
     size_t count = 0;
 
+    before.omitted = after.omitted = list_omitted(plan, reading, arena);
     read_state(&before, query.live->version, arena);
     lq_live_take_shovels(&before.live, &source->records);
     for (size_t i = 0; i < plan->queue_count && !arena->failed; ++i) {
