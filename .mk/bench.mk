@@ -3,7 +3,7 @@
 BENCH_PROGRAMS := $(addprefix $(BUILD)/bench/,time_process phases sync take)
 
 # The commit that the benchmarks and check-compare compare with, and where it is built.
-LAST_RELEASE := 6de8acc0
+LAST_RELEASE := 2a933c37
 RELEASE_TREE := $(BUILD)/release-$(LAST_RELEASE)
 
 .PHONY: bench bench-instructions bench-plan bench-broker

@@ -105,7 +105,7 @@ observe defined-missing diff -o json definitions.json
 observe defined-apply apply -o json definitions.json
 observe defined-no-drift diff -o json definitions.json
 
-cp "$releases"/cdc40787/{whole.json,defined/{migrate,prune}.json} .
+cp "$releases"/cdc40787/{whole.json,defined/{export,migrate,prune}.json} .
 release_broker
 observe whole-plan plan --whole-file whole.json
 observe vhosts-lint lint -o json --fail-on note whole.json
@@ -133,6 +133,14 @@ observe sync-refused sync --yes -o json --owns-vhost --max-deletions 0 prune.jso
 observe sync sync --yes -o json --owns-vhost --retire missing prune.json
 observe sync-whole sync -n -o json --whole-file whole.json
 
+release_vhost
+observe owner-apply apply -o json --owner shop export.json
+observe owner-removed diff -o json --owner shop prune.json
+observe owner-preview sync --preview --owner shop prune.json
+observe owner-dry-run sync -n -o json --owner shop --retire missing prune.json
+observe owner-wrong-file sync --yes --owner shop lilyq.ini
+observe owner-forced sync -n --owner shop --force-owner lilyq.ini
+
 mcp tools/list '{}' >tools.json
 list tools tools.json >tools.txt
 list keys "$lilyq" >keys.txt
@@ -151,7 +159,7 @@ if [[ -n ${RECORD:-} ]]; then
 fi
 
 list schemas "$root/man/schema" >schemas.txt
-for name in a433360 44a0f29 432fd86 59e909c8 cdc40787 2a377984 6de8acc0; do
+for name in a433360 44a0f29 432fd86 59e909c8 cdc40787 2a377984 6de8acc0 2a933c37; do
     is "$(refused 2>&1 <"$releases/$name/flags.txt")" '' \
         "$name: every command, flag and choice is accepted"
     for stored in "$releases/$name"/{keys,exits,fields,schemas}.txt; do
@@ -159,7 +167,7 @@ for name in a433360 44a0f29 432fd86 59e909c8 cdc40787 2a377984 6de8acc0; do
             "$name: everything in ${stored##*/} still holds"
     done
 done
-for name in 59e909c8 cdc40787 2a377984 6de8acc0; do
+for name in 59e909c8 cdc40787 2a377984 6de8acc0 2a933c37; do
     is "$(grep -vxFf tools.txt "$releases/$name/tools.txt" 2>&1)" '' \
         "$name: every MCP tool takes the arguments that it took"
 done
