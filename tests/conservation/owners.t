@@ -2,13 +2,16 @@
 #
 # Two owners deploy a history of commits to one virtual host, each with the same
 # `sync --yes`. The broker follows the files, and no confirmed message is lost.
-# Each seed is one history; see owners_history.py.
+# In a second history, environments of one owner share the broker, and no sync changes
+# anything outside its deployment. Each seed draws both; see owners_history.py and
+# owners_scope_history.py. KINDS=teams or KINDS=environments plays only one.
 #
 #     [NODES=3] tests/conservation/owners.t [-l] [-v] [-j JOBS] [SEED | FIRST-LAST]...
 #
 # Without seeds it runs $SEEDS, or else the first commits of a few. With NODES=3, lilyq
 # connects through a balancer.
-# LILYQ names another program to test, and BROKER_ROOT another RabbitMQ.
+# LILYQ names another program to test, and BROKER_ROOT another RabbitMQ. RELEASED names
+# the program of release 0.7.0; without it, the test writes lists in that release's form.
 
 # shellcheck disable=SC2034 # for lib.sh and node.sh
 node_settings='collect_statistics_interval = 5000'
@@ -18,6 +21,7 @@ node_settings='collect_statistics_interval = 5000'
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 
 [[ -z ${cluster_size:-} ]] || export BROKER_NODES=$nodes
+[[ -z ${RELEASED:-} ]] || RELEASED=$(cd "$root" && realpath -m -- "$RELEASED")
 export BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
 tap_done=true # owners_main.py prints the plan
 LILYQ=$lilyq BROKER_VERSION=$release \

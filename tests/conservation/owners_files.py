@@ -180,9 +180,9 @@ class Owner:
             (directory / "lilyq.ini").write_text(
                 "\n".join([section("broker", keys), *(each.entry() for each in file)]))
         else:
-            (directory / "definitions.json").write_text(json.dumps(self._document(file), indent=1))
+            (directory / "definitions.json").write_text(json.dumps(self.document(file), indent=1))
 
-    def _document(self, file):
+    def document(self, file):
         document = {"exchanges": [], "queues": [], "bindings": [], "policies": []}
         if not self.uses_option:
             document["lilyq_owner"] = self.name

@@ -1,10 +1,11 @@
-"""Plays the histories of owners_history.py side by side. Prints TAP.
+"""Plays the histories of owners_history.py and owners_scope_history.py side by side. Prints TAP.
 
 Start this program through owners.t.
 """
 
 import collections
 import contextlib
+import os
 import sys
 import time
 import traceback
@@ -15,51 +16,63 @@ import broker
 from balancer import balanced
 from main import Verdict, comment, counts, parse_arguments, report, seed_range, summarize
 from owners_history import History
+from owners_scope_history import ScopeHistory
+from owners_scope_site import Site
+from owners_scope_trial import ScopeTrial
 from owners_trial import Failure, Trial
 
-DEFAULT_SEEDS = "13 28 43"
+# A kind of history. `place` returns the part of the broker that a history is played in.
+Kind = collections.namedtuple("Kind", "history trial place default_seeds")
+KINDS = {"teams": Kind(History, Trial, lambda _: broker.Vhost("owners"), "13 28 43"),
+         "environments": Kind(ScopeHistory, ScopeTrial, lambda each: Site(each.suffix), "64 120")}
 DEFAULT_COMMITS = 8  # without seeds, the histories end early
 
 
-def judge(history):
-    """Play a history; return its verdict, its counts and its refusals."""
+def judge(kind, history):
+    """Play a history; return its verdict, and its counts by heading."""
     start, outcome, entrance = time.monotonic(), "stopped", types.SimpleNamespace(ports={})
-    with broker.Vhost("owners") as vhost, (
+    with kind.place(history) as place, (
             balanced(entrance) if broker.nodes() else contextlib.nullcontext()):
-        trial = Trial(history, vhost, entrance.ports)
+        trial = kind.trial(history, place, entrance.ports)
         try:
             with contextlib.suppress(Failure):
                 trial.play()
                 outcome = "completed"
         except Exception:  # fails this history, and lets the others finish
             trial.problems.append(("harness", traceback.format_exc()))
-    totals = {**trial.totals, **trial.messages.totals()}
-    details = [*trial.log, f"{counts(totals)}; took {time.monotonic() - start:.0f} s"]
-    return Verdict(history, outcome, trial.problems, details), totals, trial.refusals
+    tallies = trial.tallies()
+    details = [*trial.log, describe(tallies), f"took {time.monotonic() - start:.0f} s"]
+    return Verdict(history, outcome, trial.problems, details), tallies
+
+
+def describe(tallies):
+    return "\n".join(f"{heading}: {counts(dict(sorted(tally.items())))}"
+                     for heading, tally in tallies.items())
 
 
 def main():
     options = parse_arguments(jobs=6)
-    histories = [History(seed) for seeds in options.seeds or map(seed_range, DEFAULT_SEEDS.split())
+    kinds = [KINDS[name] for name in os.environ.get("KINDS", "").split() or KINDS]
+    histories = [(kind, kind.history(seed)) for kind in kinds
+                 for seeds in options.seeds or map(seed_range, kind.default_seeds.split())
                  for seed in seeds]
-    for history in [] if options.seeds else histories:
+    for _, history in [] if options.seeds else histories:
         del history.commits[DEFAULT_COMMITS:]
     if options.list:
-        for history in histories:
+        for _, history in histories:
             print(history, *history.commits * options.verbose, sep="\n  ")
         return 0
     print(f"1..{len(histories)}", flush=True)
-    verdicts, totals, refusals = [], collections.Counter(), collections.Counter()
+    verdicts, tallies = [], collections.defaultdict(collections.Counter)
     with ThreadPoolExecutor(options.jobs) as pool:
-        for future in as_completed([pool.submit(judge, each) for each in histories]):
-            verdict, its_totals, its_refusals = future.result()
+        for future in as_completed([pool.submit(judge, *each) for each in histories]):
+            verdict, its_tallies = future.result()
             verdicts.append(verdict)
-            totals.update(its_totals)
-            refusals.update(its_refusals)
+            for heading, tally in its_tallies.items():
+                tallies[heading].update(tally)
             report(len(verdicts), verdict, options.verbose)
     summarize(verdicts, outcomes=())
-    comment(counts(totals))
-    comment(f"refusals: {counts(refusals)}")
+    comment(describe(tallies))
     return int(any(verdict.problems for verdict in verdicts))
 
 

@@ -82,7 +82,8 @@ class AmqpLink(ApiLink):
 class Run:
     """One command with one file, in a new directory."""
 
-    def __init__(self, owner, file, *command, kill=(0, 0)):
+    def __init__(self, owner, file, *command, kill=(0, 0), program=None):
+        self.program = program  # instead of the one under test
         self.owner, self.file = owner, file
         self.command = (*command, *owner.options)
         self.kill_at, self.kill_delay = kill
@@ -112,6 +113,7 @@ class Run:
             directory = Path(stack.enter_context(tempfile.TemporaryDirectory()))
             self.owner.write(self.file, directory)
             self.lilyq = Lilyq(vhost, directory)
+            self.lilyq.program = self.program or self.lilyq.program
             relays = {name: stack.enter_context(
                 relay.Relay(ports.get(name) or broker.setting(name), link, self))
                 for name, link in (("PORT", AmqpLink), ("API_PORT", ApiLink))}

@@ -59,6 +59,9 @@ class Trial:
         self.complain(check, text)
         raise Failure
 
+    def tallies(self):
+        return {"teams": {**self.totals, **self.messages.totals()}, "refusals": self.refusals}
+
     def export(self):
         return broker.api("GET", f"definitions/{self.vhost.name}")
 
