@@ -213,8 +213,12 @@ enum lq_status lq_migrate_check(struct lq_migrate_job *job)
     struct lq_exchange_change *const *const changes =
         job->exchanges.items.items;
     const struct lq_diags *const diags = job->session->diags;
-    enum lq_status status = lq_exchanges_count(&job->exchanges);
+    enum lq_status status =
+        lq_check_exchange_deletions(job->session, job->steps);
 
+    if (status == LQ_OK) {
+        status = lq_exchanges_count(&job->exchanges);
+    }
     if (status == LQ_OK && job->exchanges.items.count > 0 &&
         job->session->control && diags->error_count == job->errors) {
         status = lq_preflight_exchanges(job->session, job->steps);

@@ -193,6 +193,9 @@ enum lq_status lq_prune_vhost_plan(struct lq_session *session,
     if (status == LQ_OK) {
         status = lq_prune(about, session->diags, out);
     }
+    if (status == LQ_OK) {
+        status = lq_check_exchange_deletions(session, out);
+    }
     status = status == LQ_OK ? lq_prune_guard_links(session, out) : status;
     for (size_t i = 0; status == LQ_OK && i < out->items.count; ++i) {
         if (lq_step_at(out, i)->kind == LQ_STEP_DELETE_POLICY) {

@@ -5,6 +5,7 @@
 #include "live/planned.h"
 #include "live/source.h"
 #include "steps/execute.h"
+#include "steps/replicas.h"
 
 #define POLL_MILLIS 250
 
@@ -69,6 +70,8 @@ enum lq_status lq_exchange_guard(struct lq_session *session,
     struct lq_exchange_change *const change = step->change;
     const char *const name = change->planned->name;
     const bool is_backup = !lq_str_equal(step->name, name);
+    /* the backup may hold the only copy of a binding that is hidden */
+    const bool lacked_bindings = change->lacks_bindings;
     const uint64_t until = lq_now_millis() + LQ_STEP_LAG_MILLIS;
     const size_t refused = session->refused;
     struct lq_live live;
@@ -91,7 +94,9 @@ enum lq_status lq_exchange_guard(struct lq_session *session,
         const struct lq_live_binding *const first = missing.items;
 
         if (missing.count == 0) {
-            change->lacks_bindings = !is_backup;
+            status = lq_require_visible_bindings(session, step->name);
+            change->lacks_bindings =
+                status == LQ_OK ? !is_backup : lacked_bindings;
             break;
         }
         status = lq_now_millis() < until

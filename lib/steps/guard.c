@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "live/planned.h"
 #include "live/source.h"
+#include "steps/replicas.h"
 
 #define POLL_MILLIS 250
 
@@ -194,6 +195,9 @@ enum lq_status lq_guard_bindings(const struct lq_stage *stage)
     lq_arena_init(&scratch);
     build_sets(&guard, stage);
     status = read_current(&guard, &live);
+    if (status == LQ_OK && stage->steps->kind == LQ_STEP_DELETE_EXCHANGE) {
+        status = lq_require_visible_bindings(guard.session, stage->steps->name);
+    }
     for (size_t i = 0; status == LQ_OK && i < live.bindings.count; ++i) {
         const struct lq_live_binding *const binding =
             lq_live_binding_at(&live, i);

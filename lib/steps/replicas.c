@@ -1,7 +1,9 @@
 #include "steps/replicas.h"
 
 #include "base/text.h"
+#include "broker/url.h"
 #include "policy/settings.h"
+#include "steps/backup.h"
 #include "steps/private_copy.h"
 #include "steps/replaced.h"
 #include "steps/temporary.h"
@@ -85,6 +87,58 @@ enum lq_status lq_replicas_check(struct lq_session *session,
     return status == LQ_OK
                ? lq_private_copy_decide(session, steps, &out->partition)
                : status;
+}
+
+enum lq_status lq_require_visible_bindings(struct lq_session *session,
+                                           const char *exchange)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    json_t *queues = NULL;
+
+    if (!lq_broker_may(session->version,
+                       LQ_DOES_HIDES_BINDINGS_OF_DOWN_QUEUES)) {
+        return LQ_OK;
+    }
+    const enum lq_status status = lq_management_json(
+        session->management,
+        lq_format(arena,
+                  "queues/%s?disable_stats=true&columns=name,type,state,node",
+                  lq_url_encode(arena, session->connection.vhost)),
+        LQ_JSON_IF_FOUND, &queues);
+
+    for (size_t i = 0; i < json_array_size(queues); ++i) {
+        const json_t *const queue = json_array_get(queues, i);
+
+        if (lq_json_text_is(queue, "state", "down") &&
+            lq_json_text_is(queue, "type", "classic")) {
+            return lq_session_refuse(
+                session,
+                "node '%s' is stopped or cut off, so the broker hides the "
+                "bindings of queue '%s', and deleting or replacing exchange "
+                "'%s' could delete them: bring that node back first, or remove "
+                "a node that is gone with 'rabbitmqctl forget_cluster_node'",
+                lq_json_get_text(queue, "node", ""),
+                lq_json_get_text(queue, "name", ""), exchange);
+        }
+    }
+    return status;
+}
+
+enum lq_status lq_check_exchange_deletions(struct lq_session *session,
+                                           const struct lq_steps *steps)
+{
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(steps, i);
+        /* a resumed run may first put the exchange back in service */
+        const bool follows_restoring =
+            i > 0 && step->change &&
+            lq_str_equal(step->name, step->change->backup_name);
+
+        if (step->kind == LQ_STEP_DELETE_EXCHANGE && !follows_restoring) {
+            return lq_require_visible_bindings(session, step->name);
+        }
+    }
+    return LQ_OK;
 }
 
 /* The copies that its policies give a classic queue; SIZE_MAX: on all nodes. */

@@ -17,6 +17,21 @@ enum lq_status lq_replicas_check(struct lq_session *session,
                                  struct lq_cluster *out) LQ_CHECK;
 
 /*
+ * Refuses to delete an exchange while the broker hides the bindings of a queue
+ * in the virtual host: they may be that exchange's, and would go with it. Call
+ * it after reading the bindings. It needs no tag, and asks only versions that
+ * may hide any. An unbind needs no such check, as a hidden binding still keeps
+ * an auto-delete exchange.
+ */
+enum lq_status lq_require_visible_bindings(struct lq_session *session,
+                                           const char *exchange) LQ_CHECK;
+
+/* The same before a run, if its steps delete or replace an exchange. */
+enum lq_status
+lq_check_exchange_deletions(struct lq_session *session,
+                            const struct lq_steps *steps) LQ_CHECK;
+
+/*
  * Whether a step declares a temporary or replacement queue that will be on
  * fewer nodes than the queue that it replaces is in `cluster`. Does no I/O.
  */

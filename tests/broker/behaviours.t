@@ -43,6 +43,7 @@ node_ctl eval "
 while read -r name wanted; do
     case $name in
     TESTED) continue ;; # a fact about lilyq
+    HIDES_BINDINGS_OF_DOWN_QUEUES) continue ;; # tests/cluster/hidden.py asks a cluster
     CONSUMER_TIMEOUT) found=$timeout ;;
     *) found=$(probe "$name") ;;
     esac
