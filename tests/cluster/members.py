@@ -8,6 +8,7 @@ import threading
 import traceback
 
 import broker
+import hidden
 import partitions
 import relay
 from before import before
@@ -308,6 +309,7 @@ CASES = (
     migrates_classic_or_mirrored_queues_to_quorum,
     tells_that_a_classic_queue_has_fewer_replicas,
     deletes_no_queue_while_a_node_is_down,
+    hidden.takes_no_hidden_binding_for_gone,
     sees_a_stopped_member_on_a_running_node,
     counts_the_messages_of_a_stalled_leader,
     partitions.keeps_a_copy_when_the_user_cannot_list_the_nodes,
