@@ -180,7 +180,9 @@ static void report_success(const struct invocation *invocation,
                     lq_counted(arena, in_place(&report->queues), "queue"),
                     target);
     } else {
-        report_note(invocation, "nothing to do: %s%s in place on %s",
+        /* the list of an owner may have changed all the same */
+        report_note(invocation, "nothing to %s: %s%s in place on %s",
+                    info_text(invocation, LILYQ_INFO_OWNER) ? "declare" : "do",
                     counted(arena, report, in_place),
                     counted_policies(arena, "", in_place(&report->policies)),
                     target);
