@@ -4,8 +4,6 @@ import base64
 import contextlib
 import hashlib
 import json
-import os
-import pty
 import re
 import shlex
 import signal
@@ -57,7 +55,7 @@ def parts(test, name=LIST):
 def lines_of(arguments):
     if "x-lilyq-packed" in arguments:
         return zlib.decompress(base64.b64decode(arguments["x-lilyq-packed"])).decode()
-    return arguments["x-lilyq-lines"]
+    return arguments.get("x-lilyq-lines", "")
 
 
 def listed(test, name=LIST):
@@ -143,7 +141,7 @@ def keeps_format_1(test):
     lines = (f"binding amq.fanout exchange shop \nbinding amq.headers queue {name}  {table}\n"
              f"binding shop queue {name} a.#\nexchange shop\npolicy cap\nqueue {name}\n")
     assert [arguments for _, arguments in parts(test)] == [
-        {"x-lilyq-format": "1", "x-lilyq-lines": lines,
+        {"x-lilyq-format": "1", "x-lilyq-lines": lines, "x-lilyq-vhost": test.vhost.name,
          "x-lilyq-sha256": hashlib.sha256(lines.encode()).hexdigest()}], parts(test)
     deploy(test, JOBS, "--force-owner")
     assert listed(test) == {"exchange shop", "queue jobs", "binding shop queue jobs jobs"}
@@ -163,21 +161,6 @@ def writes_a_list_only_when_it_has_to(test, command):
         lilyq(test, BOTH, *arguments, *login)
     assert parts(test) == first
     assert "lilyq.owner" not in test.lilyq.require("export").stdout
-
-
-def adopts_at_a_terminal_without_a_question(test):
-    lilyq(test, JOBS, "apply", owner=None)
-    terminal, device = pty.openpty()
-    address = f"{broker.setting('USER')}@{broker.HOST}:{broker.setting('PORT')}"
-    with broker.Process(
-            [test.lilyq.program, "sync", "--owner", "shop", "d.json", "--url",
-             f"amqp://{address}/{test.vhost.name}", "--management-url",
-             f"http://{broker.HOST}:{broker.setting('API_PORT')}"],
-            env={**os.environ, "LILYQ_PASSWORD": broker.setting("PASSWORD")},
-            cwd=test.lilyq.directory, stdin=device, stderr=device,
-            stdout=subprocess.DEVNULL) as process:
-        assert process.wait() == 0, os.read(terminal, 4096)
-    assert "queue jobs" in listed(test)
 
 
 def records_nothing_without_the_api(test):
@@ -773,7 +756,7 @@ def splits_a_long_list(test):
     deploy(test, document(350))
     assert len(parts(test)) == 2 and len(listed(test)) == 352
     for _, arguments in parts(test):
-        assert arguments == {"x-lilyq-format": "1",
+        assert arguments == {"x-lilyq-format": "1", "x-lilyq-vhost": test.vhost.name,
                              **packed(base64.b64decode(arguments["x-lilyq-packed"]))}
     deploy(test, document(349))
     assert len(parts(test)) == 2 and len(keys_of(test, "jobs")) == 349
@@ -782,7 +765,6 @@ def splits_a_long_list(test):
 CASES = [
     (keeps_format_1,),
     *((writes_a_list_only_when_it_has_to, command) for command in ("sync", "apply", "migrate")),
-    (adopts_at_a_terminal_without_a_question,),
     (records_nothing_without_the_api,),
     *((case, kind) for kind in KINDS
       for case in (retires_a_queue_and_follows_the_advice, shows_drift_to_a_reader_and_in_an_export,

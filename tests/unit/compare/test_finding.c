@@ -103,6 +103,8 @@ static const char *const code_names[CODE_COUNT] = {
     "operator-policy-in-force",
     "queue-retired",
     "object-still-needed",
+    "object-released",
+    "object-of-skipped-file",
     "object-of-other-owner",
 };
 

@@ -1,0 +1,12 @@
+#!/bin/bash
+#
+# Where the list of an owner counts, on a real broker. The cases are in scope_cases.py.
+
+# shellcheck source=tests/broker/lib.sh
+. "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
+
+export BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
+tap_done=true # scope_cases.py prints the plan
+LILYQ=$lilyq BROKER_VERSION=$release \
+    PYTHONPATH=$root/tests/conservation:$root/tests/migrate:$root/tests/definitions \
+    /usr/bin/python3 -B "$root/tests/sync/scope_cases.py"

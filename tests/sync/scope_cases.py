@@ -1,0 +1,239 @@
+"""Where the list of an owner counts: environments, copies and deleted vhosts. Prints TAP."""
+
+import contextlib
+import functools
+
+from owner_cases import (BOTH, JOBS, KINDS, LIST, add_part, deploy, lilyq, listed, offline, parts,
+                         queues, user, words)
+from sync_cases import save
+
+import broker
+import states
+from fixture import fixture
+
+ACCESS = {"configure": "", "write": "", "read": ".*"}
+
+
+class Team:
+    """An owner with several virtual hosts and users, whose names no other case has."""
+
+    def __init__(self, test, stack):
+        self.owner = test.vhost.name
+        self.list = f"lilyq.owner.{self.owner}"
+        self.stack = stack
+        stack.callback(self.delete_users)
+
+    def vhost(self):
+        return self.stack.enter_context(fixture())
+
+    def user(self, name):
+        return f"{self.owner}.{name}"
+
+    def users(self):
+        return {item["name"].removeprefix(self.user("")) for item in broker.api("GET", "users")
+                if item["name"].startswith(self.user(""))}
+
+    def delete_users(self):
+        for name in self.users():
+            broker.api("DELETE", f"users/{self.user(name)}")
+
+    def file(self, *places, users=(), declares=()):
+        """Return a whole file. A place is a topology, and its fixture or None for the URL's."""
+        document = {"vhosts": [{"name": test.vhost.name} for test in declares],
+                    "users": [{"name": self.user(name), "password": "a-secret", "tags": []}
+                              for name in users]}
+        for topology, test in places:
+            for key, items in topology.items():
+                document.setdefault(key, []).extend(
+                    {**item, "vhost": test.vhost.name} if test else item for item in items)
+        return document
+
+    def deploy(self, test, document, *options):
+        """Sync with the URL of `test`; a second sync must then leave its list as it is."""
+        result = deploy(test, document, "--whole-file", *options, owner=self.owner)
+        written = parts(test, self.list)
+        lilyq(test, document, "sync", "--yes", "--whole-file", owner=self.owner)
+        assert parts(test, self.list) == written
+        return words(result.stderr)
+
+    def state(self, test):
+        return (test.vhost.topology(), parts(test, self.list),
+                broker.api("GET", f"vhosts/{test.vhost.name}/permissions"))
+
+
+def with_team(case):
+    @functools.wraps(case)
+    def run(test, *arguments):
+        with contextlib.ExitStack() as stack:
+            case(test, Team(test, stack), *arguments)
+    return run
+
+
+def remove_scope(test, name=LIST):
+    """Write a list again as release 0.7.0 does."""
+    lines = "".join(f"{line}\n" for line in sorted(listed(test, name)))
+    test.vhost.channel.exchange_delete(name)
+    add_part(test, lines, name)
+
+
+def copy(definitions, target):
+    broker.api("POST", f"definitions/{target.vhost.name}",
+               {key: definitions[key] for key in ("exchanges", "queues", "bindings")})
+
+
+@with_team
+def keeps_environments_apart(live, team, vhosts, release):
+    stage = team.vhost()
+    declares = (live, stage) if vhosts == "declared" else ()
+    full = team.file((BOTH, None), users=("app", "ops"), declares=declares)
+    less = team.file((JOBS, None), users=("app",), declares=declares)
+    team.deploy(live, full)
+    if release == "0.7.0":
+        remove_scope(live, team.list)
+    broker.api("PUT", f"permissions/{live.vhost.name}/{team.user('app')}", ACCESS)
+    before = team.state(live)
+    team.deploy(stage, full, "--force-owner")
+    assert f"of vhost '{live.vhost.name}' lists it" in team.deploy(stage, less)
+    assert queues(stage) == {"jobs"}
+    team.deploy(stage, team.file(users=("app",), declares=declares), "--force-owner")
+    assert not queues(stage) and team.state(live) == before and team.users() == {"app", "ops"}
+    team.deploy(live, less)
+    assert queues(live) == {"jobs"} and team.users() == {"app"}
+
+
+@with_team
+def keeps_environments_apart_that_share_a_vhost(live, team, chooser):
+    stage, common = team.vhost(), team.vhost()
+
+    def file(test, topology, name):
+        return team.file((BOTH, test if chooser == "file" else None), (topology, common),
+                         users=(name,))
+
+    team.deploy(live, file(live, BOTH, "live"))
+    before = team.state(live), team.state(common)
+    assert "an owner of its own" in team.deploy(stage, file(stage, JOBS, "stage"))
+    assert (team.state(live), team.state(common)) == before
+    team.deploy(live, file(live, JOBS, "live"))
+    assert queues(common) == {"jobs"} and queues(stage) == {"jobs", "audit"}
+    assert team.users() == {"live", "stage"}
+
+
+@with_team
+def follows_a_vhost_that_has_left(test, team):
+    other = team.vhost()
+    both, one = team.file((JOBS, test), (BOTH, other)), team.file((JOBS, test))
+    team.deploy(other, both)
+    scope = "".join(sorted([f"url {other.vhost.name}\n", f"vhost {test.vhost.name}\n",
+                            f"vhost {other.vhost.name}\n"]))
+    assert [arguments["x-lilyq-scope"] for _, arguments in parts(test, team.list)] == [scope]
+    for each in test, other:
+        deploy(each, both, owner=team.owner)
+    other.fill([1], key="audit")
+    team.deploy(test, one)
+    assert queues(other) == {"audit"}
+    other.vhost.channel.queue_purge("audit")
+    team.deploy(test, one)
+    assert not queues(other) and not parts(other, team.list)
+
+
+@with_team
+def lets_a_vhost_that_has_left_become_an_environment(test, team, *options):
+    other = team.vhost()
+    team.deploy(test, team.file((JOBS, test), (BOTH, other), users=("app",)))
+    other.fill([1], key="audit")
+    for _ in range(2):
+        team.deploy(test, team.file((JOBS, test), users=("app",)))
+        deploy(other, BOTH, *options, owner=team.owner)
+    team.deploy(test, team.file((JOBS, test), users=("app",)))
+    assert queues(test) == {"jobs"} and queues(other) == {"jobs", "audit"}
+    assert team.users() == {"app"}
+
+
+@with_team
+def keeps_the_records_without_the_first_vhost(test, team, topologies):
+    with fixture() as first:
+        places = [(JOBS, first), (JOBS, test)][:topologies]
+        team.deploy(first, team.file(*places, users=("a", "b"), declares=(first, test)))
+    team.deploy(test, team.file(*places[1:], users=("b",), declares=(test,)))
+    assert team.users() == {"b"}
+
+
+@with_team
+def finds_many_vhosts_from_the_last(test, team):
+    others = [team.vhost() for _ in range(18)]
+    exchange = {"exchanges": JOBS["exchanges"]}
+    team.deploy(test, team.file(*((exchange, each) for each in (*others, test)), users=("a", "b")))
+    assert listed(test, team.list) == {"exchange shop", "whole-file"}
+    team.deploy(test, team.file((exchange, test), users=("b",)))
+    assert team.users() == {"b"}
+    assert not any("shop" in each.vhost.topology().exchanges for each in others)
+
+
+@with_team
+def drops_a_user_without_a_permission_in_the_vhost(test, team):
+    other = team.vhost()
+    permission = f"permissions/{other.vhost.name}/{broker.setting('USER')}"
+    less = team.file((JOBS, other), users=("app",))
+    broker.api("DELETE", permission)
+    team.deploy(test, team.file((JOBS, other), users=("app", "ops")))
+    assert "former versions of the list" in team.deploy(test, less) and team.users() == {"app"}
+    broker.api("PUT", f"users/{team.user('ops')}", {"password": "a-secret", "tags": ""})
+    team.deploy(test, less)
+    broker.api("PUT", permission, dict.fromkeys(ACCESS, ".*"))
+    team.deploy(test, less)
+    assert team.users() == {"app", "ops"} and len(parts(other, team.list)) == 1
+
+
+def gives_a_copy_no_claim(test, kind):
+    both, jobs = KINDS[kind]
+    deploy(test, both)
+    with fixture() as other:
+        copy(broker.api("GET", f"definitions/{test.vhost.name}"), other)
+        assert "copied from another vhost" in other.lilyq.run(
+            "diff", "-v", str(test.file.with_name("e.ini" if kind == "entries" else "d.json"))
+        ).stderr
+        assert "+ adopt" in deploy(other, jobs).stderr
+        assert "audit" in queues(other) and "queue audit" not in listed(other)
+
+
+def keeps_the_claims_of_a_backup(test):
+    deploy(test, BOTH)
+    backup = broker.api("GET", f"definitions/{test.vhost.name}")
+    deploy(test, JOBS)
+    copy(backup, test)
+    assert "audit" in queues(test)
+    deploy(test, JOBS)
+    assert queues(test) == {"jobs"}
+    backup.pop("original_vhost_name", None)
+    save(test, "export.json", backup)
+    result = offline(test, "diff", "--owner", "shop", "--definitions", "export.json", "d.json")
+    assert "'audit': has left the file" in result.stdout, result
+
+
+def adds_the_scope_once_the_user_may(test):
+    deploy(test, BOTH)
+    remove_scope(test)
+    with user(test, "management", "^lilyq.lock", "^$", "^$") as login:
+        lilyq(test, BOTH, "sync", "-n", *login)
+        assert "warning: cannot write" in lilyq(test, BOTH, "sync", "--yes", *login).stderr
+    assert "adopt" not in deploy(test, BOTH).stderr
+    assert [arguments["x-lilyq-vhost"] for _, arguments in parts(test)] == [test.vhost.name]
+
+
+CASES = [
+    (finds_many_vhosts_from_the_last,),
+    *((keeps_environments_apart, vhosts, release) for vhosts in ("unnamed", "declared")
+      for release in ("new", "0.7.0")),
+    *((keeps_environments_apart_that_share_a_vhost, chooser) for chooser in ("URL", "file")),
+    (follows_a_vhost_that_has_left,),
+    (lets_a_vhost_that_has_left_become_an_environment,),
+    (lets_a_vhost_that_has_left_become_an_environment, "--whole-file"),
+    *((keeps_the_records_without_the_first_vhost, topologies) for topologies in range(3)),
+    (drops_a_user_without_a_permission_in_the_vhost,),
+    *((gives_a_copy_no_claim, kind) for kind in KINDS),
+    (keeps_the_claims_of_a_backup,),
+    (adds_the_scope_once_the_user_may,),
+]
+
+if __name__ == "__main__":
+    raise SystemExit(states.main(CASES, at_once=4))
