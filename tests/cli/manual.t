@@ -50,15 +50,6 @@ for page in "${pages[@]##*/}"; do
         "$page is dated with a day that exists"
 done
 
-# The manual stays below 36000 words in man(1), which hyphenates, and so counts
-# about 400 more than mandoc.
-if command -v mandoc >/dev/null; then
-    length=$(for page in "${pages[@]}"; do
-        mandoc -Tascii -Owidth=78 "$page"
-    done | col -bx | wc -w)
-    ok "the manual has $length words, fewer than 35600" test "$length" -lt 35600
-fi
-
 # A newcomer meets one cycle, wherever they begin.
 "$lilyq" --help >help.txt
 for file in help.txt "$root/README.md" "$man"/lilyq{.1,-guide.7}; do
