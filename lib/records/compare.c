@@ -224,6 +224,24 @@ static bool is_out_of_scope(const struct lq_records_job *job,
            !lq_map_get(&job->lists->in_scope, record->vhost);
 }
 
+/*
+ * Whether a record is in a vhost that release 0.7.0 has deployed for another
+ * environment. That release may have listed the record in a shared vhost alone.
+ */
+static bool is_of_unscoped_list(const struct lq_records_job *job,
+                                const struct lq_record *record)
+{
+    const struct lq_live *const live =
+        is_out_of_scope(job, record)
+            ? lq_map_get(&job->lists->by_vhost, record->vhost)
+            : NULL;
+    const struct lq_owner_list *const list =
+        live ? lq_owner_list_of(live, job->lists->owner) : NULL;
+
+    return list && list->scope.items.count == 0 &&
+           lq_line_set_has(&list->lines, LQ_LINE_WHOLE_FILE);
+}
+
 bool lq_is_kept_access(const struct lq_records_job *job,
                        const struct lq_record *permission)
 {
@@ -268,11 +286,13 @@ static bool judge_listed(const struct lq_records_job *job,
     const struct lq_keeper keeper = lq_broker_keeper(job->lists, line);
     const char *stays = NULL;
 
-    if (!lq_broker_lists_own(job->lists, line)) {
+    if (!lq_line_set_has(&job->lists->records, line)) {
         return keeper.owner || (need && has_keeper(job, need));
     }
     if (keeper.owner) {
         stays = lq_release_reason(keeper, differ->arena);
+    } else if (is_of_unscoped_list(job, record)) {
+        stays = "is not in the file, but its vhost is another environment's";
     } else if (need) {
         stays =
             lq_format(differ->arena, "has left the file, but the %s needs it",
@@ -301,12 +321,12 @@ static bool is_of_others(const struct lq_records_job *job,
 {
     const char *const line = lq_record_line(record, job->diags->arena);
 
-    return has_keeper(job, record) ||
+    return has_keeper(job, record) || is_of_unscoped_list(job, record) ||
            (record->kind == LQ_RECORD_PERMISSION &&
             (!lq_records_vhost(job->wanted, record->vhost) ||
              is_out_of_scope(job, record)) &&
             !lq_map_get(&job->wanted->by_id, record->id) &&
-            !lq_broker_lists_own(job->lists, line));
+            !lq_line_set_has(&job->lists->records, line));
 }
 
 /*

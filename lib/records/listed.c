@@ -76,28 +76,6 @@ enum lq_status lq_broker_lists_fetch(struct lq_management *api,
     return lq_arena_status(diags->arena, status);
 }
 
-static bool owner_lists(const struct lq_broker_lists *lists,
-                        const struct lq_live *live, const char *line)
-{
-    const struct lq_owner_list *const list =
-        lq_owner_list_of(live, lists->owner);
-
-    return list && !list->fault && lq_line_set_has(&list->lines, line);
-}
-
-bool lq_broker_lists_own(const struct lq_broker_lists *lists, const char *line)
-{
-    for (size_t i = 0; i < lists->vhosts.count; ++i) {
-        const struct lq_live *const live = lq_array_pointer(&lists->vhosts, i);
-
-        if (owner_lists(lists, live, line) &&
-            lq_map_get(&lists->in_scope, live->vhost)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 struct lq_keeper lq_broker_keeper(const struct lq_broker_lists *lists,
                                   const char *line)
 {
@@ -105,8 +83,10 @@ struct lq_keeper lq_broker_keeper(const struct lq_broker_lists *lists,
 
     for (size_t i = 0; !other && i < lists->vhosts.count; ++i) {
         const struct lq_live *const live = lq_array_pointer(&lists->vhosts, i);
+        const struct lq_owner_list *const list =
+            lq_owner_list_of(live, lists->owner);
 
-        if (owner_lists(lists, live, line) &&
+        if (list && lq_line_set_has(&list->lines, line) &&
             !lq_map_get(&lists->in_scope, live->vhost)) {
             return (struct lq_keeper){lists->owner, live->vhost};
         }

@@ -14,15 +14,14 @@ struct lq_broker_lists {
     /* The set of the vhosts whose lists are the run's: see vhosts/scope.h. In
        any other vhost, a list of `owner` is that of another environment. */
     struct lq_map in_scope;
+    struct lq_line_set
+        records; /* the lines of the records in the run's lists */
 };
 
 /* Reads the lists for `out->owner`. Returns as lq_management_json(). */
 enum lq_status lq_broker_lists_fetch(struct lq_management *api,
                                      struct lq_diags *diags,
                                      struct lq_broker_lists *out) LQ_CHECK;
-
-/* Whether the run's owner lists a line in a vhost of its scope. */
-bool lq_broker_lists_own(const struct lq_broker_lists *lists, const char *line);
 
 /* Another owner, or another environment, that lists a line in any vhost. */
 struct lq_keeper lq_broker_keeper(const struct lq_broker_lists *lists,

@@ -32,7 +32,7 @@ static void add_claims(const struct lq_list_target *target,
         if (!lq_line_is_object(line) ||
             (is_record &&
              (lq_map_keep(records, line, live) != live ||
-              (gains && lq_line_set_has(&survey->scope.records, line))))) {
+              (gains && lq_line_set_has(&survey->lists.records, line))))) {
             continue;
         }
         if (gains) {

@@ -27,7 +27,7 @@ enum lq_status lq_earlier_read(struct lq_earlier *earlier,
 struct lq_vhost_pair {
     struct lq_vhost now;
     const struct lq_topology *before;
-    bool has_left; /* only the list of the owner names it */
+    bool has_left; /* the files do not own it: it has left them, or is shared */
 };
 
 /*

@@ -30,13 +30,13 @@ static enum lq_status ask(struct lq_client *client, struct lq_request request,
 }
 
 static enum lq_status refuse(const struct lq_client *client, const char *owner,
-                             const struct lq_answer *denial)
+                             const struct lq_answer *denial, const char *hint)
 {
     lq_error(client->diags, NULL,
              "cannot write the list of owner '%s': %s; the user needs the "
-             "permissions configure, write and read for exchange '%s'",
+             "permissions configure, write and read for exchange '%s'%s",
              owner, denial->shown ? denial->shown : denial->text,
-             lq_list_exchange(owner, client->diags->arena).name);
+             lq_list_exchange(owner, client->diags->arena).name, hint);
     return LQ_REFUSED;
 }
 
@@ -47,7 +47,7 @@ static enum lq_status send_request(struct lq_client *client, const char *owner,
     const enum lq_status status = ask(client, request, true, &answer);
 
     return answer.kind == LQ_DENIED
-               ? lq_worse(status, refuse(client, owner, &answer))
+               ? lq_worse(status, refuse(client, owner, &answer, ""))
                : status;
 }
 
@@ -84,7 +84,8 @@ enum lq_status lq_list_probe(const struct lq_survey *survey, const char *owner,
     }
     lq_lazy_close(&client->amqp);
     if (answer.code == ACCESS_REFUSED) {
-        return refuse(client, owner, &answer);
+        return refuse(client, owner, &answer,
+                      ", except for 'lilyq sync --preview'");
     }
     if (status != LQ_OK) {
         lq_diags_excuse(client->diags, &before);

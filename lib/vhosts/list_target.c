@@ -90,7 +90,9 @@ static bool stays_listed(const struct line_judge *judge, const char *line)
     bool is_shown = judge->shows_topology;
 
     if (lq_has_prefix(line, LQ_LINE_RECORD " ")) {
-        if (!judge->keeps_records) {
+        if (!judge->keeps_records ||
+            (job->wanted->records &&
+             !lq_line_set_has(&job->survey->lists.records, line))) {
             return false;
         }
         is_shown = job->survey->live.shown == (1U << LQ_RECORD_KINDS) - 1;
@@ -186,7 +188,7 @@ enum lq_status lq_list_require(struct lq_list_target *target,
         lq_line_set_add(required, LQ_LINE_WHOLE_FILE);
     }
     if (holds_records(target)) {
-        lq_line_set_add_all(target->seen, &job->survey->scope.records);
+        lq_line_set_add_all(target->seen, &job->survey->lists.records);
     }
     if (holds_records(target) && job->creates) {
         lq_records_lines(job->wanted->records, required);

@@ -90,7 +90,8 @@ static void decide(struct lq_list_target *target, const struct lq_live *live)
 static bool needs_replacing(const struct lq_list_target *target,
                             const struct lq_owner_list *list, bool may_unbind)
 {
-    /* a surplus LQ_SCOPE_OTHER gives no right, and waits for the next change */
+    /* a surplus line of another kind gives no right, and waits for the next
+     * change */
     const struct lq_array former =
         lq_lines_lacking(&list->scope, &target->scope);
 

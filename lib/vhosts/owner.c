@@ -110,6 +110,7 @@ const char *lq_owner_mismatch(const struct lq_owner_job *job,
     struct lq_array serving = {.item_size = sizeof(const char *)};
     const struct lq_array pairs = owner ? list_vhosts(job) : serving;
     struct lq_arena *arena = NULL;
+    const char *where = NULL; /* the first vhost with such queues */
 
     for (size_t i = 0; i < pairs.count; ++i) {
         const struct lq_vhost_pair *const pair = lq_array_at(&pairs, i);
@@ -124,6 +125,7 @@ const char *lq_owner_mismatch(const struct lq_owner_job *job,
         if (list &&
             (pair->now.all->spared || lq_list_of_plan(pair->now.all, live))) {
             arena = live->arena;
+            where = serving.count == 0 ? pair->now.name : where;
             list_serving(list, pair->now.all, live, &serving);
         }
     }
@@ -132,11 +134,15 @@ const char *lq_owner_mismatch(const struct lq_owner_job *job,
                ? NULL
                : lq_format(
                      arena,
-                     "owner '%s' has deployed %s, such as '%s', but the input "
+                     "owner '%s' has deployed %s%s, such as '%s', but the "
+                     "input "
                      "has none of them: check the file and the owner's name; "
                      "then add '--rename OLD=NEW' for a renamed queue, or "
                      "'--force-owner' to deploy it as it is",
                      owner, lq_counted(arena, serving.count, "queue"),
+                     where ? lq_format(arena, " with vhost '%s'",
+                                       lq_shown(arena, where))
+                           : "",
                      (const char *)lq_array_pointer(&serving, 0));
 }
 
@@ -154,13 +160,11 @@ static void warn_of_environments(const struct lq_owner_job *job)
     for (const struct lq_vhost *at = &job->wanted->first; at; at = at->next) {
         if (!lq_topology_is_empty(at->all) &&
             lq_survey_is_foreign(survey, at->name)) {
-            lq_warning(
-                survey->records.diags, NULL,
-                "owner '%s' has deployed vhost '%s' with another URL, so this "
-                "run "
-                "lists nothing there, and deletes nothing that is listed: give "
-                "each environment an owner of its own",
-                owner, at->name);
+            lq_warning(survey->records.diags, NULL,
+                       "another environment of owner '%s' has deployed vhost "
+                       "'%s', so this run lists and deletes nothing there: "
+                       "give each environment an owner of its own",
+                       owner, at->name);
         }
     }
     for (size_t i = 0;

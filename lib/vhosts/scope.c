@@ -17,9 +17,14 @@ struct scope_search {
     struct lq_map plans;         /* struct lq_topology of the files, by vhost */
     struct lq_line_set deployed; /* LQ_SCOPE_VHOST lines, present or former */
     struct lq_line_set named;    /* the scopes of the lists in those vhosts */
-    bool has_topology;           /* the files have one, in any vhost */
-    bool follows_url;            /* the URL chooses where a topology goes */
-    bool upgrades;               /* release 0.7.0 has deployed these files */
+    /* By LQ_SCOPE_VHOST line: each vhost of the broker whose list has that
+     * line. */
+    struct lq_map members;
+    const char *emptied; /* of find_emptied() */
+    bool declares;       /* the files declare a vhost */
+    bool has_topology;   /* the files have one, in any vhost */
+    bool follows_url;    /* the URL chooses where a topology goes */
+    bool upgrades;       /* release 0.7.0 has deployed these files */
 };
 
 static bool has_line(const struct lq_line_set *lines, const char *word,
@@ -37,6 +42,21 @@ static void add_line(struct lq_line_set *lines, const char *word,
 bool lq_scope_names(const struct lq_owner_list *list, const char *vhost)
 {
     return list && has_line(&list->scope, LQ_SCOPE_VHOST, vhost);
+}
+
+/* Whether a list has any of the LQ_SCOPE_VHOST lines of a set. */
+static bool names_any(const struct lq_owner_list *list,
+                      const struct lq_line_set *lines)
+{
+    for (size_t i = 0; i < list->scope.items.count; ++i) {
+        const char *const line = lq_line_at(&list->scope, i);
+
+        if (lq_has_prefix(line, LQ_SCOPE_VHOST " ") &&
+            lq_line_set_has(lines, line)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool lq_list_is_of_whole_file(const struct lq_owner_list *list)
@@ -82,46 +102,93 @@ static bool has_topology(const struct scope_search *search, const char *vhost)
     return plan && !lq_topology_is_empty(plan);
 }
 
-/*
- * Whether the files deploy to a vhost, and do not merely name it. Files without
- * any topology deploy to all their vhosts, but empty only the vhost of the URL.
- */
-static bool is_target(const struct scope_search *search, const char *vhost)
+/* Whether a whole file has listed exchanges, queues or policies in a vhost. */
+static bool lists_topology(const struct scope_search *search, const char *vhost)
 {
     const struct lq_owner_list *const list = list_in(search, vhost);
 
-    if (search->has_topology || !lq_map_get(&search->plans, vhost)) {
-        return has_topology(search, vhost);
-    }
-    return !list || !lq_line_set_has(&list->lines, LQ_LINE_WHOLE_FILE) ||
-           lq_str_equal(vhost, search->home) ||
-           !lq_map_get(&search->plans, search->home);
+    return list && lq_line_set_has(&list->lines, LQ_LINE_WHOLE_FILE);
 }
 
 /*
- * Whether another environment has written the list in a vhost that both deploy
- * to. Only their URLs tell that from a file in which one vhost has replaced
- * another.
+ * Files without any topology may name the vhosts of several environments.
+ * Returns a vhost of the environment that they mean, or NULL if that is
+ * unclear.
  */
-static bool is_of_other_url(const struct scope_search *search,
-                            const char *vhost)
+static const char *find_emptied(const struct scope_search *search)
+{
+    const char *first = NULL;
+
+    if (list_in(search, search->home)) {
+        return search->home;
+    }
+    for (const struct lq_vhost *at = &search->wanted->first; at;
+         at = at->next) {
+        if (!lists_topology(search, at->name)) {
+            continue;
+        }
+        const struct lq_owner_list *const list = list_in(search, at->name);
+        if (has_line(&list->scope, LQ_SCOPE_URL, at->name) ||
+            (first && !lq_scope_names(list, first))) {
+            return NULL;
+        }
+        first = first ? first : at->name;
+    }
+    return lq_map_get(&search->plans, search->home) ? NULL : first;
+}
+
+/*
+ * Whether the files deploy to a vhost, and do not merely name it. Files without
+ * any topology deploy to the vhosts that they declare, if they declare any.
+ */
+static bool is_target(const struct scope_search *search, const char *vhost)
+{
+    if (search->has_topology || !lq_map_get(&search->plans, vhost)) {
+        return has_topology(search, vhost);
+    }
+    return lists_topology(search, vhost)
+               ? lq_str_equal_or_null(vhost, search->emptied)
+               : !search->declares ||
+                     lq_records_vhost(search->wanted->records, vhost);
+}
+
+/*
+ * Whether the list in a vhost is that of another environment, which shares the
+ * vhost with the run. That list names a vhost that the files lack, but so does
+ * the run's own list after an edit. Two things tell them apart: the URLs, and a
+ * list of the run that was written without the shared vhost.
+ */
+static bool is_shared(const struct scope_search *search, const char *vhost)
 {
     const struct lq_owner_list *const list = list_in(search, vhost);
+    bool names_further = false;
+    bool has_further_url = false;
+    bool runs_apart = false;
 
-    if (!lq_scope_names(list, vhost) || !is_target(search, search->home) ||
-        has_line(&list->scope, LQ_SCOPE_URL, search->home) ||
-        (!search->follows_url && lq_scope_names(list, search->home))) {
-        return false;
-    }
-    for (size_t i = 0; i < search->lists->vhosts.count; ++i) {
-        const char *const other = listing_vhost_at(search, i);
+    for (size_t i = 0; list && i < list->scope.items.count; ++i) {
+        const char *const other =
+            lq_map_get(&search->members, lq_line_at(&list->scope, i));
 
-        if (has_line(&list->scope, LQ_SCOPE_URL, other)) {
-            return !has_topology(search, other) &&
-                   lq_scope_names(list_in(search, other), vhost);
+        if (other && !has_topology(search, other)) {
+            names_further = true;
+            has_further_url |= !lq_str_equal(other, search->home) &&
+                               has_line(&list->scope, LQ_SCOPE_URL, other);
         }
     }
-    return false;
+    if (!names_further || !lq_scope_names(list, vhost)) {
+        return false;
+    }
+    for (const struct lq_vhost *at = &search->wanted->first; at;
+         at = at->next) {
+        const struct lq_owner_list *const own = list_in(search, at->name);
+
+        runs_apart |= own && is_target(search, at->name) &&
+                      !names_any(own, &list->scope) &&
+                      lq_scope_names(own, at->name);
+    }
+    return runs_apart ||
+           (has_further_url && is_target(search, search->home) &&
+            (search->follows_url || !lq_scope_names(list, search->home)));
 }
 
 /* Adds a vhost to the scope, with what its list names. */
@@ -132,15 +199,20 @@ static void join(struct scope_search *search, const char *word,
 
     lq_map_keep(&search->lists->in_scope, vhost, vhost);
     add_line(&search->scope.lines, word, vhost);
-    /* a vhost that has left a deployment gives no right to the rest of it */
+    if (!list || list->fault) {
+        return;
+    }
     if (lq_scope_names(list, vhost)) {
         add_line(&search->deployed, LQ_SCOPE_VHOST, vhost);
         lq_line_set_add_all(&search->named, &list->scope);
+    } else if (list->scope.items.count > 0 && has_topology(search, vhost)) {
+        return; /* its records may be the copy of another environment */
     }
-    for (size_t i = 0; list && i < list->lines.items.count; ++i) {
-        if (lq_has_prefix(lq_line_at(&list->lines, i), LQ_LINE_RECORD " ")) {
-            lq_line_set_add(&search->scope.records,
-                            lq_line_at(&list->lines, i));
+    for (size_t i = 0; i < list->lines.items.count; ++i) {
+        const char *const line = lq_line_at(&list->lines, i);
+
+        if (lq_has_prefix(line, LQ_LINE_RECORD " ")) {
+            lq_line_set_add(&search->lists->records, line);
         }
     }
 }
@@ -156,14 +228,16 @@ static void join_targets(struct scope_search *search,
          at = at->next) {
         const struct lq_owner_list *const list = list_in(search, at->name);
 
-        if (!is_target(search, at->name) || is_of_other_url(search, at->name) ||
+        if (!is_target(search, at->name) || is_shared(search, at->name) ||
             !(list || lq_records_vhost(live, at->name) ||
               lq_records_vhost(search->wanted->records, at->name))) {
             continue;
         }
         join(search, LQ_SCOPE_VHOST, at->name);
         add_line(&search->deployed, LQ_SCOPE_VHOST, at->name);
-        if (lq_str_equal(at->name, search->home)) {
+        if (is_target(search, search->home)
+                ? lq_str_equal(at->name, search->home)
+                : has_line(&search->named, LQ_SCOPE_URL, at->name)) {
             add_line(&scope->lines, LQ_SCOPE_URL, at->name);
         }
         /* a holder must exist before any other list drops the records */
@@ -180,22 +254,24 @@ static void join_targets(struct scope_search *search,
 static bool belongs(const struct scope_search *search, const char *vhost)
 {
     const struct lq_owner_list *const list = list_in(search, vhost);
-    const bool is_in_files = lq_map_get(&search->plans, vhost);
-    const bool is_named = has_line(&search->named, LQ_SCOPE_VHOST, vhost) ||
-                          has_line(&search->named, LQ_SCOPE_OTHER, vhost);
 
     if (!list || is_target(search, vhost)) {
         return false;
     }
+    const bool was_deployed = has_line(&search->named, LQ_SCOPE_VHOST, vhost);
+    const bool is_in_files = lq_map_get(&search->plans, vhost);
+    const bool is_copy =
+        !lists_topology(search, vhost) &&
+        (has_line(&search->named, LQ_SCOPE_COPY, vhost) ||
+         (is_in_files && (search->upgrades || !lacks_scope(list))));
+
     /* the run then stops at a list that it cannot read */
     if (list->fault || lacks_scope(list)) {
-        return is_named || (search->upgrades && !search->follows_url &&
-                            lq_records_vhost(search->wanted->records, vhost));
+        return was_deployed || is_copy;
     }
-    return (is_named || is_in_files) &&
-           lq_lines_lacking(&list->scope, &search->deployed).count <
-               list->scope.items.count &&
-           !is_of_other_url(search, vhost);
+    return (was_deployed || is_copy ||
+            has_line(&search->named, LQ_SCOPE_FORMER, vhost)) &&
+           names_any(list, &search->deployed) && !is_shared(search, vhost);
 }
 
 /* Adds the vhosts that the files merely name, and gives the records a copy. */
@@ -213,7 +289,7 @@ static void join_named(struct scope_search *search)
             lq_map_get(&search->lists->in_scope, at->name) &&
             lq_records_vhost(search->wanted->records, at->name)) {
             lq_line_set_add(holders, at->name);
-            add_line(&search->scope.lines, LQ_SCOPE_OTHER, at->name);
+            add_line(&search->scope.lines, LQ_SCOPE_COPY, at->name);
         }
     }
 }
@@ -227,17 +303,29 @@ struct lq_scope lq_scope_find(const struct lq_wanted *wanted,
     struct scope_search search = {.wanted = wanted,
                                   .lists = lists,
                                   .home = home,
-                                  .scope = {empty, empty, empty, false},
+                                  .scope = {empty, empty, false},
                                   .plans.arena = arena,
+                                  .members.arena = arena,
                                   .deployed = empty,
                                   .named = empty};
 
     lq_map_init(&lists->in_scope, arena);
+    lists->records = empty;
     for (const struct lq_vhost *at = &wanted->first; at; at = at->next) {
         lq_map_keep(&search.plans, at->name, at->all);
         search.has_topology |= !lq_topology_is_empty(at->all);
         search.follows_url |= at->all->follows_url;
+        search.declares |= lq_records_vhost(wanted->records, at->name) != NULL;
     }
+    for (size_t i = 0; i < lists->vhosts.count; ++i) {
+        const char *const vhost = listing_vhost_at(&search, i);
+
+        if (lq_scope_names(list_in(&search, vhost), vhost)) {
+            lq_map_keep(&search.members,
+                        lq_line_of(LQ_SCOPE_VHOST, vhost, arena), vhost);
+        }
+    }
+    search.emptied = find_emptied(&search);
     join_targets(&search, live);
     for (size_t count = 0; count < lists->in_scope.count;) {
         count = lists->in_scope.count;
@@ -246,7 +334,10 @@ struct lq_scope lq_scope_find(const struct lq_wanted *wanted,
 
             if (!lq_map_get(&lists->in_scope, vhost) &&
                 belongs(&search, vhost)) {
-                join(&search, LQ_SCOPE_OTHER, vhost);
+                join(&search,
+                     lists_topology(&search, vhost) ? LQ_SCOPE_FORMER
+                                                    : LQ_SCOPE_COPY,
+                     vhost);
             }
         }
     }

@@ -14,22 +14,24 @@
 #include "vhosts/wanted.h"
 
 /* The first word of a line of a scope; the name of a vhost follows. */
-#define LQ_SCOPE_VHOST "vhost" /* the files have a topology there */
-#define LQ_SCOPE_URL "url"     /* the URL names that vhost too */
-#define LQ_SCOPE_OTHER "other" /* only retired queues or records are listed */
+#define LQ_SCOPE_VHOST "vhost"   /* the files have a topology there */
+#define LQ_SCOPE_URL "url"       /* the URL names that vhost too */
+#define LQ_SCOPE_FORMER "former" /* they had, and some of it is still listed   \
+                                  */
+#define LQ_SCOPE_COPY "copy"     /* only records are listed there */
 
 /* It lives in the arena of the lists. */
 struct lq_scope {
     struct lq_line_set lines;
     /* The names of the vhosts whose lists hold the records, and all `lines`. */
     struct lq_line_set holders;
-    struct lq_line_set records; /* the lines of records in the scope's lists */
-    bool is_recorded;           /* a list has this deployment's scope */
+    bool is_recorded; /* a list has this deployment's scope */
 };
 
 /*
- * Finds the scope of files that have an owner, and sets `lists->in_scope`.
- * `live` has the broker's vhosts, and `home` is the vhost of the URL.
+ * Finds the scope of files that have an owner, and sets `in_scope` and
+ * `records` of the lists. `live` has the broker's vhosts, and `home` is the
+ * vhost of the URL.
  */
 struct lq_scope lq_scope_find(const struct lq_wanted *wanted,
                               const struct lq_records *live, const char *home,

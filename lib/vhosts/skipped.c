@@ -1,5 +1,6 @@
 #include "vhosts/skipped.h"
 
+#include "base/ascii.h"
 #include "base/file.h"
 #include "base/text.h"
 #include "config/owner.h"
@@ -34,6 +35,8 @@ static bool read_file(const struct lq_config *model, const char *path,
         out->plan = wanted.first.all;
     }
     return out->plan || config.definitions.count > 0 ||
+           (lq_ascii_has_suffix(path, ".json") &&
+            !lq_json_try(text.bytes, text.length, LQ_JSON_EXACT, arena)) ||
            strstr(lq_strndup(arena, text.bytes, text.length), "queues");
 }
 

@@ -93,6 +93,7 @@ struct lq_array lq_survey_pairs(const struct lq_survey *survey,
         lq_map_keep(&named, pair->now.name, survey);
         if (ownerless) {
             pair->now = lq_vhost_of(ownerless, pair->now.name);
+            pair->has_left = true;
         }
     }
     for (size_t i = 0; i < survey->lists.vhosts.count; ++i) {

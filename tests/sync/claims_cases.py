@@ -162,6 +162,7 @@ def spares_what_a_skipped_file_may_have(test, state):
     save(test, "definitions.json", {
         "edited": json.dumps(MAIL).replace("sent", "posted"),
         "renamed": {"queues": [{**queue("post"), "renamed_from": "mail"}]},
+        "empty": "",
         "broken": "<<<<<<< HEAD\n" + json.dumps(MAIL)}[state])
     text = said(test.lilyq.require("sync", "--yes"))
     assert "may belong to definitions.json" in text and "nothing to do" not in text, text
@@ -193,7 +194,8 @@ CASES = [
     *((finds_that_the_list_cannot_be_written, lack) for lack in ("configure", "write", "read")),
     *((spares_a_skipped_file, name, claim) for name in SKIPPED
       for claim in ("--owner=shop", "--owns-vhost")),
-    *((spares_what_a_skipped_file_may_have, state) for state in ("edited", "renamed", "broken")),
+    *((spares_what_a_skipped_file_may_have, state)
+      for state in ("edited", "renamed", "empty", "broken")),
     (deletes_a_skipped_file_that_saved_steps_are_against,),
 ]
 

@@ -115,7 +115,87 @@ def keeps_environments_apart_that_share_a_vhost(live, team, chooser):
     assert (team.state(live), team.state(common)) == before
     team.deploy(live, file(live, JOBS, "live"))
     assert queues(common) == {"jobs"} and queues(stage) == {"jobs", "audit"}
+    if chooser == "file":
+        # The lists tell the environments apart now, whatever the URL.
+        team.deploy(common, file(live, JOBS, "live"))
+        team.deploy(common, file(stage, JOBS, "stage"))
+    assert team.users() == {"live", "stage"} and queues(live) == {"jobs", "audit"}
+
+
+@with_team
+def empties_only_the_environment_that_is_meant(live, team):
+    stage, neutral = team.vhost(), team.vhost()
+    for each in live, stage:
+        team.deploy(neutral, team.file((JOBS, each)))
+    for url, declares in (stage, (live,)), (neutral, (live, stage)):
+        team.deploy(url, team.file(declares=declares), "--force-owner")
+    assert queues(live) == queues(stage) == {"jobs"}
+    empty = team.file(declares=(stage,))
+    assert stage.vhost.name in deploy(neutral, empty, "--whole-file", owner=team.owner,
+                                      status=4).stderr
+    team.deploy(neutral, empty, "--force-owner")
+    assert queues(live) == {"jobs"} and not queues(stage)
+
+
+@with_team
+def gets_no_right_from_a_copy_of_the_records(live, team, event):
+    stage = team.vhost()
+
+    def file(test, name):
+        return team.file((JOBS, test), users=(name,), declares=(live, stage))
+
+    team.deploy(stage, file(stage, "stage"))
+    [(key, arguments)] = parts(live, team.list)
+    assert team.user("stage") not in team.deploy(live, file(live, "live"))
+    if event == "a kill before the unbind":
+        live.vhost.channel.exchange_bind(team.list, team.list, key, arguments)
+    else:
+        remove_scope(live, team.list)
+    if event == "0.7.0 in both":
+        remove_scope(stage, team.list)
+    team.deploy(stage, file(stage, "stage"))
+    assert queues(live) == {"jobs"} and team.users() == {"live", "stage"}
+
+
+@with_team
+def knows_its_copy_of_the_records_after_a_run_of_0_7_0(test, team):
+    other = team.vhost()
+    team.deploy(test, team.file((JOBS, None), users=("a", "b"), declares=(other,)))
+    for each in test, other:
+        remove_scope(each, team.list)
+    team.deploy(test, team.file((JOBS, None), users=("a",), declares=(other,)))
+    assert team.users() == {"a"}
+
+
+@with_team
+def keeps_a_user_that_0_7_0_has_listed_in_a_shared_vhost(live, team):
+    stage, common = team.vhost(), team.vhost()
+    team.deploy(live, {
+        **team.file((JOBS, common), (JOBS, live), users=("live",)),
+        "permissions": [{"user": team.user("live"), "vhost": live.vhost.name, **ACCESS}]})
+    remove_scope(common, team.list)
+    live.vhost.channel.exchange_delete(team.list)
+    add_part(live, "queue jobs\nwhole-file\n", team.list)
+    before = team.state(live)
+    text = team.deploy(stage, team.file((JOBS, common), (JOBS, stage)))
+    assert team.state(live) == before and f"= leave user '{team.user('live')}'" in text, text
+
+
+@with_team
+def keeps_users_apart_that_may_use_a_common_vhost(common, team):
+    for name in "live", "stage":
+        team.deploy(common, {
+            **team.file(users=(name,), declares=(team.vhost(),)),
+            "permissions": [{"user": team.user(name), "vhost": common.vhost.name, **ACCESS}]})
     assert team.users() == {"live", "stage"}
+
+
+@with_team
+def replaces_a_vhost_in_one_edit(test, team):
+    old, new = team.vhost(), team.vhost()
+    for each in old, new:
+        team.deploy(test, team.file((JOBS, each), (JOBS, test)))
+    assert not queues(old) and queues(new) == {"jobs"}
 
 
 @with_team
@@ -225,6 +305,13 @@ CASES = [
     *((keeps_environments_apart, vhosts, release) for vhosts in ("unnamed", "declared")
       for release in ("new", "0.7.0")),
     *((keeps_environments_apart_that_share_a_vhost, chooser) for chooser in ("URL", "file")),
+    (empties_only_the_environment_that_is_meant,),
+    *((gets_no_right_from_a_copy_of_the_records, event)
+      for event in ("a kill before the unbind", "0.7.0 in one", "0.7.0 in both")),
+    (knows_its_copy_of_the_records_after_a_run_of_0_7_0,),
+    (keeps_a_user_that_0_7_0_has_listed_in_a_shared_vhost,),
+    (keeps_users_apart_that_may_use_a_common_vhost,),
+    (replaces_a_vhost_in_one_edit,),
     (follows_a_vhost_that_has_left,),
     (lets_a_vhost_that_has_left_become_an_environment,),
     (lets_a_vhost_that_has_left_become_an_environment, "--whole-file"),
