@@ -1,16 +1,29 @@
-"""Consumes a queue without acknowledging, until its connection is closed. Prints a line first.
+"""Consumes queues without acknowledging, until its connection is closed.
 
-    consume.py URL QUEUE
+    [CLIENT=NAME] consume.py URL [QUEUE...]
+
+Once it has attached, it prints the broker's name for the connection.
 """
 
 import contextlib
+import os
 import sys
 
 import pika
 
-channel = pika.BlockingConnection(pika.URLParameters(sys.argv[1])).channel()
+# The stored messages have a timestamp on which pika would drop the connection.
+pika.BasicProperties.decode = lambda self, *_: self
+
+parameters = pika.URLParameters(sys.argv[1])
+if "CLIENT" in os.environ:
+    parameters.client_properties = {"connection_name": os.environ["CLIENT"]}
+connection = pika.BlockingConnection(parameters)
+channel = connection.channel()
 channel.basic_qos(prefetch_count=1)
-channel.basic_consume(sys.argv[2], lambda *_: None)
-print("consuming", flush=True)
+for queue in sys.argv[2:]:
+    channel.basic_consume(queue, lambda *_: None)
+link = connection._impl._transport._sock  # pika has no public way to the local port
+print("{}:{} -> {}:{}".format(*link.getsockname(), *link.getpeername()), flush=True)
 with contextlib.suppress(pika.exceptions.AMQPError):
-    channel.start_consuming()
+    while connection.is_open:
+        connection.process_data_events(None)

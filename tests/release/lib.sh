@@ -92,14 +92,14 @@ tool() {
 start_billing() {
     release_broker
     must apply --whole-file "$releases/$1/whole.json"
-    must dlq restore --expect 6 --dlq billing --journal "$(mktemp -u -p "$tmp")" \
-        --audit "$tmp/audit.jsonl" "$releases/$1/export.jsonl"
+    fill billing "$1"
 }
 
-# Attaches a consumer to "billing" that keeps every message there; sets $consumer to its process.
-consume_billing() {
+# consume QUEUE...: attaches consumers that keep every message there, on one connection. Sets
+# $consumer to their process; the file $tmp/consuming has the connection's name.
+consume() {
     rm -f "$tmp/consuming"
-    /usr/bin/python3 "$releases/consume.py" "${LILYQ_URL/@/:$BROKER_PASSWORD@}" billing \
+    /usr/bin/python3 "$releases/consume.py" "${LILYQ_URL/@/:$BROKER_PASSWORD@}" "$@" \
         >"$tmp/consuming" &
     consumer=$!
     at_exit "kill $consumer 2>/dev/null"
@@ -110,4 +110,43 @@ consume_billing() {
 billing_type() {
     api GET "definitions/$vhost" |
         jq -r '.queues[] | select(.name == "billing").arguments["x-queue-type"]'
+}
+
+# store_state CASE: stores the broker's topology and messages.
+store_state() {
+    local queue
+    api GET "definitions/$vhost" | jq -S '{exchanges, queues, bindings, policies}' >"$1/killed.json"
+    for queue in $(jq -r '.queues[].name' "$1/killed.json"); do
+        [[ -z $(events "$queue") ]] ||
+            must dlq export --dlq "$queue" --audit "$tmp/audit.jsonl" --output-file "$1/$queue.jsonl"
+    done
+}
+
+# restore_state CASE: gives the broker what store_state has stored.
+restore_state() {
+    local file queue
+    release_vhost
+    api POST "definitions/$vhost" "@$1/killed.json"
+    for file in "$1"/*.jsonl; do
+        queue=${file##*/}
+        must dlq restore --expect "$(wc -l <"$file")" --dlq "${queue%.jsonl}" \
+            --journal "$(mktemp -u -p "$tmp")" "$file"
+    done
+}
+
+# fill QUEUE RELEASE: adds that release's six messages to a queue.
+fill() {
+    must dlq restore --expect 6 --dlq "$1" --journal "$(mktemp -u -p "$tmp")" \
+        --audit "$tmp/audit.jsonl" "$releases/$2/export.jsonl"
+}
+
+# The name and type of each queue, as in "archive:classic billing:quorum".
+queue_types() {
+    api GET "definitions/$vhost" |
+        jq -r '[.queues[] | "\(.name):\(.arguments["x-queue-type"])"] | sort | join(" ")'
+}
+
+# Whether the queues of whole.json's first vhost have all become quorum queues.
+are_switched() {
+    [[ $(queue_types) == *archive:quorum*billing.dead:quorum*billing:quorum* ]]
 }

@@ -22,18 +22,6 @@ finishes() {
     is "$(api GET "policies/$vhost" | jq -r '.[].name')" billing 'or a temporary policy'
 }
 
-# Gives the broker the topology and the messages that the killed run of $case has left.
-restore_state() {
-    local file queue
-    release_vhost
-    api POST "definitions/$vhost" "@$case/killed.json"
-    for file in "$case"/*.jsonl; do
-        queue=${file##*/}
-        must dlq restore --expect "$(wc -l <"$file")" --dlq "${queue%.jsonl}" \
-            --journal "$(mktemp -u -p "$tmp")" "$file"
-    done
-}
-
 consumer=
 for stored in "$releases"/*/synced; do
     name=${stored%/*} name=${name##*/}
@@ -55,13 +43,13 @@ for stored in "$releases"/*/synced; do
         exits 0 'and can be taken again, with the options of their dry run'
 
         [[ -f $case/killed.json ]] || continue
-        restore_state
+        restore_state "$case"
         if [[ $case == live ]]; then
             run "$lilyq" sync --yes --live --attach-timeout 1s live/new.json
             is "$status $(billing_type) $(events billing | tr ' ' '\n' | sort -u | xargs)" \
                 '5 classic 1 2 3 4 5' 'without a consumer, the recorded former queue is put back'
-            restore_state
-            consume_billing
+            restore_state "$case"
+            consume billing
         fi
         finishes 'the killed run is finished' --yes "${options[@]}"
     done

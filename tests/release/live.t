@@ -1,0 +1,93 @@
+#!/bin/bash
+#
+# sync finishes or takes back the switches of applications that releases left (see record-live).
+
+. "${BASH_SOURCE[0]%/*}/lib.sh"
+
+# Identical copies of one event may return once after a kill, and priorities reorder.
+distinct_events() {
+    events "$1" | tr ' ' '\n' | sort -u | xargs
+}
+
+# ends_as FILE TYPE
+ends_as() {
+    is "$(queue_types)" "archive:$2 billing.dead:$2 billing:$2" "only three $2 queues are left"
+    run "$lilyq" diff --owns-vhost "$1"
+    exits 0 "the broker is as $1 says"
+    is "$(distinct_events billing), $(distinct_events billing.dead)" '1 2 3 4 5, 1 2 3 4 5' \
+        'with all events and dead letters'
+}
+
+stop_consumer() {
+    { kill "$consumer" && wait "$consumer"; } 2>/dev/null
+}
+
+is_connected() {
+    api GET "connections/$(encoded "$1")" &>/dev/null
+}
+
+check_trial() {
+    restore_state trial
+    run "$lilyq" sync --yes --live --attach-timeout 1s new.json
+    exits 5 'without consumers, a trial is taken back'
+    ends_as old.json classic
+
+    restore_state trial
+    consume billing archive
+    run "$lilyq" sync --yes --live --attach-timeout 1s new.json
+    exits 0 'with consumers it is finished, although the dead letters have none'
+    has "$err" '1 of the 2 consumers' 'the stored number of consumers is read'
+    stop_consumer
+    ends_as new.json quorum
+}
+
+check_deleted() {
+    local connection cancelled early switch
+    restore_state deleted
+    # Two idle connections: one of the stored client, which has met the missing queue, and one
+    # in place of the stored connection. The keys get its name, and a time before any clock's.
+    consume
+    early=$consumer
+    CLIENT=cancelled consume
+    connection=$(<"$tmp/consuming") cancelled=$consumer
+    api POST "definitions/$vhost" "$(jq --arg name "$connection" '{bindings: [.bindings[] |
+        .routing_key |= (sub("[0-9.:]+ -> [0-9.:]+"; $name) | sub(" [0-9]{13} "; " 1 "))]}' \
+        deleted/killed.json)"
+    wait_until 'the API lists the connection' is_connected "$connection"
+    run "$lilyq" sync --yes new.json
+    like "$status $err" "^4 .*'cancelled'" 'a connection that is still to be closed needs --live'
+
+    "$lilyq" sync -q --yes --live --attach-timeout "${patience}s" new.json >/dev/null &
+    switch=$!
+    at_exit "kill $switch 2>/dev/null"
+    wait_until 'that connection is closed' has_ended "$cancelled"
+    wait_until 'the new queues exist' are_switched
+    wait_until "the stored client's connection is closed" has_ended "$early"
+    CLIENT=returned consume billing billing archive
+    ok 'a switch that has left a queue missing is finished' wait "$switch"
+    stop_consumer
+    ends_as new.json quorum
+}
+
+check_default_type() {
+    restore_state default-type
+    api PUT "vhosts/$vhost" '{"default_queue_type":"quorum"}'
+    run "$lilyq" sync --yes --live --attach-timeout 1s --whole-file whole.json
+    is "$status $(api GET "vhosts/$vhost" | jq -r .default_queue_type)" '5 classic' \
+        'the former default type is put back'
+    ends_as old.json classic
+}
+
+for stored in "$releases"/*/switched; do
+    diag "the files in ${stored#"$releases"/}"
+    cd "$(mktemp -d -p "$tmp")" && cp -r "$stored"/* . || exit
+    check_trial
+    check_deleted
+    if at_least 3.11; then
+        check_default_type
+    else
+        skip 'the former default type is put back' 'this broker has none'
+    fi
+done
+
+done_testing
