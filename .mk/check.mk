@@ -108,7 +108,7 @@ VERSION_SCRIPTS := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/disc
 	cluster/members cluster/balancer cluster/mirrored broker/one-target sync/plan sync/review)
 # 3.13 lies between versions that CI tests. It gets the table of behaviours, the reads
 # and moves of messages, and a cluster with Mnesia and with mirrored queues.
-VERSION_SCRIPTS_3_13 := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/discard \
+VERSION_SCRIPTS_3_13 := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/discard release/live \
 	migrate/migrate definitions/migrate definitions/to-quorum cluster/members cluster/mirrored)
 
 # The newest version changes what an import takes, what restarts a link, and what counts
