@@ -226,9 +226,10 @@ class ScopeHistory:
             return
         self.note("former name dropped")
         self.sync(environment, former)
-        for vhost in sorted(self.commits[-1].steps[-1].effect.reach):
+        vhosts = sorted(self.commits[-1].steps[-1].effect.reach)
+        for vhost in vhosts:
             self.model.hosts[vhost].claims.pop(former, None)
-            self.chore("drop_owner", vhost, former)
+        self.chore("drop_owner", former, environment.home, vhosts)
         environment.former = ""
         self.deploy(environment, removes=True)
 

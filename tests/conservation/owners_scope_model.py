@@ -41,6 +41,8 @@ class Effect:
     """What one sync may touch, and what it must say."""
 
     reach: set  # of virtual hosts
+    listed: set  # the virtual hosts in which this name of an owner has a claim already
+    creates_vhost: bool = False
     own: set = field(default_factory=set)  # the facts that are this deployment's alone
     adopted: set = field(default_factory=set)  # the names of queues
     kept: set = field(default_factory=set)  # of (queue that has left, owner that keeps it)
@@ -79,8 +81,10 @@ class Model:
     def sync(self, environment, owner, is_old):
         """Deploy an environment's file under a name, and return the effect."""
         wanted = environment.wanted
-        effect = Effect(reach=set(wanted))
+        effect = Effect(reach=set(wanted),
+                        listed={name for name, host in self.hosts.items() if owner in host.claims})
         if environment.is_whole:
+            effect.creates_vhost = not environment.vhosts <= self.hosts.keys()
             for vhost in environment.vhosts:
                 self.hosts.setdefault(vhost, Host())
             for vhost in wanted:

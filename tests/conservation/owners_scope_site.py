@@ -5,6 +5,7 @@ import contextlib
 import hashlib
 import json
 import zlib
+from collections import namedtuple
 
 import broker
 from owners_files import exported_objects
@@ -13,6 +14,8 @@ from owners_scope_model import RECORDS, Backlog, Fact
 
 LIST = "lilyq.owner."
 KEY_LENGTH = 24  # of the routing key of a part
+
+Part = namedtuple("Part", "owner arguments")
 
 
 def vhost_named(name):
@@ -35,6 +38,20 @@ def lines_of(arguments):
     if packed := arguments.get("x-lilyq-packed"):
         return zlib.decompress(base64.b64decode(packed)).decode().splitlines()
     return arguments["x-lilyq-lines"].splitlines()
+
+
+def parts_of(vhost, owner):
+    """Return the arguments of the parts of a list that count in this virtual host."""
+    return [each["arguments"] for each in export(vhost)["bindings"]
+            if each["source"] == LIST + owner
+            and each["arguments"].get("x-lilyq-vhost", vhost) == vhost]
+
+
+def has_record_copy(vhost, owner, home):
+    """Tell whether the owner's list there has only the records of the environment at `home`."""
+    parts = parts_of(vhost, owner)
+    return (any(home in each.get("x-lilyq-scope", "").split() for each in parts)
+            and all(line.startswith("record ") for each in parts for line in lines_of(each)))
 
 
 class Site(contextlib.AbstractContextManager):
@@ -82,7 +99,8 @@ class Site(contextlib.AbstractContextManager):
 
     def lists(self, vhosts):
         """Return the parts of all lists in these virtual hosts."""
-        return {Fact(vhost, json.dumps([each["source"], each["arguments"]], sort_keys=True))
+        return {Fact(vhost, Part(each["source"].removeprefix(LIST),
+                                 json.dumps(each["arguments"], sort_keys=True)))
                 for vhost in vhosts for each in export(vhost)["bindings"]
                 if each["source"].startswith(LIST)}
 
@@ -126,17 +144,18 @@ class Site(contextlib.AbstractContextManager):
         with self._channel(vhost) as channel:
             channel.queue_purge(queue)
 
-    def drop_owner(self, vhost, owner):
-        with self._channel(vhost) as channel:
-            channel.exchange_delete(LIST + owner)
+    def drop_owner(self, owner, home, vhosts):
+        """Delete one environment's lists, and the copies of its records in other virtual hosts."""
+        for vhost in self.existing():
+            if vhost in vhosts or has_record_copy(vhost, owner, home):
+                with self._channel(vhost) as channel:
+                    channel.exchange_delete(LIST + owner)
 
     def make_lists_old(self, vhosts, owner):
         """Rewrite lists as 0.7.0 has them: no scope, and records in the first virtual host only."""
         exchange = LIST + owner
         for vhost in vhosts:
-            parts = [each for each in export(vhost)["bindings"] if each["source"] == exchange
-                     and each["arguments"].get("x-lilyq-vhost", vhost) == vhost]
-            lines = {line for each in parts for line in lines_of(each["arguments"])
+            lines = {line for each in parts_of(vhost, owner) for line in lines_of(each)
                      if vhost == min(vhosts) or not line.startswith("record ")}
             text = "".join(f"{line}\n" for line in sorted(lines))
             digest = digest_of(text)

@@ -9,7 +9,7 @@ from owners_runs import Run
 from owners_scope_files import Pipeline
 from owners_scope_history import Chore
 from owners_scope_model import RECORDS, Backlog
-from owners_scope_site import vhost_named
+from owners_scope_site import has_record_copy, vhost_named
 from owners_trial import SYNC, Failure
 from program import DONE
 
@@ -70,19 +70,19 @@ class ScopeTrial:
     def deploy(self, sync):
         self.site.vhosts |= sync.environment.vhosts
         self.deployed[sync.environment.home] = set(sync.environment.topology)
-        others = set().union(*self.deployed.values()) - sync.effect.reach
-        lists = self.site.lists(others)
+        lists = self.other_lists(sync)
         options = ["--force-owner"] * sync.is_forced
         if sync.effect.kept:
-            self.check_kept(sync, self.check_diff(sync, sync.before != sync.after))
+            self.check_kept(sync, self.check_diff(sync, may_drift=(
+                sync.before != sync.after or sync.effect.creates_vhost)))
         if sync.has_dry_run:
             self.check_dry_run(sync, options)
         run = self.run(sync, *SYNC, *options)
         self.check_result(sync, run)
-        if (found := self.site.lists(others)) != lists:
+        if (found := self.other_lists(sync)) != lists:
             self.complain("other lists", listing(found ^ lists, found))
         self.check_review(sync, run)
-        self.check_diff(sync, has_drift=False)
+        self.check_diff(sync)
         again = self.run(sync, *SYNC)
         if again.status != DONE or again.writes:
             self.complain("repeat", f"exit {again.status} after {again.writes}")
@@ -91,6 +91,14 @@ class ScopeTrial:
             self.site.make_lists_old(sync.effect.reach, sync.owner)
         self.totals.update({"syncs": 1, "objects removed": len(sync.before - sync.after),
                             "objects outside compared": len(sync.after - sync.effect.own)})
+
+    def other_lists(self, sync):
+        """A run may keep a copy of its records where its owner's name has no other list."""
+        others = set().union(*self.deployed.values()) - sync.effect.reach
+        copies = {(vhost, sync.owner) for vhost in others - sync.effect.listed
+                  if has_record_copy(vhost, sync.owner, sync.environment.home)}
+        return {each for each in self.site.lists(others)
+                if (each.place, each.thing.owner) not in copies}
 
     def settled_facts(self, expected):
         deadline = time.monotonic() + LAG
@@ -122,9 +130,9 @@ class ScopeTrial:
         else:
             self.check_review(sync, run)
 
-    def check_diff(self, sync, has_drift):
+    def check_diff(self, sync, may_drift=False):
         run = self.run(sync, "diff")
-        if run.status != (DRIFT if has_drift else DONE):
+        if run.status != DONE and not (may_drift and run.status == DRIFT):
             self.complain("diff", f"exit {run.status}")
         return run
 
