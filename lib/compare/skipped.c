@@ -80,3 +80,19 @@ void lq_diff_spare_skipped(const struct lq_topology *plan,
         spare_file(plan, live, at, diff);
     }
 }
+
+const char *lq_skipped_file_with(const struct lq_topology *plan,
+                                 const char *queue)
+{
+    for (const struct lq_skipped_file *file = plan->skipped; file;
+         file = file->next) {
+        for (const struct lq_topology *at = file->plan; at; at = at->next) {
+            for (size_t i = 0; i < at->queue_count; ++i) {
+                if (lq_str_equal(at->queues[i].name, queue)) {
+                    return file->name;
+                }
+            }
+        }
+    }
+    return NULL;
+}

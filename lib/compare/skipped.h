@@ -12,4 +12,8 @@
 void lq_diff_spare_skipped(const struct lq_topology *plan,
                            const struct lq_live *live, struct lq_diff *diff);
 
+/* The name of a skipped file that declares or binds a queue; or NULL. */
+const char *lq_skipped_file_with(const struct lq_topology *plan,
+                                 const char *queue);
+
 #endif

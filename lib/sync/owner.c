@@ -2,6 +2,7 @@
 #include "sync/run.h"
 
 #include "base/text.h"
+#include "compare/skipped.h"
 #include "steps/replaced.h"
 #include "vhosts/list_store.h"
 
@@ -84,6 +85,24 @@ static void check_readable(const struct lq_live *live, struct lq_map *checked,
     }
 }
 
+/* Under the queue's new name, a skipped file's bindings would seem removed. */
+static void check_rename(const struct lq_steps_run *run,
+                         const struct lq_change *change)
+{
+    const char *const file =
+        change->action == LQ_ACTION_RENAME && run->wanted.owner
+            ? lq_skipped_file_with(run->wanted.first.all,
+                                   lq_json_get_text(change->before, "name", ""))
+            : NULL;
+
+    if (file) {
+        lq_error(run->diags, NULL,
+                 "cannot %s: %s has the former name, and is not read; "
+                 "name the files that are meant, with the new name in each",
+                 change->text, file);
+    }
+}
+
 void lq_run_check_others(struct lq_steps_run *run)
 {
     struct lq_diags *const diags = run->diags;
@@ -98,6 +117,7 @@ void lq_run_check_others(struct lq_steps_run *run)
         const bool deletes = change->action == LQ_ACTION_DELETE ||
                              change->action == LQ_ACTION_RENAME;
 
+        check_rename(run, change);
         if (change->action == LQ_ACTION_CREATE ||
             (live ? live->lists.count : lists->vhosts.count) == 0) {
             continue;

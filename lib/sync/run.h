@@ -159,7 +159,8 @@ enum lq_status lq_run_check_owner(struct lq_steps_run *run) LQ_CHECK;
 
 /*
  * owner.c: warns of each change of an object that another owner lists. Sets
- * `refused` if such an object would be deleted, or may be.
+ * `refused` if such an object would be deleted, or may be, or if a queue of a
+ * skipped file would be renamed.
  */
 void lq_run_check_others(struct lq_steps_run *run);
 

@@ -14,6 +14,7 @@ from sync_cases import SCHEMA, save
 
 import broker
 import states
+from fixture import entry
 
 OWNER = "[broker]\nowner = shop\n"
 MAIL = {"queues": [queue("mail")], "bindings": [binding("amq.direct", "mail", "sent")]}
@@ -169,6 +170,18 @@ def spares_what_a_skipped_file_may_have(test, state):
     assert (test.vhost.topology(), listed(test)) == before
 
 
+def renames_no_queue_that_a_skipped_file_binds(test):
+    test.file.write_text(OWNER + JOBS_ENTRY)
+    save(test, "definitions.json", {"bindings": [binding("amq.direct", "jobs", "in")]})
+    test.lilyq.require("sync", "--yes", "lilyq.ini", "definitions.json")
+    test.file.write_text(OWNER + entry("work", retry_attempts=2, renamed_from="jobs"))
+    result = test.lilyq.run("sync", "--yes")
+    assert result.status == 4 and "has the former name" in result.stderr, result
+    save(test, "definitions.json", {"bindings": [binding("amq.direct", "work", "in")]})
+    test.lilyq.require("sync", "--yes", "lilyq.ini", "definitions.json")
+    assert ("amq.direct", "in") in keys_of(test, "work")
+
+
 def deletes_a_skipped_file_that_saved_steps_are_against(test):
     test.file.write_text(JOBS_ENTRY)
     save(test, "lily.toml", MAIL_TOML)
@@ -196,6 +209,7 @@ CASES = [
       for claim in ("--owner=shop", "--owns-vhost")),
     *((spares_what_a_skipped_file_may_have, state)
       for state in ("edited", "renamed", "empty", "broken")),
+    (renames_no_queue_that_a_skipped_file_binds,),
     (deletes_a_skipped_file_that_saved_steps_are_against,),
 ]
 
