@@ -143,6 +143,37 @@ bool lq_live_take_list_binding(struct lq_live *live,
     return true;
 }
 
+/* Whether the scope of a part has a line; `vhost` is a word of a line. */
+static bool scope_has(const struct lq_live_binding *part, const char *word,
+                      const char *vhost, struct lq_arena *arena)
+{
+    return strstr(lq_name_join(arena, "\n", text_of(part, SCOPE_KEY)),
+                  lq_format(arena, "\n%s %s\n", word, vhost)) != NULL;
+}
+
+/*
+ * Two environments may begin at once, and each write a copy of its records to
+ * the other's vhost. The list that is deployed there then replaces the copy.
+ */
+static void replace_record_copies(struct lq_owner_list *list, const char *vhost,
+                                  struct lq_arena *arena)
+{
+    const struct lq_live_binding *const *const parts = list->parts.items;
+    bool is_deployed = false;
+
+    for (size_t i = 0; i < list->parts.count; ++i) {
+        is_deployed |=
+            lq_str_equal(text_of(parts[i], VHOST_KEY), vhost) &&
+            !lq_line_set_has(&list->replaced, parts[i]->routing_key) &&
+            scope_has(parts[i], LQ_SCOPE_VHOST, vhost, arena);
+    }
+    for (size_t i = 0; is_deployed && i < list->parts.count; ++i) {
+        if (scope_has(parts[i], LQ_SCOPE_COPY, vhost, arena)) {
+            lq_line_set_add(&list->replaced, parts[i]->routing_key);
+        }
+    }
+}
+
 /* Reads the parts that count in a vhost, which is a word of a line, or NULL. */
 static void read_list(struct lq_owner_list *list, const char *vhost,
                       struct lq_arena *arena)
@@ -153,6 +184,9 @@ static void read_list(struct lq_owner_list *list, const char *vhost,
         if (!vhost || lq_str_equal(text_of(parts[i], VHOST_KEY), vhost)) {
             add_argument_lines(parts[i], REPLACES_KEY, &list->replaced);
         }
+    }
+    if (vhost) {
+        replace_record_copies(list, vhost, arena);
     }
     for (size_t i = 0; vhost && i < list->parts.count; ++i) {
         const char *const origin = text_of(parts[i], VHOST_KEY);
@@ -229,8 +263,7 @@ static const char *keys_of(const struct lq_owner_list *list, bool all,
     return sorted_text(&keys, arena);
 }
 
-/* Only the last part has the scope, and replaces parts: all lines precede it.
- */
+/* Only the last part has the scope, and names the replaced parts. */
 static struct lq_binding part_of(const struct lq_list_change *change,
                                  const char *text, bool is_last,
                                  struct lq_arena *arena)

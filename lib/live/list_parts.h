@@ -36,8 +36,7 @@ struct lq_list_change {
     struct lq_array lines;               /* const char *, to write */
     struct lq_array scope;               /* the same */
     bool replaces;   /* the parts of `present` no longer count afterwards */
-    bool may_unbind; /* false: they stay, and a new part names them as replaced
-                      */
+    bool may_unbind; /* false: a new part names them as replaced */
 };
 
 /*

@@ -318,10 +318,9 @@ const char *lq_keeper_advice(struct lq_keeper keeper, struct lq_arena *arena)
                   "its files too; if there is none, see lilyq-owner(7)",
                   keeper.vhost)
             : lq_format(arena,
-                        "if '%s' is a mistyped or former name of this owner, "
-                        "also sync with "
+                        "if '%s' is a mistyped or former name, also sync with "
                         "'--owner %s', then delete exchange '" LQ_OWNER_PREFIX
-                        "%s'",
+                        "%s' in the files' vhosts",
                         keeper.owner, lq_shell_quoted(arena, keeper.owner),
                         keeper.owner));
 }

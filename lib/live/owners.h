@@ -21,6 +21,12 @@
 /* A line by itself: a whole file has deployed a topology in this vhost. */
 #define LQ_LINE_WHOLE_FILE "whole-file"
 
+/* The first word of a line of a scope; the name of a vhost follows. */
+#define LQ_SCOPE_VHOST "vhost"   /* the files have a topology there */
+#define LQ_SCOPE_URL "url"       /* the URL names that vhost too */
+#define LQ_SCOPE_FORMER "former" /* its topology has left the files */
+#define LQ_SCOPE_COPY "copy"     /* only records are listed there */
+
 /* A set of lines that remembers their order. */
 struct lq_line_set {
     struct lq_array items; /* const char * */

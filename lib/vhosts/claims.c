@@ -57,6 +57,14 @@ enum lq_status lq_claims_find(const struct lq_owner_job *job,
 
     *out = (struct lq_claims){.owner = job->wanted->owner,
                               .items.item_size = sizeof(struct lq_claim)};
+    for (size_t i = 0; i < job->survey->scope.merged.items.count; ++i) {
+        lq_array_add(&out->items,
+                     &(struct lq_claim){
+                         LQ_CLAIM_ADOPT,
+                         .line = lq_line_at(&job->survey->scope.merged, i)},
+                     arena);
+        ++out->counts[LQ_CLAIM_ADOPT];
+    }
     for (size_t i = 0; status == LQ_OK && i < pairs.count; ++i) {
         const struct lq_vhost_pair *const pair = lq_array_at(&pairs, i);
         const struct lq_live *const live =
@@ -81,6 +89,12 @@ const char *lq_claim_text(const struct lq_claim *claim, struct lq_arena *arena)
 {
     const char *text = lq_line_subject(claim->line, arena);
 
+    if (lq_has_prefix(claim->line, LQ_SCOPE_VHOST " ")) {
+        return lq_format(arena,
+                         "%s, so far deployed apart: from now on, a whole file "
+                         "that lacks it deletes its listed objects",
+                         text);
+    }
     if (claim->vhost) {
         text = lq_format(arena, "%s in vhost '%s'", text,
                          lq_shown(arena, claim->vhost));
@@ -116,9 +130,9 @@ struct lq_array lq_claims_texts(const struct lq_claims *claims,
 const char *lq_adoption_text(const struct lq_claims *claims,
                              struct lq_arena *arena)
 {
-    static const char *const kinds[] = {LQ_LINE_EXCHANGE, LQ_LINE_QUEUE,
-                                        LQ_LINE_BINDING, LQ_LINE_POLICY,
-                                        LQ_LINE_RECORD};
+    static const char *const kinds[] = {LQ_SCOPE_VHOST, LQ_LINE_EXCHANGE,
+                                        LQ_LINE_QUEUE,  LQ_LINE_BINDING,
+                                        LQ_LINE_POLICY, LQ_LINE_RECORD};
     const char *counts = "";
 
     for (size_t k = 0; k < LQ_COUNT_OF(kinds); ++k) {

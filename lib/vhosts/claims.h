@@ -9,9 +9,8 @@
 
 enum lq_claim_action {
     LQ_CLAIM_CREATE, /* the run lists the object, and then creates it */
-    LQ_CLAIM_ADOPT,  /* it lists an object that exists */
-    LQ_CLAIM_RELEASE /* it has left the files, and is external or has a keeper
-                      */
+    LQ_CLAIM_ADOPT,  /* it lists an object that exists, or merges a vhost */
+    LQ_CLAIM_RELEASE /* it stays, as external or as a keeper's */
 };
 
 #define LQ_CLAIM_ACTIONS (LQ_CLAIM_RELEASE + 1)

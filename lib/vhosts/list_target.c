@@ -196,6 +196,22 @@ enum lq_status lq_list_require(struct lq_list_target *target,
     return status;
 }
 
+/* Whether another environment has deployed to a vhost since the scope was
+ * found. */
+static bool is_taken_over(const struct lq_owner_job *job,
+                          const struct lq_owner_list *list, const char *vhost)
+{
+    const struct lq_line_set *const scope = &job->survey->scope.lines;
+    const struct lq_live *const then =
+        lq_map_get(&job->survey->lists.by_vhost, vhost);
+
+    return job->wanted->records && lq_scope_names(list, vhost) &&
+           !(then &&
+             lq_scope_names(lq_owner_list_of(then, list->owner), vhost)) &&
+           !lq_line_set_has(
+               scope, lq_line_of(LQ_SCOPE_VHOST, vhost, scope->index.arena));
+}
+
 void lq_list_decide(struct lq_list_target *target, const struct lq_live *live)
 {
     const struct lq_owner_job *const job = target->job;
@@ -212,6 +228,12 @@ void lq_list_decide(struct lq_list_target *target, const struct lq_live *live)
     target->present = target->released = target->scope = empty;
     target->added = lq_lines_lacking(&target->required, held);
     target->dropped = empty.items;
+    if (list && is_taken_over(job, list, live->vhost)) {
+        target->lines = list->lines;
+        target->scope = list->scope;
+        target->added = empty.items;
+        return;
+    }
     /* the usual run finds the list as its file, and needs no more work */
     if (target->added.count > 0 || target->vhost->plan->whole ||
         held->items.count != target->required.items.count ||

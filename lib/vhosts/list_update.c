@@ -105,6 +105,11 @@ static bool needs_replacing(const struct lq_list_target *target,
                   SPARE_PARTS + target->lines.items.count / LINES_PER_PART)));
 }
 
+static bool is_write(const struct lq_list_change *change)
+{
+    return change->replaces || change->lines.count + change->scope.count > 0;
+}
+
 /* Finds the write that brings the list of a reading to its target. */
 static struct lq_list_change find_change(const struct lq_list_target *target,
                                          const struct lq_live *live,
@@ -116,7 +121,7 @@ static struct lq_list_change find_change(const struct lq_list_target *target,
     const bool replaces =
         may_replace && list && needs_replacing(target, list, may_unbind);
 
-    return (struct lq_list_change){
+    struct lq_list_change change = {
         .owner = owner,
         .vhost = live->vhost,
         .present = list,
@@ -125,11 +130,12 @@ static struct lq_list_change find_change(const struct lq_list_target *target,
                                   list && !replaces ? &list->scope : NULL),
         .replaces = replaces,
         .may_unbind = may_unbind};
-}
 
-static bool is_write(const struct lq_list_change *change)
-{
-    return change->replaces || change->lines.count + change->scope.count > 0;
+    /* each part of a copy of the records must say that it is a copy */
+    if (is_write(&change) && !lq_scope_names(list, live->vhost)) {
+        change.scope = lq_lines_lacking(&target->scope, NULL);
+    }
+    return change;
 }
 
 /* Whether a part that `change` has replaced still counts in a later list. */

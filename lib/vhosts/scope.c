@@ -46,13 +46,13 @@ bool lq_scope_names(const struct lq_owner_list *list, const char *vhost)
 
 /* Whether a list has any of the LQ_SCOPE_VHOST lines of a set. */
 static bool names_any(const struct lq_owner_list *list,
-                      const struct lq_line_set *lines)
+                      const struct lq_map *lines)
 {
     for (size_t i = 0; i < list->scope.items.count; ++i) {
         const char *const line = lq_line_at(&list->scope, i);
 
         if (lq_has_prefix(line, LQ_SCOPE_VHOST " ") &&
-            lq_line_set_has(lines, line)) {
+            lq_map_get(lines, line)) {
             return true;
         }
     }
@@ -139,12 +139,16 @@ static const char *find_emptied(const struct scope_search *search)
 
 /*
  * Whether the files deploy to a vhost, and do not merely name it. Files without
- * any topology deploy to the vhosts that they declare, if they declare any.
+ * any topology deploy to the vhost of the URL if they declare it, or else to
+ * the vhosts that they declare, if there are any.
  */
 static bool is_target(const struct scope_search *search, const char *vhost)
 {
     if (search->has_topology || !lq_map_get(&search->plans, vhost)) {
         return has_topology(search, vhost);
+    }
+    if (lq_records_vhost(search->wanted->records, search->home)) {
+        return lq_str_equal(vhost, search->home);
     }
     return lists_topology(search, vhost)
                ? lq_str_equal_or_null(vhost, search->emptied)
@@ -183,7 +187,7 @@ static bool is_shared(const struct scope_search *search, const char *vhost)
         const struct lq_owner_list *const own = list_in(search, at->name);
 
         runs_apart |= own && is_target(search, at->name) &&
-                      !names_any(own, &list->scope) &&
+                      !names_any(own, &list->scope.index) &&
                       lq_scope_names(own, at->name);
     }
     return runs_apart ||
@@ -205,8 +209,13 @@ static void join(struct scope_search *search, const char *word,
     if (lq_scope_names(list, vhost)) {
         add_line(&search->deployed, LQ_SCOPE_VHOST, vhost);
         lq_line_set_add_all(&search->named, &list->scope);
-    } else if (list->scope.items.count > 0 && has_topology(search, vhost)) {
-        return; /* its records may be the copy of another environment */
+    } else if (list->scope.items.count > 0 && is_target(search, vhost)) {
+        if (has_topology(search, vhost) || names_any(list, &search->members)) {
+            return; /* its records may be the copy of another environment */
+        }
+        /* the copy stands in for the list of a vhost that was deleted */
+        lq_line_set_add_all(&search->deployed, &list->scope);
+        lq_line_set_add_all(&search->named, &list->scope);
     }
     for (size_t i = 0; i < list->lines.items.count; ++i) {
         const char *const line = lq_line_at(&list->lines, i);
@@ -250,6 +259,56 @@ static void join_targets(struct scope_search *search,
     scope->is_recorded = search->named.items.count > 0;
 }
 
+/* Fills in `merged`. Release 0.7.0 took all whole files of an owner for one. */
+static void find_merged(struct scope_search *search)
+{
+    const char *first = NULL;
+
+    for (const struct lq_vhost *at = &search->wanted->first; at;
+         at = at->next) {
+        const struct lq_owner_list *const list = list_in(search, at->name);
+
+        if (!list || lacks_scope(list) ||
+            !lq_map_get(&search->lists->in_scope, at->name)) {
+            continue;
+        }
+        if (first && !names_any(list, &list_in(search, first)->scope.index)) {
+            add_line(&search->scope.merged, LQ_SCOPE_VHOST, first);
+            add_line(&search->scope.merged, LQ_SCOPE_VHOST, at->name);
+        }
+        first = first ? first : at->name;
+    }
+}
+
+/* Whether a list names a vhost beside its own in which the owner has deployed.
+ */
+static bool names_other(const struct scope_search *search,
+                        const struct lq_owner_list *list, const char *vhost)
+{
+    for (size_t i = 0; i < list->scope.items.count; ++i) {
+        const char *const other =
+            lq_map_get(&search->members, lq_line_at(&list->scope, i));
+
+        if (other && !lq_str_equal(other, vhost)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * Whether a list has nothing but records of the files. Files that named no
+ * vhost so far have left such a list in the vhost of the URL.
+ */
+static bool has_only_wanted_records(const struct scope_search *search,
+                                    const struct lq_owner_list *list)
+{
+    struct lq_line_set wanted = lq_line_set_new(search->plans.arena);
+
+    lq_records_lines(search->wanted->records, &wanted);
+    return !list->fault && lq_lines_lacking(&list->lines, &wanted).count == 0;
+}
+
 /* Whether the list in a further vhost belongs to the scope as found so far. */
 static bool belongs(const struct scope_search *search, const char *vhost)
 {
@@ -257,6 +316,11 @@ static bool belongs(const struct scope_search *search, const char *vhost)
 
     if (!list || is_target(search, vhost)) {
         return false;
+    }
+    if (!search->scope.is_recorded && lq_str_equal(vhost, search->home) &&
+        !names_other(search, list, vhost) &&
+        has_only_wanted_records(search, list)) {
+        return true;
     }
     const bool was_deployed = has_line(&search->named, LQ_SCOPE_VHOST, vhost);
     const bool is_in_files = lq_map_get(&search->plans, vhost);
@@ -271,7 +335,8 @@ static bool belongs(const struct scope_search *search, const char *vhost)
     }
     return (was_deployed || is_copy ||
             has_line(&search->named, LQ_SCOPE_FORMER, vhost)) &&
-           names_any(list, &search->deployed) && !is_shared(search, vhost);
+           names_any(list, &search->deployed.index) &&
+           !is_shared(search, vhost);
 }
 
 /* Adds the vhosts that the files merely name, and gives the records a copy. */
@@ -284,7 +349,8 @@ static void join_named(struct scope_search *search)
         if (!list_in(search, at->name)) {
             lq_map_keep(&search->lists->in_scope, at->name, at);
         }
-        if (holders->items.count < FEWEST_HOLDERS &&
+        if (holders->items.count <
+                (search->has_topology ? FEWEST_HOLDERS : MOST_HOLDERS) &&
             !is_target(search, at->name) &&
             lq_map_get(&search->lists->in_scope, at->name) &&
             lq_records_vhost(search->wanted->records, at->name)) {
@@ -303,7 +369,7 @@ struct lq_scope lq_scope_find(const struct lq_wanted *wanted,
     struct scope_search search = {.wanted = wanted,
                                   .lists = lists,
                                   .home = home,
-                                  .scope = {empty, empty, false},
+                                  .scope = {empty, empty, empty, false},
                                   .plans.arena = arena,
                                   .members.arena = arena,
                                   .deployed = empty,
@@ -327,6 +393,7 @@ struct lq_scope lq_scope_find(const struct lq_wanted *wanted,
     }
     search.emptied = find_emptied(&search);
     join_targets(&search, live);
+    find_merged(&search);
     for (size_t count = 0; count < lists->in_scope.count;) {
         count = lists->in_scope.count;
         for (size_t i = 0; i < lists->vhosts.count; ++i) {

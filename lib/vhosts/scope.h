@@ -13,18 +13,13 @@
 #include "records/listed.h"
 #include "vhosts/wanted.h"
 
-/* The first word of a line of a scope; the name of a vhost follows. */
-#define LQ_SCOPE_VHOST "vhost"   /* the files have a topology there */
-#define LQ_SCOPE_URL "url"       /* the URL names that vhost too */
-#define LQ_SCOPE_FORMER "former" /* they had, and some of it is still listed   \
-                                  */
-#define LQ_SCOPE_COPY "copy"     /* only records are listed there */
-
 /* It lives in the arena of the lists. */
 struct lq_scope {
     struct lq_line_set lines;
     /* The names of the vhosts whose lists hold the records, and all `lines`. */
     struct lq_line_set holders;
+    /* The `lines` of the vhosts that have been deployed apart so far. */
+    struct lq_line_set merged;
     bool is_recorded; /* a list has this deployment's scope */
 };
 

@@ -191,6 +191,52 @@ def keeps_users_apart_that_may_use_a_common_vhost(common, team):
 
 
 @with_team
+def keeps_environments_apart_that_began_at_once(live, team):
+    """Each run has found the other's vhost without a list, and has put a copy there."""
+    stage = team.vhost()
+    files = {test: team.file((JOBS, test), users=(name,), declares=(live, stage))
+             for test, name in ((live, "live"), (stage, "stage"))}
+    team.deploy(live, files[live])
+    first = [(test, part) for test in files for part in parts(test, team.list)]
+    for test in files:
+        test.vhost.channel.exchange_delete(team.list)
+    team.deploy(stage, files[stage])
+    for test, part in first:
+        test.vhost.channel.exchange_bind(team.list, team.list, *part)
+    for test, document in files.items():
+        team.deploy(test, document)
+    assert queues(live) == queues(stage) == {"jobs"} and team.users() == {"live", "stage"}
+
+
+@with_team
+def says_that_it_merges_two_environments(live, team):
+    stage = team.vhost()
+    for each in live, stage:
+        team.deploy(each, team.file((JOBS, each)))
+    both = team.file((JOBS, live), (JOBS, stage))
+    assert f"vhost '{live.vhost.name}', so far deployed apart" in team.deploy(stage, both)
+    assert "adopt" not in team.deploy(stage, both)
+
+
+@with_team
+def tells_files_of_users_apart_by_their_urls(live, team):
+    stage = team.vhost()
+    for test, *users in ((live, "live", "x"), (stage, "stage", "y"),
+                         (live, "live"), (stage, "stage")):
+        team.deploy(test, team.file(users=users, declares=(live, stage)))
+    assert team.users() == {"live", "stage"}
+
+
+@with_team
+def follows_a_file_of_users_that_gains_a_vhost(test, team):
+    place = (JOBS, team.vhost())
+    team.deploy(test, team.file(users=("a", "b")))
+    team.deploy(test, team.file(place, users=("a", "b")))
+    team.deploy(test, team.file(place, users=("a",)))
+    assert team.users() == {"a"}
+
+
+@with_team
 def replaces_a_vhost_in_one_edit(test, team):
     old, new = team.vhost(), team.vhost()
     for each in old, new:
@@ -231,10 +277,11 @@ def lets_a_vhost_that_has_left_become_an_environment(test, team, *options):
 
 @with_team
 def keeps_the_records_without_the_first_vhost(test, team, topologies):
+    third = team.vhost()
     with fixture() as first:
         places = [(JOBS, first), (JOBS, test)][:topologies]
-        team.deploy(first, team.file(*places, users=("a", "b"), declares=(first, test)))
-    team.deploy(test, team.file(*places[1:], users=("b",), declares=(test,)))
+        team.deploy(first, team.file(*places, users=("a", "b"), declares=(first, test, third)))
+    team.deploy(test, team.file(*places[1:], users=("b",), declares=(test, third)))
     assert team.users() == {"b"}
 
 
@@ -311,6 +358,10 @@ CASES = [
     (knows_its_copy_of_the_records_after_a_run_of_0_7_0,),
     (keeps_a_user_that_0_7_0_has_listed_in_a_shared_vhost,),
     (keeps_users_apart_that_may_use_a_common_vhost,),
+    (keeps_environments_apart_that_began_at_once,),
+    (says_that_it_merges_two_environments,),
+    (tells_files_of_users_apart_by_their_urls,),
+    (follows_a_file_of_users_that_gains_a_vhost,),
     (replaces_a_vhost_in_one_edit,),
     (follows_a_vhost_that_has_left,),
     (lets_a_vhost_that_has_left_become_an_environment,),
