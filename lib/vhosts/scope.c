@@ -11,6 +11,7 @@
 
 struct scope_search {
     const struct lq_wanted *wanted;
+    const struct lq_records *records; /* of the files */
     struct lq_broker_lists *lists;
     const char *home;
     struct lq_scope scope;
@@ -147,13 +148,12 @@ static bool is_target(const struct scope_search *search, const char *vhost)
     if (search->has_topology || !lq_map_get(&search->plans, vhost)) {
         return has_topology(search, vhost);
     }
-    if (lq_records_vhost(search->wanted->records, search->home)) {
+    if (lq_records_vhost(search->records, search->home)) {
         return lq_str_equal(vhost, search->home);
     }
     return lists_topology(search, vhost)
                ? lq_str_equal_or_null(vhost, search->emptied)
-               : !search->declares ||
-                     lq_records_vhost(search->wanted->records, vhost);
+               : !search->declares || lq_records_vhost(search->records, vhost);
 }
 
 /*
@@ -239,7 +239,7 @@ static void join_targets(struct scope_search *search,
 
         if (!is_target(search, at->name) || is_shared(search, at->name) ||
             !(list || lq_records_vhost(live, at->name) ||
-              lq_records_vhost(search->wanted->records, at->name))) {
+              lq_records_vhost(search->records, at->name))) {
             continue;
         }
         join(search, LQ_SCOPE_VHOST, at->name);
@@ -305,7 +305,7 @@ static bool has_only_wanted_records(const struct scope_search *search,
 {
     struct lq_line_set wanted = lq_line_set_new(search->plans.arena);
 
-    lq_records_lines(search->wanted->records, &wanted);
+    lq_records_lines(search->records, &wanted);
     return !list->fault && lq_lines_lacking(&list->lines, &wanted).count == 0;
 }
 
@@ -353,7 +353,7 @@ static void join_named(struct scope_search *search)
                 (search->has_topology ? FEWEST_HOLDERS : MOST_HOLDERS) &&
             !is_target(search, at->name) &&
             lq_map_get(&search->lists->in_scope, at->name) &&
-            lq_records_vhost(search->wanted->records, at->name)) {
+            lq_records_vhost(search->records, at->name)) {
             lq_line_set_add(holders, at->name);
             add_line(&search->scope.lines, LQ_SCOPE_COPY, at->name);
         }
@@ -367,6 +367,7 @@ struct lq_scope lq_scope_find(const struct lq_wanted *wanted,
     struct lq_arena *const arena = lists->by_vhost.arena;
     const struct lq_line_set empty = lq_line_set_new(arena);
     struct scope_search search = {.wanted = wanted,
+                                  .records = wanted->records,
                                   .lists = lists,
                                   .home = home,
                                   .scope = {empty, empty, empty, false},
