@@ -28,6 +28,7 @@ TEMPORARY = ".lilyq-migrate"
 REFUSALS = {"consumers": r"consumer", "unrelated file": r"--force-owner",
             "unfinished migration": r"unfinished|not finished|lilyq-migrate",
             "dead-letter route": r"dead-letter", "apply cannot replace": r"conflict",
+            "migrate changes no policy": r"change it with '--policies'",
             "binding outside --only": r"is missing, and may replace",
             "retired queue returns changed": r"has no binding"}
 
@@ -280,6 +281,10 @@ class Trial:
                 for queue in (each.name, former.get(each.name))
                 if any(old.dead_letters for old in deployed.versions.get(queue, ()))
                 and (ready.get(queue) or ready.get(f"{queue}{TEMPORARY}"))}}
+        if run.command[0] == "migrate" and "--policies" not in run.command:
+            found["migrate changes no policy"] = {
+                each.name for each in objects_in(run.file) - present if isinstance(each, Policy)
+            } & {each.name for each in present if isinstance(each, Policy)}
         if run.command[0] == "apply":
             wanted = objects_in(run.file)
             names = {each.name for each in wanted if isinstance(each, (Queue, Policy))}
