@@ -329,6 +329,12 @@ static bool belongs(const struct scope_search *search, const char *vhost)
         (has_line(&search->named, LQ_SCOPE_COPY, vhost) ||
          (is_in_files && (search->upgrades || !lacks_scope(list))));
 
+    /* files without a topology take up the copy that a deleted vhost has left
+     */
+    if (is_copy && !search->has_topology && !search->scope.is_recorded &&
+        list->scope.items.count > 0 && !names_any(list, &search->members)) {
+        return true;
+    }
     /* the run then stops at a list that it cannot read */
     if (list->fault || lacks_scope(list)) {
         return was_deployed || is_copy;
