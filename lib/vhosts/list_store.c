@@ -6,6 +6,7 @@
 #include "records/listed.h"
 #include "json/dump.h"
 
+#define HTTP_REDIRECTION 300
 #define ACCESS_REFUSED 403 /* a reply code of AMQP */
 
 bool lq_list_may_unbind(const struct lq_survey *survey, const char *owner)
@@ -131,6 +132,63 @@ static enum lq_status store_over_amqp(struct lq_client *client,
     return status;
 }
 
+/* The path of the bindings of a list in the management API. */
+static const char *parts_path(const struct lq_client *client, const char *owner)
+{
+    struct lq_arena *const arena = client->diags->arena;
+    const char *const name =
+        lq_url_encode(arena, lq_list_exchange(owner, arena).name);
+
+    return lq_format(arena, "bindings/%s/e/%s/e/%s",
+                     lq_url_encode(arena, client->vhost), name, name);
+}
+
+/*
+ * Binds the parts one by one, since each import can stall a busy broker for
+ * seconds. `*is_done` is false if the API refuses, as for a missing permission.
+ */
+static enum lq_status bind_parts(const struct lq_client *client,
+                                 const struct lq_list_change *change,
+                                 const struct lq_array *parts, bool *is_done)
+{
+    struct lq_arena *const arena = client->diags->arena;
+    const struct lq_exchange exchange = lq_list_exchange(change->owner, arena);
+    struct lq_response response = {.status = 0};
+    enum lq_status status = LQ_OK;
+
+    if (!change->present) {
+        const char *const path = lq_format(arena, "exchanges/%s/%s",
+                                           lq_url_encode(arena, client->vhost),
+                                           lq_url_encode(arena, exchange.name));
+        const char *const body = lq_json_print(
+            json_pack(
+                "{sssbso}", "type", lq_exchange_type(&exchange), "durable",
+                true, "arguments",
+                lq_arguments_json(exchange.arguments, exchange.argument_count)),
+            JSON_COMPACT, arena);
+
+        status = arena->failed ? LQ_NOMEM
+                               : lq_management_put(client->management, path,
+                                                   body, &response);
+    }
+    for (size_t i = 0; status == LQ_OK && response.status < HTTP_REDIRECTION &&
+                       i < parts->count;
+         ++i) {
+        const struct lq_binding *const part = lq_array_at(parts, i);
+        const char *const path = parts_path(client, change->owner);
+        const char *const body = lq_json_print(
+            json_pack("{ssso}", "routing_key", part->routing_key, "arguments",
+                      lq_arguments_json(part->arguments, part->argument_count)),
+            JSON_COMPACT, arena);
+
+        status = arena->failed ? LQ_NOMEM
+                               : lq_management_post(client->management, path,
+                                                    body, &response);
+    }
+    *is_done = response.status < HTTP_REDIRECTION;
+    return status;
+}
+
 /* An import needs no permission in the virtual host. */
 static enum lq_status import_parts(const struct lq_client *client,
                                    const char *owner,
@@ -195,11 +253,7 @@ static enum lq_status delete_parts(const struct lq_client *client,
                                    const struct lq_array *written)
 {
     struct lq_arena *const arena = client->diags->arena;
-    const char *const name =
-        lq_url_encode(arena, lq_list_exchange(change->owner, arena).name);
-    const char *const path =
-        lq_format(arena, "bindings/%s/e/%s/e/%s",
-                  lq_url_encode(arena, client->vhost), name, name);
+    const char *const path = parts_path(client, change->owner);
     const struct lq_map old = keys_of(&change->present->parts, true, arena);
     const struct lq_map added = keys_of(written, false, arena);
     json_t *list = NULL;
@@ -243,7 +297,13 @@ enum lq_status lq_list_store(const struct lq_survey *survey,
     if (!survey->records.wanted) {
         return store_over_amqp(client, change, &parts);
     }
-    const enum lq_status status = import_parts(client, change->owner, &parts);
+    bool is_bound = false;
+    enum lq_status status = change->may_unbind
+                                ? bind_parts(client, change, &parts, &is_bound)
+                                : LQ_OK;
+    if (status == LQ_OK && !is_bound) {
+        status = import_parts(client, change->owner, &parts);
+    }
     return status == LQ_OK && change->replaces && change->may_unbind
                ? delete_parts(client, change, &parts)
                : status;

@@ -2,6 +2,7 @@
 
 import contextlib
 import functools
+import hashlib
 
 from owner_cases import (BOTH, JOBS, KINDS, LIST, add_part, deploy, lilyq, listed, offline, parts,
                          queues, user, words)
@@ -276,8 +277,9 @@ def lets_a_vhost_that_has_left_become_an_environment(test, team, *options):
 
 
 @with_team
-def keeps_the_records_without_the_first_vhost(test, team, topologies):
-    third = team.vhost()
+def keeps_the_records_without_the_first_vhost(test, team, topologies, url):
+    test, third = sorted((test, team.vhost()), key=lambda each: each.vhost.name,
+                         reverse=url == "last")
     with fixture() as first:
         places = [(JOBS, first), (JOBS, test)][:topologies]
         team.deploy(first, team.file(*places, users=("a", "b"), declares=(first, test, third)))
@@ -309,6 +311,19 @@ def drops_a_user_without_a_permission_in_the_vhost(test, team):
     broker.api("PUT", permission, dict.fromkeys(ACCESS, ".*"))
     team.deploy(test, less)
     assert team.users() == {"app", "ops"} and len(parts(other, team.list)) == 1
+
+
+@with_team
+def writes_a_long_list_with_any_permission(test, team, configure):
+    """The API may refuse the list's exchange or a large binding, and an import then writes it."""
+    other = team.vhost()
+    keys = [hashlib.sha512(str(number).encode()).hexdigest() for number in range(420)]
+    broker.api("PUT", f"permissions/{other.vhost.name}/{broker.setting('USER')}",
+               {"configure": configure, "write": ".*", "read": ".*"})
+    for count in 420, 419:
+        bindings = [{**JOBS["bindings"][0], "routing_key": key} for key in keys[:count]]
+        team.deploy(test, team.file(({**JOBS, "bindings": bindings}, other)))
+        assert len(parts(other, team.list)) == 2 and len(listed(other, team.list)) == count + 3
 
 
 def gives_a_copy_no_claim(test, kind):
@@ -366,8 +381,11 @@ CASES = [
     (follows_a_vhost_that_has_left,),
     (lets_a_vhost_that_has_left_become_an_environment,),
     (lets_a_vhost_that_has_left_become_an_environment, "--whole-file"),
-    *((keeps_the_records_without_the_first_vhost, topologies) for topologies in range(3)),
+    *((keeps_the_records_without_the_first_vhost, topologies, url)
+      for topologies, url in ((0, "first"), (1, "first"), (1, "last"), (2, "last"))),
     (drops_a_user_without_a_permission_in_the_vhost,),
+    *((writes_a_long_list_with_any_permission, configure)
+      for configure in (".*", "^(?!lilyq.owner)")),
     *((gives_a_copy_no_claim, kind) for kind in KINDS),
     (keeps_the_claims_of_a_backup,),
     (adds_the_scope_once_the_user_may,),
