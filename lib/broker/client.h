@@ -16,6 +16,8 @@ struct lq_client {
     struct lq_management *management; /* NULL: the run does without the API */
     bool checked;                     /* lq_check_broker() has passed */
     bool is_preview;                  /* see lq_client_preview() */
+    /* The user lets checks read queues that an application may consume. */
+    bool reads_messages;
     /* Of live/cluster.c: the management URL that last saw all nodes run. */
     size_t whole_node;
     uint64_t whole_until; /* lq_now_millis() until which that is trusted */

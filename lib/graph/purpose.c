@@ -108,6 +108,12 @@ void lq_graph_mark_waiting(const struct lq_queue_graph *graph)
     }
 }
 
+bool lq_may_be_consumed(const struct lq_queue_node *node)
+{
+    return node->purpose != LQ_PURPOSE_WAITING || node->ttl < 0 ||
+           node->queue->consumed || node->queue->consumers > 0;
+}
+
 /* Whether an edge takes failed messages out of circulation. */
 static bool parks_failures(const struct lq_queue_edge *edge)
 {

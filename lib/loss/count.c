@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "broker/check.h"
 #include "compare/unfinished.h"
+#include "graph/purpose.h"
 #include "live/source.h"
 
 /* The default of collect_statistics_interval, and a stream's; with a margin. */
@@ -194,7 +195,7 @@ static enum lq_status examine(struct loss_count *count,
         struct lq_inspection found;
         const bool lacks_size = loss->kind == LQ_LOSS_BYTES && !waiting->sized;
 
-        if (waiting->messages == 0) {
+        if (waiting->messages == 0 || waiting->is_read_later) {
             continue;
         }
         /* one policy may limit all queues, which are too many to read */
@@ -211,6 +212,8 @@ static enum lq_status examine(struct loss_count *count,
             waiting->messages <= LQ_MOST_INSPECTED &&
             queue->bytes <= LQ_MOST_INSPECTED_BYTES &&
             is_own(count, queue->name) &&
+            (count->session->client->reads_messages ||
+             !lq_may_be_consumed(part->node)) &&
             lq_may_inspect(queue, &part->node->facts, may_spend)) {
             status =
                 lq_inspect_queue(count->session, queue->name, true, &found);

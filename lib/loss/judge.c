@@ -30,6 +30,10 @@ struct lq_count lq_loss_size(const struct lq_vhost_change *change,
         const struct lq_count has = count_of(change, part);
         const bool in_bytes = loss->kind == LQ_LOSS_BYTES && has.value > 0;
 
+        if (waiting->is_read_later &&
+            (part->by_key || (in_bytes && !waiting->sized))) {
+            continue;
+        }
         is_new |= part->is_new && (has.value > 0 || !has.known);
         load.known &= has.known && (waiting->sized || !in_bytes);
         load.value += in_bytes ? waiting->bytes : has.value;

@@ -40,7 +40,11 @@ struct lq_waiting {
     const char *text; /* "7 messages (2 held)"; NULL: not counted yet */
     bool sized;       /* `bytes` is known */
     uint64_t bytes;
-    bool is_read;         /* as far as the messages can be read */
+    bool is_read; /* as far as the messages can be read */
+    /* The run reads them before its first write, and judges again. Until then,
+       a loss that depends on their keys, size or expiration is left open. */
+    bool is_read_later;
+    bool never_expire;    /* all were read, and none has its own expiration */
     struct lq_array keys; /* as in struct lq_inspection; none: unknown */
     bool has_all_keys;    /* each message was read */
     bool has_risky_route; /* a loss has counted them for where they go */

@@ -126,11 +126,17 @@ enum lq_status lq_inspect_queue(struct lq_session *session, const char *queue,
         lq_queue_info_read(session, queue, LQ_QUORUM, &info);
 
     *out = (struct lq_inspection){0};
-    if (status != LQ_OK || info.stats.ready == 0 ||
-        info.cost.kind == LQ_COST_SPENT || info.stats.consumers > 0) {
+    if (status != LQ_OK || info.cost.kind == LQ_COST_SPENT ||
+        info.stats.consumers > 0) {
         return status;
     }
+    if (info.stats.ready == 0) {
+        out->is_whole =
+            info.rules.type == LQ_CLASSIC || lq_stats_are_proven(&info.stats);
+        return LQ_OK;
+    }
     status = lq_browse_collect(&browse);
+    out->is_whole = status == LQ_OK;
     status =
         lq_worse(browse.denied ? LQ_OK : status, lq_browse_requeue(&browse));
     lq_browse_close(&browse);

@@ -32,6 +32,7 @@ struct lq_inspection {
     uint64_t expiring; /* messages whose expiration is within the horizon */
     uint64_t with_ttl; /* messages with any expiration */
     uint64_t amqp10;   /* messages with signs of an AMQP 1.0 publisher */
+    bool is_whole;     /* lq_inspect_queue() has seen each ready message */
 };
 
 /*
