@@ -42,7 +42,7 @@ static void dead_letter(const struct lq_queue_graph *graph,
             node->hop = repeats ? node->hop : walk->count;
             walk->closing = closes && !walk->closing ? hop : walk->closing;
             walk->hops[walk->count++] = (struct lq_hop){
-                node, key, hop, to->certain, .repeats = repeats};
+                node, key, hop, to->certain, repeats, .binding = to->binding};
             ++hop->routing.count;
         }
     }

@@ -23,6 +23,7 @@ struct lq_hop {
     const struct lq_hop *previous; /* NULL: the message starts here */
     bool certain; /* every such message of `previous` comes here */
     bool repeats; /* an earlier hop has this queue, so the walk stops */
+    const struct lq_live_binding *binding; /* as in struct lq_destination */
     /* If the queue passes the message on: the hops that follow, and their
        routing, without its `items`. Otherwise `next` is NULL. */
     const struct lq_hop *next;

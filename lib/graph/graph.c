@@ -3,8 +3,8 @@
 #include "base/quantity.h"
 #include "base/text.h"
 #include "graph/follow.h"
+#include "graph/keys.h"
 #include "graph/purpose.h"
-#include "model/names.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -105,37 +105,6 @@ static enum lq_status add_nodes(struct lq_queue_graph *graph)
     return lq_arena_status(graph->arena, LQ_OK);
 }
 
-struct lq_array lq_queue_keys(const struct lq_queue_graph *graph,
-                              const struct lq_queue_node *node)
-{
-    struct lq_array keys = {.item_size = sizeof(struct lq_routing_key)};
-
-    for (const struct lq_queue_edge *edge = node->in; edge;
-         edge = edge->next_in) {
-        if (edge->certain) {
-            lq_array_add(&keys, &edge->key, graph->arena);
-        }
-    }
-    /* Those say more than the wildcard that a waiting queue is bound with. */
-    const bool patterns =
-        keys.count == 0 || node->purpose != LQ_PURPOSE_WAITING;
-    for (const struct lq_live_binding *binding =
-             lq_live_bindings_to(graph->live, node->queue->name);
-         binding; binding = binding->next) {
-        const struct lq_routing_key key =
-            lq_binding_keys(graph->router, binding);
-
-        if (*binding->source && !lq_name_is_road(binding->source) &&
-            (patterns || !key.is_pattern)) {
-            lq_array_add(&keys, &key, graph->arena);
-        }
-    }
-    if (keys.count == 0) {
-        lq_array_add(&keys, &LQ_EXACT_KEY(node->queue->name), graph->arena);
-    }
-    return keys;
-}
-
 static int compare_keys(const void *left, const void *right)
 {
     const struct lq_routing_key *const a = left;
@@ -164,6 +133,7 @@ static void add_edges(const struct lq_queue_graph *graph,
             .from = node,
             .to = lq_graph_node(graph, routing.items[i].queue->name),
             .key = key,
+            .binding = routing.items[i].binding,
             .certain = routing.items[i].certain,
             .next_out = node->out};
         node->out = &edges[i];

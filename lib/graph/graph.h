@@ -18,6 +18,7 @@ struct lq_queue_edge {
     struct lq_queue_node *from;
     struct lq_queue_node *to;
     struct lq_routing_key key;
+    const struct lq_live_binding *binding; /* as in struct lq_destination */
     bool certain; /* false: it depends on the message */
     struct lq_queue_edge
         *next_out; /* of `from`; those of one key are adjacent */
@@ -76,10 +77,6 @@ struct lq_queue_node lq_node_under(const struct lq_queue_graph *graph,
                                    const struct lq_queue_node *node,
                                    bool of_operator,
                                    const struct lq_live_policy *policy);
-
-/* The keys that its routes bring to a queue, as struct lq_routing_key. */
-struct lq_array lq_queue_keys(const struct lq_queue_graph *graph,
-                              const struct lq_queue_node *node);
 
 bool lq_queue_is(const struct lq_queue_node *node, const char *type);
 

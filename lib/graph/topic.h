@@ -13,6 +13,12 @@ struct lq_routing_key {
 #define LQ_EXACT_KEY(text) ((struct lq_routing_key){(text), false})
 #define LQ_ANY_KEY ((struct lq_routing_key){"#", true})
 
+/* Whether it is LQ_ANY_KEY. */
+static inline bool lq_key_is_any(struct lq_routing_key key)
+{
+    return key.is_pattern && key.text[0] == '#' && !key.text[1];
+}
+
 /* The keys that a topic binding accepts: exact if it has no wildcard. */
 struct lq_routing_key lq_topic_keys(const char *pattern);
 

@@ -66,6 +66,8 @@ struct lq_live_queue {
     uint64_t messages;
     uint64_t consumers;
     uint64_t bytes; /* of the messages' bodies; 0: unknown */
+    /* const char *: the routing keys of all its messages; NULL: not read */
+    const struct lq_array *keys;
     /* Only where `live` shows what steps will leave: see steps/deployed.h. */
     const char *old_name; /* under which the broker has its messages; or NULL */
     uint64_t shovels;     /* its consumers on the broker that are shovels */

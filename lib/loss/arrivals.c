@@ -2,12 +2,48 @@
 #include "loss/search.h"
 
 #include "base/text.h"
+#include "compare/unfinished.h"
 #include "model/names.h"
 
 /*
- * Lists the keys that the messages of a backlog may have. If only reading them
- * can tell, and the queue gets another route, that is any key. A message may
- * also have the name of a queue as its key, which no binding shows.
+ * Adds the keys that the dead-letter exchange of a queue routes, and that no
+ * queue is known to send: a message keeps its key when its binding is gone.
+ */
+static void add_former_keys(const struct lq_queue_graph *graph,
+                            const struct lq_queue_node *node,
+                            struct lq_array *keys)
+{
+    for (size_t i = 0; i < graph->live->bindings.count; ++i) {
+        const struct lq_live_binding *const at =
+            lq_live_binding_at(graph->live, i);
+
+        if (*at->source && lq_str_equal_or_null(at->source, node->exchange) &&
+            !lq_binding_has_sender(graph, at)) {
+            const struct lq_routing_key key =
+                lq_binding_keys(graph->router, at);
+
+            if (!lq_key_is_any(key)) {
+                lq_array_add(keys, &key, graph->arena);
+            }
+        }
+    }
+}
+
+/*
+ * Whether messages that a reading has missed cannot take their queue's new
+ * route unseen: a move reads them, and consumers use the former route.
+ */
+static bool is_left_to_run(const struct lq_waiting *waiting,
+                           const struct lq_queue_node *was,
+                           const struct lq_queue_node *will)
+{
+    return waiting->is_read && waiting->way >= LQ_MOVE &&
+           lq_rerouted_by(&was->facts, &will->facts);
+}
+
+/*
+ * Lists the keys that the messages of a backlog may have. A wildcard also
+ * admits the name of a queue, to which the default exchange leads.
  */
 static void list_keys(const struct loss_search *search,
                       struct departure *backlog)
@@ -16,14 +52,21 @@ static void list_keys(const struct loss_search *search,
     const struct lq_waiting *const waiting = backlog->waiting;
     struct lq_array *const keys = &backlog->keys;
 
-    if (!waiting->has_all_keys || waiting->keys.count >= LQ_MOST_KEYS) {
-        *keys = lq_queue_keys(search->before, was);
+    if (waiting->has_all_keys && waiting->keys.count < LQ_MOST_KEYS) {
+        *keys = lq_waiting_keys(search->before, was, &waiting->keys);
+        return;
     }
-    /* a move reads the keys, and consumers use the former route */
-    if (keys->count > 0 && lq_rerouted_by(&was->facts, &backlog->node.facts) &&
-        !(waiting->is_read && waiting->way >= LQ_MOVE)) {
-        lq_array_add(keys, &LQ_EXACT_KEY(was->queue->name), search->arena);
-        lq_array_add(keys, &LQ_ANY_KEY, search->arena);
+    const bool is_left = is_left_to_run(waiting, was, &backlog->node);
+
+    *keys = is_left ? lq_queue_keys(search->before, was)
+                    : lq_waiting_keys(search->before, was, NULL);
+    if (!is_left && lq_rerouted_by(&was->facts, &backlog->node.facts)) {
+        /* any key is a reason to try reading; a retired queue is unbound */
+        if (!waiting->is_read || waiting->way == LQ_STAY_RETIRED) {
+            lq_array_add(keys, &LQ_ANY_KEY, search->arena);
+        } else {
+            add_former_keys(search->before, was, keys);
+        }
     }
     for (size_t i = backlog->part.at_risk ? keys->count : 0; i-- > 0;) {
         const struct lq_routing_key pattern =
@@ -50,6 +93,24 @@ static void list_keys(const struct loss_search *search,
     }
 }
 
+/*
+ * Whether a backlog may leave by the expiration of each message. Consumers are
+ * taken to come first, and the queues of an entry delay by their TTL alone.
+ */
+static bool may_expire(const struct loss_search *search,
+                       const struct lq_waiting *waiting,
+                       const struct lq_queue_node *was,
+                       const struct lq_queue_node *will)
+{
+    const struct lq_topology *const plan = search->change->plan;
+    const struct lq_queue *const planned =
+        plan ? lq_managed_queue(plan, will->queue->name) : NULL;
+
+    return (was->exchange || will->exchange) && waiting->consumers == 0 &&
+           !waiting->never_expire && !(planned && planned->logical) &&
+           (waiting->keys.count > 0 || !is_left_to_run(waiting, was, will));
+}
+
 void lq_departure_find(const struct loss_search *search,
                        const struct lq_queue_node *was,
                        const struct lq_queue_node *will, struct departure *out)
@@ -61,9 +122,11 @@ void lq_departure_find(const struct loss_search *search,
     /* only a moved message gets a new TTL */
     const bool is_sooner = moves && (uint64_t)will->ttl < (uint64_t)was->ttl &&
                            will->ttl <= LQ_EXPIRY_HORIZON_MILLIS;
-    /* in a delay queue without a TTL, each message has its own */
-    const bool expires = is_sooner || was->purpose == LQ_PURPOSE_WAITING ||
-                         (was->ttl >= 0 && !(moves && will->ttl < 0));
+    const bool by_ttl =
+        is_sooner || (was->ttl >= 0 && !(moves && will->ttl < 0));
+    const bool by_expiration =
+        !by_ttl && may_expire(search, waiting, was, will);
+    const bool expires = by_ttl || by_expiration;
 
     *out = (struct departure){
         {search->before, was, search->after, .will = &out->node},
@@ -71,7 +134,7 @@ void lq_departure_find(const struct loss_search *search,
         waiting,
         {.item_size = sizeof(struct lq_routing_key)},
         {was, !expires, expires || lq_limits_of(&was->facts).at_least_once,
-         is_sooner, !was->key || !will->key}};
+         is_sooner, by_expiration || !was->key || !will->key, by_expiration}};
     out->node.ttl = moves ? will->ttl : was->ttl;
     if (is_replaced && waiting->way == LQ_DRAIN) {
         const struct lq_queue_node *const last =

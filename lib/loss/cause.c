@@ -1,6 +1,8 @@
 /* Finds the changed setting to name in a report. */
 #include "loss/search.h"
 
+#include "base/text.h"
+
 struct lq_loss_cause lq_cause_of(const struct loss_search *search,
                                  const struct lq_queue_facts *was,
                                  const struct lq_queue_facts *will,
@@ -13,14 +15,26 @@ struct lq_loss_cause lq_cause_of(const struct loss_search *search,
         old = was->in_force.operator_policy.policy;
         next = will->in_force.operator_policy.policy;
     }
+    const char *text = NULL;
+
     if (old == next || was->arguments != will->arguments) {
         next = NULL;
+        text = lq_format(search->arena, "the setting '%s' changes", key);
     } else if (!next ||
                (old && next == lq_policy_named(&search->before->policies,
                                                next->name))) {
         next = old; /* it has made way */
+        text = lq_format(search->arena, "policy '%s' no longer applies",
+                         old->name);
+    } else if (old && !lq_str_equal(old->name, next->name)) {
+        text = lq_format(search->arena, "policy '%s' displaces policy '%s'",
+                         next->name, old->name);
+    } else {
+        text = lq_format(search->arena, "policy '%s' changes '%s'", next->name,
+                         key);
     }
-    return (struct lq_loss_cause){key, next ? next->name : NULL, search->tie};
+    return (struct lq_loss_cause){key, next ? next->name : NULL, search->tie,
+                                  text};
 }
 
 struct lq_loss_cause lq_cause_on(const struct loss_search *search,

@@ -177,6 +177,52 @@ static enum lq_status read_statistics(struct loss_count *count)
     return status;
 }
 
+static bool may_read(const struct lq_session *session,
+                     const struct lq_queue_node *node)
+{
+    return session->client->reads_messages || !lq_may_be_consumed(node);
+}
+
+/* At its delivery limit, a delay queue only passes a message on early. */
+static bool can_read(const struct lq_queue_node *node, uint64_t messages,
+                     bool may_spend)
+{
+    return node->queue->exclusive != LQ_LIVE_YES &&
+           messages <= LQ_MOST_INSPECTED &&
+           node->queue->bytes <= LQ_MOST_INSPECTED_BYTES &&
+           lq_may_inspect(node->queue, &node->facts,
+                          may_spend || !lq_may_be_consumed(node));
+}
+
+enum lq_status lq_waiting_read(struct lq_session *session,
+                               const struct lq_live *present,
+                               const struct lq_queue_node *node,
+                               uint64_t messages, bool may_spend,
+                               struct lq_inspection *out)
+{
+    enum lq_status status = LQ_OK;
+
+    *out = (struct lq_inspection){0};
+    if (session->control && may_read(session, node) &&
+        can_read(node, messages, may_spend)) {
+        /* the session may have no reading, or the state after earlier steps */
+        const struct lq_live own = session->live;
+        const bool surveyed = session->surveyed;
+
+        session->live = *present;
+        session->surveyed = true;
+        status = lq_inspect_queue(session, node->queue->name, true, out);
+        session->live = own;
+        session->surveyed = surveyed;
+    }
+    /* the rest has expired since the count, unless a client or the queue holds
+     * it */
+    out->is_whole &=
+        out->messages >= messages ||
+        !(lq_may_be_consumed(node) || lq_limits_of(&node->facts).at_least_once);
+    return status;
+}
+
 /*
  * Reads the keys and sizes that may avert a loss, or leaves a size to the
  * statistics. Sets `has_read` if it has tried to read a queue.
@@ -185,6 +231,7 @@ static enum lq_status examine(struct loss_count *count,
                               const struct lq_message_loss *loss,
                               bool may_spend, bool *has_read)
 {
+    const struct lq_queue_graph *const before = count->change->states.items;
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < loss->parts.count && status == LQ_OK; ++i) {
@@ -207,21 +254,18 @@ static enum lq_status examine(struct loss_count *count,
             continue;
         }
         *has_read = waiting->is_read = true;
-        if (count->session->control && !count->change->is_refused &&
-            queue->exclusive != LQ_LIVE_YES &&
-            waiting->messages <= LQ_MOST_INSPECTED &&
-            queue->bytes <= LQ_MOST_INSPECTED_BYTES &&
-            is_own(count, queue->name) &&
-            (count->session->client->reads_messages ||
-             !lq_may_be_consumed(part->node)) &&
-            lq_may_inspect(queue, &part->node->facts, may_spend)) {
-            status =
-                lq_inspect_queue(count->session, queue->name, true, &found);
-            waiting->keys = found.keys;
-            waiting->bytes = found.body_bytes;
-            waiting->sized = waiting->has_all_keys =
-                found.messages >= waiting->messages;
+        if (count->change->is_refused || !is_own(count, queue->name)) {
+            continue;
         }
+        status = lq_waiting_read(count->session, before->live, part->node,
+                                 waiting->messages, may_spend, &found);
+        waiting->keys = found.keys;
+        waiting->bytes = found.body_bytes;
+        waiting->sized = waiting->has_all_keys = found.is_whole;
+        waiting->never_expire = found.is_whole && found.with_ttl == 0;
+        waiting->needs_consent = !may_read(count->session, part->node) &&
+                                 waiting->consumers == 0 &&
+                                 can_read(part->node, waiting->messages, false);
     }
     return status;
 }

@@ -143,7 +143,10 @@ static void pair_queues(struct loss_search *search)
     }
 }
 
-/* Any change of the policies in force restarts the links of an exchange. */
+/*
+ * An exchange may lose its alternate exchange, and any change of the policies
+ * in force restarts its federation links.
+ */
 static void check_exchange(struct loss_search *search, const char *name)
 {
     const struct lq_queue_facts was = {
@@ -154,11 +157,25 @@ static void check_exchange(struct loss_search *search, const char *name)
                                      LQ_TARGET_EXCHANGE, name)};
     const struct lq_loss_cause cause =
         lq_cause_of(search, &was, &will, "alternate-exchange");
+    const char *const old = lq_router_alternate(search->before->router, name);
+    const char *const next = lq_router_alternate(search->after->router, name);
 
-    if (!lq_str_equal_or_null(
-            lq_router_alternate(search->before->router, name),
-            lq_router_alternate(search->after->router, name))) {
+    if (!lq_str_equal_or_null(old, next)) {
         search->alternate = cause;
+        if (old &&
+            lq_router_route(search->before->router, old, LQ_ANY_KEY).routed !=
+                LQ_MATCH_NO &&
+            !lq_is_routed(search->after, name, LQ_ANY_KEY)) {
+            lq_loss_add(
+                search,
+                (struct lq_message_loss){
+                    LQ_LOSS_ALTERNATE, name,
+                    lq_format(search->arena,
+                              "exchange '%s' loses its alternate exchange "
+                              "'%s', so what no binding matches %s dropped",
+                              name, old, next ? "may be" : "is"),
+                    .cause = cause});
+        }
     }
     if (cause.policy && lq_policy_federates(was.in_force.policy.policy)) {
         lq_loss_add(search, (struct lq_message_loss){LQ_LOSS_LINK, name,

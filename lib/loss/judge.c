@@ -62,6 +62,7 @@ static const char *loss_text(const struct lq_vhost_change *change,
     struct lq_meeting sources = {.count = 0};
     uint64_t arriving = 0;
     bool is_sure = !cause->tie;
+    bool by_expiration = false;
     const char *has = "no messages";
 
     for (size_t i = 0; i < loss->parts.count; ++i) {
@@ -80,6 +81,7 @@ static const char *loss_text(const struct lq_vhost_change *change,
             sources.queue = sources.count++ > 0 ? sources.queue : name;
             arriving += count.value;
         }
+        by_expiration |= part->by_expiration && count.value > 0;
     }
     if (sources.count > 0) {
         has = lq_format(arena, "%s, and %s on the way from %s", has,
@@ -89,10 +91,11 @@ static const char *loss_text(const struct lq_vhost_change *change,
     }
     return lq_format(
         arena,
-        "%sthe change of %s %s drop messages from queue '%s', which has %s",
+        "%sthe change of %s %s drop messages from queue '%s', which has %s%s",
         cause->tie ? cause->tie : "",
         cause->key ? lq_format(arena, "'%s'", cause->key) : "routes",
-        is_sure ? "would" : "may", loss->queue, has);
+        is_sure && !by_expiration ? "would" : "may", loss->queue, has,
+        by_expiration ? ", if they have their own expiration" : "");
 }
 
 /* Sums up the warning of a queue's loss that '--expect' agrees to. */
@@ -122,6 +125,22 @@ static void brief_agreed(const struct lq_vhost_change *change,
                           loss->queue)});
 }
 
+/* Advice to append if reading a queue may show that nothing is lost; or "". */
+static const char *reading_advice(const struct lq_vhost_change *change,
+                                  const struct lq_message_loss *loss)
+{
+    for (size_t i = 0; i < loss->parts.count; ++i) {
+        const struct lq_loss_part *const part = lq_array_at(&loss->parts, i);
+
+        if (part->by_key &&
+            lq_waiting_in(change, part->node->queue->name)->needs_consent) {
+            return ", or let '--read-messages' check the messages, which marks "
+                   "them as redelivered";
+        }
+    }
+    return "";
+}
+
 void lq_loss_report(const struct lq_vhost_change *change,
                     struct lq_message_loss *loss, const char *text,
                     bool is_agreed, struct lq_diags *diags)
@@ -135,7 +154,8 @@ void lq_loss_report(const struct lq_vhost_change *change,
         [LQ_LOSS_SETTING] = "keep the setting while they wait",
         [LQ_LOSS_LINK] =
             "keep the policy while they wait, or change it by hand",
-        [LQ_LOSS_OVERFLOW] = ""};
+        [LQ_LOSS_OVERFLOW] = "",
+        [LQ_LOSS_ALTERNATE] = ""};
     const char *const policy = loss->cause.policy;
     const struct lq_place *place = NULL;
 
@@ -155,10 +175,11 @@ void lq_loss_report(const struct lq_vhost_change *change,
         lq_warning(diags, place, "%s; '--expect' agrees to that", text);
         brief_agreed(change, loss, diags);
     } else {
-        lq_error(diags, place, "%s; %s", text,
+        lq_error(diags, place, "%s; %s%s", text,
                  loss->cause.tie
                      ? "raise the priority of the policy that is meant"
-                     : remedies[loss->kind]);
+                     : remedies[loss->kind],
+                 reading_advice(change, loss));
     }
 }
 
@@ -205,13 +226,21 @@ void lq_losses_judge(const struct lq_vhost_change *change,
     }
 }
 
+const char *lq_with_cause(const struct lq_message_loss *loss, const char *text,
+                          struct lq_arena *arena)
+{
+    return loss->cause.text ? lq_joined(arena, text, ": ", loss->cause.text)
+                            : text;
+}
+
 void lq_losses_warn(const struct lq_array *losses, struct lq_diags *diags)
 {
     for (size_t i = 0; i < losses->count; ++i) {
         const struct lq_message_loss *const loss = lq_array_at(losses, i);
 
         if (lq_loss_is_later(loss)) {
-            lq_warning(diags, NULL, "%s", loss->text);
+            lq_warning(diags, NULL, "%s",
+                       lq_with_cause(loss, loss->text, diags->arena));
         }
     }
 }

@@ -47,6 +47,7 @@ struct lq_waiting {
     bool never_expire;    /* all were read, and none has its own expiration */
     struct lq_array keys; /* as in struct lq_inspection; none: unknown */
     bool has_all_keys;    /* each message was read */
+    bool needs_consent;   /* '--read-messages' would have them read */
     bool has_risky_route; /* a loss has counted them for where they go */
 };
 
@@ -84,10 +85,11 @@ lq_waiting_in(const struct lq_vhost_change *change, const char *queue)
 /* A queue whose messages count towards a loss. */
 struct lq_loss_part {
     const struct lq_queue_node *node; /* in the first state */
-    bool held_only; /* only the dead letters that wait for their target */
-    bool at_risk;   /* false: they only take up room */
-    bool is_new;    /* they did not have this risk before the run */
-    bool by_key;    /* their routing keys decide whether they count */
+    bool held_only;     /* only the dead letters that wait for their target */
+    bool at_risk;       /* false: they only take up room */
+    bool is_new;        /* they did not have this risk before the run */
+    bool by_key;        /* reading them may show that they do not count */
+    bool by_expiration; /* they leave only if they have their own expiration */
 };
 
 /* The change of a setting. Zeroed: bindings, exchanges or names change. */
@@ -95,6 +97,7 @@ struct lq_loss_cause {
     const char *key;    /* as in a policy */
     const char *policy; /* whose write or deletion changes it; or NULL */
     const char *tie;    /* the tie that must go this way for it; or NULL */
+    const char *text;   /* the cause as a clause; or NULL */
 };
 
 /* Messages are lost if the parts together have more than `most`. */
@@ -107,7 +110,8 @@ struct lq_message_loss {
         LQ_LOSS_SETTING, /* expiry, retention, delivery limit, strategy */
         LQ_LOSS_LINK, /* `queue` is an exchange whose federation links restart
                        */
-        LQ_LOSS_OVERFLOW /* a full queue no longer rejects publishes */
+        LQ_LOSS_OVERFLOW, /* a full queue no longer rejects publishes */
+        LQ_LOSS_ALTERNATE /* `queue` is an exchange that drops unmatched keys */
     } kind;
     const char *queue; /* that loses them, by its name before the run if any */
     const char *text;  /* what happens; NULL: the cause says it all */
@@ -134,8 +138,8 @@ static inline bool lq_loss_is_later(const struct lq_message_loss *loss)
 
 /*
  * find.c: lists the struct lq_message_loss of a change, for queues of any
- * length. Where the keys of the waiting messages are unknown, the bindings
- * stand for them. Each policy that may win a tie counts.
+ * length. Where the keys of the waiting messages are unknown, lq_waiting_keys()
+ * stands for them. Each policy that may win a tie counts.
  */
 struct lq_array lq_losses_find(const struct lq_vhost_change *change);
 
@@ -147,6 +151,17 @@ struct lq_array lq_losses_find(const struct lq_vhost_change *change);
 enum lq_status lq_losses_count(struct lq_session *session,
                                const struct lq_vhost_change *change,
                                bool may_spend, struct lq_array *out) LQ_CHECK;
+
+/*
+ * count.c: reads a queue that has `messages` in all states, if that is harmless
+ * or the user allows it; otherwise zeroes `out`. `present` and `node` show the
+ * broker as it is now. Returns as a session does.
+ */
+enum lq_status lq_waiting_read(struct lq_session *session,
+                               const struct lq_live *present,
+                               const struct lq_queue_node *node,
+                               uint64_t messages, bool may_spend,
+                               struct lq_inspection *out) LQ_CHECK;
 
 /* judge.c: the most messages that a loss comes to. */
 struct lq_count lq_loss_size(const struct lq_vhost_change *change,
@@ -165,6 +180,10 @@ void lq_losses_judge(const struct lq_vhost_change *change,
 void lq_loss_report(const struct lq_vhost_change *change,
                     struct lq_message_loss *loss, const char *text,
                     bool is_agreed, struct lq_diags *diags);
+
+/* judge.c: a text about a loss, followed by its cause if that is known. */
+const char *lq_with_cause(const struct lq_message_loss *loss, const char *text,
+                          struct lq_arena *arena);
 
 /* judge.c: warns of the risks to later messages, where no review does. */
 void lq_losses_warn(const struct lq_array *losses, struct lq_diags *diags);

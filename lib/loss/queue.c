@@ -8,6 +8,7 @@
 #include "loss/search.h"
 
 #include "base/text.h"
+#include "graph/purpose.h"
 #include "policy/own_policies.h"
 
 #include <inttypes.h>
@@ -57,9 +58,16 @@ static struct lq_message_loss route_loss(const struct loss_search *search,
         policy
             ? lq_format(arena, ", which policy '%s' gives it now", policy->name)
             : "";
+    const struct lq_queue_node *const missed =
+        end.certainty == LQ_ALWAYS ? lq_route_missed_queue(route, false) : NULL;
 
-    if (end.kind == LQ_END_QUEUE && end.millis < LQ_HARMLESS_MILLIS &&
-        end.certainty >= route->old_walk.hops->end.certainty) {
+    if (missed) {
+        why = lq_format(
+            arena,
+            " to queue '%s', and only other subscribers would get a copy",
+            missed->queue->name);
+    } else if (end.kind == LQ_END_QUEUE && end.millis < LQ_HARMLESS_MILLIS &&
+               end.certainty >= route->old_walk.hops->end.certainty) {
         loss.kind = LQ_LOSS_EXPIRY;
         loss.millis = end.millis;
         loss.text =
@@ -74,6 +82,10 @@ static struct lq_message_loss route_loss(const struct loss_search *search,
                         end.kind == LQ_END_TAP ? "goes with its client"
                                                : "closes a cycle of TTLs");
     }
+    if (!loss.cause.text && will->exchange) {
+        loss.cause.text = lq_format(
+            arena, "the routes from exchange '%s' change", will->exchange);
+    }
     loss.key = will->exchange && !lq_str_equal(key, "#") ? key : NULL;
     loss.text = lq_format(
         arena, "queue '%s' would lose its dead-letter %s%s%s",
@@ -81,6 +93,24 @@ static struct lq_message_loss route_loss(const struct loss_search *search,
         lq_str_equal(key, "#") ? "" : lq_format(arena, " for key '%s'", key),
         why);
     return loss;
+}
+
+/* Whether no key that can wait in a queue has a route, so reading is in vain.
+ */
+static bool loses_every_key(struct lq_route_change *route)
+{
+    const struct lq_array keys =
+        lq_waiting_keys(route->before, route->was, NULL);
+    bool had_route = false;
+
+    for (size_t i = 0; i < keys.count; ++i) {
+        lq_route_follow(route, *(struct lq_routing_key *)lq_array_at(&keys, i));
+        if (route->new_walk.hops->end.certainty != LQ_NEVER) {
+            return false;
+        }
+        had_route |= route->old_walk.hops->end.certainty != LQ_NEVER;
+    }
+    return had_route;
 }
 
 /* Any message may be rejected: in the queue, or once it has arrived there. */
@@ -113,7 +143,10 @@ static void check_route(struct loss_search *search, struct departure *backlog,
         }
         lq_loss_add(search, expiry);
     }
-    own.held_only = false;
+    own.held_only = own.by_expiration = false;
+    own.by_key =
+        (!route->was->key || !will->key) &&
+        !(is_cut && lq_may_be_consumed(route->was) && loses_every_key(route));
     own.at_risk = own.is_new = is_cut;
     struct lq_message_loss all = {.text = NULL};
 
@@ -125,7 +158,13 @@ static void check_route(struct loss_search *search, struct departure *backlog,
         struct loss_arrival arrival =
             *(struct loss_arrival *)lq_array_at(arrivals, i);
 
-        if (lq_route_worsens(route, &arrival.key, 1, false)) {
+        /* a retired queue is unbound, so its retries have no way back */
+        const bool is_retired =
+            arrival.part.by_expiration &&
+            lq_waiting_in(search->change, arrival.part.node->queue->name)
+                    ->way == LQ_STAY_RETIRED;
+
+        if (!is_retired && lq_route_worsens(route, &arrival.key, 1, false)) {
             loss = loss.text ? loss : route_loss(search, route);
             arrival.part.at_risk = arrival.part.is_new = true;
             add_part(search, &all, arrival.part);
@@ -192,7 +231,7 @@ static bool add_arriving(struct loss_search *search,
                 lq_counted(search->arena, loss->most,
                            loss->kind == LQ_LOSS_BYTES ? "byte" : "message"));
             /* one line for a queue with both limits */
-            if (arrival.part.at_risk &&
+            if (arrival.part.at_risk && !arrival.part.by_expiration &&
                 (loss->kind == LQ_LOSS_LENGTH ||
                  lq_queue_number(will, "x-max-length") < 0)) {
                 lq_loss_add(search,
@@ -241,7 +280,7 @@ static void check_room(struct loss_search *search,
         add_part(search, &loss,
                  (struct lq_loss_part){was, false,
                                        stricter == drops || limits.drops_head,
-                                       is_new, false});
+                                       .is_new = is_new});
     }
     is_new |= add_arriving(search, will, stricter, &loss);
     if (is_new && loss.parts.count > 0) {
@@ -305,8 +344,8 @@ static void check_settings(struct loss_search *search,
                                                             settings[i].key)};
 
         add_part(search, &loss,
-                 (struct lq_loss_part){was, risk == LQ_RISK_HELD, true, true,
-                                       false});
+                 (struct lq_loss_part){was, risk == LQ_RISK_HELD, true,
+                                       .is_new = true});
         for (size_t k = 0; risk == LQ_RISK_EXPIRES && k < arrivals->count;
              ++k) {
             struct loss_arrival arrival =

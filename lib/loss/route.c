@@ -9,6 +9,103 @@ void lq_route_follow(struct lq_route_change *route, struct lq_routing_key key)
     route->new_walk = lq_follow_to_end(route->after, route->will, key);
 }
 
+/* Delay queues in a row that a retry is traced back through. */
+#define MOST_DELAYS 3
+
+/* How clearly a delayed message is meant for a queue that gets it. */
+enum recipient {
+    RECIPIENT_OF_COPY,
+    RECIPIENT_BY_PATTERN,
+    RECIPIENT_BY_KEY,
+    RECIPIENT_OF_RETRY /* its own dead letters come back to it */
+};
+
+static enum recipient recipient_of(const struct lq_queue_graph *graph,
+                                   const struct lq_hop *hop)
+{
+    const struct lq_queue_node *const delay = hop->previous->node;
+    const struct lq_routing_key key =
+        hop->binding ? lq_binding_keys(graph->router, hop->binding) : hop->key;
+
+    if (!hop->certain || hop->repeats ||
+        lq_is_temporary(hop->node->queue->name) ||
+        hop->end.certainty == LQ_NEVER ||
+        hop->node->purpose == LQ_PURPOSE_WAITING) {
+        return RECIPIENT_OF_COPY;
+    }
+    for (const struct lq_queue_edge *first = hop->node->out; first;
+         first = first->next_out) {
+        const struct lq_queue_edge *at = first;
+
+        for (int i = 0; at && i < MOST_DELAYS; ++i) {
+            if (at->to->queue == delay->queue) {
+                return RECIPIENT_OF_RETRY;
+            }
+            at = at->to->purpose == LQ_PURPOSE_WAITING ? at->to->out : NULL;
+        }
+    }
+    if (delay->purpose != LQ_PURPOSE_WAITING || lq_key_is_any(key)) {
+        return RECIPIENT_OF_COPY;
+    }
+    return key.is_pattern ? RECIPIENT_BY_PATTERN : RECIPIENT_BY_KEY;
+}
+
+/* The hop of a walk in the queue that a hop of the other walk has; or NULL. */
+static const struct lq_hop *same_hop(const struct lq_queue_graph *graph,
+                                     const struct lq_walk *walk,
+                                     const struct lq_hop *other)
+{
+    const struct lq_queue_node *const node =
+        lq_graph_node(graph, other->node->queue->name);
+
+    return node ? lq_walk_hop(walk, node) : NULL;
+}
+
+static bool is_bound(const struct lq_live *live, const char *queue)
+{
+    const struct lq_live_binding *at = lq_live_bindings_to(live, queue);
+
+    while (at && !*at->source) {
+        at = at->next;
+    }
+    return at != NULL;
+}
+
+const struct lq_queue_node *
+lq_route_missed_queue(const struct lq_route_change *route, bool each)
+{
+    const struct lq_hop *const was = route->old_walk.hops;
+    const struct lq_hop *const will = route->new_walk.hops;
+    const struct lq_queue_node *missed = NULL;
+    enum recipient best_missed = RECIPIENT_OF_COPY;
+    enum recipient best_reached = RECIPIENT_OF_COPY;
+
+    /* a queue that did not get it before takes over, as after a rename */
+    for (size_t i = 0; i < will->routing.count; ++i) {
+        if (will->next[i].certain &&
+            !same_hop(route->before, &route->old_walk, &will->next[i])) {
+            return NULL;
+        }
+    }
+    for (size_t i = 0; i < was->routing.count && !will->routing.partial; ++i) {
+        const struct lq_hop *const old = &was->next[i];
+        const struct lq_hop *const next =
+            same_hop(route->after, &route->new_walk, old);
+        const enum recipient rank = recipient_of(route->before, old);
+
+        if (next && next->certain) {
+            best_reached = rank > best_reached ? rank : best_reached;
+        } else if (each && rank == RECIPIENT_OF_RETRY &&
+                   is_bound(route->after->live, old->node->queue->name)) {
+            return old->node;
+        } else if (rank > best_missed) {
+            best_missed = rank;
+            missed = old->node;
+        }
+    }
+    return best_missed > best_reached ? missed : NULL;
+}
+
 static bool ends_in_temporary(struct lq_message_end end)
 {
     return end.node && lq_is_temporary(end.node->queue->name);
@@ -26,7 +123,8 @@ static bool ends_worse(struct lq_route_change *route, struct lq_routing_key key,
         return was.certainty != LQ_NEVER && will.certainty == LQ_NEVER;
     }
     return will.certainty < was.certainty ||
-           (by_time && will.millis < was.millis);
+           (by_time && will.millis < was.millis) ||
+           lq_route_missed_queue(route, false);
 }
 
 /* Whether two walks pass the same queues and exchanges, with the same ends. */

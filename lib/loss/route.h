@@ -3,6 +3,7 @@
 #define LQ_LOSS_ROUTE_H
 
 #include "graph/follow.h"
+#include "graph/keys.h"
 
 /* A queue before a change, and the queue that has its messages afterwards. */
 struct lq_route_change {
@@ -20,9 +21,18 @@ struct lq_route_change {
 void lq_route_follow(struct lq_route_change *route, struct lq_routing_key key);
 
 /*
+ * The queue that the retry which was followed last is meant for, if only other
+ * subscribers still get it; else NULL. With `each`, that is also a queue which
+ * stays bound and shares the delay queue with such a subscriber.
+ */
+const struct lq_queue_node *
+lq_route_missed_queue(const struct lq_route_change *route, bool each);
+
+/*
  * Whether a dead letter with one of `keys`, or with a narrower key, is less
- * sure than before to reach a queue that keeps it; with `by_time`, also whether
- * it is kept for less long. The walks are then those of that key.
+ * sure than before to reach a queue that keeps it, or misses its queue; with
+ * `by_time`, also whether it is kept for less long. The walks are then those of
+ * that key.
  */
 bool lq_route_worsens(struct lq_route_change *route,
                       const struct lq_routing_key *keys, size_t count,

@@ -1,5 +1,7 @@
 #include "prune/feed.h"
 
+#include "graph/keys.h"
+
 const char lq_dead_letter_route[] = "it is on the dead-letter route of queue";
 
 struct lq_array lq_feeds_list(const struct lq_queue_graph *graph,

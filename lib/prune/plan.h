@@ -28,6 +28,9 @@ struct lq_prune_case {
     const struct lq_changes *reviewed;
     /* The set of the lq_step_id() of all that may go; NULL: anything may. */
     const struct lq_map *listed;
+    /* Gets the const struct lq_queue_node * of each queue whose unread messages
+       keep a binding; or NULL. */
+    struct lq_array *unread;
     struct lq_steps *kept; /* gets the deletions that are not safe; or NULL */
     /* Gets the deletions that wait for a retired queue or another owner, each
        with its `why` and `messages`; or NULL. They are no drift. */

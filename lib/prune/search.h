@@ -29,6 +29,14 @@ struct unwanted_object {
     bool retained;  /* it stays only for a retired queue or another owner */
 };
 
+/* A key that is in a queue, or that a dead letter may bring there. */
+struct pending_key {
+    const struct lq_queue_node *node;
+    struct lq_routing_key key;
+    const struct lq_queue_node *origin; /* where its message is now */
+    bool is_former; /* it stands for the keys of bindings that are gone */
+};
+
 struct unwanted_search {
     const struct lq_prune_case *about;
     const struct lq_live *live;
@@ -40,7 +48,8 @@ struct unwanted_search {
     struct lq_map by_source;      /* the first binding from each exchange */
     struct lq_queue_graph before; /* of `live` without the policies that go */
     struct lq_queue_graph after;  /* of this round */
-    struct lq_map occupied;       /* set of queues: see find_occupied() */
+    struct lq_array keys;         /* struct pending_key */
+    struct lq_map occupied;       /* set of the queues of those keys */
     bool changed;                 /* this round has kept something */
     bool retains;                 /* what is kept from now on is `retained` */
 };
@@ -83,6 +92,15 @@ bool lq_search_is_of_other_owner(const struct unwanted_search *search,
 /* Whether that holds for a binding to a queue. */
 bool lq_search_is_fed_by_other_owner(const struct unwanted_search *search,
                                      const char *queue);
+
+/* keys.c: sets `keys` and `occupied`, once `before` is built. */
+void lq_search_find_keys(struct unwanted_search *search);
+
+/*
+ * routes.c: keeps what those keys need, and the later messages that the broker
+ * itself sends, unless they have another route in `after`.
+ */
+void lq_search_keep_routes(struct unwanted_search *search);
 
 /*
  * retained.c: whether dead letters may take an edge. Without consumers, nothing

@@ -6,11 +6,9 @@
 
 #include "base/text.h"
 #include "compare/defined.h"
-#include "graph/follow.h"
 #include "live/planned.h"
 #include "live/system.h"
 #include "policy/transition.h"
-#include "prune/feed.h"
 #include "prune/retire.h"
 #include "prune/search.h"
 #include "records/records.h"
@@ -241,216 +239,6 @@ static void check_exchange(struct unwanted_search *search,
     }
 }
 
-/* Finds the queues that may have messages, or get those as dead letters. */
-static void find_occupied(struct unwanted_search *search)
-{
-    struct lq_map *const set = &search->occupied;
-    size_t count = 0;
-
-    lq_map_init(set, search->arena);
-    do {
-        count = set->count;
-        for (size_t i = 0; i < search->before.count; ++i) {
-            const struct lq_queue_node *const node = &search->before.nodes[i];
-            bool occupied = !node->queue->counted ||
-                            node->queue->messages > 0 ||
-                            (node->queue->consumers > 0 &&
-                             lq_search_left_queue(search, node->queue->name));
-
-            for (const struct lq_queue_edge *at = node->in; at && !occupied;
-                 at = at->next_in) {
-                occupied = lq_map_get(set, at->from->queue->name) &&
-                           lq_search_may_take(search, at);
-            }
-            if (occupied) {
-                lq_map_keep(set, node->queue->name, set);
-            }
-        }
-    } while (count != set->count);
-}
-
-/* Whether a binding may take messages of a feed that nothing else will. */
-static bool is_needed(const struct unwanted_search *search,
-                      const struct lq_feed *feed,
-                      const struct lq_live_binding *binding)
-{
-    if (!feed->key.is_pattern) {
-        return lq_search_may_pass(search, binding, feed->key.text);
-    }
-    const struct lq_routing_key keys =
-        lq_binding_keys(search->before.router, binding);
-
-    return lq_topic_match(keys.text, feed->key) != LQ_MATCH_NO &&
-           !lq_is_routed(&search->after, feed->exchange, keys);
-}
-
-/*
- * Whether the run takes this dead-letter routing key from a queue, and no
- * message can have come with it by name or as a retry.
- */
-static bool is_former_key(const struct lq_prune_case *about, const char *queue,
-                          const char *key)
-{
-    const char *const old_name = lq_map_get(&about->renames, queue);
-    const struct lq_queue_node *const old =
-        about->former
-            ? lq_graph_node(about->former, old_name ? old_name : queue)
-            : NULL;
-
-    for (const struct lq_queue_edge *at = old ? old->in : NULL; at;
-         at = at->next_in) {
-        if (lq_key_may_be(at->key, key)) {
-            return false;
-        }
-    }
-    return old && lq_str_equal_or_null(old->key, key) &&
-           !lq_str_equal(old->queue->name, key);
-}
-
-static bool is_same_key(struct lq_routing_key a, struct lq_routing_key b)
-{
-    return a.is_pattern == b.is_pattern && lq_str_equal(a.text, b.text);
-}
-
-/*
- * Whether a binding is there for something else than the messages of `node`:
- * for its former dead-letter routing key, for the retries of a queue that goes,
- * or for the dead letters of an empty one.
- */
-static bool serves_another(const struct unwanted_search *search,
-                           const struct lq_queue_node *node,
-                           const struct lq_live_binding *binding)
-{
-    const struct lq_queue_node *const target =
-        lq_graph_node(&search->before, binding->destination);
-    bool serves =
-        is_former_key(search->about, node->queue->name, binding->routing_key) ||
-        (node->purpose == LQ_PURPOSE_WAITING &&
-         lq_search_goes(search, LQ_QUEUE, binding->destination));
-
-    for (const struct lq_queue_edge *at = target ? target->in : NULL;
-         at && !serves; at = at->next_in) {
-        serves = !lq_map_get(&search->occupied, at->from->queue->name) &&
-                 is_same_key(at->key,
-                             lq_binding_keys(search->before.router, binding));
-    }
-    return serves;
-}
-
-/*
- * Keeps the route of the messages of a feed, unless they have another. With
- * `holder`, the feed is all that this queue may hold, whatever the keys.
- */
-static void keep_route(struct unwanted_search *search,
-                       const struct lq_feed *feed,
-                       const struct lq_queue_node *holder)
-{
-    struct unwanted_object *at = NULL;
-
-    if (lq_is_routed(&search->after, feed->exchange, feed->key)) {
-        return;
-    }
-    struct lq_routing routing =
-        lq_router_route(search->before.router, feed->exchange, feed->key);
-    for (size_t i = 0; i < routing.count; ++i) {
-        if (!routing.items[i].binding) {
-            lq_search_keep(
-                search,
-                lq_search_find(search, LQ_QUEUE, routing.items[i].queue->name),
-                feed->why, feed->owner);
-        }
-    }
-    for (size_t i = 0; (at = lq_search_next_passed(search, at, &i));) {
-        if (!at->stays && is_needed(search, feed, at->binding) &&
-            !(holder && serves_another(search, holder, at->binding))) {
-            lq_search_keep(search, at, feed->why, feed->owner);
-        }
-    }
-}
-
-/*
- * Keeps the listed bindings to a waiting queue whose keys need a route that is
- * left over. Only they tell the next run that its messages may have those keys.
- */
-static void keep_key_bindings(struct unwanted_search *search,
-                              const struct lq_queue_node *node)
-{
-    for (const struct lq_live_binding *at =
-             lq_live_bindings_to(search->live, node->queue->name);
-         at; at = at->next) {
-        const struct lq_routing_key key =
-            lq_binding_keys(search->before.router, at);
-        struct unwanted_object *const object = lq_search_find(
-            search, LQ_BINDING, lq_live_binding_id(at, search->arena));
-
-        if (object && object->finding->is_listed &&
-            lq_is_routed(&search->before, node->exchange, key) &&
-            !lq_is_routed(&search->after, node->exchange, key)) {
-            lq_search_keep(search, object,
-                           "messages with its key may still wait in queue",
-                           at->destination);
-        }
-    }
-}
-
-/*
- * Keeps the routes of the messages that a queue without a dead-letter routing
- * key may have. A message keeps its key when the binding that brought it is
- * long gone.
- */
-static void keep_waiting_keys(struct unwanted_search *search,
-                              const struct lq_queue_node *node)
-{
-    const struct lq_array keys = lq_queue_keys(&search->before, node);
-    struct lq_feed feed = {node->exchange, LQ_ANY_KEY, lq_dead_letter_route,
-                           node->queue->name};
-    const bool has_left = lq_search_left_queue(search, node->queue->name);
-
-    if (!has_left && node->purpose == LQ_PURPOSE_WAITING) {
-        keep_key_bindings(search, node);
-    }
-    for (size_t i = 0; i < keys.count; ++i) {
-        feed.key = ((struct lq_routing_key *)keys.items)[i];
-        keep_route(search, &feed, NULL);
-    }
-    feed.key = LQ_ANY_KEY;
-    feed.why = "dead letters may have its key until no message is left in or "
-               "on the way to queue";
-    /* a retired queue is unbound, so nothing tells the keys of its messages */
-    keep_route(search, &feed, has_left ? NULL : node);
-}
-
-/*
- * Whether a feed is that of a retained waiting queue which stays empty, and its
- * route back would also bring the publishers' messages to a retired queue.
- */
-static bool is_unused(const struct unwanted_search *search,
-                      const struct lq_feed *feed)
-{
-    const struct unwanted_object *const queue =
-        feed->why == lq_dead_letter_route
-            ? lq_search_left_queue(search, feed->owner)
-            : NULL;
-
-    if (!queue || !queue->retained || !*feed->exchange) {
-        return false;
-    }
-    const struct lq_queue_node *const node =
-        lq_graph_node(&search->before, feed->owner);
-    const struct unwanted_object *const exchange =
-        lq_search_find(search, LQ_EXCHANGE, feed->exchange);
-    bool feeds_retired = false;
-
-    for (const struct lq_queue_edge *at = node->out; at; at = at->next_out) {
-        feeds_retired |=
-            lq_search_left_queue(search, at->to->queue->name) != NULL;
-    }
-    return feeds_retired && node->purpose == LQ_PURPOSE_WAITING &&
-           !(exchange && exchange->finding->is_listed) &&
-           !lq_search_is_fed_by_other_owner(search, feed->owner) &&
-           (queue->drains || !lq_map_get(&search->occupied, feed->owner));
-}
-
 /* Routes come last: they are judged with the exchanges that are sure to stay.
  */
 static enum lq_status run_round(struct unwanted_search *search,
@@ -472,24 +260,12 @@ static enum lq_status run_round(struct unwanted_search *search,
         const char *const name = search->after.nodes[i].queue->name;
         const struct lq_queue_node *const node =
             lq_graph_node(&search->before, name);
-        const struct unwanted_object *const left =
-            lq_search_left_queue(search, name);
 
         lq_search_keep(search,
                        lq_search_find(search, LQ_EXCHANGE, node->exchange),
                        "it is the dead-letter exchange of queue", name);
-        if (node->exchange && !node->key && search->count > 0 &&
-            lq_map_get(&search->occupied, name) && !(left && left->drains)) {
-            keep_waiting_keys(search, node);
-        }
     }
-    const struct lq_array feeds =
-        lq_feeds_list(&search->after, &search->live->shovels);
-    for (size_t i = 0; i < feeds.count; ++i) {
-        if (!is_unused(search, lq_array_at(&feeds, i))) {
-            keep_route(search, lq_array_at(&feeds, i), NULL);
-        }
-    }
+    lq_search_keep_routes(search);
     return LQ_OK;
 }
 
@@ -566,7 +342,7 @@ enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
     keep_busy_retired(&search);
     /* an object keeps its first reason, and this one says the least */
     keep_unreviewed(&search, false);
-    find_occupied(&search);
+    lq_search_find_keys(&search);
     enum lq_status status = run_rounds(&search, after);
     /* what has stayed so far is drift, and what stays from here on is not */
     if (status == LQ_OK && about->plan->owner) {

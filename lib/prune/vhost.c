@@ -2,6 +2,7 @@
 
 #include "apply/policy_guard.h"
 #include "base/text.h"
+#include "compare/unfinished.h"
 #include "live/owners.h"
 #include "live/planned.h"
 #include "policy/during.h"
@@ -155,17 +156,65 @@ static enum lq_status add_ended_policies(struct lq_session *session,
     return status;
 }
 
+/*
+ * Plans without a word, and reads the plan's queues whose messages keep a
+ * binding, as far as lq_waiting_read() does, until no reading tells more.
+ */
+static enum lq_status plan_with_keys(struct lq_session *session,
+                                     struct lq_prune_case about,
+                                     struct lq_steps *out)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    struct lq_map tried = {.arena = arena};
+    struct lq_array unread;
+    struct lq_diags unheard;
+    enum lq_status status = LQ_OK;
+
+    about.kept = about.retained = NULL;
+    about.unread = &unread;
+    lq_diags_init(&unheard, arena);
+    for (bool has_read = true; has_read && status == LQ_OK;) {
+        has_read = false;
+        lq_array_init(&unread, sizeof(void *));
+        status = lq_prune(&about, &unheard, out) == LQ_NOMEM ? LQ_NOMEM : LQ_OK;
+        for (size_t i = 0; i < unread.count && status == LQ_OK; ++i) {
+            const struct lq_queue_node *const node =
+                lq_array_pointer(&unread, i);
+            struct lq_live_queue *const queue =
+                lq_map_get(&about.live->queue_index, node->queue->name);
+            struct lq_inspection found;
+
+            if (lq_map_get(&tried, queue->name) || queue->old_name ||
+                !lq_managed_queue(lq_whole(about.plan), queue->name)) {
+                continue;
+            }
+            lq_map_keep(&tried, queue->name, queue);
+            /* earlier steps of the run may give it other settings than it has
+             */
+            const struct lq_queue_node *const now =
+                about.former ? lq_graph_node(about.former, queue->name) : NULL;
+
+            status = lq_waiting_read(
+                session, now ? about.former->live : about.live,
+                now ? now : node, queue->messages, false, &found);
+            if (found.is_whole && found.keys.count < LQ_MOST_KEYS) {
+                queue->keys = lq_clone(arena, &found.keys, sizeof(found.keys));
+                has_read = true;
+            }
+        }
+    }
+    return status;
+}
+
 /* Plans once to know which queues matter, and once more with their figures. */
 enum lq_status lq_prune_vhost_plan(struct lq_session *session,
                                    const struct lq_prune_case *about,
                                    struct lq_steps *out)
 {
-    struct lq_diags unheard;
     struct lq_steps steps;
     struct lq_cluster cluster;
     struct lq_map listed = {.arena = session->diags->arena};
     struct lq_array queues = {.item_size = sizeof(struct lq_live_queue *)};
-    struct lq_prune_case first = *about;
     enum lq_status status = about->plan->entries || about->retire ||
                                     about->plan->owner || about->prunes_entries
                                 ? lq_prune_count(session, about)
@@ -174,10 +223,8 @@ enum lq_status lq_prune_vhost_plan(struct lq_session *session,
     if (status != LQ_OK) {
         return status;
     }
-    lq_diags_init(&unheard, session->diags->arena);
-    first.kept = first.retained = NULL;
-    status = lq_prune(&first, &unheard, &steps);
-    if (status != LQ_NOMEM) {
+    status = plan_with_keys(session, *about, &steps);
+    if (status == LQ_OK) {
         status = lq_replicas_check(session, &steps, &cluster);
     }
     for (size_t i = 0; status == LQ_OK && i < steps.items.count; ++i) {

@@ -108,14 +108,17 @@ static struct lq_review_brief brief_of(const struct lq_message_loss *loss,
                                        struct lq_arena *arena)
 {
     const char *const lead =
-        loss->kind == LQ_LOSS_OVERFLOW ? "" : "dead letters may be dropped: ";
+        loss->kind == LQ_LOSS_OVERFLOW || loss->kind == LQ_LOSS_ALTERNATE
+            ? ""
+            : "dead letters may be dropped: ";
     const char *const quoted = lq_format(arena, "'%s'", loss->queue);
     const char *const at = strstr(loss->text, quoted);
 
     if (loss->kind == LQ_LOSS_ROUTE) {
         return (struct lq_review_brief){
             LQ_HARM_LOSS, "rejected or expired messages of ",
-            " lose their dead-letter route, and are dropped",
+            lq_with_cause(
+                loss, " lose their dead-letter route, and are dropped", arena),
             .object = loss->key ? lq_format(arena, "%s with key '%s'", quoted,
                                             loss->key)
                                 : quoted};
@@ -129,7 +132,7 @@ static struct lq_review_brief brief_of(const struct lq_message_loss *loss,
     return (struct lq_review_brief){
         LQ_HARM_LOSS,
         lq_format(arena, "%s%.*s", lead, (int)(at - loss->text), loss->text),
-        at + strlen(quoted), .object = quoted};
+        lq_with_cause(loss, at + strlen(quoted), arena), .object = quoted};
 }
 
 /*
@@ -159,13 +162,18 @@ static void list_later_losses(const struct vhost_check *check,
         if (loss->kind == LQ_LOSS_OVERFLOW) {
             lq_warning(diags, NULL, "%s", loss->text);
             lq_warning_brief(diags, brief_of(loss, diags->arena));
+        } else if (loss->kind == LQ_LOSS_ALTERNATE) {
+            add_risk(check, "unbound",
+                     lq_with_cause(loss, loss->text, diags->arena),
+                     brief_of(loss, diags->arena));
         } else {
             add_risk(
                 check, "dead-letters-dropped",
                 lq_format(
                     diags->arena,
                     "from now on, a rejected or expired message %s dropped: %s",
-                    loss->kind == LQ_LOSS_ROUTE ? "is" : "may be", loss->text),
+                    loss->kind == LQ_LOSS_ROUTE ? "is" : "may be",
+                    lq_with_cause(loss, loss->text, diags->arena)),
                 brief_of(loss, diags->arena));
         }
     }

@@ -25,7 +25,7 @@ rooms=(
     'apply: loss vhosts records transfer compare graph policy live broker model json base'
     'steps: loss apply vhosts records transfer letter compare graph policy live broker model json base'
     'migrate: loss steps apply vhosts transfer letter compare graph policy live broker model json base'
-    'prune: steps apply vhosts records transfer compare graph policy live broker model json base'
+    'prune: loss steps apply vhosts records transfer compare graph policy live broker model json base'
     'rehearse: apply transfer letter compare policy live broker plan model json base'
     'lint: vhosts compare graph policy live broker model json base'
     'explain: plan model json base'

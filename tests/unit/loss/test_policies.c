@@ -92,7 +92,8 @@ static void counts_the_messages_on_their_way(void **state)
     static const struct risk_case cases[] = {
         {"classic", {"", DELAY("a")}, NULL, "max-length=15", 5},
         {"classic", {"", DELAY("a"), DELAY("b")}, NULL, "max-length=15", 15},
-        {"classic", {"", TO("a")}, NULL, "max-length=15", 0},
+        /* each message of "b" may have its own expiration */
+        {"classic", {"", TO("a")}, NULL, "max-length=15", 5},
         {"classic", {REJECTS, DELAY("a")}, NULL, "max-length=3", 10},
         {"quorum", {REJECTS, DELAY("a")}, NULL, "max-length=3", 0},
         {"classic", {"", DELAY("a")}, NULL, "message-ttl=1", 10},

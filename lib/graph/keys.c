@@ -1,0 +1,96 @@
+#include "graph/keys.h"
+
+#include "base/text.h"
+#include "graph/follow.h"
+#include "model/names.h"
+
+/*
+ * Whether a message that was sent to a queue by name would pass a delay queue,
+ * and not come back. An audit queue that gets it then is no route to keep.
+ */
+static bool name_never_returns(const struct lq_queue_graph *graph,
+                               const struct lq_queue_node *node)
+{
+    const struct lq_walk walk =
+        lq_follow_to_end(graph, node, LQ_EXACT_KEY(node->queue->name));
+    const struct lq_queue_node *const end = walk.hops->end.node;
+    const struct lq_hop *const last = end ? lq_walk_hop(&walk, end) : NULL;
+
+    return last && !walk.closing && last->previous != walk.hops &&
+           end->purpose != LQ_PURPOSE_DLQ;
+}
+
+/* Whether a binding brings dead letters to a delay queue. */
+static bool admits_retries(const struct lq_queue_node *node,
+                           const struct lq_live_binding *binding)
+{
+    const struct lq_queue_edge *at =
+        node->purpose == LQ_PURPOSE_WAITING ? node->in : NULL;
+
+    while (at && !(at->certain && at->binding == binding)) {
+        at = at->next_in;
+    }
+    return at != NULL;
+}
+
+static struct lq_array list_keys(const struct lq_queue_graph *graph,
+                                 const struct lq_queue_node *node, bool all)
+{
+    struct lq_array keys = {.item_size = sizeof(struct lq_routing_key)};
+
+    for (const struct lq_queue_edge *edge = node->in; edge;
+         edge = edge->next_in) {
+        if (edge->certain) {
+            lq_array_add(&keys, &edge->key, graph->arena);
+        }
+    }
+    for (const struct lq_live_binding *binding =
+             lq_live_bindings_to(graph->live, node->queue->name);
+         binding; binding = binding->next) {
+        const struct lq_routing_key key =
+            lq_binding_keys(graph->router, binding);
+
+        if (*binding->source && !lq_name_is_road(binding->source) &&
+            (all || !key.is_pattern || !admits_retries(node, binding))) {
+            lq_array_add(&keys, &key, graph->arena);
+        }
+    }
+    if (keys.count == 0 || (all && !name_never_returns(graph, node))) {
+        lq_array_add(&keys, &LQ_EXACT_KEY(node->queue->name), graph->arena);
+    }
+    return keys;
+}
+
+struct lq_array lq_waiting_keys(const struct lq_queue_graph *graph,
+                                const struct lq_queue_node *node,
+                                const struct lq_array *read)
+{
+    struct lq_array keys = {.item_size = sizeof(struct lq_routing_key)};
+
+    for (size_t i = 0; read && i < read->count; ++i) {
+        lq_array_add(&keys, &LQ_EXACT_KEY(lq_array_pointer(read, i)),
+                     graph->arena);
+    }
+    return read ? keys : list_keys(graph, node, true);
+}
+
+struct lq_array lq_queue_keys(const struct lq_queue_graph *graph,
+                              const struct lq_queue_node *node)
+{
+    return list_keys(graph, node, false);
+}
+
+bool lq_binding_has_sender(const struct lq_queue_graph *graph,
+                           const struct lq_live_binding *binding)
+{
+    const struct lq_routing_key key = lq_binding_keys(graph->router, binding);
+    const struct lq_queue_node *const target =
+        lq_graph_node(graph, binding->destination);
+    const struct lq_queue_edge *at = target ? target->in : NULL;
+
+    while (at && !(at->key.is_pattern == key.is_pattern &&
+                   lq_str_equal(at->key.text, key.text))) {
+        at = at->next_in;
+    }
+    return at != NULL;
+}
