@@ -37,6 +37,17 @@ for format in text junit github sarif; do
         "$out_file" | sort -u | wc -l)" 5 "$format has all of them"
 done
 
+cat >delay.json <<'END'
+{"queues": [{"name": "bill", "arguments": {"x-dead-letter-exchange": "amq.topic"}},
+            {"name": "wait", "arguments": {"x-message-ttl": 9000, "x-dead-letter-exchange": "shop"}}],
+ "exchanges": [{"name": "shop", "type": "topic"}],
+ "bindings": [{"source": "shop", "destination": "bill", "routing_key": "bill.paid"},
+              {"source": "amq.topic", "destination": "wait", "routing_key": "bill.*"},
+              {"source": "amq.topic", "destination": "wait", "routing_key": "mail.*"}]}
+END
+run "$lilyq" lint -o json delay.json
+has "$out" 'delayed messages are lost' 'dead letters do not hide another wildcard of a delay queue'
+
 cat >warned.json <<'END'
 {"users": [{"name": "app"}],
  "queues": [{"name": "a", "auto-delete": true},
