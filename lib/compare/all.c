@@ -1,6 +1,7 @@
 #include "compare/compare.h"
 
 #include "compare/defined.h"
+#include "compare/retirement.h"
 #include "compare/unfinished.h"
 #include "compare/weights.h"
 #include "model/names.h"
@@ -131,6 +132,7 @@ enum lq_status lq_diff_complete(const struct lq_topology *plan,
         lq_diff_mark_reweighted(plan, live, arena, diff);
         lq_diff_default_type(plan, live, arena, diff);
     }
+    lq_diff_ended_retirements(plan, live, arena, diff);
     lq_diff_unfinished(plan, live, arena, diff);
     add_former_names(plan, live, arena, diff);
     lq_diff_notes(plan, live, arena, diff);

@@ -8,6 +8,7 @@
 #include "compare/weights.h"
 #include "live/planned.h"
 #include "model/names.h"
+#include "policy/during.h"
 
 /* Two plans while they are compared. */
 struct change {
@@ -151,9 +152,9 @@ static void leave_behind(const struct change *change, const struct lq_live *new)
                 ? lq_managed_queue(change->after, about.name)
                 : NULL;
 
-        /* a broker's export may have a policy that only migrate may delete */
+        /* a broker's export may have a policy that only lilyq may delete */
         if (!left[about.code] || (about.resource == LQ_POLICY &&
-                                  lq_name_is_migration_policy(about.name)) ||
+                                  lq_name_is_interim_policy(about.name)) ||
             (queue && queue->foreign_bindings)) {
             continue;
         }

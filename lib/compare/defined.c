@@ -7,6 +7,7 @@
 #include "live/planned.h"
 #include "live/system.h"
 #include "model/names.h"
+#include "policy/during.h"
 
 #include <string.h>
 
@@ -264,10 +265,10 @@ void lq_diff_undefined(const struct lq_topology *plan,
         const char *const name = lq_live_policy_at(policies, i)->name;
 
         /* those of entries are compared with '--policies', or not at all;
-           migrate deletes its own */
+           lilyq deletes its own */
         if (((!lq_has_v2_part(plan) && !plan->spared) ||
              !lq_has_prefix(name, LQ_OWN_POLICY_PREFIX)) &&
-            !lq_name_is_migration_policy(name)) {
+            !lq_name_is_interim_policy(name)) {
             add(&search, LQ_POLICY, name);
         }
     }

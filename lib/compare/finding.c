@@ -550,6 +550,10 @@ const char *lq_finding_advice(const struct lq_finding *finding)
     if (lq_is_migration_policy(finding->policy)) {
         return LQ_FINISH_MIGRATION;
     }
+    if (finding->retired || lq_is_retirement_policy(finding->policy)) {
+        return "the queue is no longer retired: sync or prune deletes lilyq's "
+               "policy, if the user has the tag 'policymaker'";
+    }
     if (finding->advice) {
         return finding->advice;
     }

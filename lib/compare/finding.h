@@ -188,6 +188,8 @@ struct lq_finding {
     const char *advice; /* NULL: that of the code */
     /* What is left to say, or "", if the advised command ends it; else NULL. */
     const char *remark;
+    /* Of compare/retirement.h: the queue, or "" if it is gone; else NULL. */
+    const char *retired;
     const struct lq_place *place; /* of what is planned, or NULL */
     const char *vhost;            /* in a diff of several; else NULL */
 };

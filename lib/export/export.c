@@ -14,6 +14,7 @@
 #include "live/status.h"
 #include "live/system.h"
 #include "model/names.h"
+#include "policy/during.h"
 #include "records/records.h"
 #include "rehearse/scratch.h"
 #include "render/plan.h"
@@ -188,7 +189,7 @@ static void take_policies(const struct lq_array *policies,
             lq_live_policy_at(policies, i);
 
         if (!lq_has_prefix(policy->name, LQ_FORMER_POLICY_PREFIX) &&
-            !lq_name_is_migration_policy(policy->name) &&
+            !lq_name_is_interim_policy(policy->name) &&
             !(omitted &&
               lq_line_set_has(
                   omitted, lq_line_of(LQ_LINE_POLICY, policy->name, arena)))) {

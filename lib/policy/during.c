@@ -3,12 +3,16 @@
 #include "base/pattern.h"
 #include "base/sha256.h"
 #include "base/text.h"
+#include "live/owners.h"
 #include "live/planned.h"
+#include "model/arguments.h"
 #include "model/names.h"
 #include "policy/meeting.h"
 #include "policy/risk.h"
 
 #include <string.h>
+
+#define RETIREMENT_PREFIX "lilyq.retired."
 
 /* The most queues that one policy names. */
 #define MAX_QUEUES 128
@@ -22,6 +26,38 @@ struct open_policy {
 bool lq_is_migration_policy(const struct lq_live_policy *policy)
 {
     return policy && lq_name_is_migration_policy(policy->name);
+}
+
+bool lq_is_retirement_policy(const struct lq_live_policy *policy)
+{
+    return policy && lq_has_prefix(policy->name, RETIREMENT_PREFIX);
+}
+
+bool lq_name_is_interim_policy(const char *name)
+{
+    return lq_name_is_migration_policy(name) ||
+           lq_has_prefix(name, RETIREMENT_PREFIX);
+}
+
+/* A name of fixed length, since that of a queue may have 255 bytes. */
+static const char *name_after(const char *prefix, const char *text,
+                              struct lq_arena *arena)
+{
+    char digest[LQ_SHA256_TEXT];
+
+    lq_sha256((struct lq_bytes[]){lq_bytes_of(text)}, 1, digest);
+    return lq_format(arena, "%s%.16s", prefix, digest);
+}
+
+const char *lq_retirement_policy_name(const char *queue, struct lq_arena *arena)
+{
+    return lq_policy_name_of_line(lq_line_of(LQ_LINE_RETIRED, queue, arena),
+                                  arena);
+}
+
+const char *lq_policy_name_of_line(const char *line, struct lq_arena *arena)
+{
+    return name_after(RETIREMENT_PREFIX, line, arena);
 }
 
 struct lq_live lq_live_without_migration_policies(const struct lq_live *live,
@@ -86,7 +122,6 @@ static bool extend(struct open_policy *open, const struct lq_queue *queue,
     struct lq_policy *const policy = &open->policy;
     const size_t count = policy->queue_count + 1;
     const char *names[MAX_QUEUES];
-    char digest[LQ_SHA256_TEXT];
 
     if (count > MAX_QUEUES) {
         return false;
@@ -100,8 +135,7 @@ static bool extend(struct open_policy *open, const struct lq_queue *queue,
     if (count > 1 && pattern.length > LQ_PATTERN_MAX_LENGTH) {
         return false;
     }
-    lq_sha256((struct lq_bytes[]){lq_bytes_of(pattern.text)}, 1, digest);
-    policy->name = lq_format(arena, LQ_ROAD_PREFIX "%.16s", digest);
+    policy->name = name_after(LQ_ROAD_PREFIX, pattern.text, arena);
     policy->pattern = pattern.text;
     policy->queue_count = count;
     return true;
@@ -119,8 +153,6 @@ static void add_queue(struct lq_migration_policies *policies, const char *group,
     if (arena->failed || (*last && extend(*last, queue, arena))) {
         return;
     }
-    model.priority = policies->priority;
-    model.kind = LQ_POLICY_DEFINED;
     *last = lq_alloc(arena, sizeof(**last));
     if (*last) {
         model.queues = (*last)->queues;
@@ -131,12 +163,14 @@ static void add_queue(struct lq_migration_policies *policies, const char *group,
 }
 
 /*
- * The keys of a policy, or NULL, that begin with `prefix`. A definition must
- * not be empty, so it then gets the `overflow` that the queue has anyway.
+ * The keys of a policy, or NULL, that begin with `prefix` and are not in the
+ * list `except`. A definition must not be empty, so it then gets the `overflow`
+ * that the queue has anyway.
  */
 static struct lq_policy copy_keys(const struct lq_migration_policies *policies,
                                   const struct lq_live_policy *policy,
-                                  const char *prefix, const char *overflow)
+                                  const char *prefix, const char *except,
+                                  const char *overflow)
 {
     struct lq_arena *const arena = policies->arena;
     /* an upgraded broker keeps the keys of mirrors, and takes none */
@@ -148,6 +182,7 @@ static struct lq_policy copy_keys(const struct lq_migration_policies *policies,
 
     for (size_t i = 0; all && i < policy->definition.count; ++i) {
         if (lq_has_prefix(all[i].key, prefix) &&
+            !lq_is_listed(except, all[i].key) &&
             (mirrors || !lq_has_prefix(all[i].key, "ha-"))) {
             lq_array_add(&keys, &all[i], arena);
         }
@@ -160,8 +195,17 @@ static struct lq_policy copy_keys(const struct lq_migration_policies *policies,
     return (struct lq_policy){.name = "",
                               .pattern = "",
                               .apply_to = "queues",
+                              .priority = policies->priority,
+                              .kind = LQ_POLICY_DEFINED,
                               .keys = keys.items,
                               .key_count = keys.count};
+}
+
+static const char *overflow_of(const struct lq_queue_facts *facts)
+{
+    const char *const set = lq_setting_of(facts, "x-overflow").text;
+
+    return set ? set : "drop-head";
 }
 
 void lq_keep_former_policy(struct lq_migration_policies *policies,
@@ -171,9 +215,8 @@ void lq_keep_former_policy(struct lq_migration_policies *policies,
 {
     struct lq_arena *const arena = policies->arena;
     const struct lq_live_policy *const former = now->in_force.policy.policy;
-    const char *const set = lq_setting_of(now, "x-overflow").text;
-    const char *const overflow = set ? set : "drop-head";
-    struct lq_policy model = copy_keys(policies, former, "", overflow);
+    const char *const overflow = overflow_of(now);
+    struct lq_policy model = copy_keys(policies, former, "", "", overflow);
 
     if (lq_broker_does(now->broker, LQ_DOES_POLICIES_BY_QUEUE_TYPE)) {
         model.apply_to = now->target == LQ_TARGET_QUORUM ? "quorum_queues"
@@ -193,7 +236,22 @@ void lq_exempt_temporary_queue(struct lq_migration_policies *policies,
                                const struct lq_queue *queue,
                                const struct lq_live_policy *displaced)
 {
-    add_queue(policies,
-              lq_format(policies->arena, "temporary %s", displaced->name),
-              copy_keys(policies, displaced, "ha-", "reject-publish"), queue);
+    add_queue(
+        policies, lq_format(policies->arena, "temporary %s", displaced->name),
+        copy_keys(policies, displaced, "ha-", "", "reject-publish"), queue);
+}
+
+const struct lq_policy *
+lq_retirement_policy(const struct lq_migration_policies *policies,
+                     const char *queue, const struct lq_queue_facts *facts,
+                     bool drops_ttl)
+{
+    struct lq_arena *const arena = policies->arena;
+    struct lq_policy policy = copy_keys(
+        policies, facts->in_force.policy.policy, "",
+        drops_ttl ? "expires, message-ttl" : "expires", overflow_of(facts));
+
+    policy.name = lq_retirement_policy_name(queue, arena);
+    policy.pattern = lq_pattern_of(&queue, 1, LQ_PATTERN_PLAIN, arena).text;
+    return lq_clone(arena, &policy, sizeof(policy));
 }

@@ -2,7 +2,8 @@
  * The policies that a migration sets for as long as it needs them. Each names
  * its queues and outranks all other policies. It keeps the former settings on
  * old queues, so that the file's policies can change first; or it keeps the
- * team's limits away from temporary queues. Does no I/O.
+ * team's limits away from temporary queues. A retired queue may get such a
+ * policy too, for as long as it is retired. Does no I/O.
  */
 #ifndef LQ_POLICY_DURING_H
 #define LQ_POLICY_DURING_H
@@ -16,6 +17,19 @@
 
 /* Whether a migration has set the policy, which may be NULL. */
 bool lq_is_migration_policy(const struct lq_live_policy *policy);
+
+/* Whether a policy, which may be NULL, is that of a retired queue. */
+bool lq_is_retirement_policy(const struct lq_live_policy *policy);
+
+/* Whether a name is that of a policy of either kind, which no file has. */
+bool lq_name_is_interim_policy(const char *name);
+
+/* The name of the policy that a queue gets if it is retired. */
+const char *lq_retirement_policy_name(const char *queue,
+                                      struct lq_arena *arena);
+
+/* The same from the line that lists the queue as retired. */
+const char *lq_policy_name_of_line(const char *line, struct lq_arena *arena);
 
 /* `live` without the policies that migrations have set; it borrows the rest. */
 struct lq_live lq_live_without_migration_policies(const struct lq_live *live,
@@ -60,5 +74,14 @@ void lq_keep_former_policy(struct lq_migration_policies *policies,
 void lq_exempt_temporary_queue(struct lq_migration_policies *policies,
                                const struct lq_queue *queue,
                                const struct lq_live_policy *displaced);
+
+/*
+ * The policy that keeps the settings of `facts` on a retired queue, except for
+ * "expires" and, with `drops_ttl`, "message-ttl". NULL when out of memory.
+ */
+const struct lq_policy *
+lq_retirement_policy(const struct lq_migration_policies *policies,
+                     const char *queue, const struct lq_queue_facts *facts,
+                     bool drops_ttl);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "live/planned.h"
+#include "policy/during.h"
 
 void lq_meet(struct lq_array *meetings, const struct lq_meeting *met,
              struct lq_arena *arena)
@@ -82,6 +83,10 @@ const struct lq_live_policy *lq_rival_of(const struct lq_winner *others,
                                          enum lq_meeting_kind *kind)
 {
     *kind = LQ_POLICY_MAYBE;
+    /* it is deleted once the policies of the returning queue are set */
+    if (lq_is_retirement_policy(others->policy)) {
+        return NULL;
+    }
     if (is_in_the_way(others->doubtful, wanted)) {
         return others->doubtful;
     }

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "broker/url.h"
 #include "live/cluster.h"
+#include "policy/during.h"
 #include "steps/backup.h"
 #include "steps/demand.h"
 #include "steps/exchange.h"
@@ -249,9 +250,9 @@ static enum lq_status write_policies(const struct lq_stage *stage)
 }
 
 /* Whether a step sets a policy of policy/during.h. */
-static bool is_for_migration(const struct lq_step *step)
+static bool sets_interim_policy(const struct lq_step *step)
 {
-    return step->policy && lq_name_is_migration_policy(step->name);
+    return step->policy && lq_name_is_interim_policy(step->name);
 }
 
 /* A queue declared through a node that lacks a new policy never gets it. */
@@ -260,7 +261,7 @@ static enum lq_status change_policies(const struct lq_stage *stage)
     struct lq_policy_job *const job = stage->execution->policies;
     enum lq_status status = LQ_OK;
 
-    if (!stage->steps->policy || is_for_migration(stage->steps)) {
+    if (!stage->steps->policy || sets_interim_policy(stage->steps)) {
         status = write_policies(stage);
     } else {
         status = stage->steps->late ? lq_policy_job_set_late(job)
@@ -310,7 +311,7 @@ static bool joins(const struct lq_execution *execution,
                   const struct lq_step *first, const struct lq_step *step)
 {
     if (step->kind != first->kind || step->late != first->late ||
-        is_for_migration(step) != is_for_migration(first) ||
+        sets_interim_policy(step) != sets_interim_policy(first) ||
         step->change != first->change || step->handover != first->handover ||
         step->kind == LQ_STEP_MOVE) {
         return false;
