@@ -279,6 +279,7 @@ static void add_sync(const struct adviser *it)
 static bool find_busy(struct adviser *it, const struct lq_live *live)
 {
     struct lq_map policies = {.arena = it->arena};
+    struct lq_live after = *live;
     bool found = false;
 
     for (size_t i = 0; i < it->steps.items.count; ++i) {
@@ -291,6 +292,9 @@ static bool find_busy(struct adviser *it, const struct lq_live *live)
         if (queue && (queue->messages > 0 || queue->consumers > 0)) {
             found = lq_map_keep(&it->left_out, step->name, it);
         }
+        if (step->policy) {
+            after = lq_live_with_policies(&after, step->policy, 1, it->arena);
+        }
         if (step->kind == LQ_STEP_DELETE_POLICY && !step->late) {
             lq_map_keep(&policies, step->name, it);
         }
@@ -299,9 +303,8 @@ static bool find_busy(struct adviser *it, const struct lq_live *live)
         return found;
     }
     struct lq_vhost_change change = lq_vhost_change_of(live, NULL, it->arena);
-    const struct lq_live after =
-        lq_live_without_policies(live, &policies, it->arena);
 
+    after = lq_live_without_policies(&after, &policies, it->arena);
     lq_vhost_change_add(&change, &after);
     const struct lq_array losses = lq_losses_find(&change);
 
@@ -326,6 +329,7 @@ static bool plan_prune(struct adviser *it, const struct lq_topology *plan,
     struct lq_live deployed = {.arena = it->arena};
     struct lq_prune_case about = {.plan = plan,
                                   .live = &deployed,
+                                  .original = live,
                                   .before = it->advice->before,
                                   .only = it->only,
                                   .retained = &it->retained,
@@ -493,8 +497,7 @@ static void account(struct adviser *it)
         const struct lq_step *const step = lq_step_at(&it->steps, i);
 
         it->work.queues += step->kind == LQ_STEP_DELETE_QUEUE;
-        it->work.deletions +=
-            step->kind != LQ_STEP_DRAIN && step->kind != LQ_STEP_MOVE;
+        it->work.deletions += lq_step_deletes(step->kind);
         lq_map_keep(&deleted, deletion_id(*step, it->arena), it);
     }
     for (size_t i = 0; i < it->renames.count; ++i) {

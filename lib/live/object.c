@@ -1,6 +1,7 @@
 #include "live/object.h"
 
 #include "base/text.h"
+#include "live/anchor.h"
 #include "live/list_parts.h"
 #include "live/shovel.h"
 #include "json/dump.h"
@@ -286,6 +287,8 @@ void lq_take_binding(struct lq_intake *intake, const json_t *object)
         lq_read_binding(intake, object, item);
     }
     if (lq_check_ok(&intake->check) &&
+        !(item->to_exchange && lq_str_equal(item->source, item->destination) &&
+          lq_str_equal(item->routing_key, LQ_ANCHOR_KEY)) &&
         !lq_live_take_list_binding(intake->live, item)) {
         expect_added(intake, object, lq_live_add_binding(intake->live, item));
     }

@@ -9,6 +9,7 @@
 
 #include "base/text.h"
 #include "graph/purpose.h"
+#include "policy/during.h"
 #include "policy/own_policies.h"
 
 #include <inttypes.h>
@@ -328,8 +329,15 @@ static void check_settings(struct loss_search *search,
                     {LQ_RISK_HELD, "dead-letter-strategy"}};
     const struct lq_array *const arrivals =
         &lq_later_queue(search, will)->arrivals;
-    const unsigned risks = lq_risks_of(&was->facts, &will->facts);
+    const struct lq_live_policy *const policy =
+        was->facts.in_force.policy.policy;
+    unsigned risks = lq_risks_of(&was->facts, &will->facts);
 
+    /* a queue that returns to the file gets back the expiry that lilyq took */
+    if (risks & LQ_RISK_EXPIRES && lq_is_retirement_policy(policy) &&
+        !lq_policy_named(&search->after->policies, policy->name)) {
+        risks ^= LQ_RISK_EXPIRES;
+    }
     for (size_t i = 0; was->queue == will->queue && i < LQ_COUNT_OF(settings);
          ++i) {
         const unsigned risk = risks & settings[i].risk;

@@ -5,6 +5,7 @@
 #include "compare/compare.h"
 #include "compare/defined.h"
 #include "compare/listed.h"
+#include "compare/retirement.h"
 #include "compare/skipped.h"
 #include "live/planned.h"
 #include "live/system.h"
@@ -49,13 +50,24 @@ static bool is_of_named_entry(const char *const *only,
                               struct lq_arena *arena)
 {
     for (; *only; ++only) {
-        if (lq_is_queue_of(finding->name, *only, arena) ||
+        if (lq_is_queue_of(finding->retired ? finding->retired : finding->name,
+                           *only, arena) ||
             (!lq_finding_is_of_gone(finding) &&
              lq_str_equal(finding->logical->entry->name, *only))) {
             return true;
         }
     }
     return false;
+}
+
+/* Whether an entry's former bucket has stayed, since it still gets retries. */
+static bool is_retired_bucket(const struct lq_prune_case *about,
+                              const struct lq_finding *finding)
+{
+    return finding->resource == LQ_QUEUE && finding->is_listed &&
+           (lq_map_get(&about->fed, finding->name) ||
+            (lq_was_retired(about, finding->name) &&
+             !lq_live_bindings_to(about->live, finding->name)));
 }
 
 /* Adds the bindings to a queue, whoever has made them, but an owner. */
@@ -96,7 +108,7 @@ static struct lq_map find_retired(const struct lq_prune_case *about,
             lq_map_keep(&retired, at->name, at);
         }
     }
-    for (size_t i = 0; about->retire && i < live->queues.count; ++i) {
+    for (size_t i = 0; i < live->queues.count; ++i) {
         const struct lq_finding found = {
             .resource = LQ_QUEUE, .name = lq_live_queue_at(live, i)->name};
 
@@ -177,6 +189,9 @@ static enum lq_status find_all(const struct lq_prune_case *about,
                      ? lq_change_with_renames(about, arena, out)
                      : lq_diff_all(plan, about->live, own, arena, out);
     }
+    if (status == LQ_OK && about->before) {
+        lq_diff_ended_retirements(plan, about->live, arena, out);
+    }
     if (status == LQ_OK) {
         status = lq_diff_listed(plan, about->live, &about->renames, out);
     }
@@ -208,11 +223,14 @@ enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
         const struct lq_finding *const at = lq_diff_at(&all, i);
         const bool claimed = is_claimed(about, at);
 
+        if (about->lacks_tag && at->retired) {
+            continue;
+        }
         if (!claimed && (lq_finding_mender(at) != LILYQ_MENDS_PRUNE ||
                          (!about->owns_vhost && lq_finding_is_undefined(at)))) {
             continue;
         }
-        if (!claimed && !lq_is_unwanted(at)) {
+        if (!claimed && !lq_is_unwanted(at) && !is_retired_bucket(about, at)) {
             lq_diff_add(entries, at, arena);
         } else if (!only || is_of_named_entry(only, at, arena)) {
             lq_diff_add(files, at, arena);

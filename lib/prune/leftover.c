@@ -55,6 +55,7 @@ static void take_queue(struct lq_leftovers *left,
                      .type = !live->type || lq_str_equal(live->type, "classic")
                                  ? LQ_CLASSIC
                                  : LQ_QUORUM,
+                     .may_retire = !gone && finding->role == LQ_ROLE_RETRY,
                      .why = reason_of(finding)},
             .phase = gone || finding->role != LQ_ROLE_RETRY ? LQ_LEFT_FAMILIES
                                                             : LQ_LEFT_BUCKETS,
@@ -417,8 +418,12 @@ static bool find_step(const struct lq_leftovers *left,
         step->kind = kind;
         step->messages = queue->messages;
         step->why = lq_map_get(&left->bindings, step->name) ? NULL : step->why;
-        if (ttl && ttl->type == LQ_LIVE_INTEGER && queue->messages > 0) {
+        step->may_retire = ttl && ttl->type == LQ_LIVE_INTEGER;
+        if (step->may_retire && queue->messages > 0) {
             step->least_millis = (uint64_t)ttl->number;
+        } else if (step->may_retire) {
+            /* a retry may still arrive before the bucket is unbound */
+            step->delay_millis = (uint64_t)ttl->number;
         }
     } else if (item->successor && kind == LQ_STEP_MOVE && queue->messages > 0) {
         step->kind = kind;

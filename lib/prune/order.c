@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "prune/unwanted.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 /*
@@ -127,6 +128,7 @@ static struct lq_step step_of(const struct unwanted_search *search,
                                                         : LQ_ROLE_MAIN;
     step.type = node && lq_queue_is(node, "quorum") ? LQ_QUORUM : LQ_CLASSIC;
     step.may_retire = node && finding->is_listed;
+    step.lapse = node ? lq_search_lapse(search, node) : NULL;
     return step;
 }
 
@@ -241,11 +243,33 @@ static void add_drains(const struct unwanted_search *search,
     }
 }
 
+/* Warns of each queue that is back in the files, and can expire again. */
+static void warn_of_expiry(const struct unwanted_search *search,
+                           struct lq_diags *diags)
+{
+    for (size_t i = 0; i < search->count && !search->about->quiet; ++i) {
+        const char *const name = search->objects[i].finding->retired;
+        const struct lq_queue_node *const node =
+            name ? lq_graph_node(&search->before, name) : NULL;
+
+        if (node && lq_queue_number(node, "x-expires") >= 0) {
+            lq_warning(diags, NULL,
+                       "queue '%s' is no longer retired, and expires with its "
+                       "messages once unused for %" PRId64
+                       " ms: start its consumers in time",
+                       name, lq_queue_number(node, "x-expires"));
+        }
+    }
+}
+
 void lq_search_add_steps(struct unwanted_search *search, struct lq_diags *diags,
                          struct lq_steps *steps)
 {
+    warn_of_expiry(search, diags);
     find_turns(search);
+    lq_search_add_protection(search, TURN_FIRST, steps);
     add_policy_steps(search, TURN_FIRST, steps);
+    lq_search_add_anchors(search, steps);
     for (enum deletion_turn turn = TURN_FIRST; turn <= TURN_LAST; ++turn) {
         if (turn == TURN_AFTER_WAITING) {
             add_drains(search, steps);
@@ -256,4 +280,5 @@ void lq_search_add_steps(struct unwanted_search *search, struct lq_diags *diags,
         add_steps(search, LQ_EXCHANGE, turn, diags, steps);
     }
     add_policy_steps(search, TURN_LAST, steps);
+    lq_search_add_protection(search, TURN_LAST, steps);
 }

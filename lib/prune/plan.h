@@ -24,6 +24,11 @@ struct lq_prune_case {
     struct lq_map renames; /* of the run: the old name, by the new name */
     /* The routes before the earlier steps of the same run, or NULL. */
     const struct lq_queue_graph *former;
+    /* The vhost before the first write of the run; NULL: as `live`. */
+    const struct lq_live *original;
+    struct lq_map fed; /* as in struct lq_execution; these queues are retired */
+    struct lq_map
+        unwritable; /* set of exchanges that the user may not anchor */
     /* Saved changes: what they keep stays, though it could go now; or NULL. */
     const struct lq_changes *reviewed;
     /* The set of the lq_step_id() of all that may go; NULL: anything may. */
@@ -42,8 +47,9 @@ struct lq_prune_case {
        the bindings of others at the entries in the set `accepting`. */
     bool prunes_entries;
     struct lq_map accepting;
-    bool owns_vhost;    /* with definitions: what they lack is nobody else's */
-    bool quiet;         /* no warnings about bindings that stay */
+    bool owns_vhost; /* with definitions: what they lack is nobody else's */
+    bool lacks_tag;  /* the user may not write the policies of retired queues */
+    bool quiet;      /* no warnings about bindings that stay */
     bool moves_letters; /* of v1, to the present dead-letter queues */
     /* For advice: a queue without a count is no error, and a retired queue
        counts as holding messages, since the API's figures may be stale. */

@@ -59,10 +59,15 @@ bool lq_search_may_take(const struct unwanted_search *search,
 static bool can_drain(const struct unwanted_search *search,
                       const struct lq_queue_node *node)
 {
-    bool can = node->purpose == LQ_PURPOSE_WAITING && node->out &&
+    const char *const name = node->queue->name;
+    /* what is in a queue that an earlier run has unbound has come by name */
+    const bool is_fed = lq_map_get(&search->about->fed, name) ||
+                        (lq_was_retired(search->about, name) &&
+                         !lq_live_bindings_to(search->live, name));
+    bool can = !is_fed && node->purpose == LQ_PURPOSE_WAITING && node->out &&
                node->queue->messages > 0 && node->queue->consumers == 0 &&
                node->ttl >= 0 && node->ttl <= DRAIN_MILLIS &&
-               !lq_search_is_fed_by_other_owner(search, node->queue->name);
+               !lq_search_is_fed_by_other_owner(search, name);
 
     for (const struct lq_queue_edge *at = node->in; at; at = at->next_in) {
         can &= !lq_search_may_take(search, at);

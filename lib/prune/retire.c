@@ -2,9 +2,23 @@
 
 #include "base/text.h"
 #include "compare/unfinished.h"
+#include "graph/graph.h"
 #include "live/owners.h"
 #include "live/system.h"
 #include "policy/in_force.h"
+
+bool lq_has_dead_letter_route(const struct lq_queue_graph *graph,
+                              const struct lq_queue_node *node)
+{
+    if (!node->exchange) {
+        return false;
+    }
+    const struct lq_routing routing =
+        lq_router_route(graph->router, node->exchange,
+                        node->key ? LQ_EXACT_KEY(node->key) : LQ_ANY_KEY);
+
+    return routing.count > 0 || routing.partial;
+}
 
 bool lq_is_queue_of(const char *queue, const char *name, struct lq_arena *arena)
 {
@@ -30,7 +44,7 @@ bool lq_is_retired(const struct lq_prune_case *about, const char *queue)
                                    lq_line_of(LQ_LINE_QUEUE, queue, arena));
         }
     }
-    return false;
+    return lq_map_get(&about->fed, queue);
 }
 
 bool lq_left_queue_is_busy(const struct lq_prune_case *about,

@@ -7,6 +7,15 @@
 /* The `why` of a `retained` queue that stays for its own messages. */
 #define LQ_RETIRED "it is retired"
 
+struct lq_queue_node;
+
+/*
+ * Whether some dead letters of a queue may reach a queue. A retired queue is
+ * unbound, so nothing tells the keys of its messages.
+ */
+bool lq_has_dead_letter_route(const struct lq_queue_graph *graph,
+                              const struct lq_queue_node *node);
+
 /* Whether a queue has that name, or is a bucket or DLQ of such an entry. */
 bool lq_is_queue_of(const char *queue, const char *name,
                     struct lq_arena *arena);
@@ -15,8 +24,9 @@ bool lq_is_queue_of(const char *queue, const char *name,
 bool lq_was_retired(const struct lq_prune_case *about, const char *queue);
 
 /*
- * Whether '--retire' names a live queue or its entry. A queue that is planned,
- * or belongs to a connection or to another owner, is never retired.
+ * Whether '--retire' names a live queue or its entry, or the queue is `fed`. A
+ * queue that is planned, or belongs to a connection or to another owner, is
+ * never retired.
  */
 bool lq_is_retired(const struct lq_prune_case *about, const char *queue);
 

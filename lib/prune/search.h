@@ -23,6 +23,8 @@ struct unwanted_object {
     /* of a binding: itself, and the next one from the same exchange */
     const struct lq_live_binding *binding;
     struct unwanted_object *next;
+    const struct lq_policy
+        *policy; /* that a queue needs if it stays; or NULL */
     enum deletion_turn turn;
     bool is_system; /* it stays, and is no drift */
     bool drains;    /* the run waits until the messages of the queue expire */
@@ -48,6 +50,7 @@ struct unwanted_search {
     struct lq_map by_source;      /* the first binding from each exchange */
     struct lq_queue_graph before; /* of `live` without the policies that go */
     struct lq_queue_graph after;  /* of this round */
+    struct lq_policies original;  /* of `about` */
     struct lq_array keys;         /* struct pending_key */
     struct lq_map occupied;       /* set of the queues of those keys */
     bool changed;                 /* this round has kept something */
@@ -122,6 +125,42 @@ void lq_search_retire(struct unwanted_search *search, struct lq_diags *diags);
  * deleted.
  */
 void lq_search_retain_policies(struct unwanted_search *search, bool settled);
+
+/*
+ * protect.c: finds the policy that each queue needs if it is retired, and puts
+ * these in force in `before` and its graph. LQ_OK or LQ_NOMEM.
+ */
+enum lq_status lq_search_protect(struct unwanted_search *search,
+                                 struct lq_live *before) LQ_CHECK;
+
+/*
+ * protect.c: appends the steps that set those policies, for TURN_FIRST, or that
+ * delete them after their queues, for TURN_LAST.
+ */
+void lq_search_add_protection(const struct unwanted_search *search,
+                              enum deletion_turn turn, struct lq_steps *steps);
+
+/* protect.c: the `lapse` of a step, for a queue of `before`. */
+const char *lq_search_lapse(const struct unwanted_search *search,
+                            const struct lq_queue_node *node);
+
+/*
+ * anchor.c: the advice, after "; ", for an auto-delete exchange that cannot get
+ * the binding of live/anchor.h. NULL for any other exchange.
+ */
+const char *lq_search_anchor_obstacle(const struct unwanted_search *search,
+                                      const char *name);
+
+/*
+ * anchor.c: keeps the last binding of an auto-delete exchange, unless an anchor
+ * replaces it. That is done for a binding of the owner or of a retired queue.
+ */
+void lq_search_keep_last_binding(struct unwanted_search *search,
+                                 const struct lq_live_exchange *exchange);
+
+/* anchor.c: appends the steps that bind those anchors. */
+void lq_search_add_anchors(const struct unwanted_search *search,
+                           struct lq_steps *steps);
 
 /*
  * order.c: appends the steps. A waiting queue of the owner goes before its

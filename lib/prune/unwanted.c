@@ -213,7 +213,10 @@ static void keep_ends(struct unwanted_search *search)
                 lq_search_find(search, at->to_exchange ? LQ_EXCHANGE : LQ_QUEUE,
                                at->destination),
                 search->retains || at->to_exchange ||
-                        !lq_search_left_queue(search, at->destination)
+                        !lq_search_left_queue(search, at->destination) ||
+                        lq_search_find(search, LQ_BINDING,
+                                       lq_live_binding_id(at, search->arena)) ||
+                        lq_search_anchor_obstacle(search, at->source)
                     ? "that would delete its binding from exchange"
                     : "only '--retire' removes its binding from exchange",
                 at->source);
@@ -230,13 +233,7 @@ static void check_exchange(struct unwanted_search *search,
                                   lq_router_alternate(search->before.router,
                                                       exchange->name)),
                    "it is the alternate exchange of", exchange->name);
-    if (exchange->auto_delete == LQ_LIVE_YES &&
-        !lq_live_is_source(search->after.live, exchange->name)) {
-        lq_search_keep(
-            search, lq_map_get(&search->by_source, exchange->name),
-            "the broker would delete with it the auto-delete exchange",
-            exchange->name);
-    }
+    lq_search_keep_last_binding(search, exchange);
 }
 
 /* Routes come last: they are judged with the exchanges that are sure to stay.
@@ -336,7 +333,8 @@ enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
     struct lq_live before = without_policies(&search);
     keep_foreign_objects(&search);
     keep_shovel_ends(&search);
-    if (lq_queue_graph_build(&before, arena, &search.before) != LQ_OK) {
+    if (lq_queue_graph_build(&before, arena, &search.before) != LQ_OK ||
+        lq_search_protect(&search, &before) != LQ_OK) {
         return LQ_NOMEM;
     }
     keep_busy_retired(&search);

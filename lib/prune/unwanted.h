@@ -31,7 +31,8 @@ struct lq_step lq_deletion_of(const struct lq_finding *finding,
  *    alternate exchange or a shovel, may reach no queue;
  *  - an end of a binding that stays, such as another team's;
  *  - a dead-letter or alternate exchange of what stays;
- *  - the last binding of an auto-delete exchange that stays;
+ *  - the last binding of an auto-delete exchange that stays, unless an anchor
+ *    (live/anchor.h) replaces it;
  *  - without `owns_vhost`, a binding that is `source_unplanned`;
  *  - a retired queue that is in use, and the way back of its retries;
  *  - a stream, an exclusive queue, a system object, and what a shovel names.
@@ -40,7 +41,7 @@ struct lq_step lq_deletion_of(const struct lq_finding *finding,
  * unless they expire into another queue within a minute. It, what stays only
  * for it or for another owner, and such an exchange that stays, are `retained`
  * without a warning. Such a queue with consumers gets an error, unless it was
- * retired before.
+ * retired before. The first steps set the policies that retired queues need.
  *
  * It does not ask whether another queue to delete is empty. LQ_OK or LQ_NOMEM.
  */

@@ -11,6 +11,7 @@
 #include "prune/find.h"
 #include "prune/links.h"
 #include "prune/unwanted.h"
+#include "steps/demand.h"
 #include "steps/deployed.h"
 #include "steps/replicas.h"
 #include "transfer/depth.h"
@@ -38,7 +39,8 @@ static void list_queue(const struct lq_live *live, const char *name,
  * plan and to refuse: each deletion proves its queue empty.
  */
 static enum lq_status count_messages(struct lq_session *session,
-                                     const struct lq_array *list)
+                                     const struct lq_array *list,
+                                     const struct lq_map *fed)
 {
     struct lq_live_queue *const *const queues = list->items;
     struct lq_depth *const depths =
@@ -57,7 +59,9 @@ static enum lq_status count_messages(struct lq_session *session,
         struct lq_live_queue *const queue = queues[i];
 
         queue->counted = true;
-        queue->messages = depths[i].total.value;
+        /* a queue that is fed may be empty between two messages */
+        queue->messages =
+            lq_max(depths[i].total.value, lq_map_get(fed, queue->name) != NULL);
         queue->consumers =
             depths[i].consumers - lq_min(depths[i].consumers, queue->shovels);
     }
@@ -91,7 +95,8 @@ enum lq_status lq_prune_count(struct lq_session *session,
             list_queue(about->live, whole->queues[i].name, &listed, &queues);
         }
     }
-    return status == LQ_OK ? count_messages(session, &queues) : status;
+    return status == LQ_OK ? count_messages(session, &queues, &about->fed)
+                           : status;
 }
 
 /* Whether a policy is, or may be, for any queue. */
@@ -124,7 +129,7 @@ static bool is_listed_own_policy(const struct lq_prune_case *about,
 
 /*
  * Deletes a policy of a migration, or of the owner's entries, after its last
- * queue, if the user may.
+ * queue, if the user may. So it does for a retired queue that is gone already.
  */
 static enum lq_status add_ended_policies(struct lq_session *session,
                                          const struct lq_prune_case *about,
@@ -139,11 +144,14 @@ static enum lq_status add_ended_policies(struct lq_session *session,
     for (size_t i = 0; i < live->policies.count && status == LQ_OK; ++i) {
         const struct lq_live_policy *const policy =
             lq_live_policy_at(&live->policies, i);
+        const bool follows_queues =
+            lq_is_retirement_policy(policy) ||
+            ((lq_is_migration_policy(policy) ||
+              is_listed_own_policy(about, policy->name)) &&
+             matches_queue(policy, live));
 
-        if ((lq_is_migration_policy(policy) ||
-             is_listed_own_policy(about, policy->name)) &&
-            lq_map_get(&remaining, policy->name) &&
-            matches_queue(policy, live) && !matches_queue(policy, &after) &&
+        if (follows_queues && lq_map_get(&remaining, policy->name) &&
+            !matches_queue(policy, &after) &&
             (status = lq_management_find_tag(session->management, "policymaker",
                                              &lack)) == LQ_OK &&
             !lack) {
@@ -206,23 +214,55 @@ static enum lq_status plan_with_keys(struct lq_session *session,
     return status;
 }
 
+/* Notes in `about` if the user may not take a step that can be done without. */
+static enum lq_status check_right(struct lq_session *session,
+                                  const struct lq_step *step,
+                                  struct lq_prune_case *about)
+{
+    const struct lq_diags before = *session->diags;
+    const char *lack = NULL;
+    enum lq_status status = LQ_OK;
+
+    if (lq_name_is_interim_policy(step->name)) {
+        status =
+            lq_management_find_tag(session->management, "policymaker", &lack);
+        about->lacks_tag = lack != NULL;
+    } else if (step->kind == LQ_STEP_BIND && session->control) {
+        /* no anchor lacks its argument, so this unbinds nothing */
+        struct lq_binding missing = *step->binding;
+
+        missing.argument_count = 0;
+        status =
+            lq_demand_one(session, (struct lq_request){LQ_UNBIND_QUEUE,
+                                                       {.binding = &missing}});
+        if (status == LQ_REFUSED && !lq_session_is_cancelled(session)) {
+            lq_diags_rewind(session->diags, &before);
+            lq_map_keep(&about->unwritable, step->name, about);
+            return LQ_OK;
+        }
+    }
+    return status;
+}
+
 /* Plans once to know which queues matter, and once more with their figures. */
 enum lq_status lq_prune_vhost_plan(struct lq_session *session,
-                                   const struct lq_prune_case *about,
+                                   struct lq_prune_case *about,
                                    struct lq_steps *out)
 {
     struct lq_steps steps;
     struct lq_cluster cluster;
     struct lq_map listed = {.arena = session->diags->arena};
     struct lq_array queues = {.item_size = sizeof(struct lq_live_queue *)};
-    enum lq_status status = about->plan->entries || about->retire ||
-                                    about->plan->owner || about->prunes_entries
-                                ? lq_prune_count(session, about)
-                                : LQ_OK;
+    enum lq_status status =
+        about->plan->entries || about->retire || about->plan->owner ||
+                about->prunes_entries || about->fed.count > 0
+            ? lq_prune_count(session, about)
+            : LQ_OK;
 
     if (status != LQ_OK) {
         return status;
     }
+    about->unwritable.arena = about->fed.arena = session->diags->arena;
     status = plan_with_keys(session, *about, &steps);
     if (status == LQ_OK) {
         status = lq_replicas_check(session, &steps, &cluster);
@@ -233,9 +273,10 @@ enum lq_status lq_prune_vhost_plan(struct lq_session *session,
         if (step->kind == LQ_STEP_DELETE_QUEUE) {
             list_queue(about->live, step->name, &listed, &queues);
         }
+        status = check_right(session, step, about);
     }
     if (status == LQ_OK) {
-        status = count_messages(session, &queues);
+        status = count_messages(session, &queues, &about->fed);
     }
     if (status == LQ_OK) {
         status = lq_prune(about, session->diags, out);

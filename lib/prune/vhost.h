@@ -8,11 +8,12 @@
 
 /*
  * Finds the steps for a connected session that has `about->live`, and checks
- * that no message depends on what they delete. Changes nothing. Returns as in
- * transfer/session.h, like the other functions here.
+ * that no message depends on what they delete. Writes nothing. Notes in `about`
+ * what the user may not do. Returns as in transfer/session.h, like the other
+ * functions here.
  */
 enum lq_status lq_prune_vhost_plan(struct lq_session *session,
-                                   const struct lq_prune_case *about,
+                                   struct lq_prune_case *about,
                                    struct lq_steps *out) LQ_CHECK;
 
 /*

@@ -1,6 +1,7 @@
 #include "steps/deployed.h"
 
 #include "base/text.h"
+#include "live/anchor.h"
 #include "live/planned.h"
 #include "live/shovel.h"
 #include "policy/transition.h"
@@ -79,6 +80,7 @@ static struct lq_topology find_declared(const struct lq_steps *steps,
             lq_map_keep(&last->bindings, lq_planned_binding_id(binding, arena),
                         step) == step &&
             step->kind == LQ_STEP_BIND &&
+            !lq_str_equal(binding->routing_key, LQ_ANCHOR_KEY) &&
             !loses_an_end(last, binding->source, binding->destination,
                           binding->to_exchange)) {
             lq_array_add(&bindings, binding, arena);

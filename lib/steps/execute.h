@@ -39,6 +39,8 @@ struct lq_execution {
     /* A message in a queue that `may_retire` ends the steps without an error.
      */
     bool may_stop;
+    /* With that, a set that gets the delay queues which outlast their wait. */
+    struct lq_map *fed;
     /* Results, valid whatever the status. */
     size_t done;    /* steps; from the first on, but for those of handovers */
     uint64_t moved; /* messages that reached a queue that is not temporary */

@@ -3,6 +3,8 @@
 #include "apply/policy_order.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "live/anchor.h"
+#include "policy/during.h"
 #include "policy/own_policies.h"
 #include "json/check.h"
 #include "json/dump.h"
@@ -308,12 +310,13 @@ static bool is_missed(const struct lq_changes *changes,
            is_same(then->before, lq_map_get(&changes->present, id));
 }
 
-/* lilyq's temporary policies come and go with a run's progress and backlogs. */
+/* lilyq's interim policies and anchors depend on progress and backlogs. */
 static bool is_compared(const struct lq_change *change)
 {
     return change->action != LQ_ACTION_KEEP &&
+           !lq_json_text_is(change->after, "routing_key", LQ_ANCHOR_KEY) &&
            !(lq_str_equal(change->kind, "policy") &&
-             (lq_name_is_migration_policy(change->name) ||
+             (lq_name_is_interim_policy(change->name) ||
               (!change->after &&
                lq_has_prefix(change->name, LQ_FORMER_POLICY_PREFIX))));
 }

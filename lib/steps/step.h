@@ -54,6 +54,8 @@ struct lq_step {
     enum lq_queue_type type; /* of a queue to delete or move from */
     const char
         *why; /* why it is needed, printable; NULL: as the steps before */
+    /* When the broker deletes the messages of a retired queue; or NULL. */
+    const char *lapse;
     const char *default_type; /* for a `queue` without a type; NULL: classic */
     uint64_t messages;        /* that the queue held when this was derived */
     uint64_t least_millis;    /* that it takes if nothing more arrives */

@@ -14,6 +14,8 @@
 #define HELD_MILLIS 420000
 /* How long to watch a queue that had messages from the default exchange. */
 #define BY_NAME_MILLIS 10000
+/* For a delay queue to return its last message, once that has expired. */
+#define EXPIRY_MILLIS 2000
 #define MAX_LATE_MOVES 3
 
 struct drain_wait {
@@ -86,25 +88,58 @@ static enum lq_status move_late(const struct drain_wait *wait, size_t index)
     return status;
 }
 
+/* Whether a message in the queue of a step has outlasted a wait for its delay.
+ */
+static bool is_overdue(const struct drain_wait *wait,
+                       const struct lq_step *step)
+{
+    const struct lq_execution *const execution = wait->stage->execution;
+
+    if (wait->drains) {
+        /* a long backlog takes a while to expire */
+        return lq_now_millis() >
+               lq_max(wait->began + wait->delay_millis, wait->progressed) +
+                   EXPIRY_MILLIS;
+    }
+    for (const struct lq_step *at = lq_step_at(execution->steps, 0); at < step;
+         ++at) {
+        if (at->kind == LQ_STEP_DRAIN && lq_str_equal(at->name, step->name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum lq_status check_queue(struct drain_wait *wait, size_t index)
 {
     const struct lq_step *const step = &wait->stage->steps[index];
     const struct lq_depth *const depth = &wait->depths[index];
+    struct lq_execution *const execution = wait->stage->execution;
 
     if (depth->fresh && depth->held.value > 0 && !wait->has_held &&
-        !wait->stage->execution->rollback) {
+        !execution->rollback) {
         wait->has_held = true;
         lq_hooks_notice(wait->session->hooks,
                         "waiting for the broker to deliver held dead "
                         "letters, which takes up to 6 min, or delayed retries");
     }
-    if (wait->drains) {
-        return LQ_OK;
+    if (step->may_retire && depth->ready > 0 && execution->may_stop) {
+        const bool is_fed = is_overdue(wait, step);
+
+        if (is_fed) {
+            lq_map_keep(execution->fed, step->name, step);
+            lq_hooks_notice(
+                wait->session->hooks,
+                lq_format(execution->fed->arena,
+                          "queue '%s' still gets messages after its delay, so "
+                          "it is retired: it stays with its route, and a later "
+                          "run deletes it",
+                          lq_shown(execution->fed->arena, step->name)));
+        }
+        execution->has_filled |= is_fed || !wait->drains;
     }
-    if (step->may_retire && depth->ready > 0 &&
-        wait->stage->execution->may_stop) {
-        wait->stage->execution->has_filled = true;
-        return LQ_REFUSED;
+    if (wait->drains || execution->has_filled) {
+        return LQ_OK;
     }
     if (depth->consumers > 0) {
         return lq_now_millis() - wait->began > CONSUMER_MILLIS
@@ -143,7 +178,8 @@ static enum lq_status poll_queues(struct drain_wait *wait,
         wait->lowest = messages;
         wait->progressed = lq_now_millis();
     }
-    return status;
+    return status == LQ_OK && wait->stage->execution->has_filled ? LQ_REFUSED
+                                                                 : status;
 }
 
 /* The user's timeout is for messages to leave, not for the proof of it. */

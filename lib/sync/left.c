@@ -11,6 +11,36 @@
 #include "prune/unwanted.h"
 #include "steps/deployed.h"
 
+struct lq_steps lq_part_first_steps(const struct lq_run_part *part)
+{
+    struct lq_steps first = part->steps;
+
+    first.items.count = 0;
+    while (!part->migration && first.items.count < part->steps.items.count &&
+           lq_step_at(&first, first.items.count)->policy) {
+        ++first.items.count;
+    }
+    return first;
+}
+
+void lq_run_list_steps(struct lq_steps_run *run, const struct lq_run_part *part)
+{
+    struct lq_arena *const arena = run->diags->arena;
+    struct lq_steps *const all = &run->plan.steps;
+    const struct lq_steps earlier = *all;
+    const struct lq_steps first = lq_part_first_steps(part);
+
+    if (first.items.count > 0) {
+        lq_array_init(&all->items, sizeof(struct lq_step));
+        lq_steps_add_all(all, &first, arena);
+        lq_steps_add_all(all, &earlier, arena);
+    }
+    lq_steps_add_all(all, &part->binds, arena);
+    for (size_t i = first.items.count; i < part->steps.items.count; ++i) {
+        lq_steps_add(all, lq_step_at(&part->steps, i), arena);
+    }
+}
+
 /* Whether a finding only says that another owner's object is not planned. */
 static bool is_neighbour(const struct lq_finding *finding,
                          const struct lq_live *live, const char *owner)
@@ -129,6 +159,35 @@ static void list_retained(struct lq_steps_run *run,
     }
 }
 
+/* Says which retired queues among `staying` lose their messages, and when. */
+static void list_lapses(struct lq_steps_run *run,
+                        const struct lq_steps *staying)
+{
+    struct lq_arena *const arena = run->diags->arena;
+
+    for (size_t i = 0; i < staying->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(staying, i);
+
+        if (step->lapse) {
+            const struct lq_review_brief brief = {
+                LQ_HARM_LOSS, "the messages of retired queue ",
+                lq_format(arena, " are lost %s", lq_shown(arena, step->lapse)),
+                .object =
+                    lq_format(arena, "'%s'", lq_shown(arena, step->name))};
+
+            lq_array_add(&run->plan.risks,
+                         &(struct lq_risk){
+                             "retired-messages-expire",
+                             lq_format(arena, "%s%s%s", brief.before,
+                                       lq_text_in_vhost(brief.object,
+                                                        step->vhost, arena),
+                                       brief.after),
+                             brief, step->vhost},
+                         arena);
+        }
+    }
+}
+
 /* Lists the records that have left the files, but that something needs. */
 static void list_needed_records(struct lq_steps_run *run)
 {
@@ -178,6 +237,8 @@ void lq_run_list_left(struct lq_steps_run *run)
     for (size_t i = 0; i < run->parts.count; ++i) {
         const struct lq_steps *const kept = &lq_part_at(run, i)->kept;
 
+        list_lapses(run, kept);
+        list_lapses(run, &lq_part_at(run, i)->retained);
         list_retained(run, lq_part_at(run, i));
         run->plan.staying_count += lq_part_at(run, i)->retained.items.count +
                                    (run->wanted.owner ? kept->items.count : 0);

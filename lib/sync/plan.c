@@ -199,6 +199,10 @@ static enum lq_status plan_deletions(struct lq_steps_run *run,
     struct lq_prune_case *const about = &part->about;
     enum lq_status status = LQ_OK;
 
+    if (!about->original) {
+        about->original =
+            lq_clone(run->diags->arena, &part->before, sizeof(part->before));
+    }
     if (!run->wanted.records) {
         status = connect_part(run, part);
     }
@@ -272,7 +276,7 @@ enum lq_status lq_plan_part(struct lq_steps_run *run, struct lq_run_part *part,
 
         step->vhost = part->vhost.name;
         step->default_type = session->live.default_queue_type;
-        step->prunes = !part->migration;
+        step->prunes = !part->migration && !step->policy;
     }
     if (part->migration && part->migration->exchanges.items.count > 0) {
         part->before = part->migration->exchanges.before;
@@ -295,8 +299,7 @@ static enum lq_status add_steps(struct lq_steps_run *run,
 {
     enum lq_status status = lq_plan_part(run, part, &run->plan.steps);
 
-    lq_steps_add_all(&run->plan.steps, &part->binds, run->diags->arena);
-    lq_steps_add_all(&run->plan.steps, &part->steps, run->diags->arena);
+    lq_run_list_steps(run, part);
     if (status == LQ_REFUSED && run->plan.source &&
         !lq_session_is_cancelled(&part->session)) {
         run->refused = part->is_refused = true;
@@ -598,6 +601,10 @@ static enum lq_status match_saved(const struct lq_steps_run *run)
 
     for (size_t i = 0; i < run->plan.changes.items.count; ++i) {
         by_changes |= lq_change_at(&run->plan.changes, i)->resumes;
+    }
+    /* whether a retired queue needs a policy depends on its backlog */
+    for (size_t i = 0; i < run->parts.count; ++i) {
+        by_changes |= lq_part_first_steps(lq_part_at(run, i)).items.count > 0;
     }
     if (status != LQ_OK || (saved->has_changes && by_changes)) {
         return status;

@@ -179,6 +179,17 @@ enum lq_status lq_run_record_after(struct lq_steps_run *run) LQ_CHECK;
 /* applied.c: appends the writes that apply has left to do, as steps. */
 void lq_list_applied(const struct lq_steps_run *run, struct lq_steps *out);
 
+/*
+ * left.c: the steps of a part that set the policies of retired queues. They
+ * come before all other steps of the run, which may change those queues'
+ * settings.
+ */
+struct lq_steps lq_part_first_steps(const struct lq_run_part *part);
+
+/* left.c: adds the steps of a part to the plan, in that order. */
+void lq_run_list_steps(struct lq_steps_run *run,
+                       const struct lq_run_part *part);
+
 /* left.c: adds to the plan what it leaves behind, and warns of likely renames.
  */
 void lq_run_list_left(struct lq_steps_run *run);

@@ -206,6 +206,7 @@ static enum lq_status take_deletions(struct lq_steps_run *run,
 
     for (unsigned replans = 0;; ++replans) {
         struct lq_execution execution = {.steps = &part->steps,
+                                         .fed = &part->about.fed,
                                          .may_stop = replans < MOST_REPLANS};
         const enum lq_status status = try_deletions(run, part, &execution);
 
@@ -215,6 +216,34 @@ static enum lq_status take_deletions(struct lq_steps_run *run,
         lq_session_close(&part->session);
         part->steps = planned;
     }
+}
+
+/* Sets the policies of retired queues. The deletions are then planned again. */
+static enum lq_status protect_retired(struct lq_steps_run *run)
+{
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < run->parts.count && status == LQ_OK; ++i) {
+        struct lq_run_part *const part = lq_part_at(run, i);
+        const struct lq_steps first = lq_part_first_steps(part);
+
+        if (first.items.count == 0) {
+            continue;
+        }
+        if (!run->is_reviewed && !has_written(run) &&
+            lq_part_at(run, 0)->migration) {
+            lq_steps_announce(&run->plan, part->session.hooks,
+                              run->diags->arena);
+        }
+        lq_survey_enter(&run->survey, part->vhost.name);
+        status = lq_session_connect(&part->session);
+        if (status == LQ_OK) {
+            status =
+                execute(run, part, &(struct lq_execution){.steps = &first});
+        }
+        lq_session_close(&part->session);
+    }
+    return status;
 }
 
 /* Takes the parts that migrate, or else those that delete. */
@@ -310,6 +339,9 @@ enum lq_status lq_run_take(struct lq_steps_run *run)
                            run->diags->arena);
     }
     enum lq_status status = any_steps ? lq_run_record_before(run) : LQ_OK;
+    if (status == LQ_OK && run->apply) {
+        status = protect_retired(run);
+    }
     if (status == LQ_OK) {
         status = take_parts(run, true);
     }
