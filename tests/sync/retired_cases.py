@@ -1,0 +1,234 @@
+"""What a retired queue keeps, and what its removal leaves in place. Prints TAP."""
+
+import contextlib
+import json
+import re
+import threading
+
+import jsonschema
+from migrate import binding, definitions, policy, queue
+from owner_cases import (ENTRIES, JOBS, JOBS_ENTRY, deploy, keys_of, lilyq, queues, reject, take,
+                         user, words)
+from sync_cases import SCHEMA, save
+
+import broker
+import states
+from fixture import entry, publish
+
+TIDY = policy("tidy", ".", expires=600000, max_length=50)
+ROUTE = {"dead_letter_exchange": "", "dead_letter_routing_key": "dead"}
+
+
+def protection(test):
+    """Return the definitions of the policies of retired queues."""
+    return [item["definition"] for item in broker.api("GET", f"policies/{test.vhost.name}")
+            if item["name"].startswith("lilyq.retired.")]
+
+
+def remove(test, document, way):
+    """Deploy a file that lacks the queue 'audit'."""
+    if way == "retire":
+        lilyq(test, document, "sync", "--yes", "--retire", "audit", owner=None, status=3)
+    elif way == "advice":
+        result = lilyq(test, document, "diff", status=3)
+        limits = re.search(r"--expect \d+ --max-steps \d+", result.stdout + result.stderr)
+        lilyq(test, document, "prune", *limits[0].split())
+    elif way in ("sync", "prune"):
+        steps = lilyq(test, document, way, "-n", "-ojson", status=3).stdout
+        jsonschema.validate(json.loads(steps), SCHEMA)
+        save(test, "steps.json", steps)
+        for _ in range(2):
+            lilyq(test, document, way, "--steps", "steps.json")
+    if way != "retire":
+        lilyq(test, document, "diff", "--owns-vhost")
+        lilyq(test, document, "sync", "-n")
+    assert not keys_of(test, "audit")
+
+
+def takes_the_expiry_away(test, kind, way):
+    jobs = {**JOBS, "policies": [TIDY]}
+    deploy(test, definitions(queue("jobs"), queue("audit", queue_type=kind), policies=[TIDY]),
+           owner=None if way == "retire" else "shop")
+    test.fill([1], key="audit")
+    broker.wait_until(lambda: broker.api("GET", f"queues/{test.vhost.name}/audit").get("messages"),
+                      "diff can see the message")
+    remove(test, jobs, way)
+    assert protection(test) == [{"max-length": 50}]
+    assert "lilyq.retired" not in test.lilyq.require("export").stdout
+    assert take(test, "audit") == [1]
+    deploy(test, jobs, "--retire", "audit")
+    assert queues(test) == {"jobs"} and not protection(test)
+
+
+def gives_a_returning_queue_its_policy(test, kind, *options):
+    both, jobs = ENTRIES, JOBS_ENTRY
+    if kind == "entries":
+        test.set_policy("^audit$", {"expires": 600000})
+    else:
+        both, jobs = (definitions(*map(queue, names), policies=[TIDY])
+                      for names in (("jobs", "audit"), ("jobs",)))
+    status = 3 if kind == "entries" else 0
+    deploy(test, both, *options, status=status)
+    test.fill([1], key="audit")
+    deploy(test, jobs, *options)
+    assert len(protection(test)) == 1
+    result = deploy(test, both, *options, status=status)
+    assert "expire" in result.stderr, result
+    assert not protection(test) and take(test, "audit") == [1]
+
+
+def keeps_the_former_settings(test, kind, edit):
+    cap = {**policy("cap", "^(jobs|audit)$", max_length=1), "priority": 0}
+    later = {"narrowed": [policy("route", "^jobs$", max_length=9), cap], "removed": [cap],
+             "outranked": [{**cap, "priority": 9}]}
+    route = policy("route", "^(jobs|audit)$", **ROUTE)
+    deploy(test, definitions(queue("jobs"), queue("audit", queue_type=kind), queue("dead"),
+                             policies=[route, cap]))
+    test.fill(range(3), key="audit")
+    # the new argument makes a migration set the policies
+    jobs = queue("jobs", max_length=7) if kind == "quorum" else queue("jobs")
+    remove(test, definitions(jobs, policies=later[edit]), "sync")
+    assert protection(test) == [route["definition"]]
+    deploy(test, definitions(jobs, policies=[{**cap, "priority": 50}]))
+    reject(test, "audit", "dead")
+    assert take(test, "audit") == [1, 2]
+
+
+def sets_no_policy_without_need(test):
+    policies = [policy("cap", "^(jobs|audit)$", max_length=5),
+                policy("tidy", "idle", expires=10**6)]
+    deploy(test, definitions(*map(queue, ("jobs", "audit", "idle")), policies=policies))
+    test.fill([1], key="audit")
+    result = lilyq(test, {**JOBS, "policies": policies}, "sync", "-n", "-ojson", status=3)
+    assert "lilyq.retired" not in result.stdout and "are lost" not in result.stdout
+
+
+def deletes_the_policy_of_a_queue_that_is_gone(test):
+    deploy(test, definitions(queue("jobs"), queue("audit"), policies=[TIDY]))
+    test.fill([1], key="audit")
+    deploy(test, {**JOBS, "policies": [TIDY]})
+    test.vhost.channel.queue_delete("audit")
+    deploy(test, {**JOBS, "policies": [TIDY]})
+    assert not protection(test)
+
+
+def says_when_messages_are_lost(test, cause):
+    audit = {"argument 'x-expires'": queue("audit", expires=600000),
+             "auto-delete": {**queue("audit"), "auto_delete": True}}.get(cause, queue("audit"))
+    deploy(test, definitions(queue("jobs"), audit))
+    if cause == "operator policy":
+        broker.api("PUT", f"operator-policies/{test.vhost.name}/tidy", {**TIDY, "pattern": "audit"})
+    elif cause in ("policymaker", "age of 600000 ms"):
+        test.set_policy("audit", {"expires" if cause == "policymaker" else "message-ttl": 600000})
+    test.fill([1], key="audit")
+    tag = "management" if cause == "policymaker" else "policymaker"
+    with user(test, tag, ".*", ".*", ".*") as login:
+        for options in ("-n",), ("-n", "-omarkdown"), ("-n", "-ojson"), ("--yes",):
+            result = lilyq(test, JOBS, "sync", *options, *login, status=3 * ("-n" in options))
+            text = words(result.stdout + result.stderr).replace("`", "'")
+            assert re.search(f"are lost when .*{cause}", text), text
+    assert not keys_of(test, "audit") and len(protection(test)) == cause.startswith("age")
+
+
+@contextlib.contextmanager
+def retrying(test, name):
+    """Publish to a queue by name during a `with` block, and yield the confirmed numbers."""
+    sent, done = [], threading.Event()
+
+    def loop():
+        while not done.wait(0.1):
+            publish(test.vhost.channel, len(sent), "", name)
+            sent.append(len(sent))
+
+    thread = threading.Thread(target=loop)
+    thread.start()
+    try:
+        broker.wait_until(lambda: sent, "a retry waits")
+        yield sent
+    finally:
+        done.set()
+        thread.join()
+
+
+def retires_a_delay_queue_that_is_fed(test, kind, owner):
+    name, after = "jobs.retry.v2.2000ms", entry(retry_attempts=1, retry_backoff_millis=3000)
+    before = entry(retry_attempts=1, retry_backoff_millis=2000)
+    if kind != "bucket":
+        name, after = "jobs.retry", JOBS
+        delay = queue(name, queue_type=kind, message_ttl=2000, dead_letter_exchange="amq.direct")
+        before = definitions(queue("jobs"), queue("audit"), delay,
+                             bindings=[*JOBS["bindings"], binding("amq.direct", "jobs", name)])
+    deploy(test, before, owner=owner)
+    with retrying(test, name) as sent:
+        result = deploy(test, after, owner=owner, status=0 if owner else 3)
+        assert "still gets messages" in words(result.stderr), result
+        lilyq(test, after, "sync", "-n", owner=owner, status=0 if owner else 3)
+    assert name in queues(test) and "audit" not in queues(test)
+    broker.wait_until(lambda: test.vhost.ready("jobs") == len(sent), "all retries are back")
+    deploy(test, after, owner=owner)
+    assert name not in queues(test)
+
+
+def with_auto_delete(kind, *subscribers, **arguments):
+    """Return a file whose auto-delete exchange is fed by another; 'jobs' gets what is unrouted."""
+    document = definitions(*map(queue, ("jobs", *subscribers)), bindings=[
+        binding("amq.direct", "shop", "audit", "exchange"), binding("amq.fanout", "jobs"),
+        *(binding("shop", name, name) for name in subscribers)])
+    document["exchanges"][0].update(type=kind, auto_delete=True, arguments=arguments)
+    return document
+
+
+def removes_the_last_subscriber(test, kind, way):
+    spare = {} if kind == "fanout" else {"alternate-exchange": "amq.fanout"}
+    deploy(test, with_auto_delete(kind, "audit", **spare),
+           owner=None if way == "retire" else "shop")
+    test.fill([1], key="audit")
+    broker.wait_until(lambda: broker.api("GET", f"queues/{test.vhost.name}/audit").get("messages"),
+                      "diff can see the message")
+    remove(test, with_auto_delete(kind, **spare), way)
+    assert "lilyq.anchor" not in test.lilyq.require("export").stdout
+    if spare:
+        test.fill([2], "amq.direct", "audit")
+        assert take(test, "jobs") == [2]
+    deploy(test, with_auto_delete(kind, "audit", **spare))
+    test.fill([3], "amq.direct", "audit")
+    assert take(test, "audit") == [1, 3]
+    deploy(test, {"queues": [queue("jobs")]})
+    assert "shop" not in test.vhost.topology().exchanges
+
+
+def advises_what_helps(test, advice):
+    spare = {"alternate-exchange": "amq.fanout"} if advice == "turn off" else {}
+    deploy(test, with_auto_delete("fanout", "audit", **spare))
+    after = with_auto_delete("fanout", **spare)
+    with user(test, "management", ".*", "^(?!shop)", ".*") as login:
+        text = words(lilyq(test, after, "sync", "--yes", *login, status=3).stderr)
+    assert advice in text and "--retire" not in text, text
+    after["exchanges"][0]["auto_delete"] = not spare
+    deploy(test, after, "--publishers-stopped")
+    assert queues(test) == {"jobs"}
+
+
+CASES = [
+    *((retires_a_delay_queue_that_is_fed, kind, "shop")
+      for kind in ("quorum", "classic", "bucket")),
+    (retires_a_delay_queue_that_is_fed, "bucket", None),
+    (takes_the_expiry_away, "quorum", "sync"),
+    *((takes_the_expiry_away, "classic", way) for way in ("prune", "retire", "advice")),
+    *((gives_a_returning_queue_its_policy, kind) for kind in ("definitions", "entries")),
+    (gives_a_returning_queue_its_policy, "definitions", "--whole-file"),
+    (keeps_the_former_settings, "quorum", "narrowed"),
+    *((keeps_the_former_settings, "classic", edit)
+      for edit in ("narrowed", "removed", "outranked")),
+    (sets_no_policy_without_need,),
+    (deletes_the_policy_of_a_queue_that_is_gone,),
+    *((says_when_messages_are_lost, cause) for cause in (
+        "argument 'x-expires'", "auto-delete", "operator policy", "policymaker",
+        "age of 600000 ms")),
+    *((removes_the_last_subscriber, kind, way) for kind, way in (
+        ("direct", "sync"), ("topic", "prune"), ("headers", "retire"), ("fanout", "advice"))),
+    *((advises_what_helps, advice) for advice in ("turn off", "may write")),
+]
+
+if __name__ == "__main__":
+    raise SystemExit(states.main(CASES, at_once=8))
