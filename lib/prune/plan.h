@@ -26,14 +26,16 @@ struct lq_prune_case {
     const struct lq_queue_graph *former;
     /* The vhost before the first write of the run; NULL: as `live`. */
     const struct lq_live *original;
+    /* For prune/vhost.h: the vhost as it is, without the planned steps. */
+    const struct lq_live *present;
     struct lq_map fed; /* as in struct lq_execution; these queues are retired */
-    struct lq_map
-        unwritable; /* set of exchanges that the user may not anchor */
+    /* The set of the exchanges that the user may not anchor. */
+    struct lq_map unwritable;
     /* Saved changes: what they keep stays, though it could go now; or NULL. */
     const struct lq_changes *reviewed;
     /* The set of the lq_step_id() of all that may go; NULL: anything may. */
     const struct lq_map *listed;
-    /* Gets the const struct lq_queue_node * of each queue whose unread messages
+    /* Gets the struct lq_live_queue * of each queue whose unread messages
        keep a binding; or NULL. */
     struct lq_array *unread;
     struct lq_steps *kept; /* gets the deletions that are not safe; or NULL */

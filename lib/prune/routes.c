@@ -227,7 +227,8 @@ static void keep_key_route(struct unwanted_search *search,
         /* diff reads nothing, and must agree on what a retired queue needs */
         if (search->about->unread && !node->key &&
             !lq_search_left_queue(search, item->origin->queue->name)) {
-            lq_array_add(search->about->unread, &item->origin, search->arena);
+            lq_array_add(search->about->unread, &item->origin->queue,
+                         search->arena);
         }
     }
 }

@@ -23,8 +23,8 @@ struct unwanted_object {
     /* of a binding: itself, and the next one from the same exchange */
     const struct lq_live_binding *binding;
     struct unwanted_object *next;
-    const struct lq_policy
-        *policy; /* that a queue needs if it stays; or NULL */
+    /* The policy that a queue needs if it stays; or NULL. */
+    const struct lq_policy *policy;
     enum deletion_turn turn;
     bool is_system; /* it stays, and is no drift */
     bool drains;    /* the run waits until the messages of the queue expire */

@@ -165,7 +165,7 @@ static enum lq_status add_ended_policies(struct lq_session *session,
 }
 
 /*
- * Plans without a word, and reads the plan's queues whose messages keep a
+ * Plans without warnings, and reads the plan's queues whose messages keep a
  * binding, as far as lq_waiting_read() does, until no reading tells more.
  */
 static enum lq_status plan_with_keys(struct lq_session *session,
@@ -174,6 +174,7 @@ static enum lq_status plan_with_keys(struct lq_session *session,
 {
     struct lq_arena *const arena = session->diags->arena;
     struct lq_map tried = {.arena = arena};
+    struct lq_queue_graph present = {.live = NULL};
     struct lq_array unread;
     struct lq_diags unheard;
     enum lq_status status = LQ_OK;
@@ -185,26 +186,22 @@ static enum lq_status plan_with_keys(struct lq_session *session,
         has_read = false;
         lq_array_init(&unread, sizeof(void *));
         status = lq_prune(&about, &unheard, out) == LQ_NOMEM ? LQ_NOMEM : LQ_OK;
+        if (status == LQ_OK && unread.count > 0 && !present.live) {
+            status = lq_queue_graph_build(about.present, arena, &present);
+        }
         for (size_t i = 0; i < unread.count && status == LQ_OK; ++i) {
+            struct lq_live_queue *const queue = lq_array_pointer(&unread, i);
             const struct lq_queue_node *const node =
-                lq_array_pointer(&unread, i);
-            struct lq_live_queue *const queue =
-                lq_map_get(&about.live->queue_index, node->queue->name);
+                lq_graph_node(&present, lq_present_name(queue));
             struct lq_inspection found;
 
-            if (lq_map_get(&tried, queue->name) || queue->old_name ||
+            if (!node || lq_map_get(&tried, queue->name) ||
                 !lq_managed_queue(lq_whole(about.plan), queue->name)) {
                 continue;
             }
             lq_map_keep(&tried, queue->name, queue);
-            /* earlier steps of the run may give it other settings than it has
-             */
-            const struct lq_queue_node *const now =
-                about.former ? lq_graph_node(about.former, queue->name) : NULL;
-
-            status = lq_waiting_read(
-                session, now ? about.former->live : about.live,
-                now ? now : node, queue->messages, false, &found);
+            status = lq_waiting_read(session, about.present, node,
+                                     queue->messages, false, &found);
             if (found.is_whole && found.keys.count < LQ_MOST_KEYS) {
                 queue->keys = lq_clone(arena, &found.keys, sizeof(found.keys));
                 has_read = true;

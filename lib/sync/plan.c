@@ -420,6 +420,7 @@ static enum lq_status add_deletions(struct lq_steps_run *run,
     part->about.plan =
         vhost->all && vhost->all->entries ? vhost->plan : vhost->all;
     part->about.live = &part->session.live;
+    part->about.present = &part->before;
     part->about.before = pair->before;
     part->about.vhost = vhost->name;
     part->about.reviewed = run->saved ? &run->saved->changes : NULL;
