@@ -399,3 +399,16 @@ enum lq_status lq_url_parse(const char *text, struct lq_diags *diags,
     }
     return status;
 }
+
+const char *lq_percent_decoded(const char *text, struct lq_arena *arena)
+{
+    struct lq_diags ignored;
+    const struct lq_url url = {.diags = &ignored, .what = ""};
+    const char *plain = text;
+
+    lq_diags_init(&ignored, arena);
+    return lq_url_decode(&url, (struct lq_url_part){text, strlen(text)},
+                         &plain) == LQ_OK
+               ? plain
+               : text;
+}

@@ -83,4 +83,7 @@ enum lq_status lq_url_decode(const struct lq_url *url, struct lq_url_part part,
 /* Percent-encodes all but letters, digits, '-', '_' and '~'. */
 const char *lq_url_encode(struct lq_arena *arena, const char *text);
 
+/* A text without percent-encoding; itself if that is malformed. */
+const char *lq_percent_decoded(const char *text, struct lq_arena *arena);
+
 #endif

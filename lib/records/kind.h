@@ -121,9 +121,6 @@ const char *lq_refusal_line(const char *reason, struct lq_arena *arena);
 const char *lq_kind_label(const struct lq_kind_row *row,
                           const char *const *keys, struct lq_arena *arena);
 
-/* secret.c: a text without percent-encoding; itself if that is malformed. */
-const char *lq_percent_decoded(const char *text, struct lq_arena *arena);
-
 /* secret.c: the password of one of the run's users; NULL for any other. */
 const char *lq_own_password(const struct lq_records_job *job, const char *user);
 

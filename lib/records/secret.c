@@ -282,19 +282,6 @@ static const char *same_place(const char *uri, const json_t *actual,
     return near;
 }
 
-const char *lq_percent_decoded(const char *text, struct lq_arena *arena)
-{
-    struct lq_diags ignored;
-    const struct lq_url url = {.diags = &ignored, .what = ""};
-    const char *plain = text;
-
-    lq_diags_init(&ignored, arena);
-    return lq_url_decode(&url, (struct lq_url_part){text, strlen(text)},
-                         &plain) == LQ_OK
-               ? plain
-               : text;
-}
-
 /* Whether two URIs to one place have other credentials, if both tell them. */
 static bool has_other_login(const struct secret_merge *merge,
                             const char *wanted, const char *there)
