@@ -198,6 +198,7 @@ enum lq_status lq_queue_graph_build(const struct lq_live *live,
     if (!out->router || add_nodes(out) != LQ_OK) {
         return LQ_NOMEM;
     }
+    lq_graph_add_former_keys(out);
     route_all(out, false);
     lq_graph_mark_waiting(out);
     route_all(out, true);

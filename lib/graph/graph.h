@@ -32,6 +32,8 @@ struct lq_queue_node {
     const char *exchange; /* its dead-letter exchange, or NULL */
     const char *key; /* its dead-letter routing key; NULL: the message's own */
     int64_t ttl;     /* of messages, in milliseconds; -1: none */
+    struct lq_array
+        former_keys; /* struct lq_routing_key, that an owner lists */
     struct lq_queue_edge *out;
     struct lq_queue_edge *in;
     enum lq_match routed; /* with `exchange`: all dead letters reach a queue */

@@ -1,8 +1,12 @@
 #include "graph/keys.h"
 
 #include "base/text.h"
+#include "broker/url.h"
 #include "graph/follow.h"
+#include "live/owners.h"
 #include "model/names.h"
+
+#include <string.h>
 
 /*
  * Whether a message that was sent to a queue by name would pass a delay queue,
@@ -58,6 +62,9 @@ static struct lq_array list_keys(const struct lq_queue_graph *graph,
     if (keys.count == 0 || (all && !name_never_returns(graph, node))) {
         lq_array_add(&keys, &LQ_EXACT_KEY(node->queue->name), graph->arena);
     }
+    for (size_t i = 0; all && i < node->former_keys.count; ++i) {
+        lq_array_add(&keys, lq_array_at(&node->former_keys, i), graph->arena);
+    }
     return keys;
 }
 
@@ -78,6 +85,35 @@ struct lq_array lq_queue_keys(const struct lq_queue_graph *graph,
                               const struct lq_queue_node *node)
 {
     return list_keys(graph, node, false);
+}
+
+void lq_graph_add_former_keys(const struct lq_queue_graph *graph)
+{
+    struct lq_arena *const arena = graph->arena;
+
+    for (size_t i = 0; i < graph->live->lists.count; ++i) {
+        const struct lq_line_set *const lines =
+            &lq_owner_list_at(graph->live, i)->lines;
+
+        for (size_t k = 0; k < lines->items.count; ++k) {
+            const char *rest = lq_line_at(lines, k);
+
+            if (!lq_has_prefix(rest, LQ_LINE_KEY " ")) {
+                continue;
+            }
+            rest += strlen(LQ_LINE_KEY " ");
+            struct lq_queue_node *const node = lq_graph_node(
+                graph,
+                lq_percent_decoded(lq_next_part(&rest, " ", arena), arena));
+            const struct lq_routing_key key =
+                lq_topic_keys(lq_percent_decoded(rest ? rest : "", arena));
+
+            if (node) {
+                node->former_keys.item_size = sizeof(key);
+                lq_array_add(&node->former_keys, &key, arena);
+            }
+        }
+    }
 }
 
 bool lq_binding_has_sender(const struct lq_queue_graph *graph,

@@ -6,9 +6,9 @@
 
 /*
  * The keys that the messages in a queue can have, as struct lq_routing_key:
- * each key that its bindings admit, that dead letters bring, or its own name.
- * Only `read` narrows that: the keys of all its messages as const char *, or
- * NULL if they are unknown. Ends the graph's last walk.
+ * each key that its bindings admit or have admitted, that dead letters bring,
+ * or its own name. Only `read` narrows that: the keys of all its messages as
+ * const char *, or NULL if they are unknown. Ends the graph's last walk.
  */
 struct lq_array lq_waiting_keys(const struct lq_queue_graph *graph,
                                 const struct lq_queue_node *node,
@@ -21,6 +21,9 @@ struct lq_array lq_waiting_keys(const struct lq_queue_graph *graph,
  */
 struct lq_array lq_queue_keys(const struct lq_queue_graph *graph,
                               const struct lq_queue_node *node);
+
+/* For graph.c: sets the `former_keys` of the nodes. */
+void lq_graph_add_former_keys(const struct lq_queue_graph *graph);
 
 /* Whether a binding has the very key of some queue's dead letters. */
 bool lq_binding_has_sender(const struct lq_queue_graph *graph,

@@ -50,7 +50,8 @@ struct lq_array lq_lines_lacking(const struct lq_line_set *set,
 bool lq_line_is_object(const char *line)
 {
     return !lq_str_equal(line, LQ_LINE_WHOLE_FILE) &&
-           !lq_has_prefix(line, LQ_LINE_RETIRED " ");
+           !lq_has_prefix(line, LQ_LINE_RETIRED " ") &&
+           !lq_has_prefix(line, LQ_LINE_KEY " ");
 }
 
 const char *lq_list_digest(const char *text, struct lq_arena *arena)

@@ -18,6 +18,8 @@
 #define LQ_LINE_RECORD "record"
 /* Beside the line of a queue that has left the files, and that a sync kept. */
 #define LQ_LINE_RETIRED "retired"
+/* With a queue and a pattern: it was unbound while it had such messages. */
+#define LQ_LINE_KEY "key"
 /* A line by itself: a whole file has deployed a topology in this vhost. */
 #define LQ_LINE_WHOLE_FILE "whole-file"
 

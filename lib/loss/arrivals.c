@@ -247,9 +247,11 @@ void lq_arrivals_add(const struct loss_search *search,
             struct later_queue *const target =
                 lq_later_queue(search, hop->node);
             const int exposure = exposure_of(hop);
-            struct loss_arrival arrival = {backlog->part, hop->key,
-                                           backlog->node.queue->name,
-                                           .takes_room = exposure > 0};
+            struct loss_arrival arrival = {
+                backlog->part, hop->key, backlog->node.queue->name,
+                exposure > 0,
+                .is_cyclic =
+                    backlog->part.by_expiration && route->old_walk.closing};
 
             const struct lq_hop *const former = former_hop(search, route, hop);
 

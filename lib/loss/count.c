@@ -215,11 +215,15 @@ enum lq_status lq_waiting_read(struct lq_session *session,
         session->live = own;
         session->surveyed = surveyed;
     }
-    /* the rest has expired since the count, unless a client or the queue holds
-     * it */
-    out->is_whole &=
-        out->messages >= messages ||
-        !(lq_may_be_consumed(node) || lq_limits_of(&node->facts).at_least_once);
+    /* the rest has expired since the count, unless it is held unseen */
+    if (status == LQ_OK && out->is_whole &&
+        (out->messages < messages || lq_queue_is(node, "classic"))) {
+        struct lq_depth depth = lq_depth_of(node->queue->name);
+
+        status = lq_depth_wait(session, &depth, 1, LQ_DEPTH_FRESH);
+        out->is_whole =
+            depth.fresh && depth.unacked.value + depth.held.value == 0;
+    }
     return status;
 }
 

@@ -60,7 +60,9 @@ static struct lq_message_loss route_loss(const struct loss_search *search,
             ? lq_format(arena, ", which policy '%s' gives it now", policy->name)
             : "";
     const struct lq_queue_node *const missed =
-        end.certainty == LQ_ALWAYS ? lq_route_missed_queue(route, false) : NULL;
+        end.certainty == LQ_ALWAYS
+            ? lq_route_missed_queue(route, LQ_SUBSTITUTE_EQUAL)
+            : NULL;
 
     if (missed) {
         why = lq_format(
@@ -159,13 +161,8 @@ static void check_route(struct loss_search *search, struct departure *backlog,
         struct loss_arrival arrival =
             *(struct loss_arrival *)lq_array_at(arrivals, i);
 
-        /* a retired queue is unbound, so its retries have no way back */
-        const bool is_retired =
-            arrival.part.by_expiration &&
-            lq_waiting_in(search->change, arrival.part.node->queue->name)
-                    ->way == LQ_STAY_RETIRED;
-
-        if (!is_retired && lq_route_worsens(route, &arrival.key, 1, false)) {
+        if (!arrival.is_cyclic &&
+            lq_route_worsens(route, &arrival.key, 1, false)) {
             loss = loss.text ? loss : route_loss(search, route);
             arrival.part.at_risk = arrival.part.is_new = true;
             add_part(search, &all, arrival.part);

@@ -12,42 +12,42 @@ void lq_route_follow(struct lq_route_change *route, struct lq_routing_key key)
 /* Delay queues in a row that a retry is traced back through. */
 #define MOST_DELAYS 3
 
-/* How clearly a delayed message is meant for a queue that gets it. */
-enum recipient {
-    RECIPIENT_OF_COPY,
-    RECIPIENT_BY_PATTERN,
-    RECIPIENT_BY_KEY,
-    RECIPIENT_OF_RETRY /* its own dead letters come back to it */
-};
+/* How clearly a dead letter is meant for a queue that gets it; these add up. */
+enum { FOR_PATTERN = 1, FOR_KEY = 2, FOR_SENDER = 3 };
 
-static enum recipient recipient_of(const struct lq_queue_graph *graph,
-                                   const struct lq_hop *hop)
+/* Whether the dead letters of a queue come to `delay`, so that it gets retries.
+ */
+static bool retries_through(const struct lq_queue_node *node,
+                            const struct lq_queue_node *delay)
 {
-    const struct lq_queue_node *const delay = hop->previous->node;
-    const struct lq_routing_key key =
-        hop->binding ? lq_binding_keys(graph->router, hop->binding) : hop->key;
-
-    if (!hop->certain || hop->repeats ||
-        lq_is_temporary(hop->node->queue->name) ||
-        hop->end.certainty == LQ_NEVER ||
-        hop->node->purpose == LQ_PURPOSE_WAITING) {
-        return RECIPIENT_OF_COPY;
-    }
-    for (const struct lq_queue_edge *first = hop->node->out; first;
+    for (const struct lq_queue_edge *first = node->out; first;
          first = first->next_out) {
         const struct lq_queue_edge *at = first;
 
         for (int i = 0; at && i < MOST_DELAYS; ++i) {
             if (at->to->queue == delay->queue) {
-                return RECIPIENT_OF_RETRY;
+                return node->purpose != LQ_PURPOSE_WAITING;
             }
             at = at->to->purpose == LQ_PURPOSE_WAITING ? at->to->out : NULL;
         }
     }
-    if (delay->purpose != LQ_PURPOSE_WAITING || lq_key_is_any(key)) {
-        return RECIPIENT_OF_COPY;
+    return false;
+}
+
+/* That measure for the queue of a hop; 0 for a mere copy. */
+static int rank_of(const struct lq_queue_graph *graph, const struct lq_hop *hop)
+{
+    const struct lq_routing_key key =
+        hop->binding ? lq_binding_keys(graph->router, hop->binding) : hop->key;
+
+    if (!hop->certain || hop->repeats || hop->end.certainty == LQ_NEVER ||
+        lq_is_temporary(hop->node->queue->name)) {
+        return 0;
     }
-    return key.is_pattern ? RECIPIENT_BY_PATTERN : RECIPIENT_BY_KEY;
+    return (retries_through(hop->node, hop->previous->node) ? FOR_SENDER : 0) +
+           (lq_key_is_any(key) ? 0
+            : key.is_pattern   ? FOR_PATTERN
+                               : FOR_KEY);
 }
 
 /* The hop of a walk in the queue that a hop of the other walk has; or NULL. */
@@ -61,49 +61,65 @@ static const struct lq_hop *same_hop(const struct lq_queue_graph *graph,
     return node ? lq_walk_hop(walk, node) : NULL;
 }
 
-static bool is_bound(const struct lq_live *live, const char *queue)
+/*
+ * Whether a queue that did not get the dead letter before takes it over, as
+ * after a rename. An alternate exchange only collects what has lost its queue.
+ */
+static bool is_taken_over(const struct lq_route_change *route)
 {
-    const struct lq_live_binding *at = lq_live_bindings_to(live, queue);
+    const struct lq_hop *const start = route->new_walk.hops;
+    const char *const alternate =
+        lq_router_alternate(route->before->router, route->was->exchange);
+    bool is_taken = start->routing.partial;
 
-    while (at && !*at->source) {
-        at = at->next;
+    for (size_t i = 0; i < start->routing.count; ++i) {
+        const struct lq_hop *const hop = &start->next[i];
+
+        is_taken |=
+            hop->certain && !same_hop(route->before, &route->old_walk, hop) &&
+            !(route->was->purpose == LQ_PURPOSE_WAITING && hop->binding &&
+              lq_str_equal_or_null(hop->binding->source, alternate));
     }
-    return at != NULL;
+    return is_taken;
 }
 
 const struct lq_queue_node *
-lq_route_missed_queue(const struct lq_route_change *route, bool each)
+lq_route_missed_queue(const struct lq_route_change *route,
+                      enum lq_substitute substitute)
 {
-    const struct lq_hop *const was = route->old_walk.hops;
-    const struct lq_hop *const will = route->new_walk.hops;
+    const struct lq_hop *const start = route->old_walk.hops;
     const struct lq_queue_node *missed = NULL;
-    enum recipient best_missed = RECIPIENT_OF_COPY;
-    enum recipient best_reached = RECIPIENT_OF_COPY;
+    int best_missed = 0;
+    int best_reached = 0;
 
-    /* a queue that did not get it before takes over, as after a rename */
-    for (size_t i = 0; i < will->routing.count; ++i) {
-        if (will->next[i].certain &&
-            !same_hop(route->before, &route->old_walk, &will->next[i])) {
-            return NULL;
-        }
+    if (start->routing.count == 0 || is_taken_over(route)) {
+        return NULL;
     }
-    for (size_t i = 0; i < was->routing.count && !will->routing.partial; ++i) {
-        const struct lq_hop *const old = &was->next[i];
+    for (size_t i = 0; i < start->routing.count; ++i) {
+        const struct lq_hop *const old = &start->next[i];
         const struct lq_hop *const next =
             same_hop(route->after, &route->new_walk, old);
-        const enum recipient rank = recipient_of(route->before, old);
+        const int rank = rank_of(route->before, old);
+        const bool is_bound =
+            lq_live_bindings_to(route->after->live, old->node->queue->name);
 
         if (next && next->certain) {
             best_reached = rank > best_reached ? rank : best_reached;
-        } else if (each && rank == RECIPIENT_OF_RETRY &&
-                   is_bound(route->after->live, old->node->queue->name)) {
+        } else if (substitute == LQ_SUBSTITUTE_NONE && rank >= FOR_SENDER &&
+                   is_bound) {
             return old->node;
-        } else if (rank > best_missed) {
+        } else if (rank > best_missed &&
+                   /* one of two dead-letter queues may go */
+                   (is_bound || rank >= FOR_SENDER ||
+                    route->was->purpose == LQ_PURPOSE_WAITING)) {
             best_missed = rank;
             missed = old->node;
         }
     }
-    return best_missed > best_reached ? missed : NULL;
+    return best_reached < (substitute == LQ_SUBSTITUTE_SUBSCRIBER ? FOR_PATTERN
+                                                                  : best_missed)
+               ? missed
+               : NULL;
 }
 
 static bool ends_in_temporary(struct lq_message_end end)
@@ -124,7 +140,7 @@ static bool ends_worse(struct lq_route_change *route, struct lq_routing_key key,
     }
     return will.certainty < was.certainty ||
            (by_time && will.millis < was.millis) ||
-           lq_route_missed_queue(route, false);
+           lq_route_missed_queue(route, LQ_SUBSTITUTE_EQUAL);
 }
 
 /* Whether two walks pass the same queues and exchanges, with the same ends. */

@@ -20,13 +20,20 @@ struct lq_route_change {
 /* Follows a dead letter that came with a key in both topologies. */
 void lq_route_follow(struct lq_route_change *route, struct lq_routing_key key);
 
+/* Which other queue that gets a retry too may stand in for its own queue. */
+enum lq_substitute {
+    LQ_SUBSTITUTE_NONE,      /* while its queue is bound; then as the next */
+    LQ_SUBSTITUTE_EQUAL,     /* a queue that it may just as well be meant for */
+    LQ_SUBSTITUTE_SUBSCRIBER /* any queue but one that copies all messages */
+};
+
 /*
- * The queue that the retry which was followed last is meant for, if only other
- * subscribers still get it; else NULL. With `each`, that is also a queue which
- * stays bound and shares the delay queue with such a subscriber.
+ * The queue that the dead letter which was followed last is meant for, if only
+ * other subscribers still get it, and none is a substitute; else NULL.
  */
 const struct lq_queue_node *
-lq_route_missed_queue(const struct lq_route_change *route, bool each);
+lq_route_missed_queue(const struct lq_route_change *route,
+                      enum lq_substitute substitute);
 
 /*
  * Whether a dead letter with one of `keys`, or with a narrower key, is less

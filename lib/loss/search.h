@@ -12,6 +12,9 @@ struct loss_arrival {
     struct lq_routing_key key;
     const char *source; /* the name of their queue in the state at hand */
     bool takes_room;    /* they make the full queue lose messages */
+    /* They came back to their queue by expiry alone, so the broker dropped
+     * them. */
+    bool is_cyclic;
     struct lq_loss_cause cause;
 };
 

@@ -3,6 +3,8 @@
 
 #include "base/text.h"
 #include "graph/keys.h"
+#include "live/planned.h"
+#include "prune/renamed.h"
 
 /* Adds a key unless its queue has it, which the set `known` tells. */
 static void add_key(struct unwanted_search *search, struct lq_map *known,
@@ -74,10 +76,27 @@ static void pass_on(struct unwanted_search *search, struct lq_map *known,
     }
 }
 
+static void find_moved(struct unwanted_search *search)
+{
+    const struct lq_topology *const plan = search->about->plan;
+    const struct lq_live *const original = search->about->original;
+    struct lq_binding_index bound = {original, {.arena = search->arena}};
+
+    lq_map_init(&search->moved, search->arena);
+    for (size_t i = 0; original && i < plan->binding_count; ++i) {
+        if (lq_binding_index_has(&bound, &plan->bindings[i]) == LQ_LIVE_NO) {
+            lq_map_keep(&search->moved,
+                        lq_route_id(plan->bindings[i], NULL, search->arena),
+                        plan);
+        }
+    }
+}
+
 void lq_search_find_keys(struct unwanted_search *search)
 {
     struct lq_map known = {.arena = search->arena};
 
+    find_moved(search);
     lq_map_init(&search->occupied, search->arena);
     lq_array_init(&search->keys, sizeof(struct pending_key));
     for (size_t i = 0; search->count > 0 && i < search->before.count; ++i) {

@@ -150,6 +150,21 @@ static void add_retained(const struct unwanted_search *search,
     }
 }
 
+/* The `former_key` of the step that removes a binding. */
+static const char *former_key(const struct unwanted_search *search,
+                              const struct lq_live_binding *binding)
+{
+    const struct lq_queue_node *const node =
+        binding->to_exchange
+            ? NULL
+            : lq_graph_node(&search->before, binding->destination);
+
+    return node && node->exchange && !node->key && node->queue->messages > 0 &&
+                   !lq_search_find(search, LQ_QUEUE, binding->destination)
+               ? lq_binding_keys(search->before.router, binding).text
+               : NULL;
+}
+
 static void add_steps(const struct unwanted_search *search,
                       enum lq_resource resource, enum deletion_turn turn,
                       struct lq_diags *diags, struct lq_steps *steps)
@@ -169,6 +184,11 @@ static void add_steps(const struct unwanted_search *search,
         }
         struct lq_step step = step_of(search, object->finding);
         if (!object->stays) {
+            step.former_key =
+                object->binding ? former_key(search, object->binding) : NULL;
+            if (object->warning && !search->about->quiet) {
+                lq_warning(diags, NULL, "%s", object->warning);
+            }
             lq_steps_add(steps, &step, search->arena);
         } else if (object->retained) {
             add_retained(search, object);

@@ -38,7 +38,8 @@ struct lq_prune_case {
     /* Gets the struct lq_live_queue * of each queue whose unread messages
        keep a binding; or NULL. */
     struct lq_array *unread;
-    struct lq_steps *kept; /* gets the deletions that are not safe; or NULL */
+    struct lq_array emptied; /* const char *: queues that were counted empty */
+    struct lq_steps *kept;   /* gets the deletions that are not safe; or NULL */
     /* Gets the deletions that wait for a retired queue or another owner, each
        with its `why` and `messages`; or NULL. They are no drift. */
     struct lq_steps *retained;

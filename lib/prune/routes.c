@@ -63,37 +63,67 @@ static bool is_needed(const struct unwanted_search *search,
 static bool is_moved(const struct unwanted_search *search,
                      const struct unwanted_object *object)
 {
-    return lq_map_get(
-        &search->about->moved,
-        lq_route_id(*object->finding->binding, NULL, search->arena));
+    return lq_map_get(&search->moved, lq_route_id(*object->finding->binding,
+                                                  NULL, search->arena));
 }
 
-/* Whether such a binding returns retries that only other subscribers would get.
+/* The queue that a key of `item` misses: see lq_route_missed_queue(). */
+static const struct lq_live_queue *
+missed_queue(const struct unwanted_search *search,
+             const struct pending_key *item, struct lq_routing_key key,
+             enum lq_substitute substitute)
+{
+    struct lq_route_change route = {
+        &search->before, item->node, &search->after,
+        .will = lq_graph_node(&search->after, item->node->queue->name)};
+
+    lq_route_follow(&route, key);
+    const struct lq_queue_node *const missed =
+        lq_route_missed_queue(&route, substitute);
+
+    return missed ? missed->queue : NULL;
+}
+
+/*
+ * Whether such a binding returns retries that only other subscribers would get.
+ * A busy queue must be able to give up a key that it shares, so retries that
+ * its backlog may yet bring keep the binding only if a mere copy would be left.
  */
 static bool returns_retries(const struct unwanted_search *search,
                             const struct pending_key *item,
-                            const struct unwanted_object *object)
+                            struct unwanted_object *object)
 {
     const struct lq_live_binding *const binding = object->binding;
     const struct lq_live_queue *const queue =
         lq_live_queue(search->live, binding->destination);
     const struct lq_routing_key keys =
         lq_binding_keys(search->before.router, binding);
-    struct lq_route_change route = {
-        &search->before, item->node, &search->after,
-        .will = lq_graph_node(&search->after, item->node->queue->name)};
+    const struct lq_routing_key key =
+        item->key.is_pattern &&
+                lq_topic_match(item->key.text, keys) == LQ_MATCH_YES
+            ? keys
+            : item->key;
+    const bool waits = item->origin == item->node ||
+                       item->origin->purpose == LQ_PURPOSE_WAITING;
 
-    lq_route_follow(&route,
-                    item->key.is_pattern &&
-                            lq_topic_match(item->key.text, keys) == LQ_MATCH_YES
-                        ? keys
-                        : item->key);
-    /* the backlog of another subscriber brings no retries of this queue */
-    const struct lq_queue_node *const missed = lq_route_missed_queue(
-        &route, item->origin == item->node || (queue && queue->messages > 0));
+    if (is_moved(search, object) ||
+        (!waits && !binding->to_exchange && queue && queue->messages == 0)) {
+        return false;
+    }
+    const struct lq_live_queue *const missed =
+        missed_queue(search, item, key, LQ_SUBSTITUTE_NONE);
 
-    return missed && (binding->to_exchange || missed->queue == queue) &&
-           !is_moved(search, object);
+    if (!missed || !(binding->to_exchange || missed == queue)) {
+        return false;
+    }
+    if (!item->is_former) {
+        object->warning = lq_format(
+            search->arena,
+            "if a message with key '%s' that is still in queue '%s' is "
+            "retried, queue '%s' returns it only to other subscribers",
+            key.text, missed->name, item->node->queue->name);
+    }
+    return waits || missed_queue(search, item, key, LQ_SUBSTITUTE_SUBSCRIBER);
 }
 
 /*
@@ -119,45 +149,58 @@ static bool is_former_key(const struct lq_prune_case *about, const char *queue,
            !lq_str_equal(old->queue->name, key);
 }
 
-/*
- * Whether a binding may go with a queue that the files have lost: its
- * destination, or a queue with the same dead-letter exchange as `node`.
+/* Whether a retired queue, whose keys are unknown, dead-letters as `node` does.
  */
-static bool goes_with_queue(const struct unwanted_search *search,
-                            const struct lq_queue_node *node,
-                            const struct lq_live_binding *binding)
+static bool has_retired_sibling(const struct unwanted_search *search,
+                                const struct lq_queue_node *node)
 {
-    bool goes = !binding->to_exchange &&
-                lq_search_find(search, LQ_QUEUE, binding->destination);
+    bool has = false;
 
-    for (size_t i = 0; !goes && i < search->count; ++i) {
+    for (size_t i = 0; !has && i < search->count; ++i) {
         const struct lq_finding *const at = search->objects[i].finding;
         const struct lq_queue_node *const other =
             at->resource == LQ_QUEUE ? lq_graph_node(&search->before, at->name)
                                      : NULL;
 
-        goes = other && lq_str_equal_or_null(other->exchange, node->exchange) &&
-               !other->key;
+        has = other && lq_str_equal_or_null(other->exchange, node->exchange) &&
+              !other->key && !lq_live_bindings_to(search->live, at->name);
     }
-    return goes;
+    return has;
 }
 
 /*
- * Whether a binding may be there for a key that a queue is no longer bound
- * with, because nothing else explains it. A retired queue may have any key.
+ * Whether a binding may be there for a former key that no owner has listed,
+ * because nothing else explains it. A retired queue may have any key.
  */
 static bool may_serve_former_key(const struct unwanted_search *search,
-                                 const struct lq_queue_node *node,
+                                 const struct pending_key *item,
                                  const struct lq_live_binding *binding)
 {
-    return lq_search_find(search, LQ_QUEUE, node->queue->name) ||
-           !(is_former_key(search->about, node->queue->name,
-                           binding->routing_key) ||
-             lq_binding_has_sender(&search->before, binding) ||
-             goes_with_queue(search, node, binding));
+    const struct lq_queue_node *const node = item->node;
+    const bool delays = node->purpose == LQ_PURPOSE_WAITING;
+    const struct lq_queue_node *const target =
+        lq_graph_node(&search->before, binding->destination);
+    const struct unwanted_object *const end =
+        lq_search_find(search, binding->to_exchange ? LQ_EXCHANGE : LQ_QUEUE,
+                       binding->destination);
+
+    if (lq_search_find(search, LQ_QUEUE, node->queue->name)) {
+        return true;
+    }
+    /* it goes with its destination, or leads to a queue that has no retries */
+    if ((end && (delays || end->finding->is_listed)) ||
+        (delays && item->origin != node &&
+         item->origin->purpose != LQ_PURPOSE_WAITING && target &&
+         !target->exchange)) {
+        return false;
+    }
+    return !is_former_key(search->about, node->queue->name,
+                          binding->routing_key) &&
+           !lq_binding_has_sender(&search->before, binding) &&
+           !has_retired_sibling(search, node);
 }
 
-/* Keeps the bindings that tell the next run that a queue may have a key. */
+/* Keeps the bindings by which a retry with that key can be delayed again. */
 static void keep_key_bindings(struct unwanted_search *search,
                               const struct pending_key *item)
 {
@@ -191,7 +234,10 @@ static bool starts_unused_retry(const struct unwanted_search *search,
     return edge.to && !binding->to_exchange && !edge.from->key &&
            !edge.to->key &&
            !lq_search_left_queue(search, binding->destination) &&
-           !lq_search_may_take(search, &edge);
+           !lq_search_may_take(search, &edge) &&
+           lq_follow_to_end(&search->before, edge.from,
+                            lq_binding_keys(search->before.router, binding))
+               .closing;
 }
 
 /* Keeps the dead-letter route of a key that is in or on the way to a queue. */
@@ -206,22 +252,36 @@ static void keep_key_route(struct unwanted_search *search,
                         : lq_dead_letter_route,
         node->queue->name};
     const struct lq_array passed = list_passed(search, &feed);
+    const bool is_unread = item->origin == node &&
+                           node->purpose == LQ_PURPOSE_WAITING && !node->key &&
+                           !node->queue->keys && node->queue->messages > 0 &&
+                           !lq_search_find(search, LQ_QUEUE, feed.owner);
+    /* many subscribers may share a key, which then needs one walk */
+    const bool is_served =
+        passed.count > 1 && !feed.key.is_pattern &&
+        lq_is_routed(&search->after, feed.exchange, feed.key) &&
+        !missed_queue(search, item, feed.key, LQ_SUBSTITUTE_NONE);
 
-    for (size_t i = 0; i < passed.count; ++i) {
+    for (size_t i = 0; !is_served && i < passed.count; ++i) {
         struct unwanted_object *const at = lq_array_pointer(&passed, i);
 
         if (starts_unused_retry(search, feed.owner, at->binding) ||
             (item->is_former &&
-             !may_serve_former_key(search, node, at->binding)) ||
+             !may_serve_former_key(search, item, at->binding)) ||
             !(is_needed(search, &feed, at->binding) ||
               returns_retries(search, item, at))) {
             continue;
         }
-        lq_search_keep(search, at, feed.why, feed.owner);
+        lq_search_keep(
+            search, at,
+            is_unread
+                ? "messages that lilyq cannot read (see lilyq-changes(7)) may "
+                  "need it until none is left in queue"
+                : feed.why,
+            feed.owner);
         if (!item->is_former && !node->key &&
             !lq_search_find(search, LQ_QUEUE, feed.owner) &&
-            ((node->purpose == LQ_PURPOSE_WAITING && at->finding->is_listed) ||
-             goes_with_queue(search, node, at->binding))) {
+            node->purpose == LQ_PURPOSE_WAITING && at->finding->is_listed) {
             keep_key_bindings(search, item);
         }
         /* diff reads nothing, and must agree on what a retired queue needs */
@@ -272,6 +332,9 @@ static bool is_unused(const struct unwanted_search *search,
 static void keep_later_route(struct unwanted_search *search,
                              const struct lq_feed *feed)
 {
+    if (lq_is_routed(&search->after, feed->exchange, feed->key)) {
+        return;
+    }
     const struct lq_array passed = list_passed(search, feed);
     const struct lq_queue_node *const source =
         feed->why == lq_dead_letter_route
@@ -287,7 +350,9 @@ static void keep_later_route(struct unwanted_search *search,
         const char *const target = at->binding->destination;
 
         if (!at->stays &&
-            (!is_shared || at->binding->to_exchange ||
+            (!is_shared ||
+             (at->binding->to_exchange &&
+              !lq_search_find(search, LQ_EXCHANGE, target)) ||
              (lq_map_get(&search->occupied, target) &&
               (!lq_search_left_queue(search, target) ||
                lq_live_queue(search->live, target)->consumers > 0))) &&

@@ -25,6 +25,7 @@ struct unwanted_object {
     struct unwanted_object *next;
     /* The policy that a queue needs if it stays; or NULL. */
     const struct lq_policy *policy;
+    const char *warning; /* for a binding that goes; or NULL */
     enum deletion_turn turn;
     bool is_system; /* it stays, and is no drift */
     bool drains;    /* the run waits until the messages of the queue expire */
@@ -53,8 +54,9 @@ struct unwanted_search {
     struct lq_policies original;  /* of `about` */
     struct lq_array keys;         /* struct pending_key */
     struct lq_map occupied;       /* set of the queues of those keys */
-    bool changed;                 /* this round has kept something */
-    bool retains;                 /* what is kept from now on is `retained` */
+    struct lq_map moved; /* set of the lq_route_id() that the run binds anew */
+    bool changed;        /* this round has kept something */
+    bool retains;        /* what is kept from now on is `retained` */
 };
 
 /* The object of that kind with a name or lq_live_binding_id(); or NULL. */
@@ -96,7 +98,7 @@ bool lq_search_is_of_other_owner(const struct unwanted_search *search,
 bool lq_search_is_fed_by_other_owner(const struct unwanted_search *search,
                                      const char *queue);
 
-/* keys.c: sets `keys` and `occupied`, once `before` is built. */
+/* keys.c: sets `keys`, `occupied` and `moved`, once `before` is built. */
 void lq_search_find_keys(struct unwanted_search *search);
 
 /*

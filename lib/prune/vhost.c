@@ -69,7 +69,7 @@ static enum lq_status count_messages(struct lq_session *session,
 }
 
 enum lq_status lq_prune_count(struct lq_session *session,
-                              const struct lq_prune_case *about)
+                              struct lq_prune_case *about)
 {
     const struct lq_topology *const whole = lq_whole(about->plan);
     struct lq_arena *const arena = session->diags->arena;
@@ -77,8 +77,7 @@ enum lq_status lq_prune_count(struct lq_session *session,
     struct lq_diff entries;
     struct lq_array queues = {.item_size = sizeof(struct lq_live_queue *)};
     struct lq_map listed = {.arena = arena};
-    const enum lq_status status =
-        lq_unwanted_find(about, arena, &files, &entries);
+    enum lq_status status = lq_unwanted_find(about, arena, &files, &entries);
     bool unbinds = false;
 
     for (size_t i = 0; i < files.findings.count; ++i) {
@@ -95,8 +94,17 @@ enum lq_status lq_prune_count(struct lq_session *session,
             list_queue(about->live, whole->queues[i].name, &listed, &queues);
         }
     }
-    return status == LQ_OK ? count_messages(session, &queues, &about->fed)
-                           : status;
+    status = status == LQ_OK ? count_messages(session, &queues, &about->fed)
+                             : status;
+    lq_array_init(&about->emptied, sizeof(const char *));
+    for (size_t i = 0; status == LQ_OK && i < queues.count; ++i) {
+        const struct lq_live_queue *const queue = lq_array_pointer(&queues, i);
+
+        if (queue->messages == 0 && !queue->down) {
+            lq_array_add(&about->emptied, &queue->name, arena);
+        }
+    }
+    return status;
 }
 
 /* Whether a policy is, or may be, for any queue. */

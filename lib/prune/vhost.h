@@ -21,7 +21,7 @@ enum lq_status lq_prune_vhost_plan(struct lq_session *session,
  * binding may go, those whose messages may need it as dead letters.
  */
 enum lq_status lq_prune_count(struct lq_session *session,
-                              const struct lq_prune_case *about) LQ_CHECK;
+                              struct lq_prune_case *about) LQ_CHECK;
 
 /*
  * Keeps others from working on dead letters whose queue goes, unless `holder`

@@ -54,6 +54,8 @@ struct lq_step {
     enum lq_queue_type type; /* of a queue to delete or move from */
     const char
         *why; /* why it is needed, printable; NULL: as the steps before */
+    /* Of an unbind: the pattern of the keys that the backlog keeps; or NULL. */
+    const char *former_key;
     /* When the broker deletes the messages of a retired queue; or NULL. */
     const char *lapse;
     const char *default_type; /* for a `queue` without a type; NULL: classic */

@@ -192,7 +192,10 @@ enum lq_status lq_run_plan_claims(struct lq_steps_run *run)
     return status == LQ_REFUSED ? LQ_OK : status;
 }
 
-/* A rename brings all bindings along, also those that have left the files. */
+/*
+ * A rename brings all bindings along, also those that have left the files. And
+ * a backlog keeps the keys of a binding that goes.
+ */
 enum lq_status lq_run_record_before(struct lq_steps_run *run)
 {
     struct lq_arena *const arena = run->diags->arena;
@@ -205,6 +208,13 @@ enum lq_status lq_run_record_before(struct lq_steps_run *run)
                 ? lq_owner_list_of(reading_for(run, step), run->wanted.owner)
                 : NULL;
 
+        if (step->former_key) {
+            const char *const words[] = {LQ_LINE_KEY, step->name,
+                                         step->former_key};
+
+            lq_owner_add_line(&run->owner, step->vhost,
+                              lq_line_join(words, LQ_COUNT_OF(words), arena));
+        }
         if (list) {
             struct lq_binding former = *step->binding;
 
@@ -224,6 +234,10 @@ enum lq_status lq_run_record_after(struct lq_steps_run *run)
     for (size_t i = 0; i < run->parts.count; ++i) {
         const struct lq_run_part *const part = lq_part_at(run, i);
 
+        for (size_t k = 0; k < part->about.emptied.count; ++k) {
+            lq_owner_drop_keys(&run->owner, part->vhost.name,
+                               lq_array_pointer(&part->about.emptied, k));
+        }
         for (size_t k = 0; k < part->retained.items.count; ++k) {
             const struct lq_step *const step = lq_step_at(&part->retained, k);
 

@@ -77,6 +77,29 @@ struct queue_inspection {
     struct lq_inspection *out;
 };
 
+/* A dead letter is routed with the keys in its CC header too. */
+static void note_cc_keys(const struct queue_inspection *inspection,
+                         const struct lq_message *message)
+{
+    struct lq_properties properties;
+    struct lq_field field;
+
+    if (lq_properties_read(message->properties, &properties) &&
+        lq_fields_find(properties.parts[LQ_HEADERS], "CC", &field) &&
+        field.type == LQ_FIELD_ARRAY) {
+        struct lq_fields keys = lq_fields_of(field.value, false);
+
+        while (lq_fields_next(&keys, &field)) {
+            const struct lq_bytes key = lq_field_text(&field);
+
+            if (key.at) {
+                note_key(&inspection->out->keys, key,
+                         inspection->session->diags->arena);
+            }
+        }
+    }
+}
+
 static enum lq_status inspect_delivery(void *data,
                                        const struct lq_message *message,
                                        enum lq_choice *out)
@@ -97,6 +120,7 @@ static enum lq_status inspect_delivery(void *data,
         ++inspection->out->empty_tables;
     }
     lq_inspect_message(inspection->session, &moved, inspection->out);
+    note_cc_keys(inspection, message);
     lq_arena_free(&scratch);
     *out = LQ_CHOICE_PASS;
     return lq_arena_status(&scratch, LQ_OK);

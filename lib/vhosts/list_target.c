@@ -113,6 +113,19 @@ static bool stays_listed(const struct line_judge *judge, const char *line)
     return true;
 }
 
+/* Whether the queue of an LQ_LINE_KEY line may still have such messages. */
+static bool is_waiting_key(const struct line_judge *judge, const char *line)
+{
+    struct lq_arena *const arena = judge->live->arena;
+    const struct lq_line_set *const emptied = judge->target->emptied;
+    const char *rest = line + strlen(LQ_LINE_KEY " ");
+    const char *const queue =
+        lq_name_join(arena, LQ_LINE_QUEUE " ", lq_next_part(&rest, " ", arena));
+
+    return stays_listed(judge, queue) &&
+           !(emptied && lq_line_set_has(emptied, queue));
+}
+
 /*
  * Adds to `lines` what the run does not require, but the list is to hold. If
  * the vhost `detaches` from a whole file, that file's lines go.
@@ -153,9 +166,14 @@ static void add_remaining(struct lq_list_target *target,
                                line + strlen(LQ_LINE_RETIRED))
                 : line;
 
-        if (!lq_str_equal(line, LQ_LINE_WHOLE_FILE) &&
-            stays_listed(&judge, subject) &&
-            (subject == line || !lq_line_set_has(&judge.planned, subject))) {
+        if (lq_has_prefix(line, LQ_LINE_KEY " ")) {
+            if (is_waiting_key(&judge, line)) {
+                lq_line_set_add(&target->lines, line);
+            }
+        } else if (!lq_str_equal(line, LQ_LINE_WHOLE_FILE) &&
+                   stays_listed(&judge, subject) &&
+                   (subject == line ||
+                    !lq_line_set_has(&judge.planned, subject))) {
             lq_line_set_add(&target->lines, line);
             has_topology |= !lq_has_prefix(line, LQ_LINE_RECORD " ");
         }

@@ -10,6 +10,8 @@ struct lq_list_target {
     const struct lq_vhost *vhost;
     /* The lines of earlier readings; each reading adds its lines. */
     struct lq_line_set *seen;
+    /* The lines of the queues whose former keys are dropped; or NULL. */
+    const struct lq_line_set *emptied;
     bool is_incomplete; /* a reading may lack queues and bindings that exist */
     /* Set by lq_list_require(): what the run may create. */
     struct lq_line_set required;

@@ -25,6 +25,7 @@
 struct lq_list_state {
     struct lq_line_set seen;  /* in any reading of the run, or added */
     struct lq_line_set added; /* by lq_owner_add_line(), and not yet written */
+    struct lq_line_set emptied; /* the queues of lq_owner_drop_keys() */
 };
 
 /* NULL when out of memory. */
@@ -32,8 +33,8 @@ static struct lq_list_state *state_of(struct lq_owner_job *job,
                                       const char *vhost)
 {
     struct lq_arena *const arena = job->survey->client->diags->arena;
-    const struct lq_list_state empty = {lq_line_set_new(arena),
-                                        lq_line_set_new(arena)};
+    const struct lq_list_state empty = {
+        lq_line_set_new(arena), lq_line_set_new(arena), lq_line_set_new(arena)};
 
     job->states.arena = arena;
     struct lq_list_state *const state =
@@ -50,6 +51,17 @@ void lq_owner_add_line(struct lq_owner_job *job, const char *vhost,
 
     if (state) {
         lq_line_set_add(&state->added, line);
+    }
+}
+
+void lq_owner_drop_keys(struct lq_owner_job *job, const char *vhost,
+                        const char *queue)
+{
+    struct lq_list_state *const state = state_of(job, vhost);
+
+    if (state) {
+        lq_line_set_add(&state->emptied,
+                        lq_line_of(LQ_LINE_QUEUE, queue, job->states.arena));
     }
 }
 
@@ -202,7 +214,8 @@ static enum lq_status update_list(struct lq_owner_job *job,
     struct lq_diags *const diags = client->diags;
     const struct lq_live *const reading =
         lq_map_get(&job->survey->readings, client->vhost);
-    struct lq_list_target target = {job, vhost, .seen = &state->seen};
+    struct lq_list_target target = {job, vhost, .seen = &state->seen,
+                                    .emptied = &state->emptied};
     struct lq_live live = reading ? *reading : (struct lq_live){0};
     enum lq_status status =
         reading ? LQ_OK

@@ -62,6 +62,11 @@ enum lq_status lq_owner_check(const struct lq_owner_job *job,
 void lq_owner_add_line(struct lq_owner_job *job, const char *vhost,
                        const char *line);
 
+/* list_update.c: lets that call drop the LQ_LINE_KEY lines of an empty queue.
+ */
+void lq_owner_drop_keys(struct lq_owner_job *job, const char *vhost,
+                        const char *queue);
+
 enum lq_record_time {
     LQ_BEFORE_WRITES, /* skips the vhosts that the broker lacks */
     LQ_AFTER_VHOSTS,  /* those vhosts have been created since */

@@ -5,7 +5,7 @@ import os
 import pika
 from loss_cases import DELAY, reject_all, with_exchanges
 from migrate import binding, bindings_of, definitions, policy, queue
-from owner_cases import deploy, lilyq
+from owner_cases import deploy, lilyq, listed
 
 import broker
 import states
@@ -116,6 +116,68 @@ def keeps_the_route_of_a_former_key_in_later_runs(test, name):
     deploy(test, after)
 
 
+def remembers_a_key_that_has_moved_until_its_queue_is_empty(test):
+    dead = {"paid": "dead", "settled": "dead"}
+    deploy(test, parking({"bill": "paid"}, dead))
+    test.fill(range(2), key="paid")
+    deploy(test, parking({"bill": "settled", "pay": "paid"}, dead))
+    assert "key bill paid" in listed(test)
+    after = parking({"bill": "settled"}, {"settled": "dead"})
+    deploy(test, after, status=3)
+    passes_on(test, "bill", "dead", 2)
+    deploy(test, after)
+    assert "key bill paid" not in listed(test)
+
+
+def lets_a_busy_queue_give_up_a_key(test, key):
+    """The key moves to 'mail', or 'mail' has it already."""
+    deploy(test, retrying({**BILL, "mail": key}))
+    test.fill(range(2), key="paid")
+    said = deploy(test, retrying({"bill": "settled", "mail": "paid"})).stderr
+    assert ("retry.wait" in said) == (key == "paid"), said
+    assert bindings_of(test, "bill") == [("shop", "settled", "{}")]
+
+
+def keeps_the_route_of_a_key_that_is_hard_to_see(test, way):
+    deploy(test, retrying(BOTH))
+    if way == "held":
+        test.fill([1], "later", "sent")
+        assert test.vhost.channel.basic_get("retry.wait")[0]
+    test.vhost.channel.basic_publish("later", "paid", b"", pika.BasicProperties(
+        headers={"CC": ["sent"]} if way == "CC" else None))
+    deploy(test, retrying(BILL), status=3)
+    assert bindings_of(test, "mail")
+
+
+def keeps_the_way_from_a_retired_queue_to_another_queue(test):
+    before = retrying(BOTH, (), "direct")
+    before["queues"] += (queue("reminders", dead_letter_exchange="later"),)
+    before["bindings"].append(binding("amq.direct", "reminders", "sent"))
+    deploy(test, before)
+    test.fill(range(2), "amq.direct", "sent")
+    after = retrying(BOTH, (), "direct")
+    after["bindings"].remove(binding("later", "retry.wait", "sent"))
+    deploy(test, after)
+    passes_on(test, "reminders", "retry.wait", 2)
+
+
+def takes_no_other_copy_for_a_return(test, way):
+    def document(key):
+        file = retrying({"bill": key, "audit": "#" if way == "no TTL" else "x"}, (), name="shelf"
+                        if way == "no TTL" else "retry.wait")
+        if way == "no TTL":
+            del file["queues"][-1]["arguments"]["x-message-ttl"]
+        else:
+            file["exchanges"][0]["arguments"] = {"alternate-exchange": "amq.fanout"}
+            file["bindings"].append(binding("amq.fanout", "audit"))
+        return file
+
+    deploy(test, document("paid"))
+    test.fill(range(3), "later", "paid")
+    deploy(test, document("settled"), status=3)
+    passes_on(test, document("paid")["queues"][-1]["name"], "bill", 3)
+
+
 def refuses_a_policy_that_leaves_a_former_key_behind(test):
     def document(exchange):
         return with_exchanges(definitions(
@@ -214,6 +276,11 @@ CASES = [
     (removes_a_dead_letter_route_beside_a_busy_sibling, "mail.dead"),
     (keeps_the_route_of_a_former_key_in_later_runs, "dead"),
     (keeps_the_route_of_a_former_key_in_later_runs, "parked"),
+    (remembers_a_key_that_has_moved_until_its_queue_is_empty,),
+    *((lets_a_busy_queue_give_up_a_key, key) for key in ("sent", "paid")),
+    *((keeps_the_route_of_a_key_that_is_hard_to_see, way) for way in ("held", "CC")),
+    (keeps_the_way_from_a_retired_queue_to_another_queue,),
+    *((takes_no_other_copy_for_a_return, way) for way in ("no TTL", "alternate exchange")),
     (refuses_a_policy_that_leaves_a_former_key_behind,),
     (expects_an_expiration_in_any_queue, "reminders", str(DELAY)),
     (expects_an_expiration_in_any_queue, "delay", None),
