@@ -108,10 +108,45 @@ void lq_graph_mark_waiting(const struct lq_queue_graph *graph)
     }
 }
 
+/*
+ * Whether a queue expires its messages into the queue that it serves: one that
+ * dead-letters to it, or "orders" for "orders.retry". Of two unnamed queues
+ * with TTLs that lead to each other, either may be the work queue.
+ */
+static bool returns_messages(const struct lq_queue_node *node)
+{
+    const bool named = (node->hints & LQ_HINT_WAITING) != 0;
+
+    for (const struct lq_queue_edge *edge = node->out; edge;
+         edge = edge->next_out) {
+        if (edge->to != node && (leads_to(edge->to, node)
+                                     ? named || edge->to->ttl < 0
+                                     : named && extends_name(node, edge->to))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether the mark of a reading may follow a message into the next queue. */
+static bool passes_marks_on(const struct lq_queue_node *node)
+{
+    return lq_queue_is(node, "quorum") &&
+           lq_broker_may(node->facts.broker,
+                         LQ_DOES_DEAD_LETTER_STAYS_MARKED) &&
+           !lq_broker_does(node->facts.broker, LQ_DOES_NACK_IS_FREE);
+}
+
 bool lq_may_be_consumed(const struct lq_queue_node *node)
 {
+    size_t length = 0;
+    uint64_t delay = 0;
+
     return node->purpose != LQ_PURPOSE_WAITING || node->ttl < 0 ||
-           node->queue->consumed || node->queue->consumers > 0;
+           node->queue->consumed || node->queue->consumers > 0 ||
+           passes_marks_on(node) ||
+           !(returns_messages(node) || (node->hints & LQ_HINT_LEVEL) ||
+             lq_name_is_bucket(node->queue->name, &length, &delay));
 }
 
 /* Whether an edge takes failed messages out of circulation. */

@@ -1,10 +1,10 @@
-/* Infers what each queue of a graph is used for. Private to this folder. */
+/* Infers what each queue of a graph is used for. */
 #ifndef LQ_GRAPH_PURPOSE_H
 #define LQ_GRAPH_PURPOSE_H
 
 #include "graph/graph.h"
 
-/* Sets LQ_PURPOSE_WAITING. The edges must be linked. */
+/* For graph.c: sets LQ_PURPOSE_WAITING. The edges must be linked. */
 void lq_graph_mark_waiting(const struct lq_queue_graph *graph);
 
 /* Then sets LQ_PURPOSE_DLQ and `named_after`. */
@@ -12,7 +12,9 @@ void lq_graph_mark_dlqs(const struct lq_queue_graph *graph);
 
 /*
  * Whether an application may consume a queue, and would so see that a reading
- * has marked its messages as redelivered. False only for a delay queue.
+ * has marked its messages as redelivered. False only for a delay queue that has
+ * a TTL and no consumer, and that more than a word in its name shows to be one.
+ * Its messages must also lose the mark when they expire.
  */
 bool lq_may_be_consumed(const struct lq_queue_node *node);
 

@@ -158,6 +158,15 @@ def nack_is_free():
     return requeues_survived(channel.basic_nack, delivery_limit=2) < 0
 
 
+def dead_letter_stays_marked():
+    target = NAME + ".next"
+    declare("quorum", target)
+    declare("quorum", message_ttl=3000, dead_letter_exchange="", dead_letter_routing_key=target)
+    with connection.channel() as reader:
+        until(lambda: channel.queue_purge(target) and publish() and reader.basic_get(NAME)[0])
+    return next(channel.consume(target))[0].redelivered
+
+
 def quorum_message_ttl():
     return declare("quorum", message_ttl=1000)
 
