@@ -228,6 +228,9 @@ static enum lq_status visit(struct lq_look *look, const char *check)
             status = lq_work_queue_refuse(session, look->graph,
                                           look->logical->dead_letter_queue,
                                           checks_only);
+        } else if (status == LQ_OK) {
+            lq_work_queue_warn(session, look->graph,
+                               look->logical->dead_letter_queue);
         }
     }
     if (status == LQ_OK && !checks_only) {

@@ -11,6 +11,7 @@
 #define WAITING_TEXT                                                           \
     "'%s' is a waiting queue, not a dead-letter queue: its messages are "      \
     "still to be delivered"
+#define MARKS_TEXT "; reading marks its messages as redelivered"
 
 /* The signs of a work queue. With none of them, its purpose is unknown. */
 struct work_signs {
@@ -149,11 +150,12 @@ static void warn_unknown(struct lq_session *session,
     if (node && node->purpose == LQ_PURPOSE_WAITING) {
         lq_warning(session->diags, NULL, WAITING_TEXT, name);
     } else if (node || !(hints & LQ_HINT_FAILURE)) {
-        lq_warning(session->diags, NULL,
-                   "'%s' may be a work queue, not a dead-letter queue: %s",
-                   name,
-                   node ? "no queue is known to dead-letter into it"
-                        : "AMQP does not show what dead-letters into it");
+        lq_warning(
+            session->diags, NULL,
+            "'%s' may be a work queue, not a dead-letter queue: %s" MARKS_TEXT,
+            name,
+            node ? "no queue is known to dead-letter into it"
+                 : "AMQP does not show what dead-letters into it");
     }
 }
 
@@ -209,8 +211,9 @@ void lq_work_queue_warn(struct lq_session *session,
     const char *const sign = describe(&signs, session->diags->arena);
 
     if (sign) {
-        lq_warning(session->diags, NULL,
-                   "'%s' is a work queue, not a dead-letter queue: %s", name,
-                   sign);
+        lq_warning(
+            session->diags, NULL,
+            "'%s' is a work queue, not a dead-letter queue: %s" MARKS_TEXT,
+            name, sign);
     }
 }
