@@ -73,7 +73,8 @@ static const struct option_row *const options[] = {&format_option,
 static const struct option_row *const apply_options[] = {
     &dry_run_option,    &no_preflight_option,   &max_in_flight_option,
     &pause_option,      &fail_option,           &confirm_option,
-    &option_no_confirm, &option_expect_dropped, NULL};
+    &option_no_confirm, &option_expect_dropped, &option_read_messages,
+    NULL};
 
 /* "3 exchanges, 5 queues, 5 bindings", counted in one way */
 static const char *counted(struct lq_arena *arena,

@@ -18,6 +18,11 @@ const struct option_row option_expect_dropped = {
     .sets = LILYQ_OPTION_EXPECT_DROPPED,
     .help = "agree that the changes drop so many messages, or a range such as "
             "0-500"};
+const struct option_row option_read_messages = {
+    .name = "read-messages",
+    .sets = LILYQ_OPTION_READ_MESSAGES,
+    .help = "let the checks read work queues, even in a dry run; marks their "
+            "messages as redelivered, which consumers may take for a failure"};
 const struct option_row option_no_policies = {
     .name = "no-policies",
     .help = "include no policies, even if [broker] policies asks for them"};

@@ -7,7 +7,10 @@
 /* Whether to include policies, for commands where that is a choice. */
 extern const struct option_row option_policies;
 extern const struct option_row option_no_policies;
+
+/* Of the check for lost messages. */
 extern const struct option_row option_expect_dropped;
+extern const struct option_row option_read_messages;
 
 /* How policies are named, and what they set for DLQs. */
 extern const struct option_row *const policy_name_options[];

@@ -219,6 +219,10 @@ enum lilyq_option {
     /* text, for lilyq_plan(): lines with the paths of files that are not
      * deployed, but whose objects lilyq_prune() and lilyq_sync() must keep */
     LILYQ_OPTION_SKIPPED_FILES,
+    /* 0 or 1: the checks of lilyq_sync(), lilyq_migrate(), lilyq_prune() and
+     * lilyq_apply() may read queues that an application may consume, also in a
+     * dry run. That marks their messages as redelivered */
+    LILYQ_OPTION_READ_MESSAGES,
 };
 
 /*
@@ -1549,7 +1553,8 @@ lilyq_sync(struct lilyq *run, const struct lilyq_connection *connection,
  * call lilyq_render_steps() and read the run's problems and information. False
  * ends the call with LILYQ_REFUSED. The steps are not found again, so it must
  * answer at once: to ask a person, pass the JSON of a dry run as `steps`. NULL,
- * the default, asks nobody.
+ * the default, asks nobody. The messages to move are read after the answer, and
+ * may still cause a refusal.
  */
 LILYQ_API void lilyq_set_steps_check(
     struct lilyq *run,

@@ -215,6 +215,8 @@ static enum lilyq_status run_steps(struct lilyq *run, const char *command,
     job->rescue_directory = lq_option_text(run, LILYQ_OPTION_RESCUE_DIRECTORY);
     job->diags = &run->diags;
     job->owner.forces = lq_option_number(run, LILYQ_OPTION_FORCE_OWNER);
+    job->survey.reads_messages =
+        lq_option_number(run, LILYQ_OPTION_READ_MESSAGES);
     job->owner.policies = job->migrate && run->migrate_policies
                               ? &run->migrate_policy_options
                               : NULL;

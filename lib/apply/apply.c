@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/quantity.h"
 #include "base/text.h"
+#include "broker/redelivered.h"
 #include "broker/url.h"
 #include "compare/amqp.h"
 #include "compare/unfinished.h"
@@ -620,6 +621,7 @@ enum lq_status lq_apply_check(const struct lq_apply_request *request,
     status = check_request(run, with_api);
     if (status == LQ_OK && !request->survey) {
         survey->records = request->records;
+        survey->reads_messages = request->reads_messages;
         status = lq_survey_open(survey, request->wanted, request->connection,
                                 request->hooks, with_api, diags);
     }
@@ -693,6 +695,9 @@ enum lq_status lq_apply(const struct lq_apply_request *request,
     if (status == LQ_OK && out->mode != LILYQ_DRY_RUN) {
         status = lq_apply_write(run);
     }
-    lq_client_close(run ? run->survey->client : NULL);
+    if (run) {
+        lq_redelivered_warn(run->survey->client);
+        lq_client_close(run->survey->client);
+    }
     return status;
 }

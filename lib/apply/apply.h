@@ -16,6 +16,7 @@ struct lq_apply_request {
     const char *expect_dropped;      /* see lq_drop_consent_read() */
     struct lq_records_job records;   /* only its options */
     bool forces_owner;               /* LILYQ_OPTION_FORCE_OWNER */
+    bool reads_messages;             /* LILYQ_OPTION_READ_MESSAGES */
     lq_definitions_fn *render_definitions;
     /* The rest is for sync; apply alone leaves it zeroed. */
     struct lq_survey *survey; /* open, with the options of `records` */

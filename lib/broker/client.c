@@ -16,8 +16,11 @@ enum lq_status lq_client_resolve(const struct lilyq_connection *connection,
                                  struct lq_diags *diags, struct lq_client **out)
 {
     struct lq_client *const client = lq_alloc(diags->arena, sizeof(*client));
-    enum lq_status status =
-        client ? lq_resolve(connection, diags, &client->route) : LQ_NOMEM;
+    struct lq_array *const redelivered =
+        lq_alloc(diags->arena, sizeof(*redelivered));
+    enum lq_status status = client && redelivered
+                                ? lq_resolve(connection, diags, &client->route)
+                                : LQ_NOMEM;
 
     *out = NULL;
     if (status == LQ_OK && with_api && lq_has_management(connection)) {
@@ -26,6 +29,7 @@ enum lq_status lq_client_resolve(const struct lilyq_connection *connection,
     }
     if (status == LQ_OK) {
         client->diags = diags;
+        client->redelivered = redelivered;
         client->vhost = client->route.ways->vhost;
         use_hooks(client, hooks);
         *out = client;
@@ -72,7 +76,8 @@ enum lq_status lq_client_reopen(const struct lq_client *client,
     *copy = (struct lq_client){.route = client->route,
                                .diags = client->diags,
                                .vhost = client->vhost,
-                               .api = client->api};
+                               .api = client->api,
+                               .redelivered = client->redelivered};
     copy->route.ways = ways;
     copy->route.begun = lq_now_millis();
     copy->route.management = NULL;

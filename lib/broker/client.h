@@ -18,6 +18,8 @@ struct lq_client {
     bool is_preview;                  /* see lq_client_preview() */
     /* The user lets checks read queues that an application may consume. */
     bool reads_messages;
+    /* Of broker/redelivered.c; a reopened client shares it. */
+    struct lq_array *redelivered;
     /* Of live/cluster.c: the management URL that last saw all nodes run. */
     size_t whole_node;
     uint64_t whole_until; /* lq_now_millis() until which that is trusted */

@@ -211,7 +211,7 @@ enum lq_status lq_waiting_read(struct lq_session *session,
 
         session->live = *present;
         session->surveyed = true;
-        status = lq_inspect_queue(session, node->queue->name, true, out);
+        status = lq_inspect_queue(session, node, true, out);
         session->live = own;
         session->surveyed = surveyed;
     }

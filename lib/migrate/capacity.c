@@ -125,6 +125,7 @@ void lq_backlog_update(struct lq_backlog *backlog,
 
     backlog->keys = found->keys;
     backlog->expiring = found->expiring;
+    backlog->may_expire = found->with_ttl > 0;
     backlog->grows |= found->empty_tables > 0;
     /* held messages cannot be read, and count as average ones */
     queue->messages = found->messages + backlog->held;
@@ -290,6 +291,10 @@ static void add_amount(const struct demand *demand, struct amount *sum,
         return;
     }
     sum->messages += count;
+    /* a guess must not refuse what the reading would accept */
+    if (backlog->is_read_later && backlog->is_estimated) {
+        return;
+    }
     sum->bytes +=
         count < queue->messages ? bytes / queue->messages * count : bytes;
     if (queue->bytes == 0 && backlog->property_bytes == 0 &&
@@ -793,6 +798,8 @@ static struct lq_waiting *describe(const struct lq_flows *flows,
     waiting->keys = backlog->keys;
     waiting->is_read = waiting->sized = backlog->keys.count > 0;
     waiting->has_all_keys = waiting->sized && backlog->held == 0;
+    waiting->never_expire = waiting->has_all_keys && !backlog->may_expire;
+    waiting->is_read_later = backlog->is_read_later;
     waiting->bytes = backlog->queue->bytes;
     return waiting;
 }
@@ -868,21 +875,29 @@ enum lq_status lq_capacity_measured(struct lq_flows *flows, const char *queue,
     return session->diags->error_count > errors ? LQ_REFUSED : LQ_OK;
 }
 
-void lq_flows_mark(const struct lq_flows *flows, struct lq_migration *migration)
+void lq_flows_mark(const struct lq_flows *flows, const struct lq_steps *steps,
+                   const char *vhost)
 {
-    struct lq_step *const steps = migration->steps.items.items;
+    const struct lq_topology *const plan = &flows->migration->plan;
 
-    for (size_t i = 0; i < migration->plan.queue_count; ++i) {
-        mark_growth(flows, migration->plan.queues[i].name);
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        mark_growth(flows, plan->queues[i].name);
     }
-    for (size_t i = 0; i < migration->steps.items.count; ++i) {
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        struct lq_step *const step = lq_array_at(&steps->items, i);
         const struct lq_backlog *const own =
-            steps[i].to ? lq_map_get(&flows->backlog_index,
-                                     lq_step_renames(&steps[i])
-                                         ? steps[i].name
-                                         : steps[i].planned->name)
-                        : NULL;
+            step->to && !step->prunes &&
+                    lq_str_equal_or_null(step->vhost, vhost)
+                ? lq_map_get(&flows->backlog_index, lq_step_renames(step)
+                                                        ? step->name
+                                                        : step->planned->name)
+                : NULL;
 
-        steps[i].amqp10 = own && own->has_amqp10;
+        if (own) {
+            step->amqp10 |= own->has_amqp10;
+            /* a preview has a line of its own for all that it leaves out */
+            step->is_unread = own->is_moved && own->keys.count == 0 &&
+                              !flows->input->is_preview;
+        }
     }
 }

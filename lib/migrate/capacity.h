@@ -16,6 +16,9 @@ struct lq_backlog {
     bool needs_size;  /* they may expire into a replaced queue */
     bool overflows;   /* it was refused for lack of room */
     bool is_measured; /* as far as it can be; no earlier refusal stopped that */
+    bool is_read_later; /* as in struct lq_waiting */
+    bool is_estimated;  /* its bytes, from statistics of other messages */
+    bool may_expire;    /* a message that was read has its own expiration */
     bool grows;    /* its messages count for more bytes once they are moved */
     uint64_t held; /* at-least-once dead letters among the messages */
     uint64_t expiring;       /* known to have a short expiration of their own */
@@ -42,7 +45,8 @@ struct lq_flows {
     const struct lq_migration *migration;
     struct lq_arena *arena;
     struct lq_array
-        backlogs; /* struct lq_backlog *, for the caller to update */
+        backlogs;    /* struct lq_backlog *, for the caller to update */
+    bool has_unread; /* a backlog `is_read_later` */
     /* private */
     struct lq_array targets;
     struct lq_map backlog_index; /* by queue */
@@ -80,9 +84,11 @@ enum lq_status lq_capacity_measured(struct lq_flows *flows, const char *queue,
                                     const struct lq_inspection *moved,
                                     struct lq_session *session) LQ_CHECK;
 
-/* Notes what the backlogs showed in a migration that was planned again since.
+/*
+ * Notes what the backlogs showed in the migration, which may have been planned
+ * again since, and in its moves among `steps`: those that have this `vhost`.
  */
-void lq_flows_mark(const struct lq_flows *flows,
-                   struct lq_migration *migration);
+void lq_flows_mark(const struct lq_flows *flows, const struct lq_steps *steps,
+                   const char *vhost);
 
 #endif

@@ -323,6 +323,8 @@ enum lq_status lq_disk_check(struct lq_session *session,
 {
     struct lq_backlog *const *const backlogs = flows->backlogs.items;
     struct disk_check check = {.session = session, .needs = out};
+    /* by an earlier check of this run, before it read the messages */
+    const bool has_waited = needs_current_figures(out);
 
     *out = (struct lq_disk_needs){.count = 0};
     lq_array_init(&check.loads, sizeof(struct lq_disk_load));
@@ -335,7 +337,7 @@ enum lq_status lq_disk_check(struct lq_session *session,
         return lq_arena_status(flows->arena, LQ_OK);
     }
     enum lq_status status = read_disks(&check, cluster->nodes > 0);
-    if (status == LQ_OK && needs_current_figures(out)) {
+    if (status == LQ_OK && !has_waited && needs_current_figures(out)) {
         status = await_figures(&check);
     }
     if (status == LQ_OK) {

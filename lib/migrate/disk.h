@@ -30,6 +30,7 @@ void lq_disk_estimate(const struct lq_disk_load *loads, size_t count,
 /*
  * Estimates from the counted backlogs, and adds an error to the session for
  * each node that lacks room. Waits for current figures where they matter.
+ * `out` is zeroed, or has the result of an earlier call.
  */
 enum lq_status lq_disk_check(struct lq_session *session,
                              const struct lq_flows *flows,

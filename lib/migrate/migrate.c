@@ -173,10 +173,10 @@ static enum lq_status check(struct lq_migrate_job *job)
         lq_migration_check(&job->input, &job->migration, diags);
         status = lq_warn_of_quorum(job);
     }
-    if (status == LQ_OK && diags->error_count == errors &&
-        job->session->control) {
-        status =
-            lq_preflight_messages(job->session, flows, job->request->dry_run);
+    if (status == LQ_OK) {
+        status = lq_preflight_messages(
+            job->session, flows, job->request->dry_run,
+            diags->error_count == errors && job->session->control);
     }
     if (status == LQ_OK) {
         lq_capacity_check(flows, diags);
@@ -230,7 +230,7 @@ enum lq_status lq_migrate_check(struct lq_migrate_job *job)
         status = lq_migration_plan(&job->input, arena, &job->migration);
     }
     if (status == LQ_OK) {
-        lq_flows_mark(&job->flows, &job->migration);
+        lq_flows_mark(&job->flows, &job->migration.steps, NULL);
     }
     for (size_t i = 0; i < job->migration.steps.items.count; ++i) {
         struct lq_step step = *lq_step_at(&job->migration.steps, i);
@@ -252,6 +252,28 @@ enum lq_status lq_migrate_check(struct lq_migrate_job *job)
     return lq_arena_status(
         arena, status == LQ_OK && diags->error_count > job->errors ? LQ_REFUSED
                                                                    : status);
+}
+
+enum lq_status lq_migrate_read(struct lq_migrate_job *job)
+{
+    struct lq_diags *const diags = job->session->diags;
+    enum lq_status status = lq_preflight_backlogs(job->session, &job->flows);
+    const struct lq_diags before = *diags;
+
+    if (status != LQ_OK) {
+        return status;
+    }
+    lq_capacity_check(&job->flows, diags);
+    if (diags->error_count == before.error_count) {
+        lq_diags_rewind(diags, &before); /* the plan has these warnings */
+        status =
+            lq_disk_check(job->session, &job->flows, &job->cluster, &job->disk);
+    }
+    if (status == LQ_OK && diags->error_count > before.error_count) {
+        warn_if_unfinished(&job->migration, true, diags);
+        status = LQ_REFUSED;
+    }
+    return lq_arena_status(diags->arena, status);
 }
 
 void lq_migrate_list_last_policies(const struct lq_migrate_job *job,

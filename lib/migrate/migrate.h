@@ -47,6 +47,7 @@ struct lq_migrate_job {
     struct lq_policy_job policies; /* has `policies` if there are any */
     struct lq_cluster cluster;
     struct lq_flows flows;
+    bool is_tried;
 };
 
 /*
@@ -58,10 +59,16 @@ enum lq_status lq_migrate_plan(struct lq_migrate_job *job) LQ_CHECK;
 
 /*
  * Then counts, and if the session is connected, probes permissions and reads
- * messages. Completes the steps with these figures, and gives every reason why
- * they cannot be taken. Changes nothing.
+ * delay queues. Completes the steps with these figures, and gives every reason
+ * why they cannot be taken. Changes nothing.
  */
 enum lq_status lq_migrate_check(struct lq_migrate_job *job) LQ_CHECK;
+
+/*
+ * Reads the backlogs that this has left unread, and checks again. That marks
+ * their messages as redelivered until they are moved, so it comes last.
+ */
+enum lq_status lq_migrate_read(struct lq_migrate_job *job) LQ_CHECK;
 
 /*
  * Whether lilyq's own policies are set once more after the steps: a quorum
@@ -86,8 +93,14 @@ enum lq_status lq_migrate_compare_policies(struct lq_migrate_job *job,
                                            const struct lq_live *live) LQ_CHECK;
 
 /*
- * take.c: locks, does the checks and repairs that need to write, and gives
- * `execution` what it needs beside its session and steps.
+ * take.c: locks until the session is closed. The first call also has the broker
+ * accept the new objects under other names, and leaves none of them.
+ */
+enum lq_status lq_migrate_try(struct lq_migrate_job *job) LQ_CHECK;
+
+/*
+ * take.c: then repairs what an earlier run has left, and gives `execution` what
+ * it needs beside its session and steps.
  */
 enum lq_status lq_migrate_prepare(struct lq_migrate_job *job,
                                   struct lq_execution *execution) LQ_CHECK;

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "compare/answer.h"
+#include "graph/purpose.h"
 #include "live/status.h"
 #include "steps/demand.h"
 #include "steps/exchange.h"
@@ -19,8 +20,6 @@
 #define CONSUMER_MILLIS 3000 /* a consumer that has left is counted so long */
 #define POLL_MILLIS 200
 
-/* A run that is not dry leaves more to the first move, if that is in time. */
-#define FEW_MESSAGES 5000
 /* So many are still read if the new queue might drop some. */
 #define MAX_MEASURED_MESSAGES 1000000
 
@@ -408,6 +407,7 @@ static void take_depth(struct lq_session *session, const struct lq_flows *flows,
     struct lq_arena *const arena = session->diags->arena;
     struct lq_live_queue *const queue = backlog->queue;
 
+    backlog->is_estimated = queue->messages != depth->total.value;
     update_count(queue, depth->total.value);
     queue->counted = depth->total.known;
     queue->consumers = depth->consumers;
@@ -463,16 +463,20 @@ enum lq_status lq_preflight_count(struct lq_session *session,
     return lq_unless_refused(session, status);
 }
 
+static const struct lq_queue_node *node_of(const struct lq_flows *flows,
+                                           const struct lq_backlog *backlog)
+{
+    return lq_graph_node(&flows->migration->before, backlog->queue->name);
+}
+
 static bool should_inspect(const struct lq_flows *flows,
                            const struct lq_backlog *backlog, bool dry_run)
 {
     const struct lq_live_queue *const queue = backlog->queue;
     const struct lq_queue_facts facts =
         lq_facts_of_live(queue, &flows->migration->present);
-    const bool is_short =
-        queue->messages <= (dry_run || backlog->needs_size ? LQ_MOST_INSPECTED
-                                                           : FEW_MESSAGES) &&
-        queue->bytes <= LQ_MOST_INSPECTED_BYTES;
+    const bool is_short = queue->messages <= LQ_MOST_INSPECTED &&
+                          queue->bytes <= LQ_MOST_INSPECTED_BYTES;
 
     /* refusing to resume would leave the queue unbound */
     return !lq_is_temporary(queue->name) &&
@@ -485,13 +489,16 @@ static bool should_inspect(const struct lq_flows *flows,
 }
 
 static enum lq_status inspect(struct lq_session *session,
+                              const struct lq_flows *flows,
                               struct lq_backlog *backlog)
 {
     struct lq_live_queue *const queue = backlog->queue;
     struct lq_inspection found;
     const enum lq_status status =
-        lq_inspect_queue(session, queue->name, false, &found);
+        lq_inspect_queue(session, node_of(flows, backlog), false, &found);
 
+    backlog->is_measured = true;
+    backlog->is_read_later = false;
     if (status != LQ_OK || found.messages == 0) {
         return status;
     }
@@ -503,19 +510,44 @@ static enum lq_status inspect(struct lq_session *session,
 }
 
 enum lq_status lq_preflight_messages(struct lq_session *session,
-                                     const struct lq_flows *flows, bool dry_run)
+                                     struct lq_flows *flows, bool dry_run,
+                                     bool may_read)
 {
-    struct lq_backlog *const *const backlogs = flows->backlogs.items;
+    const bool is_allowed = session->client->reads_messages;
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < flows->backlogs.count && status == LQ_OK; ++i) {
-        const bool reads = should_inspect(flows, backlogs[i], dry_run);
+        struct lq_backlog *const backlog =
+            lq_array_pointer(&flows->backlogs, i);
+        const bool marks = lq_may_be_consumed(node_of(flows, backlog));
 
-        /* a dry run refuses nothing that the run itself will measure */
-        backlogs[i]->is_measured =
-            reads || !should_inspect(flows, backlogs[i], false);
-        if (reads) {
-            status = lq_unless_refused(session, inspect(session, backlogs[i]));
+        if (!should_inspect(flows, backlog, false) ||
+            (marks && !backlog->is_moved && !is_allowed)) {
+            backlog->is_measured = may_read;
+        } else if (may_read && (!marks || (dry_run && is_allowed)) &&
+                   should_inspect(flows, backlog, dry_run)) {
+            status =
+                lq_unless_refused(session, inspect(session, flows, backlog));
+        } else if (marks || may_read) {
+            /* a plan refuses nothing that the run itself will measure */
+            flows->has_unread = backlog->is_read_later = true;
+        }
+    }
+    return status;
+}
+
+enum lq_status lq_preflight_backlogs(struct lq_session *session,
+                                     struct lq_flows *flows)
+{
+    enum lq_status status = LQ_OK;
+
+    flows->has_unread = false;
+    for (size_t i = 0; i < flows->backlogs.count && status == LQ_OK; ++i) {
+        struct lq_backlog *const backlog =
+            lq_array_pointer(&flows->backlogs, i);
+
+        if (backlog->is_read_later) {
+            status = inspect(session, flows, backlog);
         }
     }
     return status;

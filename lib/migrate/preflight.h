@@ -28,10 +28,17 @@ enum lq_status lq_preflight_count(struct lq_session *session,
 /*
  * Reads and requeues messages, where that is harmless, to learn their size and
  * whether they can be published again. No replaced queue may be auto-delete.
+ * A queue that an application may consume is left to lq_preflight_backlogs(),
+ * except in a dry run that `reads_messages`. Without `may_read`, only finds
+ * those queues.
  */
 enum lq_status lq_preflight_messages(struct lq_session *session,
-                                     const struct lq_flows *flows,
-                                     bool dry_run) LQ_CHECK;
+                                     struct lq_flows *flows, bool dry_run,
+                                     bool may_read) LQ_CHECK;
+
+/* Reads them. LQ_REFUSED at the first problem, so that no more are marked. */
+enum lq_status lq_preflight_backlogs(struct lq_session *session,
+                                     struct lq_flows *flows) LQ_CHECK;
 
 /*
  * Has the broker accept the new queues before an old queue is deleted: declares

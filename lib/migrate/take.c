@@ -85,8 +85,7 @@ static enum lq_status check_token(const struct lq_migrate_job *job)
                : LQ_OK;
 }
 
-enum lq_status lq_migrate_prepare(struct lq_migrate_job *job,
-                                  struct lq_execution *execution)
+enum lq_status lq_migrate_try(struct lq_migrate_job *job)
 {
     const struct lq_migration *const migration = &job->migration;
     const char *const *const locks = migration->locks.items;
@@ -94,17 +93,11 @@ enum lq_status lq_migrate_prepare(struct lq_migrate_job *job,
     struct lq_session *const session = job->session;
     enum lq_status status = check_token(job);
 
-    execution->policies = job->policies.policies ? &job->policies : NULL;
-    execution->check_backlog = lq_capacity_measured;
-    execution->flows = &job->flows;
-    execution->attach_millis = job->request->attach_millis;
-    execution->closes_busy = job->request->closes_busy;
-    execution->publishers_stopped = job->request->publishers_stopped;
     for (size_t i = 0; holder && i < migration->locks.count && status == LQ_OK;
          ++i) {
         status = lq_session_lock(session, locks[i], holder);
     }
-    if (status == LQ_OK) {
+    if (status == LQ_OK && !job->is_tried) {
         status = lq_exchanges_try(&job->exchanges);
     }
     /* a node that has lost its peers notices at this first write */
@@ -115,24 +108,33 @@ enum lq_status lq_migrate_prepare(struct lq_migrate_job *job,
                                        .wait_millis = LQ_MEMBERS_WAIT_MILLIS});
     }
     /* if an earlier run's temporary queues take all room, that run has asked */
-    if (status == LQ_OK &&
+    if (status == LQ_OK && !job->is_tried &&
         (!job->input.limited ||
          job->input.free_queues > (holder ? migration->locks.count : 0))) {
         status = lq_preflight_successors(session, migration);
         status = status == LQ_OK ? lq_redeclarations_probe(job) : status;
     }
-    if (status == LQ_OK) {
-        status = restore(session, migration);
-    }
-    if (status == LQ_OK) {
-        status = renew_replacements(job);
-    }
     /* with no early policy to set, this has the broker validate the others */
-    if (status == LQ_OK && job->policies.order.count > 0 &&
+    if (status == LQ_OK && !job->is_tried && job->policies.order.count > 0 &&
         job->policies.order.early_count == 0) {
         status = lq_policy_job_set(&job->policies);
     }
+    job->is_tried = true;
     return status;
+}
+
+enum lq_status lq_migrate_prepare(struct lq_migrate_job *job,
+                                  struct lq_execution *execution)
+{
+    const enum lq_status status = restore(job->session, &job->migration);
+
+    execution->policies = job->policies.policies ? &job->policies : NULL;
+    execution->check_backlog = lq_capacity_measured;
+    execution->flows = &job->flows;
+    execution->attach_millis = job->request->attach_millis;
+    execution->closes_busy = job->request->closes_busy;
+    execution->publishers_stopped = job->request->publishers_stopped;
+    return status == LQ_OK ? renew_replacements(job) : status;
 }
 
 /* A quorum queue that became classic has kept its policy until now. */

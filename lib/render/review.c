@@ -107,6 +107,12 @@ static bool moves_amqp10(const struct lq_step *step)
     return step->amqp10 && !step->overlaps && !lq_is_temporary(step->name);
 }
 
+static bool moves_unread(const struct lq_step *step)
+{
+    return step->is_unread && step->messages > 0 && !step->overlaps &&
+           !lq_is_temporary(step->name);
+}
+
 /* Dead letters have none: the broker removes it, and so does a move. */
 static bool restarts_expiration(const struct lq_step *step)
 {
@@ -270,6 +276,12 @@ static const struct risk risks[] = {
          {.harm = LQ_HARM_LOSS,
           "AMQP 1.0 messages in ",
           " lose the fields that AMQP 0-9-1 cannot carry, such as subject"}},
+    {"messages-unread", moves_unread,
+     "only the run can check the sizes, headers and keys of the messages, and "
+     "may refuse them",
+     .brief = {.harm = LQ_HARM_OTHER,
+               "only the run can check the sizes, headers and keys in ",
+               ""}},
     {"exchange-replaced", replaces_exchange,
      "publishers must stay stopped until everything is done, since what they "
      "send meanwhile is lost",

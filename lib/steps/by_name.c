@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "broker/redelivered.h"
 #include "steps/closing.h"
 
 #define WATCH_MILLIS 4000 /* if the default exchange is in use */
@@ -102,6 +103,7 @@ static enum lq_status take_deliveries(const struct lq_stage *stage,
         struct lq_queue_run *const run =
             lq_queue_run_of(stage->execution, queue);
 
+        lq_redelivered_note(session->client, queue, 0, !got.redelivered);
         if (run) {
             const bool classic = run->depth.classic;
 

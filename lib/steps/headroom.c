@@ -1,6 +1,7 @@
 #include "steps/headroom.h"
 
 #include "base/clock.h"
+#include "broker/redelivered.h"
 #include "transfer/depth.h"
 
 /* Without a delivery for this long, the queue has no more. */
@@ -23,6 +24,8 @@ static enum lq_status receive(struct lq_headroom *headroom, size_t index,
                                   lq_now_millis() + millis, &delivery);
         if (status == LQ_OK && delivery.kind == LQ_DELIVERY) {
             --headroom->credit[index];
+            lq_redelivered_note(headroom->session->client, headroom->queue, 0,
+                                !delivery.redelivered);
             if (headroom->copy_route.source) {
                 status = lq_rescue_note(&headroom->rescues[index], &delivery);
             }

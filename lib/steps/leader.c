@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "broker/redelivered.h"
 #include "live/cluster.h"
 #include "transfer/delete.h"
 
@@ -12,7 +13,8 @@
 #define PAUSE_MILLIS 500
 
 /* Only a leader answers a consumer: without one, this ends with LQ_LOST. */
-static enum lq_status consume_briefly(struct lq_consumer *consumer,
+static enum lq_status consume_briefly(const struct lq_session *session,
+                                      struct lq_consumer *consumer,
                                       const char *queue)
 {
     struct lq_surplus surplus = {.count = 0};
@@ -23,6 +25,7 @@ static enum lq_status consume_briefly(struct lq_consumer *consumer,
         /* otherwise it would be counted for a moment longer */
         status = lq_consumer_stop(consumer, &surplus, &answer);
     }
+    lq_redelivered_note(session->client, queue, surplus.count, surplus.count);
     return status == LQ_OK && surplus.count > 0
                ? lq_consumer_let_go(consumer, &answer)
                : status;
@@ -49,7 +52,7 @@ static enum lq_status count_led(const struct lq_session *session,
     if (status == LQ_OK) {
         while (status == LQ_OK && *led < count &&
                !lq_keepalive_tick(&keepalive)) {
-            status = consume_briefly(consumer, queues[*led]);
+            status = consume_briefly(session, consumer, queues[*led]);
             *led += status == LQ_OK;
         }
         status = status == LQ_LOST ? LQ_OK : status;

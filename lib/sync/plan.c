@@ -634,6 +634,38 @@ static enum lq_status plan_sync(struct lq_steps_run *run)
     return status == LQ_OK && may_prune(run) ? plan_prune(run) : status;
 }
 
+bool lq_run_has_unread(const struct lq_steps_run *run)
+{
+    for (size_t i = 0; i < run->parts.count; ++i) {
+        const struct lq_migrate_job *const job = lq_part_at(run, i)->migration;
+
+        if (job && job->flows.has_unread) {
+            return true;
+        }
+    }
+    return false;
+}
+
+enum lq_status lq_run_check_known_losses(struct lq_steps_run *run,
+                                         const struct lq_steps *steps,
+                                         struct lq_run_part *only)
+{
+    const uint64_t least = run->consent.least;
+    const bool is_open = lq_run_has_unread(run);
+
+    /* the reading may find the rest of what '--expect' names */
+    run->consent.least = is_open ? 0 : least;
+    const enum lq_status status = lq_run_check_losses(run, steps, only);
+    run->consent.least = least;
+    if (is_open && !run->consent.is_unknown &&
+        !lq_drop_is_agreed(&run->consent)) {
+        lq_error(run->diags, NULL,
+                 "the run may raise that number once it has read the messages "
+                 "that it moves");
+    }
+    return status;
+}
+
 enum lq_status lq_run_plan(struct lq_steps_run *run)
 {
     const struct lq_diags before = *run->diags;
@@ -678,8 +710,9 @@ enum lq_status lq_run_plan(struct lq_steps_run *run)
         status = lq_survey_again(&run->survey);
         status = status == LQ_OK ? plan_sync(run) : status;
     }
-    status = status == LQ_OK ? lq_run_check_losses(run, &run->plan.steps, NULL)
-                             : status;
+    status = status == LQ_OK
+                 ? lq_run_check_known_losses(run, &run->plan.steps, NULL)
+                 : status;
     if (status != LQ_OK) {
         return status;
     }

@@ -27,6 +27,7 @@ struct lq_run_part {
     struct lq_migrate_job *migration; /* NULL: the part deletes */
     struct lq_live after;             /* the vhost as it leaves it */
     struct lq_steps last_policies;    /* that it sets after its `steps` */
+    bool is_locked;                   /* its session is open for its steps */
     /* Of deletions. */
     struct lq_prune_case about;
     struct lq_queue_graph
@@ -81,8 +82,9 @@ struct lq_steps_run {
 enum lq_status lq_run_plan(struct lq_steps_run *run) LQ_CHECK;
 
 /*
- * take.c: takes the steps of such a plan, and keeps the owner's list current,
- * also if there are no steps. A sync then compares again.
+ * take.c: reads the backlogs that such a plan moves, which may refuse it. Takes
+ * its steps, and keeps the owner's list current, also if there are no steps. A
+ * sync then compares again.
  */
 enum lq_status lq_run_take(struct lq_steps_run *run) LQ_CHECK;
 
@@ -120,6 +122,14 @@ lq_run_reading(const struct lq_steps_run *run, const struct lq_vhost *vhost)
  */
 enum lq_status lq_plan_part(struct lq_steps_run *run, struct lq_run_part *part,
                             const struct lq_steps *earlier) LQ_CHECK;
+
+/* plan.c: whether a migration has backlogs left for lq_migrate_read(). */
+bool lq_run_has_unread(const struct lq_steps_run *run);
+
+/* plan.c: lq_run_check_losses(), for steps that may have such backlogs. */
+enum lq_status lq_run_check_known_losses(struct lq_steps_run *run,
+                                         const struct lq_steps *steps,
+                                         struct lq_run_part *only) LQ_CHECK;
 
 /* plan.c: reads each wanted vhost into the `readings` of the survey. */
 enum lq_status lq_run_read(struct lq_steps_run *run) LQ_CHECK;

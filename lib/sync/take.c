@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "broker/redelivered.h"
 #include "prune/records.h"
 #include "prune/vhost.h"
 #include "render/steps.h"
@@ -78,7 +79,8 @@ static enum lq_status check_again(struct lq_steps_run *run,
     if (status == LQ_OK && !part) {
         lq_list_applied(run, &writes);
     }
-    status = status == LQ_OK ? lq_run_check_losses(run, &writes, part) : status;
+    status = status == LQ_OK ? lq_run_check_known_losses(run, &writes, part)
+                             : status;
     if (status != LQ_OK || run->refused) {
         return status == LQ_OK ? LQ_REFUSED : status;
     }
@@ -113,17 +115,119 @@ static enum lq_status execute(struct lq_steps_run *run,
     return status;
 }
 
+/* Connects, and takes the locks of a part. A migration also makes its trials.
+ */
+static enum lq_status lock_part(const struct lq_steps_run *run,
+                                struct lq_run_part *part)
+{
+    struct lq_session *const session = &part->session;
+    const enum lq_status status =
+        session->control ? LQ_OK : lq_session_connect(session);
+
+    if (status != LQ_OK) {
+        return status;
+    }
+    return part->migration
+               ? lq_migrate_try(part->migration)
+               : lq_prune_lock(session, &part->steps, lq_run_holder(run));
+}
+
+/* The last checks that need no message, for the migration whose turn it is. */
+static enum lq_status open_migration(struct lq_steps_run *run,
+                                     struct lq_run_part *part)
+{
+    const enum lq_status status =
+        is_outdated(run, &part->steps,
+                    run->parts.count == 1 && !run->wanted.records)
+            ? check_again(run, part)
+            : LQ_OK;
+
+    part->is_locked = true;
+    return status == LQ_OK ? lock_part(run, part) : status;
+}
+
+/* Reads the backlogs of a locked migration, and gives the plan what they show.
+ */
+static enum lq_status read_part(struct lq_steps_run *run,
+                                struct lq_run_part *part)
+{
+    struct lq_migrate_job *const job = part->migration;
+    const enum lq_status status = lq_migrate_read(job);
+
+    run->plan.disk = job->disk;
+    lq_flows_mark(&job->flows, &run->plan.steps, part->vhost.name);
+    /* a move warns of a risk that neither review nor announcement has named */
+    if (!run->is_reviewed) {
+        lq_flows_mark(&job->flows, &part->steps, part->vhost.name);
+    }
+    return status;
+}
+
+/* Judges the losses that were left open: of a part, or for NULL of the plan. */
+static enum lq_status judge_read(struct lq_steps_run *run,
+                                 struct lq_run_part *part)
+{
+    const size_t risks = run->plan.risks.count;
+    const enum lq_status status =
+        lq_run_check_losses(run, part ? &part->steps : &run->plan.steps, part);
+
+    run->plan.risks.count = risks; /* the plan has them already */
+    return status == LQ_OK && run->refused ? LQ_REFUSED : status;
+}
+
+/* Leaves the vhost of a part. A session that waited would miss its heartbeats.
+ */
+static void leave_part(const struct lq_steps_run *run, struct lq_run_part *part)
+{
+    if (!part->is_locked) {
+        lq_session_close(&part->session);
+    }
+    lq_survey_enter(&run->survey, NULL);
+}
+
+/*
+ * Reads the work queues that the run will empty, before its first write. A
+ * refusal leaves their messages marked, so all locks and trials come first.
+ */
+static enum lq_status read_backlogs(struct lq_steps_run *run)
+{
+    enum lq_status status = LQ_OK;
+
+    /* backwards, so that the migration of a single vhost can stay open */
+    for (size_t i = run->parts.count; i > 0 && status == LQ_OK; --i) {
+        struct lq_run_part *const part = lq_part_at(run, i - 1);
+
+        if (part->vhost.all && has_steps(part)) {
+            lq_survey_enter(&run->survey, part->vhost.name);
+            status = part->migration && !run->wanted.records
+                         ? open_migration(run, part)
+                         : lock_part(run, part);
+            leave_part(run, part);
+        }
+    }
+    for (size_t i = 0; i < run->parts.count && status == LQ_OK; ++i) {
+        struct lq_run_part *const part = lq_part_at(run, i);
+
+        if (part->migration && part->migration->flows.has_unread) {
+            lq_survey_enter(&run->survey, part->vhost.name);
+            status = part->is_locked ? LQ_OK : lock_part(run, part);
+            status = status == LQ_OK ? read_part(run, part) : status;
+            leave_part(run, part);
+        }
+    }
+    return status == LQ_OK ? judge_read(run, NULL) : status;
+}
+
 static enum lq_status take_migration(struct lq_steps_run *run,
                                      struct lq_run_part *part)
 {
     struct lq_execution execution = {.steps = &part->steps};
-    enum lq_status status = LQ_OK;
+    enum lq_status status = part->is_locked ? LQ_OK : open_migration(run, part);
 
-    if (is_outdated(run, &part->steps,
-                    run->parts.count == 1 && !run->wanted.records)) {
-        status = check_again(run, part);
-    } else if (run->apply) {
-        status = lq_session_connect(&part->session);
+    /* it was planned again, and its queues may hold other messages by now */
+    if (status == LQ_OK && part->migration->flows.has_unread) {
+        status = read_part(run, part);
+        status = status == LQ_OK ? judge_read(run, part) : status;
     }
     if (status == LQ_OK) {
         status = lq_migrate_prepare(part->migration, &execution);
@@ -173,10 +277,7 @@ static enum lq_status try_deletions(struct lq_steps_run *run,
     if (!part->vhost.all) {
         return lq_prune_records_take(session, &part->steps, &run->plan);
     }
-    status = session->control ? LQ_OK : lq_session_connect(session);
-    if (status == LQ_OK) {
-        status = lq_prune_lock(session, &part->steps, lq_run_holder(run));
-    }
+    status = lock_part(run, part);
     if (status == LQ_OK && part->binds.items.count > 0) {
         status =
             execute(run, part, &(struct lq_execution){.steps = &part->binds});
@@ -333,12 +434,15 @@ static enum lq_status narrow_policies(struct lq_steps_run *run)
 enum lq_status lq_run_take(struct lq_steps_run *run)
 {
     const bool any_steps = run->plan.report.steps > 0;
+    enum lq_status status = lq_run_has_unread(run) ? read_backlogs(run) : LQ_OK;
 
-    if (any_steps && !run->is_reviewed) {
+    if (status == LQ_OK && any_steps && !run->is_reviewed) {
         lq_claims_announce(&run->plan.claims, false, run->survey.client->hooks,
                            run->diags->arena);
     }
-    enum lq_status status = any_steps ? lq_run_record_before(run) : LQ_OK;
+    if (status == LQ_OK && any_steps) {
+        status = lq_run_record_before(run);
+    }
     if (status == LQ_OK && run->apply) {
         status = protect_retired(run);
     }
@@ -395,6 +499,7 @@ enum lq_status lq_run_end(struct lq_steps_run *run, enum lq_status status)
                          run->diags->arena);
         }
     }
+    lq_redelivered_warn(client);
     lq_client_close(client);
     return status;
 }

@@ -49,8 +49,8 @@ struct lq_browse {
     bool enough;            /* no more are wanted */
     uint64_t until;         /* settle by then: lq_now_millis() */
     struct lq_rescue rescue;
+    size_t requested; /* deliveries that the broker may have sent */
     /* Private. */
-    size_t requested;      /* deliveries that the broker may have sent */
     int64_t highest_count; /* x-delivery-count */
     bool last_redelivered;
     int64_t last_requeues;  /* of the last delivery */

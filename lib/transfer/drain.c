@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/quantity.h"
 #include "base/text.h"
+#include "broker/redelivered.h"
 #include "transfer/depth.h"
 #include "transfer/mover.h"
 #include "transfer/republish.h"
@@ -429,8 +430,11 @@ static enum lq_status unsubscribe(struct drain_round *round, bool *left)
     struct lq_surplus surplus = {0};
     struct lq_answer answer;
     enum lq_status status = stop_consuming(round, &surplus);
+    const uint64_t taken = round->received + surplus.count;
 
-    *left = round->received > settled || surplus.count > 0;
+    *left = taken > settled;
+    lq_redelivered_note(round->session->client, round->drain->from, taken,
+                        taken - settled);
     if (status == LQ_OK) {
         status = settle_source(round, left);
     }
@@ -578,6 +582,10 @@ enum lq_status lq_drain_run(struct lq_drain *drain)
     }
     if (status == LQ_OK) {
         drain->end = LQ_DRAIN_DONE;
+    }
+    /* marked messages may also have expired */
+    if (status == LQ_OK && !left) {
+        lq_redelivered_note(drain->session->client, drain->from, UINT64_MAX, 0);
     }
     return status;
 }

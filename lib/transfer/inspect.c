@@ -3,6 +3,8 @@
 #include "base/clock.h"
 #include "base/quantity.h"
 #include "base/text.h"
+#include "broker/redelivered.h"
+#include "graph/purpose.h"
 #include "letter/properties.h"
 #include "model/table.h"
 #include "transfer/browse.h"
@@ -132,12 +134,16 @@ bool lq_may_inspect(const struct lq_live_queue *queue,
     const struct lq_queue_limits limits = lq_limits_of(facts);
 
     return queue->auto_delete == LQ_LIVE_NO && !limits.delays_requeues &&
+           (!limits.quorum || limits.deliveries == LQ_UNLIMITED ||
+            lq_broker_does(facts->broker, LQ_DOES_NACK_IS_FREE)) &&
            limits.deliveries >= (may_spend ? 1 : LQ_HIGH_LIMIT);
 }
 
-enum lq_status lq_inspect_queue(struct lq_session *session, const char *queue,
-                                bool optional, struct lq_inspection *out)
+enum lq_status lq_inspect_queue(struct lq_session *session,
+                                const struct lq_queue_node *node, bool optional,
+                                struct lq_inspection *out)
 {
+    const char *const queue = node->queue->name;
     struct queue_inspection inspection = {session, out};
     struct lq_queue_info info;
     struct lq_browse browse = {.session = session,
@@ -161,6 +167,13 @@ enum lq_status lq_inspect_queue(struct lq_session *session, const char *queue,
     }
     status = lq_browse_collect(&browse);
     out->is_whole = status == LQ_OK;
+    if (browse.looked > 0 && lq_may_be_consumed(node)) {
+        /* a read that ends early has deliveries on their way */
+        const uint64_t taken =
+            lq_max(browse.looked, lq_min(browse.requested, browse.ready));
+
+        lq_redelivered_note(session->client, queue, taken, taken);
+    }
     status =
         lq_worse(browse.denied ? LQ_OK : status, lq_browse_requeue(&browse));
     lq_browse_close(&browse);

@@ -2,6 +2,7 @@
 #ifndef LQ_TRANSFER_INSPECT_H
 #define LQ_TRANSFER_INSPECT_H
 
+#include "graph/graph.h"
 #include "policy/settings.h"
 #include "transfer/session.h"
 
@@ -59,10 +60,11 @@ bool lq_may_inspect(const struct lq_live_queue *queue,
 
 /*
  * Reads and requeues the ready messages of a queue. A missing queue has none,
- * and with `optional`, so has a queue that the user may not read.
+ * and with `optional`, so has a queue that the user may not read. The client
+ * counts them as redelivered if an application may consume the queue.
  */
-enum lq_status lq_inspect_queue(struct lq_session *session, const char *queue,
-                                bool optional,
+enum lq_status lq_inspect_queue(struct lq_session *session,
+                                const struct lq_queue_node *node, bool optional,
                                 struct lq_inspection *out) LQ_CHECK;
 
 /* Publishes a message that enters no queue; `out` has the broker's refusal. */

@@ -43,6 +43,7 @@ enum lq_status lq_survey_open(struct lq_survey *survey,
         return status;
     }
     survey->wanted = wanted;
+    survey->client->reads_messages = survey->reads_messages;
     survey->home = survey->client->vhost;
     survey->records.diags = diags;
     lq_map_init(&survey->readings, diags->arena);

@@ -17,6 +17,7 @@ struct lq_survey {
     struct lq_live empty;           /* a new vhost, once one is needed */
     /* By vhost, a struct lq_live that lq_survey_read() gives without asking. */
     struct lq_map readings;
+    bool reads_messages; /* set by the caller, for the client */
 };
 
 /*

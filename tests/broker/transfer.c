@@ -88,7 +88,10 @@ static enum lq_status run_inspect(struct lq_session *session, const char *queue)
 {
     struct lq_inspection inspection;
     const enum lq_status status =
-        lq_inspect_queue(session, queue, false, &inspection);
+        lq_inspect_queue(session,
+                         &(struct lq_queue_node){
+                             .queue = &(struct lq_live_queue){.name = queue}},
+                         false, &inspection);
 
     return status == LQ_OK ? lq_inspection_check(session, queue, &inspection)
                            : status;

@@ -148,9 +148,13 @@ migrate d.json
 exits 4 'a backlog that the new queue would drop is refused'
 is "$(contents)" "$before" 'and nothing is written'
 has "$err" "'fewer' holds 5 messages, but its limit would be 4" 'for its length'
-like "$err" "'smaller' holds [0-9]+ bytes[a-z ]*, but its limit would be 4" 'for its size'
 has "$err" "'sooner' holds 5 messages, which its TTL of 2000 ms would expire" 'for its TTL'
 hasnt "$err" "'ring' holds" 'but not a full queue that keeps its limit'
+write "$change | $(arguments smaller '"x-max-length-bytes": 4')"
+migrate d.json
+exits 4 'so is one that may have to be read first'
+like "$err" "'smaller' holds [0-9]+ bytes[a-z ]*, but its limit would be 4" 'for its size'
+is "$(contents)" "$before" 'before any change'
 
 write "$change | $(arguments fewer '"x-max-length": 5')"
 migrate d.json -n -o json

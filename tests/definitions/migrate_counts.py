@@ -141,13 +141,14 @@ def explains_messages_that_expire(test):
 
 def rolls_back_a_long_backlog_that_does_not_fit(test):
     """The statistics, if there are any, know only the first message, which is short."""
-    run(test, definitions(queue("jobs")), "apply")
+    # Before 4.3, the delivery limit leaves the measuring to the first move.
+    run(test, definitions(queue("jobs", queue_type="quorum", delivery_limit=20)), "apply")
     channel = test.vhost.channel.connection.channel()
     for number in range(5001):
         channel.basic_publish("shop", "jobs", f"{number:010}")
     broker.wait_until(lambda: test.vhost.ready("jobs") == 5001, "all have arrived")
     test.file.with_name("d.json").write_text(
-        json.dumps(definitions(queue("jobs", max_length_bytes=50000))))
+        json.dumps(definitions(queue("jobs", queue_type="classic", max_length_bytes=50000))))
     result = test.lilyq.run("migrate", "d.json")
     assert result.status in (4, 5) and "its limit would be 50000" in result.stderr, result
     test.assert_in_service()

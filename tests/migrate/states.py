@@ -414,7 +414,7 @@ def mentions_amqp_1_0_once_and_only_for_such_messages(test):
     said = test.run(entry(limit=2000), "migrate").stderr
     assert "AMQP 1.0" not in said and "another order" not in said, said
     test.vhost.channel.basic_publish("shop", "jobs", "3", pika.BasicProperties(type="amqp-1.0"))
-    for arguments, status in (["--dry-run"], 3), ([], 0):
+    for arguments, status in (["--dry-run", "--read-messages"], 3), ([], 0):
         result = test.run(entry(), "migrate", *arguments, status=status)
         assert (result.stdout + result.stderr).count("AMQP 1.0") == 1, result
 
