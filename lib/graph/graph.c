@@ -50,6 +50,7 @@ static void add_node(struct lq_queue_graph *graph,
     node->type = type_of(graph->live, queue);
     node->hints = lq_name_hints(queue->name);
     node->ttl = -1;
+    node->bindings = lq_live_bindings_to(graph->live, queue->name);
     node->facts.arguments = &queue->arguments;
     lq_map_keep(&graph->index, queue->name, node);
     if (lq_queue_is(node, "stream")) {

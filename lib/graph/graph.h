@@ -34,6 +34,8 @@ struct lq_queue_node {
     int64_t ttl;     /* of messages, in milliseconds; -1: none */
     struct lq_array
         former_keys; /* struct lq_routing_key, that an owner lists */
+    const struct lq_live_binding
+        *bindings; /* the first that leads to it; or NULL */
     struct lq_queue_edge *out;
     struct lq_queue_edge *in;
     enum lq_match routed; /* with `exchange`: all dead letters reach a queue */

@@ -109,9 +109,25 @@ void lq_graph_mark_waiting(const struct lq_queue_graph *graph)
 }
 
 /*
+ * Whether an edge ends in a subscriber, and not in a store of expired messages:
+ * in one of several queues, or in a queue that another exchange feeds too.
+ */
+static bool ends_in_subscriber(const struct lq_queue_edge *edge)
+{
+    bool is_subscriber = edge->to != edge->from->out->to;
+
+    for (const struct lq_live_binding *at = edge->to->bindings; at;
+         at = at->next) {
+        is_subscriber |= !lq_str_equal(at->source, edge->from->exchange);
+    }
+    return is_subscriber && edge->to->purpose == LQ_PURPOSE_WORK;
+}
+
+/*
  * Whether a queue expires its messages into the queue that it serves: one that
- * dead-letters to it, or "orders" for "orders.retry". Of two unnamed queues
- * with TTLs that lead to each other, either may be the work queue.
+ * dead-letters to it, "orders" for "orders.retry", or a subscriber. Of two
+ * unnamed queues with TTLs that lead to each other, either may be the work
+ * queue.
  */
 static bool returns_messages(const struct lq_queue_node *node)
 {
@@ -121,7 +137,8 @@ static bool returns_messages(const struct lq_queue_node *node)
          edge = edge->next_out) {
         if (edge->to != node && (leads_to(edge->to, node)
                                      ? named || edge->to->ttl < 0
-                                     : named && extends_name(node, edge->to))) {
+                                     : named && (extends_name(node, edge->to) ||
+                                                 ends_in_subscriber(edge)))) {
             return true;
         }
     }

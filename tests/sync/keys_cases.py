@@ -1,7 +1,5 @@
 """Edits whose safety depends on the keys that can wait in a queue. Prints TAP."""
 
-import os
-
 import pika
 from loss_cases import DELAY, reject_all, with_exchanges
 from migrate import binding, bindings_of, definitions, policy, queue
@@ -82,13 +80,13 @@ def removes_a_subscriber_beside_a_busy_sibling(test, kind, key, failing="bill ma
 def reads_a_quorum_delay_queue_without_a_delivery_limit(test):
     def document(keys):
         file = retrying(keys, policies=[policy("readable", "^retry", delivery_limit=-1)]
-                        * (not os.environ["BROKER_VERSION"].startswith("3.")))
+                        * (broker.version() >= (4,)))
         file["queues"][-1]["arguments"]["x-queue-type"] = "quorum"
         return file
 
     deploy(test, document(BOTH))
     test.fill(range(3), "later", "paid")
-    deploy(test, document(BILL))
+    deploy(test, document(BILL), "--read-messages")
     passes_on(test, "retry.wait", "bill", 3)
     assert_unmarked(test, "bill")
 
