@@ -37,7 +37,7 @@ def lines_of(arguments):
     """Return the lines in one part of a list."""
     if packed := arguments.get("x-lilyq-packed"):
         return zlib.decompress(base64.b64decode(packed)).decode().splitlines()
-    return arguments["x-lilyq-lines"].splitlines()
+    return arguments.get("x-lilyq-lines", "").splitlines()
 
 
 def parts_of(vhost, owner):
