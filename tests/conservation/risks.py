@@ -38,6 +38,10 @@ class Scenario(edits.Scenario):
             self._turn = rounds * RISKS.count(risk) + RISKS[:index].count(risk)
             self.risk = risk.__name__.replace("_", " ")
             risk(self)
+        if any("x-dead-letter-exchange" in each["arguments"].keys()
+               - self.named("queues", each["name"])["arguments"].keys()
+               for each in self.old["queues"] if not self.refusal and each["name"] in self.work):
+            self.obstacle = "|".join(filter(None, [self.obstacle, "lose its dead-letter exchange"]))
         if self.refusal or self.obstacle:
             self.kills = []
 
