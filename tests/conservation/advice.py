@@ -11,6 +11,7 @@ import collections
 import contextlib
 import itertools
 import json
+import random
 import re
 import shlex
 import tempfile
@@ -26,10 +27,11 @@ import edits
 import faults
 from balancer import balanced
 from main import Verdict, counts
-from program import DONE, PARTLY, REFUSED, Lilyq
+from marks import Lilyq
+from program import DONE, DRIFT, PARTLY, REFUSED
 from risks import REQUESTS, TEMPORARY
 
-DRIFT, KILLED = 3, -9
+KILLED = -9
 DRIFT_KINDS = "missing", "different", "unexpected", "shadowed"
 MAX_COMMANDS = 12
 TRANSFER_EXCHANGE = "lilyq.migrate."  # it stays, for consumers that publish to it again
@@ -167,7 +169,7 @@ class Operator:
         self.consumer = scenario.consumer  # None once it has returned
         self.burst = scenario.burst  # empty once it is published
         self.results = []
-        self.problems = []
+        self.problems = lilyq.problems
 
     def run(self, *arguments):
         if len(self.results) > 3 * MAX_COMMANDS:
@@ -237,6 +239,8 @@ class Operator:
     def end_drift(self):
         """Return the last result: that of a diff, or of a command that did not succeed."""
         options = [] if self.scenario.has_neighbour else ["--owns-vhost"]
+        # Not in every seed: a dry run gives the statistics time to catch up.
+        looks_first = random.Random(f"looks {self.scenario.seed}").random() < 0.5
         while (result := self.run("diff", *options, "new.json")).status == DRIFT:
             if not advised(result):
                 return result
@@ -244,6 +248,8 @@ class Operator:
             command = advised(result)[-1]
             if edits.change_exchange in self.scenario.edits:
                 command.remove("--publishers-stopped")  # those of that exchange go on
+            if looks_first:
+                self.lilyq.look(*(word for word in command if word != "--yes"))
             result = self.run(*command)
             if consumer != self.consumer and result.status in (REFUSED, PARTLY):
                 continue  # it has left again

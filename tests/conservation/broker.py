@@ -139,6 +139,10 @@ class Vhost:
         """Return the management API's figures, which lag, for each queue."""
         return api("GET", f"queues/{self.name}?columns=name,messages,policy")
 
+    def await_no_locks(self):
+        wait_until(lambda: not any(each["name"].startswith("lilyq.lock.")
+                                   for each in self.statistics()), "lilyq's locks are gone")
+
     def topology(self):
         """Return what is declared at this moment."""
         found = api("GET", f"definitions/{self.name}")

@@ -171,4 +171,5 @@ CHECKS = (conservation, content, service, neighbours, duplicates, order, exit_st
 
 def problems(trial):
     """Return the distinct problems of a trial, as pairs of check name and text."""
-    return sorted({(check.__name__, text) for check in CHECKS for text in check(trial)})
+    found = {(check.__name__, text) for check in CHECKS for text in check(trial)}
+    return sorted(found.union(trial.site.lilyq.problems))

@@ -46,6 +46,8 @@ class ClusterTrial(Trial):
         unused = scenario.event in ("down", "drain", *PARTITIONS)
         absent = {scenario.node, VICTIM if unused else None}
         others = [node for node in reversed(broker.nodes()) if node not in absent]
+        if self.command.dry_run:  # here, since a cluster's scenarios never wait for statistics
+            site.lilyq.look(*self.command.dry_run)
         arguments = self.command.arguments(site)
         publishers = [Publisher(kind, site.vhost, site.ledger, site.deployed, node)
                       for kind, node in zip(scenario.publishers, others * 2)]

@@ -21,6 +21,7 @@ class Command:
     requests = 10  # roughly how many AMQP requests it makes; faults are spread over them
     republishes = False  # which a header larger than a frame makes impossible
     moves_to_main = ()  # the groups of messages that it may move to the main queue
+    dry_run = ()  # the command line to look with first, unless `arguments` does so
 
     def before_fill(self, site):
         """Prepare while the queues are still empty."""
@@ -93,6 +94,7 @@ class Migrate(Command):
     weight = 10
     changes = plans.REPLACING
     requests = 150
+    dry_run = ("migrate",)
     republishes = True
 
     def arguments(self, site):
@@ -151,6 +153,7 @@ class ApplyPolicies(Command):
     weight = 2
     changes = plans.ADDITIVE
     requests = 5
+    dry_run = ("apply", "--policies")
 
     def arguments(self, site):
         return ["apply", "--policies"]

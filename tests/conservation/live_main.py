@@ -18,6 +18,7 @@ from concurrent.futures import ThreadPoolExecutor, as_completed
 import broker
 import faults
 import live_apps
+import marks
 from fixture import fixture
 from live_scenario import MOMENTS, UNCHANGED, Scenario, without_type
 from live_waits import Waits
@@ -147,7 +148,7 @@ class Trial:
 
     def __init__(self, scenario, test):
         self.scenario = scenario
-        self.vhost, self.lilyq = test.vhost, test.lilyq
+        self.vhost, self.lilyq = test.vhost, marks.Lilyq(test.vhost, test.lilyq.directory)
         self.lilyq.ports = balanced_ports()
         self.file = test.file.with_name(scenario.file_name)
         self.ledger = Ledger()
@@ -173,7 +174,17 @@ class Trial:
             text = self.lilyq.require("plan", "-o", "definitions").stdout
         return {each["name"]: each["arguments"] for each in json.loads(text)["queues"]}
 
+    def _look(self):
+        """Look at a backlog of its own, since consumers would empty the real one meanwhile."""
+        scenario, channel = self.scenario, self.vhost.channel
+        for name in scenario.changes:
+            Ledger().fill(channel, self.routes[name], name, 3)
+        self.lilyq.look(scenario.command, "--live", *scenario.options, self.file.name)
+        for name in scenario.changes:
+            channel.queue_purge(name)
+
     def play(self):
+        self._look()
         with contextlib.ExitStack() as running:
             for consumer in self.consumers:
                 running.enter_context(consumer)
@@ -350,7 +361,7 @@ def judge(scenario):
     errors = [f"{each.name} met: {dict(each.errors)}"
               for each in (trial.publisher, *trial.consumers) if each.errors]
     return Verdict(scenario, outcome + " after a signal" * trial.was_signalled,
-                   [problem for check in checks for problem in check(trial)],
+                   [problem for check in checks for problem in check(trial)] + trial.lilyq.problems,
                    [*results, *errors,
                     f"longest wait {max(trial.waits.longest.values(), default=0):.1f} s",
                     f"{counts(totals)}; took {time.monotonic() - start:.0f} s"]), totals

@@ -16,6 +16,7 @@ from concurrent.futures import ThreadPoolExecutor, as_completed
 import broker
 import checks
 import cluster
+import marks
 from cluster_trial import ClusterTrial
 from commands import COMMANDS
 from scenario import draw
@@ -92,6 +93,7 @@ def summarize(verdicts, outcomes=OUTCOMES):
     tally = collections.Counter(dict.fromkeys(outcomes, 0))
     tally.update(verdict.outcome for verdict in verdicts)
     comment(f"{len(verdicts)} scenarios: {counts(tally)}")
+    comment(marks.summary())
     failed = collections.defaultdict(set)
     for verdict in verdicts:
         for check, _ in verdict.problems:

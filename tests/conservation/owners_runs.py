@@ -9,7 +9,7 @@ from pathlib import Path
 
 import broker
 import relay
-from program import Lilyq
+from marks import Lilyq
 
 # The AMQP methods that change a virtual host, by class and method id.
 WRITES = {(40, 10): "exchange.declare", (40, 20): "exchange.delete", (40, 30): "exchange.bind",

@@ -65,6 +65,9 @@ class ScopeTrial:
         run = Run(Pipeline(sync.environment, sync.owner), sync.environment, *command,
                   program=sync.is_old and RELEASED)
         self.log.append(run.play(vhost_named(sync.environment.home), self.ports))
+        if not run.program:  # the dry runs of release 0.7.0 do mark messages
+            for problem in run.lilyq.problems:
+                self.complain(*problem)
         return run
 
     def deploy(self, sync):

@@ -81,6 +81,9 @@ class Trial:
         """Play these runs at the same time, and return the first."""
         with ThreadPoolExecutor() as pool:
             self.log += pool.map(lambda each: each.play(self.vhost, self.ports), runs)
+        for run in runs:
+            for problem in run.lilyq.problems:
+                self.complain(*problem)
         return runs[0]
 
     def play(self):
@@ -154,9 +157,22 @@ class Trial:
             broker.disconnect(channel)
             broker.wait_until(lambda: not self.vhost.channel.queue_declare(
                 queue, passive=True).method.consumer_count, "the consumer has left")
-        for queue, each in queues_of(deployed.file).items():
-            if is_drawn(queue, "fill", commit.backlog):
+        filled = {queue: each for queue, each in queues_of(deployed.file).items()
+                  if is_drawn(queue, "fill", commit.backlog)}
+        delays = [queue for queue, each in filled.items() if queue in each.delays]
+        for queue, each in filled.items():
+            if queue not in delays:
                 self.fill(commit, each, queue, each.name in leaving)
+        if filled and is_drawn("", "look", 0.5):
+            self.look(commit)
+        for queue in delays:  # last, so that their messages still wait when the run begins
+            self.fill(commit, filled[queue], queue, filled[queue].name in leaving)
+
+    def look(self, commit):
+        for option in "--preview", "--dry-run":
+            run = self.run(Run(commit.owner, commit.file, "sync", option))
+            if run.status not in (DONE, DRIFT, REFUSED):
+                self.complain("dry run", f"exit {run.status}: {run.result.last_line}")
 
     def fill(self, commit, subscriber, queue, is_leaving):
         route, home = (subscriber.exchange, subscriber.keys[0]), subscriber.name
@@ -321,9 +337,7 @@ class Trial:
             run = self.run(self.begin(owner, file, *command, **options))
             if run.status == -signal.SIGKILL and run.kill_at:
                 self.totals["kills"] += 1
-                broker.wait_until(lambda: not any(
-                    each["name"].startswith("lilyq.lock.") for each in self.vhost.statistics()),
-                    "the locks of the killed run are gone")
+                self.vhost.await_no_locks()
                 return run
             # With --only, a queue outside the run may need what the run would delete.
             if run.status == DONE or run.status == DRIFT and "--only" in command:

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 import broker
 
-DONE, FAILED, REFUSED, PARTLY = 0, 1, 4, 5
+DONE, FAILED, DRIFT, REFUSED, PARTLY = 0, 1, 3, 4, 5
 
 
 @dataclass

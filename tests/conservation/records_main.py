@@ -18,9 +18,10 @@ import time
 from pathlib import Path
 
 import broker
+import marks
 import pika
 from main import comment, counts, seed_range
-from program import DONE, REFUSED, Lilyq
+from program import DONE, DRIFT, REFUSED
 from records_changes import CHANGES, Site
 
 INVALID = 2
@@ -64,7 +65,8 @@ class Scenario:
         self.sent = {str(number).encode() for number in range(rng.randint(10, 40))}
         self.agrees = rng.random() < 0.5
         self.agreed = 0  # messages that lilyq was allowed to drop
-        self.lilyq = Lilyq(near, directory)
+        self.lilyq = marks.Lilyq(near, directory)
+        self.lilyq.vhosts.append(far)
         self.results = []
 
     def save(self, name):
@@ -101,6 +103,8 @@ class Scenario:
         words = [self.change.command, "--whole-file", "after.json", *(
             ["--against", "before.json", "--expect", "0"] if self.change.command == "prune"
             else ["--update", "--update-passwords", "--policies"])]
+        self.lilyq.look(*words, statuses=(DONE, DRIFT, REFUSED,
+                                          *[INVALID] * (not self.change.safe)))
         self.results.append(self.lilyq.run(*words))
         numbers = re.findall(r"'--expect (\d+)'", self.results[-1].stderr)
         if self.results[-1].status == REFUSED and numbers and self.agrees:
@@ -152,6 +156,7 @@ class Scenario:
 
     def problems(self):
         """Yield (check, text) for all that is wrong."""
+        yield from self.lilyq.problems
         last = self.results[-1]
         if last.status not in ((DONE,) if self.change.safe or self.agreed
                                else (DONE, INVALID, REFUSED)):
@@ -216,6 +221,7 @@ def main():
     failed = collections.Counter(check for _, checks in verdicts for check in checks)
     comment(f"{len(seeds)} scenarios: "
             f"{counts(collections.Counter(outcome for outcome, _ in verdicts))}")
+    comment(marks.summary())
     comment(f"failed checks: {counts(failed)}")
     return int(bool(failed))
 

@@ -8,8 +8,9 @@ import time
 
 import broker
 import plans
+from marks import Lilyq
 from messages import ODD_KINDS, ORDINARY, Ledger, Shape
-from program import DONE, Lilyq
+from program import DONE
 from publishers import EXTRA_KEY
 
 # A quorum queue accepts a few messages more than its bound.
@@ -108,8 +109,11 @@ class Site:
         if "extra-key" in self.scenario.publishers:
             self.vhost.channel.queue_bind(self.old.name, self.old.exchange, EXTRA_KEY)
 
-    def fill(self):
-        """Publish the messages that are there when the command starts."""
+    def fill(self, dry_run=()):
+        """Publish the messages that are there when the command starts.
+
+        The command `dry_run` looks at them while the statistics catch up, which delays nothing.
+        """
         scenario = self.scenario
         self._fill_dlq()
         self._fill_main()
@@ -120,7 +124,10 @@ class Site:
         if scenario.unacked:
             self.hold_unacked(self.old.name if scenario.unacked == "main" else self.old.dlq)
         if not scenario.stale:
-            time.sleep(STATISTICS_LAG)
+            end = time.monotonic() + STATISTICS_LAG
+            if dry_run:
+                self.lilyq.look(*dry_run)
+            time.sleep(max(0, end - time.monotonic()))
         if scenario.retries_pending:
             self._fill_bucket()
 

@@ -104,8 +104,14 @@ class Operator(advice.Operator):
     """Runs sync as a pipeline does."""
 
     def review(self, options):
-        """Save the steps of a dry run. Return the options that agree to them."""
+        """Save the steps of a dry run. Return the options that agree to them.
+
+        The run may still refuse these steps, since only it sees the content of messages.
+        """
+        if self.was_killed():  # its last write may land until its connection has ended
+            self.lilyq.vhost.await_no_locks()
         before = advice.export(self.lilyq.vhost)
+        self.lilyq.look("sync", *options, options=["--preview"])
         result = self.run("sync", "--dry-run", "-o", "json", *options)
         if changed := before ^ advice.export(self.lilyq.vhost):
             self.problems.append(("dry run", f"it changed {sorted(changed)}"))

@@ -51,7 +51,7 @@ class Trial:
         site = self.site
         self._declare()
         self.command.before_fill(site)
-        site.fill()
+        site.fill(self.command.dry_run)
         self.command.after_fill(site)
         self.before = site.vhost.topology()
         self._run_with_publishers()
