@@ -84,7 +84,8 @@ class Traffic:
     def publish(self, route, mandatory=False):
         """Publish a message; return whether the broker took it."""
         number, vhost = next(self._numbers), self.upstream if route.upstream else self.vhost
-        properties = pika.BasicProperties(headers=route.headers, delivery_mode=2)
+        properties = pika.BasicProperties(headers=route.headers, delivery_mode=2,
+                                          expiration=route.expiration)
         key = threading.current_thread(), vhost
         with contextlib.suppress(pika.exceptions.AMQPError):
             if key not in self._channels or not self._channels[key].is_open:

@@ -16,8 +16,9 @@ ARGUMENTS = {
 
 # What is published to `exchange` ends in `queue`; `ordered` unless it takes a detour.
 # Bodies are padded to `size` bytes. If `upstream`, the exchange is a federation upstream's.
-Route = collections.namedtuple("Route", "exchange key headers queue ordered size upstream",
-                               defaults=(0, False))
+Route = collections.namedtuple(
+    "Route", "exchange key headers queue ordered size upstream expiration",
+    defaults=(0, False, None))
 
 
 def exchange(name, kind):

@@ -23,10 +23,10 @@ import advice
 import broker
 import main
 import retries
-from advice import DRIFT
 from balancer import balanced
 from main import comment, counts
-from program import DONE, REFUSED, Lilyq
+from marks import Lilyq
+from program import DONE, DRIFT, REFUSED
 from routing import Routing
 from services import DELAY
 
@@ -54,9 +54,8 @@ class Traffic(advice.Traffic):
             self.times[next(reversed(self.confirmed))] = time.monotonic()
         return is_confirmed
 
-    def fill(self, more=()):
-        """Publish the backlog and `more`, that of the delay queues last."""
-        routes = [*self.scenario.backlog * BACKLOG, *more]
+    def fill(self, routes):
+        """Publish a backlog, that of the delay queues last."""
         for route in sorted(routes, key=lambda each: "delay" in each.queue):
             broker.wait_until(functools.partial(self.publish, route, True), f"{route} is open")
         self.backlog = set(self.confirmed)
@@ -127,10 +126,14 @@ class Deployment:
         lilyq.require("apply", "old.json")
         before = advice.export(lilyq.vhost)
         with balanced(lilyq) if broker.nodes() else contextlib.nullcontext():
+            backlog = scenario.backlog * BACKLOG
+            delayed = [route for route in backlog if "delay" in route.queue]
+            traffic.fill(route for route in backlog if route not in delayed)
+            lilyq.look("sync", *self.options, options=["--preview"])
             if scenario.unbound or scenario.without_exchange or scenario.risks_later_retries:
-                traffic.fill()
-                self.review()
-            traffic.fill(scenario.retries.messages())
+                traffic.fill(delayed)  # its warnings count, so it must see what the run will
+            self.review()
+            traffic.fill(delayed + scenario.retries.messages())
             with traffic.flowing(self.published_routes(), INTERVAL):
                 self.results.append(result := lilyq.run("sync", "--yes", *self.options))
                 time.sleep(1)  # publishers also try the routes that the run left
@@ -150,6 +153,8 @@ class Deployment:
         if result.status == DRIFT:
             self.warnings = [*map(json.dumps, json.loads(result.stdout)["risks"]),
                              *re.findall(r"warning: .*(?:\n .*)*", result.stderr)]
+        elif result.status != REFUSED:
+            self.problems.append(("dry run", f"status {result.status}"))
 
     def warned_of(self, *names):
         """Whether the dry run spoke of a loss, and named one of these queues or keys."""
@@ -211,31 +216,47 @@ class Deployment:
                                  f"and the run reports {reported}")
 
 
-def judge(scenario):
+def judge(scenario, deployment_class=Deployment):
     """Play a scenario and return its verdict."""
     start, outcome = time.monotonic(), "not judged"
     with broker.Vhost("routes") as vhost, tempfile.TemporaryDirectory() as directory:
-        deployment = Deployment(scenario, Lilyq(vhost, directory))
+        deployment = deployment_class(scenario, Lilyq(vhost, directory))
         try:
             outcome = {DONE: "in sync", DRIFT: "drift remains",
                        REFUSED: "refused"}.get(deployment.play(), "stopped")
         except Exception:  # fails this scenario, and lets the others finish
             deployment.problems.append(("harness", traceback.format_exc()))
-    return Verdict(scenario, outcome, deployment.problems, [
+    return Verdict(scenario, outcome, deployment.problems + deployment.lilyq.problems, [
         *(f"the file cuts off key '{each.key}' in '{each.queue}'" for each in scenario.cut_off),
         *deployment.warnings, *deployment.results,
         f"{len(deployment.traffic.confirmed)} confirmed; took {time.monotonic() - start:.0f} s"],
         deployment.lost)
 
 
+def _seeds(verdicts):
+    seeds = sorted(each.scenario.seed for each in verdicts)
+    return f" (seeds {' '.join(map(str, seeds))})" if seeds else ""
+
+
+def _figures(verdicts, name_seeds):
+    losing = [each for each in verdicts if each.lost]
+    yield f"lost {sum(each.lost for each in losing)} messages in {len(losing)}{name_seeds(losing)}"
+    for safety in sorted({each.scenario.safety for each in verdicts}):
+        drawn = [each for each in verdicts if each.scenario.safety == safety]
+        refused = [each for each in drawn if each.outcome == "refused"]
+        text = f"of {len(drawn)} {safety}, refused {len(refused)}"
+        if safety == "safe":
+            undone = [each for each in drawn if each not in refused
+                      and dict(each.problems).keys() & {"safe edit", "drift", "status"}]
+            text += f"{name_seeds(refused)} and left undone {len(undone)}{name_seeds(undone)}"
+        yield text
+
+
 def summarize(verdicts):
-    """Print how many seeds passed, the lost messages, and the refusals of each kind of edit."""
+    """Print the losses, the refusals and the safe edits left undone, by kind and in all."""
+    for risk in sorted({each.scenario.risk for each in verdicts}):
+        drawn = [each for each in verdicts if each.scenario.risk == risk]
+        comment(f"{risk}, {len(drawn)} scenarios: {'; '.join(_figures(drawn, _seeds))}")
     if verdicts:
-        drawn = collections.Counter(each.scenario.safety for each in verdicts)
-        refused = collections.Counter(each.scenario.safety for each in verdicts
-                                      if each.outcome == "refused")
-        comment(f"routes: {sum(not each.problems for each in verdicts)} of {len(verdicts)} passed; "
-                f"lost {sum(each.lost for each in verdicts)} messages "
-                f"in {sum(each.lost > 0 for each in verdicts)} seeds; "
-                "refused: " + ", ".join(f"{refused[kind]} of {count} {kind}"
-                                        for kind, count in sorted(drawn.items())))
+        comment(f"all routes: {sum(not each.problems for each in verdicts)} of {len(verdicts)} "
+                f"passed; {'; '.join(_figures(verdicts, lambda _: ''))}")

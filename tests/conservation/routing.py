@@ -2,17 +2,18 @@
 
 It knows direct, fanout and topic exchanges, the default exchange, and dead-letter settings,
 limits and TTLs from arguments and policies. No queue may get a limit or TTL from both.
-In a topic binding, only `*` is special.
 """
 
 import re
 
 HOUR = 3600000  # milliseconds; a queue with a shorter TTL does not keep a message
+WILDCARDS = {"*": r"\.[^.]+", "#": r"(\.[^.]*)*"}  # each with the dot before it
 
 
 def matches(kind, pattern, key):
     if kind == "topic":
-        return re.fullmatch(re.escape(pattern).replace(r"\*", "[^.]+"), key)
+        return re.fullmatch("".join(WILDCARDS.get(word, re.escape(f".{word}"))
+                                    for word in pattern.split(".")), f".{key}")
     return kind == "fanout" or pattern == key
 
 
@@ -35,7 +36,7 @@ class Routing:
     def setting(self, queue, name):
         """Return an argument's value, or else that of the one policy in force, or None."""
         policy = max((each for each in self.document["policies"]
-                      if re.search(each["pattern"], queue)),
+                      if re.search(each["pattern"].replace(r"\z", r"\Z"), queue)),  # from PCRE
                      key=lambda each: each["priority"], default={"definition": {}})
         return self.queues[queue].get(f"x-{name}", policy["definition"].get(name))
 
