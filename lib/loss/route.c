@@ -219,10 +219,17 @@ bool lq_route_worsens(struct lq_route_change *route,
                       bool by_time)
 {
     for (size_t i = 0; route->was->exchange && i < count; ++i) {
-        if (ends_worse(route, keys[i], by_time) ||
-            (route->new_walk.hops->end.certainty == LQ_PERHAPS &&
-             !is_same(&route->old_walk, &route->new_walk) &&
-             loses_binding(route, keys[i], by_time))) {
+        if (ends_worse(route, keys[i], by_time)) {
+            /* of a pattern, name a key that had a route */
+            if (route->old_walk.hops->end.certainty == LQ_PERHAPS && !by_time &&
+                !loses_binding(route, keys[i], false)) {
+                lq_route_follow(route, keys[i]);
+            }
+            return true;
+        }
+        if (route->new_walk.hops->end.certainty == LQ_PERHAPS &&
+            !is_same(&route->old_walk, &route->new_walk) &&
+            loses_binding(route, keys[i], by_time)) {
             return true;
         }
     }
