@@ -110,15 +110,23 @@ void lq_graph_mark_waiting(const struct lq_queue_graph *graph)
 
 /*
  * Whether an edge ends in a subscriber, and not in a store of expired messages:
- * in one of several queues, or in a queue that another exchange feeds too.
+ * in one of several queues with keys of their own, or in a queue that another
+ * exchange feeds too. An audit queue, which takes every key, shows nothing.
  */
 static bool ends_in_subscriber(const struct lq_queue_edge *edge)
 {
-    bool is_subscriber = edge->to != edge->from->out->to;
+    const struct lq_live_binding *const own = edge->binding;
+    const struct lq_live_binding *const other = edge->from->out->binding;
+    bool is_subscriber =
+        own && other && edge->to != edge->from->out->to &&
+        (!edge->certain ||
+         !lq_str_equal(edge->key.text, edge->from->out->key.text)) &&
+        !lq_str_equal(own->routing_key, other->routing_key);
 
     for (const struct lq_live_binding *at = edge->to->bindings; at;
          at = at->next) {
-        is_subscriber |= !lq_str_equal(at->source, edge->from->exchange);
+        is_subscriber |= !lq_str_equal(at->source, edge->from->exchange) &&
+                         !lq_str_equal(at->routing_key, "#");
     }
     return is_subscriber && edge->to->purpose == LQ_PURPOSE_WORK;
 }

@@ -70,9 +70,11 @@ def a_dry_run_spares_dead_letters(test):
 
 def a_name_makes_no_delay_queue(test):
     def document(**arguments):
-        return definitions(queue("archive"), queue(
+        file = definitions(queue("archive"), queue("audit"), queue(
             "scheduled", message_ttl=86400000, dead_letter_exchange="shop",
             dead_letter_routing_key="archive", **arguments))
+        file["bindings"] += [binding(source, "audit", "#") for source in ("shop", "amq.topic")]
+        return file
 
     deploy(test, document(), "scheduled")
     run(test, document(max_length=99), "sync", "-n", status=3)
