@@ -275,6 +275,17 @@ bool lq_owner_lists(const struct lq_live *live, const char *owner,
            lq_line_set_has(&list->lines, lq_line_of(kind, name, live->arena));
 }
 
+bool lq_owner_lists_keys(const struct lq_live *live, const char *owner)
+{
+    const struct lq_owner_list *const list = lq_owner_list_of(live, owner);
+    bool has = false;
+
+    for (size_t i = 0; list && i < list->lines.items.count; ++i) {
+        has |= lq_has_prefix(lq_line_at(&list->lines, i), LQ_LINE_KEY " ");
+    }
+    return has;
+}
+
 const char *lq_other_owner(const struct lq_live *live, const char *owner,
                            const char *line)
 {

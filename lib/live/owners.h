@@ -131,6 +131,9 @@ bool lq_list_has_spared(const struct lq_topology *plan,
 bool lq_owner_lists(const struct lq_live *live, const char *owner,
                     const char *kind, const char *name);
 
+/* Whether that list has an LQ_LINE_KEY line. */
+bool lq_owner_lists_keys(const struct lq_live *live, const char *owner);
+
 /* The first name of an owner but `owner` whose list has a line; or NULL. */
 const char *lq_other_owner(const struct lq_live *live, const char *owner,
                            const char *line);

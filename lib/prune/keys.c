@@ -100,10 +100,15 @@ void lq_search_find_keys(struct unwanted_search *search)
     lq_map_init(&search->occupied, search->arena);
     lq_array_init(&search->keys, sizeof(struct pending_key));
     for (size_t i = 0; search->count > 0 && i < search->before.count; ++i) {
-        const struct lq_queue_node *const node = &search->before.nodes[i];
+        struct lq_queue_node *const node = &search->before.nodes[i];
         const struct lq_live_queue *const queue = node->queue;
+        const struct lq_queue_node *const renamed =
+            queue->old_name && search->about->former
+                ? lq_graph_node(search->about->former, queue->old_name)
+                : NULL;
         struct pending_key item = {node, LQ_ANY_KEY, node, false};
 
+        node->former_keys = renamed ? renamed->former_keys : node->former_keys;
         if (!queue->counted || queue->messages > 0 ||
             (queue->consumers > 0 &&
              lq_search_left_queue(search, queue->name))) {

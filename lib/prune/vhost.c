@@ -78,18 +78,18 @@ enum lq_status lq_prune_count(struct lq_session *session,
     struct lq_array queues = {.item_size = sizeof(struct lq_live_queue *)};
     struct lq_map listed = {.arena = arena};
     enum lq_status status = lq_unwanted_find(about, arena, &files, &entries);
-    bool unbinds = false;
+    bool counts_all = lq_owner_lists_keys(about->live, whole->owner);
 
     for (size_t i = 0; i < files.findings.count; ++i) {
         const struct lq_finding *const finding = lq_diff_at(&files, i);
 
-        unbinds |= finding->binding != NULL;
+        counts_all |= finding->binding != NULL;
         if (finding->resource == LQ_QUEUE ||
             (finding->binding && !finding->to_exchange)) {
             list_queue(about->live, finding->name, &listed, &queues);
         }
     }
-    for (size_t i = 0; unbinds && i < whole->queue_count; ++i) {
+    for (size_t i = 0; counts_all && i < whole->queue_count; ++i) {
         if (whole->queues[i].ownership != LQ_EXTERNAL) {
             list_queue(about->live, whole->queues[i].name, &listed, &queues);
         }

@@ -192,6 +192,34 @@ enum lq_status lq_run_plan_claims(struct lq_steps_run *run)
     return status == LQ_REFUSED ? LQ_OK : status;
 }
 
+static void add_key_line(struct lq_steps_run *run, const struct lq_step *step,
+                         const char *queue, const char *pattern)
+{
+    const char *const words[] = {LQ_LINE_KEY, queue, pattern};
+
+    lq_owner_add_line(
+        &run->owner, step->vhost,
+        lq_line_join(words, LQ_COUNT_OF(words), run->diags->arena));
+}
+
+/* Lists the former keys of a backlog for the queue that a rename moves it to.
+ */
+static void rename_key_lines(struct lq_steps_run *run,
+                             const struct lq_step *move)
+{
+    const struct lq_migrate_job *const job =
+        lq_run_part_in(run, move->vhost, true)->migration;
+    const struct lq_queue_node *const old =
+        lq_graph_node(&job->migration.before, move->name);
+
+    for (size_t i = 0; old && i < old->former_keys.count; ++i) {
+        const struct lq_routing_key *const key =
+            lq_array_at(&old->former_keys, i);
+
+        add_key_line(run, move, move->planned->name, key->text);
+    }
+}
+
 /*
  * A rename brings all bindings along, also those that have left the files. And
  * a backlog keeps the keys of a binding that goes.
@@ -209,11 +237,10 @@ enum lq_status lq_run_record_before(struct lq_steps_run *run)
                 : NULL;
 
         if (step->former_key) {
-            const char *const words[] = {LQ_LINE_KEY, step->name,
-                                         step->former_key};
-
-            lq_owner_add_line(&run->owner, step->vhost,
-                              lq_line_join(words, LQ_COUNT_OF(words), arena));
+            add_key_line(run, step, step->name, step->former_key);
+        }
+        if (step->kind == LQ_STEP_MOVE && lq_step_renames(step)) {
+            rename_key_lines(run, step);
         }
         if (list) {
             struct lq_binding former = *step->binding;

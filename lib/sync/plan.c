@@ -217,7 +217,8 @@ static enum lq_status plan_deletions(struct lq_steps_run *run,
         status = take_held_bindings(run, part);
     }
     if (status == LQ_OK && run->wanted.records) {
-        if (is_tidy(*about, run->diags->arena)) {
+        if (is_tidy(*about, run->diags->arena) &&
+            !lq_owner_lists_keys(about->live, run->wanted.owner)) {
             return LQ_OK;
         }
         status = connect_part(run, part);
@@ -510,6 +511,10 @@ static bool may_prune(const struct lq_steps_run *run)
     bool may = run->drift->diff.counts[LILYQ_UNEXPECTED] > 0 ||
                run->plan.against || run->prune->only || run->prune->retire;
 
+    /* former keys leave the list once their queue is counted empty */
+    for (const struct lq_vhost *at = &run->wanted.first; at; at = at->next) {
+        may |= lq_owner_lists_keys(lq_run_reading(run, at), run->wanted.owner);
+    }
     for (size_t i = 0; i < run->drift->diff.findings.count; ++i) {
         may |= lq_diff_at(&run->drift->diff, i)->is_listed;
     }

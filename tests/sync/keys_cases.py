@@ -127,6 +127,18 @@ def remembers_a_key_that_has_moved_until_its_queue_is_empty(test):
     assert "key bill paid" not in listed(test)
 
 
+def keeps_a_former_key_through_a_rename_until_any_sync_finds_no_message(test):
+    dead = {"paid": "dead", "settled": "dead"}
+    deploy(test, parking({"bill": "paid"}, dead))
+    test.fill(range(2), key="paid")
+    deploy(test, parking({"bill": "settled"}, dead))
+    deploy(test, after := parking({"invoice": "settled"}, dead), "--rename", "bill=invoice")
+    assert {line for line in listed(test) if line.startswith("key ")} == {"key invoice paid"}
+    passes_on(test, "invoice", "dead", 2)
+    deploy(test, after)
+    assert "key invoice paid" not in listed(test)
+
+
 def lets_a_busy_queue_give_up_a_key(test, key):
     """The key moves to 'mail', or 'mail' has it already."""
     deploy(test, retrying({**BILL, "mail": key}))
@@ -275,6 +287,7 @@ CASES = [
     (keeps_the_route_of_a_former_key_in_later_runs, "dead"),
     (keeps_the_route_of_a_former_key_in_later_runs, "parked"),
     (remembers_a_key_that_has_moved_until_its_queue_is_empty,),
+    (keeps_a_former_key_through_a_rename_until_any_sync_finds_no_message,),
     *((lets_a_busy_queue_give_up_a_key, key) for key in ("sent", "paid")),
     *((keeps_the_route_of_a_key_that_is_hard_to_see, way) for way in ("held", "CC")),
     (keeps_the_way_from_a_retired_queue_to_another_queue,),
