@@ -6,6 +6,7 @@
 #include "compare/compare.h"
 #include "live/planned.h"
 #include "model/violations.h"
+#include "policy/during.h"
 #include "policy/retained.h"
 
 #include <string.h>
@@ -104,9 +105,11 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
                                      const struct lq_live *live)
 {
     struct lq_arena *const arena = job->diags->arena;
-    const size_t first = plan->policy_count;
+    const struct lq_array ended =
+        lq_ended_retirement_policies(plan, live, arena);
+    const size_t first = plan->policy_count + ended.count;
     const struct lq_live future =
-        lq_live_with_policies(live, plan->policies, first, arena);
+        lq_live_with_policies(live, plan->policies, plan->policy_count, arena);
     const struct lq_map index = lq_policy_index(live, arena);
     struct lq_own_policies *const all = lq_alloc(arena, sizeof(*all));
     struct lq_own_policies own = {0};
@@ -156,9 +159,13 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
         }
     }
     for (size_t i = 0; i < first; ++i) {
-        list[i] = plan->policies[i];
+        const bool ends = i >= plan->policy_count;
+
+        list[i] = ends ? *(struct lq_policy *)lq_array_at(
+                             &ended, i - plan->policy_count)
+                       : plan->policies[i];
         judge(job, i, lq_map_get(&index, list[i].name), live,
-              wants || job->updates);
+              ends || wants || job->updates);
         check_name(job, i);
     }
     return lq_arena_status(arena, LQ_OK);

@@ -9,8 +9,10 @@
 
 #include "base/text.h"
 #include "graph/purpose.h"
+#include "live/planned.h"
 #include "policy/during.h"
 #include "policy/own_policies.h"
+#include "policy/transition.h"
 
 #include <inttypes.h>
 
@@ -311,6 +313,36 @@ static bool drops_redelivered(const struct loss_search *search,
            drops;
 }
 
+/* Whether a queue that returns only gets back the expiry that lilyq took. */
+static bool regains_expiry(const struct loss_search *search,
+                           const struct lq_queue_node *was,
+                           const struct lq_queue_node *will)
+{
+    const struct lq_live_policy *const policy =
+        was->facts.in_force.policy.policy;
+    struct lq_map names = {.arena = search->arena};
+    struct lq_policies others;
+
+    if (!lq_is_retirement_policy(policy)) {
+        return false;
+    }
+    const struct lq_live_policy *const next =
+        lq_policy_named(&search->after->policies, policy->name);
+
+    lq_map_keep(&names, policy->name, policy);
+    const struct lq_live live =
+        lq_live_without_policies(search->before->live, &names, search->arena);
+
+    if ((next && !lq_str_equal(next->pattern, LQ_ENDED_PATTERN)) ||
+        lq_policies_init(&others, &live, search->arena) != LQ_OK) {
+        return false;
+    }
+    const struct lq_queue_facts unprotected =
+        lq_facts_of_live(was->queue, &others);
+
+    return !(lq_risks_of(&unprotected, &will->facts) & LQ_RISK_EXPIRES);
+}
+
 static void check_settings(struct loss_search *search,
                            const struct lq_queue_node *was,
                            const struct lq_queue_node *will)
@@ -326,13 +358,9 @@ static void check_settings(struct loss_search *search,
                     {LQ_RISK_HELD, "dead-letter-strategy"}};
     const struct lq_array *const arrivals =
         &lq_later_queue(search, will)->arrivals;
-    const struct lq_live_policy *const policy =
-        was->facts.in_force.policy.policy;
     unsigned risks = lq_risks_of(&was->facts, &will->facts);
 
-    /* a queue that returns to the file gets back the expiry that lilyq took */
-    if (risks & LQ_RISK_EXPIRES && lq_is_retirement_policy(policy) &&
-        !lq_policy_named(&search->after->policies, policy->name)) {
+    if (risks & LQ_RISK_EXPIRES && regains_expiry(search, was, will)) {
         risks ^= LQ_RISK_EXPIRES;
     }
     for (size_t i = 0; was->queue == will->queue && i < LQ_COUNT_OF(settings);

@@ -60,6 +60,36 @@ const char *lq_policy_name_of_line(const char *line, struct lq_arena *arena)
     return name_after(RETIREMENT_PREFIX, line, arena);
 }
 
+struct lq_array lq_ended_retirement_policies(const struct lq_topology *plan,
+                                             const struct lq_live *live,
+                                             struct lq_arena *arena)
+{
+    struct lq_array ended = {.item_size = sizeof(struct lq_policy)};
+    struct lq_map active = {.arena = arena};
+
+    for (size_t i = 0; i < live->policies.count; ++i) {
+        const struct lq_live_policy *const at =
+            lq_live_policy_at(&live->policies, i);
+
+        if (lq_is_retirement_policy(at) &&
+            !lq_str_equal(at->pattern, LQ_ENDED_PATTERN)) {
+            lq_map_keep(&active, at->name, at);
+        }
+    }
+    for (size_t i = 0; active.count > 0 && i < plan->queue_count; ++i) {
+        const struct lq_live_policy *const at = lq_map_get(
+            &active, lq_retirement_policy_name(plan->queues[i].name, arena));
+
+        if (at && plan->queues[i].ownership != LQ_EXTERNAL) {
+            struct lq_policy policy = lq_planned_policy_of(at, arena);
+
+            policy.pattern = LQ_ENDED_PATTERN;
+            lq_array_add(&ended, &policy, arena);
+        }
+    }
+    return ended;
+}
+
 struct lq_live lq_live_without_migration_policies(const struct lq_live *live,
                                                   struct lq_arena *arena)
 {

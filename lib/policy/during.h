@@ -21,6 +21,17 @@ bool lq_is_migration_policy(const struct lq_live_policy *policy);
 /* Whether a policy, which may be NULL, is that of a retired queue. */
 bool lq_is_retirement_policy(const struct lq_live_policy *policy);
 
+/* The pattern of such a policy once its queue is back; no name matches it. */
+#define LQ_ENDED_PATTERN "(?!)"
+
+/*
+ * Lists the struct lq_policy that take such policies off the queues of a plan.
+ * They are written in order with the plan's policies; prune then deletes them.
+ */
+struct lq_array lq_ended_retirement_policies(const struct lq_topology *plan,
+                                             const struct lq_live *live,
+                                             struct lq_arena *arena);
+
 /* Whether a name is that of a policy of either kind, which no file has. */
 bool lq_name_is_interim_policy(const char *name);
 

@@ -83,7 +83,7 @@ const struct lq_live_policy *lq_rival_of(const struct lq_winner *others,
                                          enum lq_meeting_kind *kind)
 {
     *kind = LQ_POLICY_MAYBE;
-    /* it is deleted once the policies of the returning queue are set */
+    /* it ends when the policies of the returning queue are set */
     if (lq_is_retirement_policy(others->policy)) {
         return NULL;
     }

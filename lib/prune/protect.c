@@ -3,6 +3,7 @@
 
 #include "base/buffer.h"
 #include "base/text.h"
+#include "graph/keys.h"
 #include "live/planned.h"
 #include "policy/during.h"
 #include "policy/risk.h"
@@ -16,6 +17,31 @@ static bool may_be_retired(const struct unwanted_search *search,
 {
     return lq_search_left_queue(search, node->queue->name) ||
            lq_is_retired(search->about, node->queue->name);
+}
+
+/*
+ * Whether each key of a queue's dead letters may reach a queue, none, or
+ * (unknown) only some. Once the queue is unbound, any key stands for them.
+ */
+static enum lq_match routes_dead_letters(const struct lq_queue_graph *graph,
+                                         const struct lq_queue_node *node)
+{
+    const struct lq_array keys = lq_queue_keys(graph, node);
+    size_t routed = 0;
+
+    for (size_t i = 0; node->exchange && i < keys.count; ++i) {
+        const struct lq_routing_key key =
+            node->bindings ? *(struct lq_routing_key *)lq_array_at(&keys, i)
+                           : LQ_ANY_KEY;
+        const struct lq_routing routing =
+            lq_router_route(graph->router, node->exchange,
+                            node->key ? LQ_EXACT_KEY(node->key) : key);
+
+        routed += routing.count > 0 || routing.partial;
+    }
+    return routed == 0            ? LQ_MATCH_NO
+           : routed == keys.count ? LQ_MATCH_YES
+                                  : LQ_MATCH_UNKNOWN;
 }
 
 /* The policy that a retired queue needs, or NULL. `then` is without it. */
@@ -33,7 +59,7 @@ policy_for(const struct unwanted_search *search,
     /* an edit of the queue's policy may give it another route */
     const bool follows_edit = former && next &&
                               lq_str_equal(former->name, next->name) &&
-                              lq_has_dead_letter_route(graph, then);
+                              routes_dead_letters(graph, then) == LQ_MATCH_YES;
     const bool is_worse =
         lq_risks_of(&now.facts, &then->facts) ||
         (now.exchange && !follows_edit &&
@@ -43,7 +69,7 @@ policy_for(const struct unwanted_search *search,
     const bool drops_ttl =
         lq_setting_of(&kept->facts, "x-message-ttl").source ==
             LQ_SET_BY_POLICY &&
-        !lq_has_dead_letter_route(graph, kept);
+        routes_dead_letters(graph, kept) == LQ_MATCH_NO;
 
     return !lq_is_retirement_policy(next) &&
                    (is_worse || drops_ttl ||
@@ -150,7 +176,7 @@ const char *lq_search_lapse(const struct unwanted_search *search,
     }
     add_lapse(&text, "they are older than",
               lq_setting_of(&node->facts, "x-max-age"));
-    if (!lq_has_dead_letter_route(&search->before, node)) {
+    if (routes_dead_letters(&search->before, node) != LQ_MATCH_YES) {
         /* a message keeps the TTL that it has arrived with */
         add_lapse(&text, "they expire, at an age of",
                   lq_setting_of(node->ttl < 0 ? &first : &node->facts,

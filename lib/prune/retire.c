@@ -2,23 +2,9 @@
 
 #include "base/text.h"
 #include "compare/unfinished.h"
-#include "graph/graph.h"
 #include "live/owners.h"
 #include "live/system.h"
 #include "policy/in_force.h"
-
-bool lq_has_dead_letter_route(const struct lq_queue_graph *graph,
-                              const struct lq_queue_node *node)
-{
-    if (!node->exchange) {
-        return false;
-    }
-    const struct lq_routing routing =
-        lq_router_route(graph->router, node->exchange,
-                        node->key ? LQ_EXACT_KEY(node->key) : LQ_ANY_KEY);
-
-    return routing.count > 0 || routing.partial;
-}
 
 bool lq_is_queue_of(const char *queue, const char *name, struct lq_arena *arena)
 {

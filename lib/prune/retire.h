@@ -7,15 +7,6 @@
 /* The `why` of a `retained` queue that stays for its own messages. */
 #define LQ_RETIRED "it is retired"
 
-struct lq_queue_node;
-
-/*
- * Whether some dead letters of a queue may reach a queue. A retired queue is
- * unbound, so nothing tells the keys of its messages.
- */
-bool lq_has_dead_letter_route(const struct lq_queue_graph *graph,
-                              const struct lq_queue_node *node);
-
 /* Whether a queue has that name, or is a bucket or DLQ of such an entry. */
 bool lq_is_queue_of(const char *queue, const char *name,
                     struct lq_arena *arena);

@@ -249,10 +249,11 @@ static enum lq_status write_policies(const struct lq_stage *stage)
     return status;
 }
 
-/* Whether a step sets a policy of policy/during.h. */
+/* Whether a step sets a policy of policy/during.h, outside the job. */
 static bool sets_interim_policy(const struct lq_step *step)
 {
-    return step->policy && lq_name_is_interim_policy(step->name);
+    return step->policy && lq_name_is_interim_policy(step->name) &&
+           !lq_str_equal(step->policy->pattern, LQ_ENDED_PATTERN);
 }
 
 /* A queue declared through a node that lacks a new policy never gets it. */

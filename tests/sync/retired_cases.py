@@ -77,6 +77,39 @@ def gives_a_returning_queue_its_policy(test, kind, *options):
     assert not protection(test) and take(test, "audit") == [1]
 
 
+def retired_under(test, *policies):
+    deploy(test, definitions(*map(queue, ("jobs", "audit", "dead")), policies=policies))
+    test.fill([1], key="audit")
+    deploy(test, definitions(queue("jobs"), queue("dead"), policies=policies))
+
+
+def lets_the_new_policy_of_a_returning_queue_apply(test, *command):
+    retired_under(test, TIDY)
+    audit = queue("audit", **{"max_length": 9} if "migrate" in command else {})
+    back = definitions(queue("jobs"), audit, queue("dead"),
+                       policies=[policy("tidy", "^audit$", **ROUTE)])
+    lilyq(test, back, *command, "--policies")
+    reject(test, "audit", "dead")
+    deploy(test, back)
+    assert not protection(test)
+
+
+def refuses_a_shorter_expiry_for_a_returning_queue(test):
+    retired_under(test, TIDY)
+    back = definitions(*map(queue, ("jobs", "audit", "dead")),
+                       policies=[policy("tidy", "^audit$", expires=3000)])
+    assert "'--expect 1'" in deploy(test, back, status=4).stderr
+
+
+def takes_the_route_of_another_key_for_none(test):
+    rest = definitions(queue("jobs"), bindings=[binding("amq.direct", "jobs", "jobs")])
+    deploy(test, definitions(
+        queue("jobs"), queue("audit", message_ttl=600000, dead_letter_exchange="amq.direct"),
+        bindings=[*rest["bindings"], binding("shop", "audit", "audit")]))
+    test.fill([1], key="audit")
+    assert "are lost when" in words(lilyq(test, rest, "sync", "-n", status=3).stdout)
+
+
 def keeps_the_former_settings(test, kind, edit):
     cap = {**policy("cap", "^(jobs|audit)$", max_length=1), "priority": 0}
     later = {"narrowed": [policy("route", "^jobs$", max_length=9), cap], "removed": [cap],
@@ -220,6 +253,10 @@ CASES = [
     (keeps_the_former_settings, "quorum", "narrowed"),
     *((keeps_the_former_settings, "classic", edit)
       for edit in ("narrowed", "removed", "outranked")),
+    (lets_the_new_policy_of_a_returning_queue_apply, "apply"),
+    (lets_the_new_policy_of_a_returning_queue_apply, "migrate", "--publishers-stopped"),
+    (refuses_a_shorter_expiry_for_a_returning_queue,),
+    (takes_the_route_of_another_key_for_none,),
     (sets_no_policy_without_need,),
     (deletes_the_policy_of_a_queue_that_is_gone,),
     *((says_when_messages_are_lost, cause) for cause in (
