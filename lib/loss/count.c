@@ -157,7 +157,9 @@ static enum lq_status read_statistics(struct loss_count *count)
 {
     struct lq_session *const session = count->session;
     struct lq_live *const live = &count->statistics;
-    bool lacks = live->queues.count > 0;
+    /* the statistics append all other queues, such as the run's own locks */
+    const size_t wanted = live->queues.count;
+    bool lacks = wanted > 0;
     enum lq_status status = LQ_OK;
 
     for (int attempt = 1;
@@ -169,7 +171,7 @@ static enum lq_status read_statistics(struct loss_count *count)
         if (status == LQ_OK) {
             status = lq_live_count(session->management, session->diags, live);
         }
-        for (size_t i = 0; status == LQ_OK && i < live->queues.count; ++i) {
+        for (size_t i = 0; status == LQ_OK && i < wanted; ++i) {
             status = take_statistics(count, lq_live_queue_at(live, i),
                                      attempt == STATISTICS_ATTEMPTS, &lacks);
         }

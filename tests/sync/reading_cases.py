@@ -131,6 +131,15 @@ def a_loss_elsewhere_refuses_first(test):
     assert marked(test.vhost) + marked(test.vhost, "mail") == 0
 
 
+def sizes_another_queue_while_it_holds_its_locks(test):
+    deploy(test, definitions(queue("jobs"), queue("mail")))
+    test.fill(range(20), key="mail")
+    run(test, definitions(*NEW["queues"], queue("mail"),
+                          policies=[policy("cap", "^mail$", max_length_bytes=10**6)]),
+        "sync", "--yes")
+    assert marked(test.vhost) + marked(test.vhost, "mail") == 0
+
+
 def in_vhosts(document, *vhosts):
     return {key: [{**item, "vhost": vhost.name} for vhost in vhosts for item in items]
             for key, items in document.items()}
@@ -225,6 +234,7 @@ def dlq_show_warns_of_a_work_queue(test):
 
 
 CASES = [
+    (sizes_another_queue_while_it_holds_its_locks,),
     *((a_dry_run_marks_nothing, command) for command in ("sync", "migrate")),
     (a_dry_run_spares_dead_letters,),
     (a_name_makes_no_delay_queue,),
