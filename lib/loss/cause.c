@@ -19,7 +19,7 @@ struct lq_loss_cause lq_cause_of(const struct loss_search *search,
 
     if (old == next || was->arguments != will->arguments) {
         next = NULL;
-        text = lq_format(search->arena, "the setting '%s' changes", key);
+        text = lq_format(search->arena, "'%s' changes", key);
     } else if (!next ||
                (old && next == lq_policy_named(&search->before->policies,
                                                next->name))) {

@@ -117,8 +117,7 @@ static struct lq_review_brief brief_of(const struct lq_message_loss *loss,
     if (loss->kind == LQ_LOSS_ROUTE) {
         return (struct lq_review_brief){
             LQ_HARM_LOSS, "rejected or expired messages of ",
-            lq_with_cause(
-                loss, " lose their dead-letter route, and are dropped", arena),
+            lq_with_cause(loss, " lose their dead-letter route", arena),
             .object = loss->key ? lq_format(arena, "%s with key '%s'", quoted,
                                             loss->key)
                                 : quoted};

@@ -258,7 +258,7 @@ def names_the_policy_that_displaces_a_route(test, pattern, key):
         said = review(test, document(cap), "-o", output)
         assert "policy 'cap' displaces policy 'route'" in said, said
         assert ("loses its alternate exchange 'rest'" in said) == (pattern == "^shop$"), said
-    assert "dropped" not in review(test, document({**cap, "priority": 0}))
+    assert "lose" not in review(test, document({**cap, "priority": 0}))
 
 
 def names_an_alternate_exchange_that_leaves_the_arguments(test):
