@@ -1,7 +1,7 @@
 #include "live/object.h"
 
 #include "base/text.h"
-#include "live/anchor.h"
+#include "model/names.h"
 #include "live/list_parts.h"
 #include "live/shovel.h"
 #include "json/dump.h"

@@ -62,6 +62,13 @@ bool lq_event_id_valid(const char *text, size_t length);
 #define LQ_BACKUP_PREFIX LQ_ROAD_PREFIX "bindings."
 #define LQ_BACKUP_ARGUMENT "x-lilyq-bindings-of"
 
+/*
+ * The routing key of an anchor, and the name of its argument. An anchor is a
+ * binding of an auto-delete exchange to itself. It keeps the exchange once its
+ * last subscriber is unbound. A reading leaves it out.
+ */
+#define LQ_ANCHOR_KEY "lilyq.anchor"
+
 /* What precedes an owner's name in that of the exchange that holds its list. */
 #define LQ_OWNER_PREFIX "lilyq.owner."
 

@@ -2,8 +2,8 @@
 #include "prune/search.h"
 
 #include "base/text.h"
-#include "live/anchor.h"
 #include "model/arguments.h"
+#include "model/names.h"
 #include "prune/retire.h"
 
 const char *lq_search_anchor_obstacle(const struct unwanted_search *search,

@@ -148,7 +148,7 @@ const char *lq_search_lapse(const struct unwanted_search *search,
 
 /*
  * anchor.c: the advice, after "; ", for an auto-delete exchange that cannot get
- * the binding of live/anchor.h. NULL for any other exchange.
+ * an anchor (see LQ_ANCHOR_KEY). NULL for any other exchange.
  */
 const char *lq_search_anchor_obstacle(const struct unwanted_search *search,
                                       const char *name);

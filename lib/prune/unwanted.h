@@ -32,7 +32,7 @@ struct lq_step lq_deletion_of(const struct lq_finding *finding,
  *  - an end of a binding that stays, such as another team's;
  *  - a dead-letter or alternate exchange of what stays;
  *  - the last binding of an auto-delete exchange that stays, unless an anchor
- *    (live/anchor.h) replaces it;
+ *    (see LQ_ANCHOR_KEY) replaces it;
  *  - without `owns_vhost`, a binding that is `source_unplanned`;
  *  - a retired queue that is in use, and the way back of its retries;
  *  - a stream, an exclusive queue, a system object, and what a shovel names.

@@ -1,9 +1,9 @@
 #include "steps/deployed.h"
 
 #include "base/text.h"
-#include "live/anchor.h"
 #include "live/planned.h"
 #include "live/shovel.h"
+#include "model/names.h"
 #include "policy/transition.h"
 #include "steps/replaced.h"
 

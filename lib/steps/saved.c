@@ -3,7 +3,7 @@
 #include "apply/policy_order.h"
 #include "base/file.h"
 #include "base/text.h"
-#include "live/anchor.h"
+#include "model/names.h"
 #include "policy/during.h"
 #include "policy/own_policies.h"
 #include "json/check.h"
