@@ -17,7 +17,9 @@ struct loss_count {
     struct lq_session *session;
     const struct lq_vhost_change *change;
     struct lq_array losses;
-    struct lq_live statistics; /* of the streams, and the queues to size */
+    struct lq_array
+        wanted; /* names of the streams, and of the queues to size */
+    struct lq_live statistics; /* of these, and of any other queue by now */
 };
 
 static enum lq_status connect_once(struct lq_session *session)
@@ -49,6 +51,7 @@ static void need_statistics(struct loss_count *count, const char *name)
 
     if (queue && !lq_live_queue(live, name)) {
         queue->name = name;
+        lq_array_add(&count->wanted, &name, live->arena);
         lq_arena_note(live->arena, lq_live_add_queue(live, queue));
     }
 }
@@ -157,9 +160,7 @@ static enum lq_status read_statistics(struct loss_count *count)
 {
     struct lq_session *const session = count->session;
     struct lq_live *const live = &count->statistics;
-    /* the statistics append all other queues, such as the run's own locks */
-    const size_t wanted = live->queues.count;
-    bool lacks = wanted > 0;
+    bool lacks = count->wanted.count > 0;
     enum lq_status status = LQ_OK;
 
     for (int attempt = 1;
@@ -171,8 +172,13 @@ static enum lq_status read_statistics(struct loss_count *count)
         if (status == LQ_OK) {
             status = lq_live_count(session->management, session->diags, live);
         }
-        for (size_t i = 0; status == LQ_OK && i < wanted; ++i) {
-            status = take_statistics(count, lq_live_queue_at(live, i),
+        for (size_t i = 0; status == LQ_OK && i < count->wanted.count; ++i) {
+            const struct lq_live_queue gone = {
+                .name = lq_array_pointer(&count->wanted, i)};
+            const struct lq_live_queue *const figures =
+                lq_live_queue(live, gone.name);
+
+            status = take_statistics(count, figures ? figures : &gone,
                                      attempt == STATISTICS_ATTEMPTS, &lacks);
         }
     }
@@ -280,7 +286,9 @@ enum lq_status lq_losses_count(struct lq_session *session,
                                const struct lq_vhost_change *change,
                                bool may_spend, struct lq_array *out)
 {
-    struct loss_count count = {.session = session, .change = change};
+    struct loss_count count = {.session = session,
+                               .change = change,
+                               .wanted.item_size = sizeof(const char *)};
     bool has_read = true;
     enum lq_status status = LQ_OK;
 
