@@ -8,6 +8,7 @@
 #include "live/planned.h"
 #include "model/names.h"
 #include "model/own.h"
+#include "model/removal.h"
 #include "policy/own_policies.h"
 
 struct listed_search {
@@ -18,6 +19,7 @@ struct listed_search {
     struct lq_map left;  /* set of the listed lines that the plan lacks */
     struct lq_map known; /* by line, what lq_diff_all() calls unplanned */
     struct lq_line_set external; /* in the plan: such an object stays */
+    struct lq_line_set forgotten; /* a part of `external` */
     struct lq_own entries;
     struct lq_map old_names; /* of renamed queues, by their new names */
     struct lq_map moving;    /* set of those old names: a rename ends them */
@@ -57,7 +59,7 @@ static void find_left_lines(struct listed_search *search,
 
     lq_plan_lines(plan, planned);
     lq_external_lines(plan, search->live, &search->external);
-    for (size_t i = 0; i < list->lines.items.count; ++i) {
+    for (size_t i = 0; list && i < list->lines.items.count; ++i) {
         const char *const line = lq_array_pointer(&list->lines.items, i);
 
         if (!lq_line_set_has(planned, line)) {
@@ -87,12 +89,18 @@ static void add_left(struct listed_search *search, struct lq_finding finding,
     finding.place = finding.logical ? NULL : &removed;
     finding.is_listed =
         !keeper.owner && !lq_line_set_has(&search->external, line);
-    if (!finding.is_listed) {
+    if (lq_line_set_has(&search->forgotten, line)) {
+        finding.code = LQ_OBJECT_RELEASED;
+        finding.reason = LQ_FORGOTTEN;
+        finding.advice = "sync only takes it off the owner's list";
+    } else if (!finding.is_listed) {
         finding.code = LQ_OBJECT_RELEASED;
         finding.reason = lq_release_reason(keeper, search->arena);
         finding.advice =
             keeper.owner ? lq_keeper_advice(keeper, search->arena) : NULL;
     }
+    /* the files may retire a queue without an owner */
+    finding.is_listed &= search->plan->owner != NULL;
     lq_array_add(&search->found, &(struct listed_finding){line, finding},
                  search->arena);
 }
@@ -235,7 +243,8 @@ static void find_exchanges_and_queues(struct listed_search *search)
         const char *const line =
             lq_line_of(LQ_LINE_QUEUE, at->name, search->arena);
 
-        if (lq_map_get(&search->left, line)) {
+        if (lq_map_get(&search->left, line) ||
+            lq_files_retire(search->plan, live, at->name)) {
             const struct lq_logical *const entry =
                 entry_of_bucket(search, at->name);
 
@@ -289,7 +298,10 @@ static bool is_unplanned(const struct lq_finding *finding)
            lq_finding_is_undefined(finding);
 }
 
-/* Puts the findings that were `found` in place of those about their objects. */
+/*
+ * Puts the findings that were `found` in place of those about their objects. A
+ * forgotten object is not left over, whether it is listed or not.
+ */
 static void replace_findings(struct listed_search *search)
 {
     const struct lq_diff before = *search->diff;
@@ -304,9 +316,11 @@ static void replace_findings(struct listed_search *search)
     }
     for (size_t i = 0; i < before.findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(&before, i);
+        const char *const line =
+            is_unplanned(at) ? lq_finding_line(at, search->arena) : "";
 
-        if (!is_unplanned(at) ||
-            !lq_map_get(&replaced, lq_finding_line(at, search->arena))) {
+        if (!lq_map_get(&replaced, line) &&
+            !lq_line_set_has(&search->forgotten, line)) {
             lq_diff_add(search->diff, at, search->arena);
         }
     }
@@ -336,16 +350,18 @@ enum lq_status lq_diff_listed(const struct lq_topology *plan,
                                    .left.arena = arena,
                                    .known.arena = arena,
                                    .external = lq_line_set_new(arena),
+                                   .forgotten = lq_line_set_new(arena),
                                    .entry_sources.arena = arena,
                                    .found.item_size =
                                        sizeof(struct listed_finding)};
     struct lq_line_set planned = lq_line_set_new(arena);
 
-    if (!list) {
+    if (!list && !lq_has_removals(plan)) {
         return LQ_OK;
     }
     find_left_lines(&search, list, &planned);
-    if (search.left.count == 0 ||
+    lq_forgotten_lines(plan, live, &search.forgotten);
+    if ((search.left.count == 0 && !lq_has_removals(plan)) ||
         lq_own_init(&search.entries, lq_v2_part(plan), arena) != LQ_OK) {
         return lq_arena_status(arena, LQ_OK);
     }
@@ -434,8 +450,10 @@ bool lq_queue_has_left(const struct lq_topology *plan,
     const struct lq_topology *const whole = lq_whole(plan);
     const struct lq_owner_list *const list = lq_list_of_plan(whole, live);
     const char *const line = lq_line_of(LQ_LINE_QUEUE, queue, live->arena);
-    bool has_left = list && lq_line_set_has(&list->lines, line) &&
-                    !lq_other_owner(live, plan->owner, line);
+    bool has_left = (list && lq_line_set_has(&list->lines, line) &&
+                     !lq_other_owner(live, plan->owner, line) &&
+                     !lq_queue_removal(whole, LQ_FORGET, live->vhost, queue)) ||
+                    (plan->owner && lq_files_retire(plan, live, queue));
 
     for (size_t i = 0; has_left && i < whole->queue_count; ++i) {
         has_left = !lq_str_equal(whole->queues[i].name, queue) &&

@@ -5,13 +5,15 @@
 #include "compare/finding.h"
 
 /*
- * Revises the findings of lq_diff_all() for a whole plan that has an owner.
+ * Revises the findings of lq_diff_all() for a whole plan.
  * Each live object that only the owner lists, and that the plan lacks, gets the
  * finding that lq_change() gives it if an earlier file has it, with
  * `is_listed`. If it is external, or another owner lists it too, it gets a
  * note. `renames` has former names of queues by their new names, or is NULL: a
- * renamed queue has not left, and passes on its listed bindings. LQ_OK or
- * LQ_NOMEM.
+ * renamed queue has not left, and passes on its listed bindings.
+ *
+ * With or without an owner, a queue that the files retire has left them, and
+ * what they forget is not left over. LQ_OK or LQ_NOMEM.
  */
 enum lq_status lq_diff_listed(const struct lq_topology *plan,
                               const struct lq_live *live,
@@ -43,7 +45,10 @@ void lq_diff_make_note(struct lq_diff *diff, struct lq_finding *finding,
 const char *lq_former_name(const struct lq_queue *queue,
                            const struct lq_map *renames);
 
-/* Whether a queue has left a plan, and its owner is the only one to list it. */
+/*
+ * Whether a queue has left a plan, and only its owner lists it. One that the
+ * owner's files retire counts as listed.
+ */
 bool lq_queue_has_left(const struct lq_topology *plan,
                        const struct lq_live *live, const char *queue);
 

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "config/consumer.h"
 #include "config/owner.h"
+#include "config/removals.h"
 #include "config/value.h"
 #include "model/entry.h"
 #include "model/schema.h"
@@ -384,8 +385,9 @@ void lq_json_load(struct lq_config *config, const char *file, const char *text,
                   size_t length, struct lq_diags *diags)
 {
     struct queue_list list = {diags, file, json_array(), 0};
+    const struct lq_json_source source = {file, text, length};
     json_t *const document = lq_json_stream_text(
-        &(struct lq_json_source){file, text, length},
+        &source,
         LQ_JSON_EXACT | LQ_JSON_BINARY |
             (lq_may_hold_secret(text, length) ? LQ_JSON_SECRET : 0),
         (struct lq_json_handler){collect_queue, &list}, diags);
@@ -396,8 +398,12 @@ void lq_json_load(struct lq_config *config, const char *file, const char *text,
             lq_arena_note(diags->arena, LQ_NOMEM);
         }
         load_tree(config, file, document, diags);
-        lq_warn_misspelt_owner(&(struct lq_json_source){file, text, length},
-                               document, diags);
+        lq_warn_misspelt_members(&source, document, diags);
+        if (json_object_get(document, lq_removal_members[LQ_RETIRE]) ||
+            json_object_get(document, lq_removal_members[LQ_FORGET])) {
+            config->removals.item_size = sizeof(struct lq_removal);
+            lq_removals_read_json(&source, diags, &config->removals);
+        }
         (void)json_object_clear(document); /* frees it before the arena would */
     }
     json_decref(list.items);

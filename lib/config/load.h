@@ -29,6 +29,7 @@ struct lq_config {
     struct lq_array consumers; /* struct lq_consumer_settings, in input order */
     lilyq_toml_parser toml_parser; /* NULL: TOML is refused */
     char *const *variables;        /* of lilyq_set_variables(), or NULL */
+    struct lq_array removals;      /* of JSON entries: config/removals.h */
     struct lq_named_owner *owners; /* see config/owner.h */
     bool has_queue_list;           /* in JSON or TOML; it may be empty */
 };

@@ -3,6 +3,7 @@
 #include "base/ascii.h"
 #include "base/text.h"
 #include "model/owner_name.h"
+#include "model/removal.h"
 #include "json/scan.h"
 #include "json/value.h"
 
@@ -63,10 +64,24 @@ void lq_config_note_owner(struct lq_config *config,
     }
 }
 
-/* Whether a key is near the member's, whatever its case and punctuation. */
-static bool means_owner(const char *key)
+struct lq_place lq_member_place(const struct lq_json_source *source,
+                                const char *key)
 {
-    static const char *const words[] = {"owner", "lilyqowner"};
+    struct lq_json_scan scan = lq_json_scan_of(source->text, source->length);
+
+    return (struct lq_place){.file = source->file,
+                             .line = find_member(&scan, key) ? scan.line : 0};
+}
+
+/* The member that a key is near, whatever its case and punctuation; or NULL. */
+static const char *meant_member(const char *key)
+{
+    static const char *const words[] = {"owner",  "lilyqowner",
+                                        "retire", "lilyqretire",
+                                        "forget", "lilyqforget"};
+    const char *const members[] = {LQ_OWNER_MEMBER,
+                                   lq_removal_members[LQ_RETIRE],
+                                   lq_removal_members[LQ_FORGET], NULL};
     char letters[32] = "";
     size_t length = 0;
 
@@ -75,26 +90,28 @@ static bool means_owner(const char *key)
             letters[length++] = lq_ascii_lower(*key);
         }
     }
-    return lq_suggest(letters, words, LQ_COUNT_OF(words)) != NULL;
+    const char *const word = lq_suggest(letters, words, LQ_COUNT_OF(words));
+    return members[lq_word_index(word ? word : "", words, LQ_COUNT_OF(words)) /
+                   2];
 }
 
-void lq_warn_misspelt_owner(const struct lq_json_source *source,
-                            json_t *document, struct lq_diags *diags)
+void lq_warn_misspelt_members(const struct lq_json_source *source,
+                              json_t *document, struct lq_diags *diags)
 {
-    struct lq_json_scan scan = lq_json_scan_of(source->text, source->length);
-    void *at = json_object_iter(document);
+    struct lq_map warned = {.arena = diags->arena};
 
-    while (at && !means_owner(json_object_iter_key(at))) {
-        at = json_object_iter_next(document, at);
-    }
-    if (at && !json_object_get(document, LQ_OWNER_MEMBER)) {
+    for (void *at = json_object_iter(document); at;
+         at = json_object_iter_next(document, at)) {
         const char *const key = json_object_iter_key(at);
-        const struct lq_place place = {
-            .file = source->file,
-            .line = find_member(&scan, key) ? scan.line : 0};
+        const char *const meant = meant_member(key);
 
-        lq_warning(diags, &place,
-                   "'%s' is ignored; did you mean '" LQ_OWNER_MEMBER "'?", key);
+        if (meant && !json_object_get(document, meant) &&
+            lq_map_keep(&warned, meant, key) == key) {
+            const struct lq_place place = lq_member_place(source, key);
+
+            lq_warning(diags, &place, "'%s' is ignored; did you mean '%s'?",
+                       key, meant);
+        }
     }
 }
 

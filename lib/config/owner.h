@@ -13,12 +13,16 @@ void lq_config_note_owner(struct lq_config *config,
                           const struct lq_json_source *document,
                           struct lq_arena *arena);
 
+/* The place of any top-level member of a document. */
+struct lq_place lq_member_place(const struct lq_json_source *source,
+                                const char *key);
+
 /*
- * If `document`, which was parsed from `source`, lacks the member, warns of the
- * first that seems to be meant for it, such as "owner".
+ * For each member of lilyq's that `document`, which was parsed from `source`,
+ * lacks, warns of the first that seems to be meant for it, such as "owner".
  */
-void lq_warn_misspelt_owner(const struct lq_json_source *source,
-                            json_t *document, struct lq_diags *diags);
+void lq_warn_misspelt_members(const struct lq_json_source *source,
+                              json_t *document, struct lq_diags *diags);
 
 /* The first valid name among those that were noted, or NULL. */
 const char *lq_config_owner(const struct lq_config *config);

@@ -325,22 +325,6 @@ static enum lq_status take_element(void *data,
     return LQ_OK;
 }
 
-/* The place of a member of the document. */
-static struct lq_place member_place(const struct file_reader *reader,
-                                    const char *key)
-{
-    struct lq_json_scan scan =
-        lq_json_scan_of(reader->file->text, reader->file->length);
-    struct lq_place place = {.file = reader->file->file};
-
-    while (!place.line && lq_json_scan_next(&scan)) {
-        if (scan.depth == 1 && lq_json_scan_is_key(&scan, key)) {
-            place.line = scan.line;
-        }
-    }
-    return place;
-}
-
 static void check_list(struct file_reader *reader, const char *key,
                        const json_t *value)
 {
@@ -349,10 +333,10 @@ static void check_list(struct file_reader *reader, const char *key,
     struct lq_place place;
 
     if (known && !json_is_array(value) && !json_is_null(value)) {
-        place = member_place(reader, key);
+        place = lq_member_place(reader->file, key);
         lq_error(reader->diags, &place, "'%s' must be an array", key);
     } else if (!known && meant && reader->warnings++ < WARNINGS_MAX) {
-        place = member_place(reader, key);
+        place = lq_member_place(reader->file, key);
         lq_warning(reader->diags, &place, "'%s' is ignored; did you mean '%s'?",
                    key, meant);
     }
@@ -395,7 +379,7 @@ static void finish(struct file_reader *reader, json_t *document,
         check_list(reader, json_object_iter_key(at),
                    json_object_iter_value(at));
     }
-    lq_warn_misspelt_owner(reader->file, document, reader->diags);
+    lq_warn_misspelt_members(reader->file, document, reader->diags);
     note_default_type(reader, document, NULL, 0);
     objects->original_vhost = lq_json_get_text(document, "original_vhost_name",
                                                objects->original_vhost);

@@ -5,7 +5,9 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "live/planned.h"
+#include "live/system.h"
 #include "model/names.h"
+#include "model/removal.h"
 
 #include <string.h>
 
@@ -51,6 +53,8 @@ bool lq_line_is_object(const char *line)
 {
     return !lq_str_equal(line, LQ_LINE_WHOLE_FILE) &&
            !lq_has_prefix(line, LQ_LINE_RETIRED " ") &&
+           !lq_has_prefix(line, LQ_LINE_DELETED " ") &&
+           !lq_has_prefix(line, LQ_LINE_RENAMED " ") &&
            !lq_has_prefix(line, LQ_LINE_KEY " ");
 }
 
@@ -188,6 +192,88 @@ void lq_plan_lines(const struct lq_topology *plan, struct lq_line_set *out)
     add_lines(plan, false, out);
 }
 
+void lq_forgotten_lines(const struct lq_topology *plan,
+                        const struct lq_live *live, struct lq_line_set *out)
+{
+    struct lq_arena *const arena = out->index.arena;
+    const char *const vhost = live->vhost;
+
+    if (!lq_has_removals(plan)) {
+        return;
+    }
+    for (size_t i = 0; i < plan->removals->items.count; ++i) {
+        const struct lq_removal *const at =
+            lq_array_at(&plan->removals->items, i);
+
+        if (lq_removal_of(plan, LQ_FORGET, vhost, at->name)) {
+            lq_line_set_add(out, lq_line_of(LQ_LINE_EXCHANGE, at->name, arena));
+            lq_line_set_add(out, lq_line_of(LQ_LINE_POLICY, at->name, arena));
+        }
+    }
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        const char *const name = lq_live_queue_at(live, i)->name;
+
+        if (lq_queue_removal(plan, LQ_FORGET, vhost, name)) {
+            lq_line_set_add(out, lq_line_of(LQ_LINE_QUEUE, name, arena));
+        }
+    }
+    for (size_t i = 0; i < live->bindings.count; ++i) {
+        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
+        const struct lq_removal *const end =
+            lq_queue_removal(plan, LQ_FORGET, vhost, at->destination);
+
+        if (end) {
+            lq_line_set_add(out, lq_live_binding_line(at, arena));
+        }
+        /* every entry has a dead-letter queue */
+        if (end &&
+            lq_live_queue(live, lq_name_join(arena, end->name,
+                                             LQ_DEAD_LETTER_QUEUE_SUFFIX))) {
+            lq_line_set_add(out,
+                            lq_line_of(LQ_LINE_EXCHANGE, at->source, arena));
+        }
+    }
+}
+
+/* Whether a whole file has no topology in the vhost of a plan. */
+static bool is_only_named(const struct lq_topology *plan)
+{
+    return plan->listed &&
+           plan->exchange_count + plan->queue_count + plan->policy_count == 0;
+}
+
+bool lq_files_retire(const struct lq_topology *plan, const struct lq_live *live,
+                     const char *queue)
+{
+    const struct lq_topology *const whole = lq_whole(plan);
+    const struct lq_removal *const removal =
+        lq_queue_removal(whole, LQ_RETIRE, live->vhost, queue);
+    bool retires =
+        removal && !lq_is_connection_queue(live, queue) &&
+        !lq_queue_removal(whole, LQ_FORGET, live->vhost, queue) &&
+        !lq_other_owner(live, plan->owner,
+                        lq_line_of(LQ_LINE_QUEUE, queue, live->arena)) &&
+        (lq_owner_lists(live, plan->owner, LQ_LINE_QUEUE, queue) ||
+         !(is_only_named(whole) ||
+           lq_owner_lists(live, plan->owner, LQ_LINE_DELETED, removal->name)));
+
+    for (size_t i = 0; retires && i < whole->queue_count; ++i) {
+        retires = !lq_str_equal(whole->queues[i].name, queue);
+    }
+    return retires;
+}
+
+bool lq_files_retire_any(const struct lq_topology *plan,
+                         const struct lq_live *live)
+{
+    for (size_t i = 0; lq_has_removals(plan) && i < live->queues.count; ++i) {
+        if (lq_files_retire(plan, live, lq_live_queue_at(live, i)->name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void lq_external_lines(const struct lq_topology *plan,
                        const struct lq_live *live, struct lq_line_set *out)
 {
@@ -195,6 +281,7 @@ void lq_external_lines(const struct lq_topology *plan,
     struct lq_map entries = {.arena = arena};
 
     add_lines(plan, true, out);
+    lq_forgotten_lines(plan, live, out);
     for (size_t i = 0; i < plan->logical_count; ++i) {
         if (lq_owner(&plan->logicals[i]) == LQ_EXTERNAL) {
             lq_map_keep(&entries, plan->logicals[i].entry->name, plan);
@@ -255,12 +342,9 @@ const struct lq_owner_list *lq_list_of_plan(const struct lq_topology *plan,
 {
     const struct lq_owner_list *const list =
         lq_owner_list_of(live, plan->owner);
-    const bool is_only_named =
-        plan->listed &&
-        plan->exchange_count + plan->queue_count + plan->policy_count == 0;
 
     return !list || list->fault || lq_list_has_spared(plan, list) ||
-                   (is_only_named &&
+                   (is_only_named(plan) &&
                     !lq_line_set_has(&list->lines, LQ_LINE_WHOLE_FILE))
                ? NULL
                : list;

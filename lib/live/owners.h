@@ -20,6 +20,10 @@
 #define LQ_LINE_RETIRED "retired"
 /* With a queue and a pattern: it was unbound while it had such messages. */
 #define LQ_LINE_KEY "key"
+/* With a name that the files still retire, although its queues have gone. */
+#define LQ_LINE_DELETED "deleted"
+/* With a queue, a former name, and a route under that name: live/reverts.h. */
+#define LQ_LINE_RENAMED "renamed"
 /* A line by itself: a whole file has deployed a topology in this vhost. */
 #define LQ_LINE_WHOLE_FILE "whole-file"
 
@@ -98,8 +102,29 @@ const char *lq_binding_line(const struct lq_binding *binding,
 void lq_plan_lines(const struct lq_topology *plan, struct lq_line_set *out);
 
 /*
- * Adds those of the objects that it leaves to somebody else. An external entry
- * stands for all queues and bindings that `live` has under its name.
+ * Adds those of the live objects that its files forget, with the bindings that
+ * lead to them. An entry stands for its queues, and the exchanges that they are
+ * bound to. The plan may declare some of these bindings and exchanges.
+ */
+void lq_forgotten_lines(const struct lq_topology *plan,
+                        const struct lq_live *live, struct lq_line_set *out);
+
+/*
+ * Whether the files of a plan retire a live queue. They do not if it is
+ * planned, forgotten, a connection's or another owner's, nor if somebody has
+ * created it after the owner's queue of that name was deleted.
+ */
+bool lq_files_retire(const struct lq_topology *plan, const struct lq_live *live,
+                     const char *queue);
+
+/* Whether they retire any. */
+bool lq_files_retire_any(const struct lq_topology *plan,
+                         const struct lq_live *live);
+
+/*
+ * Adds the lines of the objects that a plan leaves to somebody else, also by
+ * forgetting them. An external entry stands for all queues and bindings that
+ * `live` has under its name.
  */
 void lq_external_lines(const struct lq_topology *plan,
                        const struct lq_live *live, struct lq_line_set *out);
@@ -144,6 +169,9 @@ struct lq_keeper {
     const char
         *vhost; /* of another environment of the run's owner; else NULL */
 };
+
+/* Why a listed object stays that the files forget. */
+#define LQ_FORGOTTEN "is forgotten by the file, and stays on the broker"
 
 /* "owner 'post'" or "owner 'shop' of vhost 'staging'", printable. */
 const char *lq_keeper_text(struct lq_keeper keeper, struct lq_arena *arena);

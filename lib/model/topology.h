@@ -33,6 +33,7 @@ struct lq_argument {
 };
 
 struct lq_logical;
+struct lq_removals;
 
 /*
  * Every exchange, queue and binding of a plan has these members, whether an
@@ -185,6 +186,7 @@ struct lq_topology {
     struct lq_capacity capacity;
     const char *owner; /* names the deployment, see live/owners.h; or NULL */
     const struct lq_skipped_file *skipped; /* the first of them, or NULL */
+    const struct lq_removals *removals;    /* see model/removal.h; or NULL */
     /* The rest is zero unless definitions files add to the entries. */
     const struct lq_topology *entries; /* the v2 part; it has these logicals */
     const char *vhost;                 /* NULL: the files fit any */

@@ -4,6 +4,7 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "live/planned.h"
+#include "model/removal.h"
 #include "policy/pcre.h"
 #include "prune/retire.h"
 #include "prune/unwanted.h"
@@ -141,11 +142,14 @@ void lq_search_retire(struct unwanted_search *search, struct lq_diags *diags)
         if (object && lq_left_queue_is_refused(search->about, queue)) {
             lq_error(diags, NULL,
                      "queue '%s' has left the file, but has %s: stop the "
-                     "application, or add '--retire %s' to let it empty the "
-                     "queue",
+                     "application; or, to let it empty the queue, add the name "
+                     "to %s or give '--retire %s'; or, to leave the queue as "
+                     "it is, add the name to %s",
                      queue->name,
                      lq_counted(search->arena, queue->consumers, "consumer"),
-                     lq_shell_quoted(search->arena, queue->name));
+                     lq_removal_key(search->about->plan, LQ_RETIRE),
+                     lq_shell_quoted(search->arena, queue->name),
+                     lq_removal_key(search->about->plan, LQ_FORGET));
         }
         if (object) {
             retire_left_queue(search, node, object);

@@ -4,6 +4,7 @@
 #include "compare/unfinished.h"
 #include "live/owners.h"
 #include "live/system.h"
+#include "model/removal.h"
 #include "policy/in_force.h"
 
 bool lq_is_queue_of(const char *queue, const char *name, struct lq_arena *arena)
@@ -25,12 +26,20 @@ bool lq_is_retired(const struct lq_prune_case *about, const char *queue)
     for (const char *rest = about->retire; rest;) {
         if (lq_is_queue_of(queue, lq_next_part(&rest, "\n", arena), arena)) {
             return !lq_queue_named(lq_whole(about->plan), queue) &&
+                   !lq_queue_removal(about->plan, LQ_FORGET, about->live->vhost,
+                                     queue) &&
                    !lq_is_connection_queue(about->live, queue) &&
                    !lq_other_owner(about->live, about->plan->owner,
                                    lq_line_of(LQ_LINE_QUEUE, queue, arena));
         }
     }
-    return lq_map_get(&about->fed, queue);
+    bool is_chosen = !about->only;
+    for (const char *const *name = about->only;
+         name && *name && lq_has_removals(about->plan); ++name) {
+        is_chosen |= lq_is_queue_of(queue, *name, arena);
+    }
+    return (is_chosen && lq_files_retire(about->plan, about->live, queue)) ||
+           lq_map_get(&about->fed, queue);
 }
 
 bool lq_left_queue_is_busy(const struct lq_prune_case *about,
@@ -78,6 +87,13 @@ enum lq_status lq_retire_check(const struct lq_prune_case *about,
                 diags, NULL,
                 "cannot retire queue '%s': remove it from the files first",
                 name);
+        }
+        const struct lq_removal *const forgotten =
+            lq_queue_removal(about->plan, LQ_FORGET, about->live->vhost, name);
+        if (forgotten) {
+            return lq_error(diags, &forgotten->place,
+                            "cannot retire queue '%s': '%s' has '%s'", name,
+                            forgotten->key, forgotten->name);
         }
         /* no error, as the same command may have deleted it */
         if (!lq_is_retired(about, name)) {

@@ -15,9 +15,9 @@ bool lq_is_queue_of(const char *queue, const char *name,
 bool lq_was_retired(const struct lq_prune_case *about, const char *queue);
 
 /*
- * Whether '--retire' names a live queue or its entry, or the queue is `fed`. A
- * queue that is planned, or belongs to a connection or to another owner, is
- * never retired.
+ * Whether '--retire' or the files name a live queue or its entry, or the queue
+ * is `fed`. A queue that is planned or forgotten, or belongs to a connection or
+ * to another owner, is never retired. Only the files' names depend on `only`.
  */
 bool lq_is_retired(const struct lq_prune_case *about, const char *queue);
 
@@ -33,8 +33,8 @@ bool lq_left_queue_is_refused(const struct lq_prune_case *about,
                               const struct lq_live_queue *queue);
 
 /*
- * Refuses the names of planned queues, and warns of those that retire nothing.
- * LQ_OK or LQ_INVALID.
+ * Checks '--retire': refuses the names of planned and forgotten queues, and
+ * warns of those that retire nothing. LQ_OK or LQ_INVALID.
  */
 enum lq_status lq_retire_check(const struct lq_prune_case *about,
                                struct lq_diags *diags) LQ_CHECK;

@@ -5,6 +5,7 @@
 #include "compare/unfinished.h"
 #include "live/owners.h"
 #include "live/planned.h"
+#include "model/removal.h"
 #include "policy/during.h"
 #include "policy/pcre.h"
 #include "prune/deletions.h"
@@ -260,6 +261,7 @@ enum lq_status lq_prune_vhost_plan(struct lq_session *session,
     struct lq_array queues = {.item_size = sizeof(struct lq_live_queue *)};
     enum lq_status status =
         about->plan->entries || about->retire || about->plan->owner ||
+                lq_has_removals(about->plan) ||
                 about->prunes_entries || about->fed.count > 0
             ? lq_prune_count(session, about)
             : LQ_OK;

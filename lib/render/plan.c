@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "model/owner_name.h"
+#include "model/removal.h"
 #include "render/text.h"
 #include "json/write.h"
 
@@ -343,6 +344,34 @@ enum lq_status lq_definitions_render(const struct lq_topology *topology,
     return lq_json_end(&json);
 }
 
+/* Writes the names that the files retire or forget, if there are some. */
+static void write_removals(struct lq_json *json, const struct lq_array *items,
+                           enum lq_removal_kind kind)
+{
+    bool is_open = false;
+
+    for (size_t i = 0; i < items->count; ++i) {
+        const struct lq_removal *const at = lq_array_at(items, i);
+
+        if (at->kind != kind) {
+            continue;
+        }
+        if (!is_open) {
+            lq_json_array_begin(json, lq_removal_members[kind]);
+            is_open = true;
+        }
+        if (at->vhost) {
+            write_name(json, "name", at->name, at->vhost);
+            lq_json_object_end(json);
+        } else {
+            lq_json_text(json, NULL, at->name);
+        }
+    }
+    if (is_open) {
+        lq_json_array_end(json);
+    }
+}
+
 enum lq_status lq_whole_definitions_render(const struct lq_topology *topology,
                                            const char *owner, json_t *records,
                                            const struct lq_policy_set *policies,
@@ -353,6 +382,10 @@ enum lq_status lq_whole_definitions_render(const struct lq_topology *topology,
     lq_json_begin(&json, sink);
     if (owner) {
         lq_json_text(&json, LQ_OWNER_MEMBER, owner);
+    }
+    if (topology->converted && topology->removals) {
+        write_removals(&json, &topology->removals->items, LQ_RETIRE);
+        write_removals(&json, &topology->removals->items, LQ_FORGET);
     }
     write_records(&json, records);
     write_policies(&json, topology, "/", policies);

@@ -269,6 +269,10 @@ enum lq_status lq_run_record_after(struct lq_steps_run *run)
             const struct lq_step *const step = lq_step_at(&part->retained, k);
 
             if (step->may_retire) {
+                /* the files may retire a queue that was not listed */
+                lq_owner_add_line(
+                    &run->owner, part->vhost.name,
+                    lq_line_of(LQ_LINE_QUEUE, step->name, run->diags->arena));
                 lq_owner_add_line(
                     &run->owner, part->vhost.name,
                     lq_line_of(LQ_LINE_RETIRED, step->name, run->diags->arena));

@@ -21,7 +21,9 @@ static void add_claims(const struct lq_list_target *target,
     const struct lq_survey *const survey = target->job->survey;
     const struct lq_array *const lines =
         gains ? &target->added : &target->released.items;
+    struct lq_line_set forgotten = lq_line_set_new(live->arena);
 
+    lq_forgotten_lines(target->vhost->all, live, &forgotten);
     for (size_t i = 0; i < lines->count; ++i) {
         const char *const line = lq_array_pointer(lines, i);
         const bool is_record = lq_has_prefix(line, LQ_LINE_RECORD " ");
@@ -40,7 +42,10 @@ static void add_claims(const struct lq_list_target *target,
                                ? LQ_CLAIM_ADOPT
                                : LQ_CLAIM_CREATE;
         }
-        claim.keeper = lq_owner_keeper(target->job, live, line);
+        claim.is_forgotten = !gains && lq_line_set_has(&forgotten, line);
+        if (!claim.is_forgotten) {
+            claim.keeper = lq_owner_keeper(target->job, live, line);
+        }
         ++out->counts[claim.action];
         lq_array_add(&out->items, &claim, live->arena);
     }
@@ -101,7 +106,9 @@ const char *lq_claim_text(const struct lq_claim *claim, struct lq_arena *arena)
     }
     if (claim->action == LQ_CLAIM_RELEASE) {
         return lq_format(arena, "leave %s: it %s", text,
-                         lq_release_reason(claim->keeper, arena));
+                         claim->is_forgotten
+                             ? LQ_FORGOTTEN
+                             : lq_release_reason(claim->keeper, arena));
     }
     return claim->keeper.owner
                ? lq_format(arena, "%s, which %s lists too", text,

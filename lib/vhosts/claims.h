@@ -10,7 +10,7 @@
 enum lq_claim_action {
     LQ_CLAIM_CREATE, /* the run lists the object, and then creates it */
     LQ_CLAIM_ADOPT,  /* it lists an object that exists, or merges a vhost */
-    LQ_CLAIM_RELEASE /* it stays, as external or as a keeper's */
+    LQ_CLAIM_RELEASE /* it stays: external, forgotten or a keeper's */
 };
 
 #define LQ_CLAIM_ACTIONS (LQ_CLAIM_RELEASE + 1)
@@ -23,6 +23,7 @@ struct lq_claim {
     const char *line;
     const char *vhost; /* in a whole file, but not for a record; else NULL */
     struct lq_keeper keeper;
+    bool is_forgotten; /* the files release it by name */
 };
 
 /* They live in the arena of the run. All zero: it has no owner. */

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "model/names.h"
+#include "model/removal.h"
 #include "policy/options.h"
 
 #include <string.h>
@@ -127,6 +128,37 @@ static bool is_waiting_key(const struct line_judge *judge, const char *line)
 }
 
 /*
+ * Marks the names that the files retire, once their queues are gone. Such a
+ * name may stay in the files, and must not retire somebody's later queue.
+ */
+static void add_deleted(const struct line_judge *judge)
+{
+    struct lq_list_target *const target = judge->target;
+    const struct lq_topology *const plan = target->vhost->all;
+    const struct lq_live *const live = judge->live;
+    struct lq_map in_use = {.arena = live->arena};
+
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        const char *const name = lq_live_queue_at(live, i)->name;
+
+        lq_map_keep(&in_use, name, live);
+        lq_map_keep(&in_use, lq_name_entry(name, live->arena), live);
+    }
+    for (size_t i = 0; i < plan->removals->items.count; ++i) {
+        const struct lq_removal *const at =
+            lq_array_at(&plan->removals->items, i);
+        const char *const line =
+            lq_line_of(LQ_LINE_DELETED, at->name, live->arena);
+
+        if (lq_removal_of(plan, LQ_RETIRE, live->vhost, at->name) &&
+            (lq_line_set_has(target->seen, line) ||
+             (judge->shows_topology && !lq_map_get(&in_use, at->name)))) {
+            lq_line_set_add(&target->lines, line);
+        }
+    }
+}
+
+/*
  * Adds to `lines` what the run does not require, but the list is to hold. If
  * the vhost `detaches` from a whole file, that file's lines go.
  */
@@ -170,13 +202,16 @@ static void add_remaining(struct lq_list_target *target,
             if (is_waiting_key(&judge, line)) {
                 lq_line_set_add(&target->lines, line);
             }
-        } else if (!lq_str_equal(line, LQ_LINE_WHOLE_FILE) &&
+        } else if (lq_line_is_object(subject) &&
                    stays_listed(&judge, subject) &&
                    (subject == line ||
                     !lq_line_set_has(&judge.planned, subject))) {
             lq_line_set_add(&target->lines, line);
             has_topology |= !lq_has_prefix(line, LQ_LINE_RECORD " ");
         }
+    }
+    if (has_topology && lq_has_removals(target->vhost->all)) {
+        add_deleted(&judge);
     }
     if (has_topology && !detaches &&
         lq_line_set_has(target->seen, LQ_LINE_WHOLE_FILE)) {
@@ -254,6 +289,7 @@ void lq_list_decide(struct lq_list_target *target, const struct lq_live *live)
     }
     /* the usual run finds the list as its file, and needs no more work */
     if (target->added.count > 0 || target->vhost->plan->whole ||
+        lq_has_removals(target->vhost->all) ||
         held->items.count != target->required.items.count ||
         lq_lines_lacking(target->seen, held).count > 0) {
         target->lines = empty;

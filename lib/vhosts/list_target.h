@@ -21,7 +21,7 @@ struct lq_list_target {
     struct lq_array added;   /* const char *: the `lines` that the list lacks */
     struct lq_array dropped; /* const char *: the list's other lines */
     struct lq_line_set present;  /* what exists; empty if no line changes */
-    struct lq_line_set released; /* dropped: external, or a keeper's */
+    struct lq_line_set released; /* dropped, though they exist */
 };
 
 /* Sets `required` for a vhost that holds `live`. LQ_OK or LQ_NOMEM. */

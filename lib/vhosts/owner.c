@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "model/names.h"
+#include "model/removal.h"
 
 #include <string.h>
 
@@ -48,7 +49,7 @@ static struct lq_array list_vhosts(const struct lq_owner_job *job)
     return lq_survey_pairs(job->survey, job->wanted, NULL);
 }
 
-/* Whether a plan keeps or renames a queue that the owner lists. */
+/* Whether files keep, rename, retire or forget a queue that the owner lists. */
 static bool shares_queue(const struct lq_topology *plan,
                          const struct lq_live *live,
                          const struct lq_array *renames)
@@ -67,6 +68,14 @@ static bool shares_queue(const struct lq_topology *plan,
     for (size_t i = 0; !shares && renames && i < renames->count; ++i) {
         shares = lq_owner_lists(live, plan->owner, LQ_LINE_QUEUE,
                                 lq_array_pointer(renames, i));
+    }
+    for (size_t i = 0;
+         !shares && plan->removals && i < plan->removals->items.count; ++i) {
+        const struct lq_removal *const at =
+            lq_array_at(&plan->removals->items, i);
+
+        shares = lq_removal_of(plan, at->kind, live->vhost, at->name) &&
+                 lq_owner_lists(live, plan->owner, LQ_LINE_QUEUE, at->name);
     }
     return shares;
 }
@@ -135,15 +144,16 @@ const char *lq_owner_mismatch(const struct lq_owner_job *job,
                : lq_format(
                      arena,
                      "owner '%s' has deployed %s%s, such as '%s', but the "
-                     "input "
-                     "has none of them: check the file and the owner's name; "
-                     "then add '--rename OLD=NEW' for a renamed queue, or "
-                     "'--force-owner' to deploy it as it is",
+                     "input has none of them: check the file and the owner's "
+                     "name; then add a removed queue to %s, give a renamed "
+                     "queue 'renamed_from' or '--rename OLD=NEW', or deploy "
+                     "the input as it is with '--force-owner'",
                      owner, lq_counted(arena, serving.count, "queue"),
                      where ? lq_format(arena, " with vhost '%s'",
                                        lq_shown(arena, where))
                            : "",
-                     (const char *)lq_array_pointer(&serving, 0));
+                     (const char *)lq_array_pointer(&serving, 0),
+                     lq_removal_key(job->wanted->first.all, LQ_RETIRE));
 }
 
 /*

@@ -38,7 +38,7 @@ enum lq_status lq_owner_check_list(const struct lq_live *live,
 
 /*
  * Why the files are probably not the owner's, printable: the lists have queues
- * in service, and the files keep and rename none. NULL if they do. `renames`
+ * in service, and the files name none of them. NULL if they do. `renames`
  * has the further former names of queues, as const char *, or is NULL.
  */
 const char *lq_owner_mismatch(const struct lq_owner_job *job,

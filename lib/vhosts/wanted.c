@@ -1,6 +1,7 @@
 #include "vhosts/wanted.h"
 
 #include "base/text.h"
+#include "config/removals.h"
 #include "plan/plan.h"
 
 bool lq_topology_is_empty(const struct lq_topology *plan)
@@ -25,6 +26,7 @@ struct lq_topology lq_wanted_nothing(const struct lq_wanted *wanted,
     return (struct lq_topology){.entries = &no_entries,
                                 .vhost = vhost,
                                 .owner = wanted->owner,
+                                .removals = wanted->removals,
                                 .spared = wanted->definitions.spared,
                                 .skips_policies =
                                     wanted->definitions.skip_policies,
@@ -130,21 +132,25 @@ struct lq_topology *lq_plan_with_owner(const struct lq_topology *plan,
     return copy;
 }
 
-/* The same for a list of plans, which also get the skipped files. */
+/* The same for a list of plans, which also get what else the files say. */
 static const struct lq_topology *with_owner(const struct lq_topology *list,
                                             const struct lq_wanted *wanted,
-                                            struct lq_arena *arena)
+                                            struct lq_diags *diags)
 {
     const struct lq_topology **link = &list;
 
     while (*link) {
         struct lq_topology *const copy =
-            lq_plan_with_owner(*link, wanted->owner, arena);
+            lq_plan_with_owner(*link, wanted->owner, diags->arena);
 
         if (!copy) {
             return NULL;
         }
         copy->skipped = wanted->skipped;
+        copy[0].removals = copy[1].removals = wanted->removals;
+        diags->vhost = list->next ? copy->vhost : NULL;
+        lq_removals_check(copy, diags);
+        diags->vhost = NULL;
         *link = copy;
         link = &copy->next;
     }
@@ -168,10 +174,12 @@ enum lq_status lq_wanted_plan(struct lq_wanted *wanted, struct lq_diags *diags)
     wanted->definitions.files = config->definitions.items;
     wanted->definitions.count = config->definitions.count;
     plan = status == LQ_OK ? plan : NULL;
+    const size_t errors = diags->error_count;
+    wanted->removals =
+        lq_config_removals(config, wanted->definitions.from_vhost, diags);
     status = lq_worse(status, add_definitions(wanted, diags, &plan));
-    if (status == LQ_OK && plan && (wanted->owner || wanted->skipped)) {
-        plan = with_owner(plan, wanted, diags->arena);
-    }
+    plan = with_owner(plan, wanted, diags);
+    status = lq_worse(status, lq_diags_status(diags, errors));
     for (; status == LQ_OK && plan && vhost; plan = plan->next) {
         struct lq_vhost *const next =
             plan->next ? lq_alloc(diags->arena, sizeof(*next)) : NULL;
