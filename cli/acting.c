@@ -63,14 +63,21 @@ static const struct option_row no_lock_option = {
     .name = "no-lock",
     .help = "run even if somebody else may be working on the same messages"};
 
-const struct option_row *const acting_options[] = {
-    &format_option,         &option_dlq,
-    &option_input,          &option_env,
-    &expect_option,         &dry_run_option,
-    &save_selection_option, &selection_option,
-    &window_option,         &journal_option,
-    &resume_option,         &audit_option,
-    &no_lock_option,        NULL};
+const struct option_row *const acting_options[] = {&format_option,
+                                                   &option_dlq,
+                                                   &option_input,
+                                                   &option_env,
+                                                   &expect_option,
+                                                   &dry_run_option,
+                                                   &save_selection_option,
+                                                   &selection_option,
+                                                   &window_option,
+                                                   &journal_option,
+                                                   &resume_option,
+                                                   &audit_option,
+                                                   &no_lock_option,
+                                                   &option_yes,
+                                                   NULL};
 
 bool acting_count(const struct invocation *invocation,
                   const struct option_row *row, size_t least, size_t *out)
@@ -149,9 +156,9 @@ static void describe_move(const struct invocation *invocation,
     }
 }
 
-/* Puts the question, with all that it takes to answer it. */
-static void put(struct invocation *invocation,
-                const struct lilyq_intent *intent)
+/* Says all that it takes to answer the question. */
+static void describe(struct invocation *invocation,
+                     const struct lilyq_intent *intent)
 {
     struct lq_arena *const arena = invocation->arena;
 
@@ -174,10 +181,6 @@ static void put(struct invocation *invocation,
                          lq_counted(arena, intent->others - intent->refused,
                                     "other message"));
     }
-    fprintf(stderr,
-            "To %s, type the number of messages; to cancel, press Enter: ",
-            command_verb(invocation->command, &cmd_dlq));
-    (void)fflush(stderr); /* the line has no end */
 }
 
 /* Looks whether an answer has been typed; called until there is one. */
@@ -188,8 +191,18 @@ static enum lilyq_consent ask(void *data, const struct lilyq_intent *intent)
     char line[32] = "";
     uint64_t number = 0;
 
+    if (option_text(invocation, &option_yes)) {
+        if (!invocation->reporter.quiet) {
+            describe(invocation, intent);
+        }
+        return LILYQ_AGREED;
+    }
     if (!invocation->watch.asked) {
-        put(invocation, intent);
+        describe(invocation, intent);
+        fprintf(stderr,
+                "To %s, type the number of messages; to cancel, press Enter: ",
+                command_verb(invocation->command, &cmd_dlq));
+        (void)fflush(stderr); /* the line has no end */
         invocation->watch.asked = true;
     }
     if (poll(&input, 1, 0) <= 0) {
@@ -209,6 +222,8 @@ static bool read_options(const struct invocation *invocation,
     const bool given = option_text(invocation, &expect_option) != NULL;
     const bool asks = !given && !option_text(invocation, &resume_option) &&
                       !option_text(invocation, &selection_option);
+    const bool can_answer =
+        option_text(invocation, &option_yes) || report_can_ask(invocation);
 
     out->letters = meant;
     out->actor = words_actor(invocation->arena);
@@ -221,18 +236,18 @@ static bool read_options(const struct invocation *invocation,
     out->spend_delivery =
         option_text(invocation, &option_spend_delivery) != NULL;
     /* the question, or the dry run before it, names queues without one */
-    out->allow_no_consumer |= asks && report_can_ask(invocation);
+    out->allow_no_consumer |= asks && can_answer;
     letters_read(invocation, meant);
     if (!acting_count(invocation, &expect_option, 0, expected) ||
         !acting_count(invocation, &window_option, 1, &out->window)) {
         return false;
     }
     if (asks && !out->dry_run &&
-        !option_text(invocation, &save_selection_option) &&
-        !report_can_ask(invocation)) {
-        report_error(invocation,
-                     "'--expect COUNT' is required without a terminal; "
-                     "'--dry-run' counts the messages");
+        !option_text(invocation, &save_selection_option) && !can_answer) {
+        report_error(
+            invocation,
+            "'--yes' or '--expect COUNT' is required without a terminal; "
+            "'--dry-run' counts the messages");
         return false;
     }
     return true;

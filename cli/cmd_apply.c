@@ -70,11 +70,17 @@ static const struct option_row *const options[] = {&format_option,
                                                    &update_option,
                                                    &option_update_passwords,
                                                    NULL};
-static const struct option_row *const apply_options[] = {
-    &dry_run_option,    &no_preflight_option,   &max_in_flight_option,
-    &pause_option,      &fail_option,           &confirm_option,
-    &option_no_confirm, &option_expect_dropped, &option_read_messages,
-    NULL};
+static const struct option_row *const apply_options[] = {&dry_run_option,
+                                                         &no_preflight_option,
+                                                         &max_in_flight_option,
+                                                         &pause_option,
+                                                         &fail_option,
+                                                         &confirm_option,
+                                                         &option_no_confirm,
+                                                         &option_yes,
+                                                         &option_expect_dropped,
+                                                         &option_read_messages,
+                                                         NULL};
 
 /* "3 exchanges, 5 queues, 5 bindings", counted in one way */
 static const char *counted(struct lq_arena *arena,
@@ -411,6 +417,7 @@ static enum exit_code find_consent(struct invocation *invocation, bool *asks)
         invocation, &confirm_option, &option_no_confirm, "confirm", asks);
 
     *asks = *asks && !invocation->saved_plan &&
+            !option_text(invocation, &option_yes) &&
             mode_of(invocation) != LILYQ_DRY_RUN;
     if (code != EXIT_DONE || !*asks || report_can_ask(invocation)) {
         return code;
@@ -418,7 +425,7 @@ static enum exit_code find_consent(struct invocation *invocation, bool *asks)
     return command_refuse(
         invocation, "nobody can confirm without a terminal: save 'lilyq plan', "
                     "review it, and apply the saved plan, as in 'lilyq apply "
-                    "plan.json'; or use '--no-confirm'");
+                    "plan.json'; or use '--yes'");
 }
 
 /* Refuses a saved plan that is not what the entries plan now. */
@@ -530,7 +537,7 @@ const struct command cmd_apply = {
         "\n"
         "PLAN is a plan saved as JSON: nothing is written unless it is still "
         "what the files plan. With --confirm, or [broker] confirm = yes, "
-        "somebody at a terminal has to agree.",
+        "somebody has to agree, at a terminal or with --yes.",
     .examples = "  lilyq apply --dry-run\n"
                 "  lilyq apply --url amqps://deployer@rabbit/shop "
                 "--password-file secret\n",

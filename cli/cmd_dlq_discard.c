@@ -22,8 +22,9 @@ const struct command cmd_dlq_discard = {
     .about =
         "Deletes messages from the dead-letter queue of an entry, each after "
         "the journal has a full copy for 'lilyq dlq restore'. It asks before "
-        "it starts; without a terminal, --expect gives the number of messages. "
-        "If it finds a different number, it does nothing and exits with 4.\n"
+        "it starts; without a terminal, --yes agrees, or --expect gives the "
+        "number of messages. If it finds a different number, it does nothing "
+        "and exits with 4.\n"
         "\n"
         "QUEUE is the name of an entry. With --dlq, leave it out.",
     .examples = "  lilyq dlq discard --expect 12 --code ORDER_CANCELLED "

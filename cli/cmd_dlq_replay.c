@@ -149,8 +149,8 @@ const struct command cmd_dlq_replay = {
         "It first checks whether a replay can work. If it finds a problem, "
         "such as a full queue or messages that would be refused again, "
         "it does nothing and exits with 4. It asks before it starts; without a "
-        "terminal, --expect gives the number of messages. It stops as soon as "
-        "messages come back.\n"
+        "terminal, --yes agrees, or --expect gives the number of messages. It "
+        "stops as soon as messages come back.\n"
         "\n"
         "QUEUE is the name of an entry. With --dlq, leave it out: each message "
         "then returns to the queue that it failed in, and to no other.",

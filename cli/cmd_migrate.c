@@ -39,20 +39,12 @@ const struct option_row option_close_busy = {
     .help = "with --live, close consumers that do not get idle; the messages "
             "that they hold are delivered again"};
 
-static const struct option_row *const options[] = {&option_only,
-                                                   &option_live,
-                                                   &option_attach_timeout,
-                                                   &option_close_busy,
-                                                   &option_rename,
-                                                   &option_publishers_stopped,
-                                                   &option_expect_dropped,
-                                                   &option_read_messages,
-                                                   &steps_no_lock_option,
-                                                   &confirm_option,
-                                                   &option_no_confirm,
-                                                   &option_policies,
-                                                   &option_no_policies,
-                                                   NULL};
+static const struct option_row *const options[] = {
+    &option_only,           &option_live,          &option_attach_timeout,
+    &option_close_busy,     &option_rename,        &option_publishers_stopped,
+    &option_expect_dropped, &option_read_messages, &steps_no_lock_option,
+    &confirm_option,        &option_no_confirm,    &option_yes,
+    &option_policies,       &option_no_policies,   NULL};
 
 static bool ask(struct invocation *invocation,
                 const struct lilyq_steps_report *found)
@@ -77,7 +69,7 @@ static enum exit_code settle_confirmation(struct invocation *invocation,
         invocation, &confirm_option, &option_no_confirm, "confirm", &asks);
 
     if (code != EXIT_DONE || !asks || steps_dry(invocation) ||
-        steps_reviewed(invocation)) {
+        steps_reviewed(invocation) || option_text(invocation, &option_yes)) {
         return code;
     }
     if (report_can_ask(invocation)) {
@@ -90,13 +82,14 @@ static enum exit_code settle_confirmation(struct invocation *invocation,
             invocation,
             "nobody can confirm without a terminal: save 'lilyq migrate "
             "--dry-run -o json', review the file, and pass it with "
-            "'--steps'; or use '--no-confirm'");
+            "'--steps'; or use '--yes'");
         return EXIT_INVALID;
     }
     /* scripts for release 44a0f29 have this key for apply, and must work */
     report_warning(invocation,
                    "'confirm = yes' is ignored without a terminal; '--steps' "
-                   "limits a migration to steps that were reviewed");
+                   "limits a migration to steps that were reviewed, and "
+                   "'--yes' agrees to any");
     return EXIT_DONE;
 }
 

@@ -55,19 +55,14 @@ const struct option_row option_no_owns_vhost = {
     .name = "no-owns-vhost",
     .help = "allow other topologies, even if [broker] owns_vhost is set"};
 
-static const struct option_row *const options[] = {&expect_option,
-                                                   &max_steps_option,
-                                                   &option_against,
-                                                   &only_option,
-                                                   &option_retire,
-                                                   &option_move_letters,
-                                                   &option_read_messages,
-                                                   &steps_no_lock_option,
-                                                   &option_owns_vhost,
-                                                   &option_no_owns_vhost,
-                                                   &option_no_policies,
-                                                   &option_whole_file,
-                                                   NULL};
+static const struct option_row *const options[] = {
+    &option_yes,           &expect_option,
+    &max_steps_option,     &option_against,
+    &only_option,          &option_retire,
+    &option_move_letters,  &option_read_messages,
+    &steps_no_lock_option, &option_owns_vhost,
+    &option_no_owns_vhost, &option_no_policies,
+    &option_whole_file,    NULL};
 
 static bool ask_for_count(size_t queues)
 {
@@ -81,10 +76,17 @@ static bool ask_for_count(size_t queues)
            lq_parse_u64(line, &typed) == LQ_NUMBER_OK && typed == queues;
 }
 
-/* Shows the steps at a terminal, and asks for the number of queues, if any. */
+/* Shows the steps. Without '--yes', asks for the number of queues, if any. */
 static bool ask(const struct invocation *invocation, size_t queues)
 {
-    steps_show(invocation);
+    const bool yes = option_text(invocation, &option_yes) != NULL;
+
+    if (!yes || !invocation->reporter.quiet) {
+        steps_show(invocation);
+    }
+    if (yes) {
+        return true;
+    }
     report_paragraph(invocation, "This deletes %s.",
                      steps_deletions(invocation));
     if (queues > 0 ? ask_for_count(queues) : interrupt_or_yes("prune")) {
@@ -132,12 +134,13 @@ static bool can_agree(const struct invocation *invocation)
         return false;
     }
     if (option_text(invocation, &expect_option) || steps_reviewed(invocation) ||
-        steps_dry(invocation) || report_can_ask(invocation)) {
+        option_text(invocation, &option_yes) || steps_dry(invocation) ||
+        report_can_ask(invocation)) {
         return true;
     }
     report_error(invocation,
-                 "'--expect COUNT' is required without a terminal; '--dry-run' "
-                 "counts the queues, and the steps for '--max-steps'");
+                 "'--yes' or '--expect COUNT' is required without a terminal; "
+                 "'--dry-run' counts the queues, and the steps for '--max-steps'");
     return false;
 }
 
@@ -166,8 +169,9 @@ enum exit_code prune_pass_options(struct invocation *invocation)
 static enum exit_code prepare(struct invocation *invocation,
                               struct stepping *stepping)
 {
-    stepping->asks = !option_text(invocation, &expect_option) &&
-                     !steps_reviewed(invocation);
+    stepping->shows =
+        !option_text(invocation, &expect_option) && !steps_reviewed(invocation);
+    stepping->asks = stepping->shows && !option_text(invocation, &option_yes);
     return prune_pass_options(invocation);
 }
 
@@ -208,8 +212,9 @@ const struct command cmd_prune = {
              "messages.\n"
              "\n"
              "The command checks everything first, shows the steps, and asks "
-             "before it starts; without a terminal, --expect gives the number "
-             "of queues, and --max-steps limits all deletions. It names what "
+             "before it starts. In a script, --yes agrees to whatever it "
+             "finds, and --expect only to that number of queues; --max-steps "
+             "limits all deletions. It names what "
              "it deleted. With --dry-run it only prints the steps, and exits "
              "with 3 if there are any. To resume after a stop, run it again.\n"
              "\n"

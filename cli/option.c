@@ -37,6 +37,10 @@ const struct option_row option_no_color = {
     .name = "no-color", .help = "use no colour, as --color never"};
 const struct option_row option_help = {
     .name = "help", .letter = 'h', .help = "print help; -h prints a summary"};
+const struct option_row option_yes = {
+    .name = "yes",
+    .letter = 'y',
+    .help = "agree without being asked; all checks and limits still apply"};
 const struct option_row option_version = {.name = "version",
                                           .help = "print the version"};
 
@@ -252,8 +256,7 @@ bool option_repeats(const struct option_row *row)
 
 /* Reads the value of one option; NULL for a flag. */
 enum exit_code option_give(struct invocation *invocation,
-                                 const struct option_row *row,
-                                 const char *argument)
+                           const struct option_row *row, const char *argument)
 {
     struct options *const given = &invocation->options;
     struct option_value value = {row, argument ? argument : "", 0};
@@ -410,12 +413,8 @@ static const char *find_advice(const struct command *command,
         !lq_str_equal(option, "--auto-approve")) {
         return NULL;
     }
-    if (option_find(command, "no-confirm")) {
-        return "'--no-confirm' skips the question";
-    }
-    return option_find(command, "expect")
-               ? "'--expect COUNT' answers the question, and '--dry-run' counts"
-               : "it asks nothing";
+    return option_find(command, "yes") ? "'--yes' answers the question"
+                                       : "it asks nothing";
 }
 
 /* `given` has its dashes, and no value. */

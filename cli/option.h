@@ -92,6 +92,10 @@ extern const struct option_row option_no_color;
 extern const struct option_row option_help;
 extern const struct option_row *const common_options[];
 
+/* Of every command that asks. It stands for the answer, and for nothing else.
+ */
+extern const struct option_row option_yes;
+
 /* Before a command's name only. */
 extern const struct option_row option_version;
 

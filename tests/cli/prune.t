@@ -24,7 +24,7 @@ refuses() {
     has "$err" "$1" 'and it says why'
 }
 
-refuses "'--expect COUNT' is required without a terminal; '--dry-run' counts the queues, and the steps for '--max-steps'"
+refuses "'--yes' or '--expect COUNT' is required without a terminal; '--dry-run' counts the queues, and the steps for '--max-steps'"
 refuses "'--expect' must be a whole number, at least 0, not 'few'" --expect few
 refuses "'--max-steps' must be a whole number, at least 0, not 'few'" --expect 0 --max-steps few
 refuses "give its URL with '--management-url'" --dry-run

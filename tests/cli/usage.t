@@ -116,10 +116,10 @@ usage 'knows the usual word for checking a file' \
     "unknown command 'validate'; did you mean 'lint'?" validate
 usage 'says how to name a file' \
     "'apply' has no option '-f': name files without an option" apply -f lilyq.ini
-usage 'says how to skip a question' \
-    "'apply' has no option '--yes': '--no-confirm' skips the question" apply --yes
-usage 'says how to answer one' \
-    "'prune' has no option '-y': '--expect COUNT' answers the question, and '--dry-run' counts" prune -y
+usage 'says how to answer a question' \
+    "'sync' has no option '--auto-approve': '--yes' answers the question" sync --auto-approve
+usage 'says that there is none' \
+    "'diff' has no option '-y': it asks nothing" diff -y
 usage 'knows the usual letter for the version' \
     "unknown option '-V'; did you mean 'lilyq --version'?" -V
 usage 'knows the usual option for colour' \
