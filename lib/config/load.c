@@ -8,6 +8,7 @@
 #include "config/directory.h"
 #include "config/ini_lines.h"
 #include "config/owner.h"
+#include "config/yaml.h"
 #include "model/owner_name.h"
 #include "json/parse.h"
 
@@ -139,8 +140,10 @@ static enum language find_language(const struct lq_document *document)
             begins(&line, "rabbitmq.")) {
             return LANGUAGE_TOML;
         }
-        if (!is_toml && (begins(&line, "---") || begins(&line, "queues:") ||
-                         begins(&line, "rabbitmq:"))) {
+        if (!is_toml &&
+            (begins(&line, "---") || begins(&line, "queues:") ||
+             begins(&line, "rabbitmq:") || begins(&line, "apiVersion:") ||
+             begins(&line, "exchanges:"))) {
             return LANGUAGE_YAML;
         }
         if (begins(&line, "[queue:")) {
@@ -158,11 +161,20 @@ static void load_entries(struct lq_config *config, const char *file,
     const struct lq_place place = {.file = file};
     const char *const text = document->text;
     const size_t length = document->length;
+    const bool has_brace = first_byte(text, length, "[ \t\v\f\r\n") == '{';
     enum language language = LANGUAGE_INI;
+    unsigned line = 0;
 
     if (length > LQ_ENTRIES_MAX_BYTES) {
         lq_error(diags, &place, "must be at most %zu MiB",
                  LQ_ENTRIES_MAX_BYTES / 1024 / 1024);
+    } else if ((line = lq_manifest_line(text, length, has_brace)) > 0) {
+        lq_error(diags, &(struct lq_place){.file = file, .line = line},
+                 "is a Kubernetes manifest for RabbitMQ's topology operator, "
+                 "which lilyq reads neither as YAML nor as JSON: "
+                 "once the operator has applied it, get a file from that "
+                 "broker with 'lilyq export --management-url URL --vhost VHOST "
+                 "> definitions.json'");
     } else if (is_json(document)) {
         lq_json_load(config, file, text, length, diags);
         lq_config_note_owner(
@@ -171,15 +183,18 @@ static void load_entries(struct lq_config *config, const char *file,
         lq_error(diags, &place,
                  "looks like JSON, but is read as INI; use '-i json' or a name "
                  "that ends in .json");
-    } else if (first_byte(text, length, "[ \t\v\f\r\n") == '{') {
+    } else if (has_brace) {
         /* as 'jq --slurp' writes it; no section's name begins with a brace */
         lq_error(diags, &place,
                  "looks like a JSON array, but must be one object: take it "
                  "out, for example with \"jq '.[0]'\"");
     } else if ((language = find_language(document)) == LANGUAGE_YAML) {
         lq_error(diags, &place,
-                 "looks like YAML, which lilyq does not read: convert it to "
-                 "JSON, for example with yq");
+                 "looks like YAML, which lilyq does not read: %s",
+                 lq_yaml_is_convertible(text, length)
+                     ? "convert it to JSON, for example with yq"
+                     : "it takes queue entries, as 'lilyq init' writes them, "
+                       "or definitions, as 'lilyq export' prints them");
     } else if (language == LANGUAGE_TOML) {
         lq_toml_load(config, file, text, length, diags);
     } else {
