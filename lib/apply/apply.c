@@ -4,6 +4,7 @@
 #include "apply/job.h"
 #include "apply/policy_guard.h"
 #include "base/clock.h"
+#include "base/hooks.h"
 #include "base/quantity.h"
 #include "base/text.h"
 #include "broker/redelivered.h"
@@ -596,6 +597,32 @@ static enum lq_status check_claims(struct lq_apply_run *run)
     return status;
 }
 
+/* Names what '--create-vhost' writes, since the report has only the files. */
+static void announce_new_vhosts(const struct lq_apply_run *run,
+                                const char *verb)
+{
+    const struct lq_records *const records = &run->survey->new_vhosts;
+    struct lq_arena *const arena = run->diags->arena;
+
+    for (size_t i = 0; i < records->items.count; ++i) {
+        lq_hooks_notice(
+            run->survey->client->hooks,
+            lq_format(arena, "%s %s", verb,
+                      lq_record_label(lq_record_at(records, i), arena)));
+    }
+}
+
+static enum lq_status check_new_vhosts(struct lq_apply_run *run)
+{
+    const enum lq_status status = lq_survey_check_creator(run->survey);
+
+    run->conflict |= status == LQ_REFUSED;
+    if (status == LQ_OK && run->report->mode == LILYQ_DRY_RUN) {
+        announce_new_vhosts(run, "would create");
+    }
+    return status;
+}
+
 enum lq_status lq_apply_check(const struct lq_apply_request *request,
                               struct lq_diags *diags,
                               struct lq_apply_report *report,
@@ -622,6 +649,7 @@ enum lq_status lq_apply_check(const struct lq_apply_request *request,
     if (status == LQ_OK && !request->survey) {
         survey->records = request->records;
         survey->reads_messages = request->reads_messages;
+        survey->creates_vhosts = request->creates_vhosts;
         status = lq_survey_open(survey, request->wanted, request->connection,
                                 request->hooks, with_api, diags);
     }
@@ -636,6 +664,9 @@ enum lq_status lq_apply_check(const struct lq_apply_request *request,
     }
     if (status == LQ_OK && run->owner.survey) {
         run->conflict |= lq_owner_check(&run->owner, NULL) != LQ_OK;
+    }
+    if (status == LQ_OK && !request->survey) {
+        status = check_new_vhosts(run);
     }
     if (status == LQ_OK) {
         status = refuse_conflicts(run);
@@ -655,9 +686,12 @@ enum lq_status lq_apply_write(struct lq_apply_run *run)
     struct lq_records_job *const records = &run->survey->records;
     struct lq_owner_job *const alone = run->owner.survey ? &run->owner : NULL;
     struct lq_owner_job *const owner = alone ? alone : run->request->owner;
-    enum lq_status status =
-        alone ? lq_owner_record(alone, LQ_BEFORE_WRITES) : LQ_OK;
 
+    announce_new_vhosts(run, "creating");
+    enum lq_status status = lq_survey_create_vhosts(run->survey, &run->wrote);
+    if (status == LQ_OK && alone) {
+        status = lq_owner_record(alone, LQ_BEFORE_WRITES);
+    }
     if (status == LQ_OK && records->wanted) {
         status = lq_records_write(records, LQ_RECORDS_VHOSTS);
     }

@@ -17,6 +17,7 @@ struct lq_apply_request {
     struct lq_records_job records;   /* only its options */
     bool forces_owner;               /* LILYQ_OPTION_FORCE_OWNER */
     bool reads_messages;             /* LILYQ_OPTION_READ_MESSAGES */
+    bool creates_vhosts;             /* LILYQ_OPTION_CREATE_VHOST */
     lq_definitions_fn *render_definitions;
     /* The rest is for sync; apply alone leaves it zeroed. */
     struct lq_survey *survey; /* open, with the options of `records` */

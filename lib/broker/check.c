@@ -124,7 +124,7 @@ static enum lq_status examine_way(struct broker_check *check)
     enum lq_status status = look_for_login(check, &name);
 
     if ((status == LQ_REFUSED || status == LQ_INVALID) &&
-        !check->route->check_writes) {
+        (!check->route->check_writes || check->route->lacks_vhost)) {
         status = lq_amqp_ask_cluster_name(&check->way, &check->causes, &name);
     }
     if (check->evidence == EVIDENCE_NONE && *name) {
@@ -203,7 +203,8 @@ static bool accept_evidence(const struct broker_check *check,
 {
     const enum lilyq_broker_check wanted = check->route->check;
 
-    if (check->evidence == EVIDENCE_SAME_BROKER) {
+    if (check->evidence == EVIDENCE_SAME_BROKER ||
+        (check->evidence == EVIDENCE_SAME_NAME && check->route->lacks_vhost)) {
         return true;
     }
     if (check->evidence == EVIDENCE_OTHER_BROKER) {

@@ -18,6 +18,14 @@ struct lq_client {
     bool is_preview;                  /* see lq_client_preview() */
     /* The user lets checks read queues that an application may consume. */
     bool reads_messages;
+    /* A plan is made as if no queue had consumers, and only streams messages.
+     */
+    bool assumes_idle;
+    /* The lock of another run that has refused a session last. */
+    struct {
+        const char *vhost;
+        const char *name; /* NULL: none has */
+    } busy_lock;
     /* Of broker/redelivered.c; a reopened client shares it. */
     struct lq_array *redelivered;
     /* Of live/cluster.c: the management URL that last saw all nodes run. */

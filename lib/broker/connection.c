@@ -38,7 +38,8 @@ const char *lq_vhost_advice(const struct lq_connection *connection,
 
     return lq_format(
         arena,
-        "; to create it: rabbitmqctl add_vhost %s%s && rabbitmqctl "
+        "; give '--create-vhost' to sync or apply, or ask an administrator to "
+        "create it: rabbitmqctl add_vhost %s%s && rabbitmqctl "
         "set_permissions %s%s %s%s '.*' '.*' '.*'",
         dashed ? "-- " : "", vhost, dashed ? "--vhost=" : "-p ", vhost,
         *user == '-' ? "-- " : "", lq_shell_quoted(arena, user));

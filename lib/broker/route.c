@@ -496,6 +496,13 @@ uint64_t lq_route_deadline(const struct lq_route *route)
     return route->begun + route->ways[0].timeout_millis;
 }
 
+unsigned lq_route_wait_left(const struct lq_route *route)
+{
+    return has_time(route)
+               ? (unsigned)lq_millis_until(route->begun + route->wait_millis)
+               : 0;
+}
+
 /* When to say again that the run waits. */
 struct silence {
     uint64_t end; /* lq_now_millis() */

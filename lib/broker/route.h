@@ -24,6 +24,7 @@ struct lq_route {
     struct lq_management *management;
     enum lilyq_broker_check check; /* for lq_check_broker() */
     bool check_writes;
+    bool lacks_vhost; /* which the run creates: no login can succeed yet */
     bool is_default; /* no URL names the broker */
 };
 
@@ -86,6 +87,9 @@ lq_management_addresses(struct lq_arena *arena,
 
 /* When a run with a timeout must be over: lq_now_millis(). */
 uint64_t lq_route_deadline(const struct lq_route *route);
+
+/* What is left of `wait_millis` since the run began; 0 after its timeout. */
+unsigned lq_route_wait_left(const struct lq_route *route);
 
 /*
  * Calls `attempt` until it returns anything but LQ_LOST, the route's waiting

@@ -30,7 +30,9 @@ static bool exists(const struct lq_records_job *job, enum lq_record_kind kind,
                    const char *first, const char *second)
 {
     return lq_records_find(job->wanted, kind, first, second) ||
-           lq_records_find(job->live, kind, first, second);
+           lq_records_find(job->live, kind, first, second) ||
+           (job->new_vhosts &&
+            lq_records_find(job->new_vhosts, kind, first, second));
 }
 
 /*
@@ -610,7 +612,8 @@ enum lq_status lq_records_check_vhost(struct lq_records_job *job,
 
     if (!exists(job, LQ_RECORD_VHOST, live->vhost, "")) {
         lq_error(job->diags, NULL,
-                 "the vhost is neither on the broker nor in 'vhosts'");
+                 "the vhost is neither on the broker nor in 'vhosts': add it "
+                 "there, or give '--create-vhost'");
         job->conflict = true;
     }
     for (size_t i = 0; i < plan->policy_count; ++i) {

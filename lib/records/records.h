@@ -155,6 +155,8 @@ struct lq_records_job {
     /* The broker that `live` is from; NULL: it is from files. */
     const struct lq_client *client;
     const struct lq_broker_lists *lists; /* of that broker's owners; or NULL */
+    /* Of lq_records_plan_vhosts(), which the run creates first; or NULL. */
+    const struct lq_records *new_vhosts;
     bool owns_vhosts;      /* all that is in the files' vhosts is theirs */
     bool update;           /* records that differ may be changed */
     bool update_passwords; /* so may passwords, and credentials in URIs */
@@ -207,6 +209,23 @@ void lq_records_warn_upstreams(const struct lq_records_job *job,
  */
 enum lq_status lq_records_write(struct lq_records_job *job,
                                 enum lq_record_phase phase) LQ_CHECK;
+
+/*
+ * new_vhosts.c: makes a record of the vhost of each const struct lq_topology *,
+ * and a record that gives the user of AMQP all permissions in it. Returns as
+ * lq_management_get().
+ */
+enum lq_status lq_records_plan_vhosts(const struct lq_client *client,
+                                      const struct lq_array *plans,
+                                      struct lq_records *out) LQ_CHECK;
+
+/*
+ * new_vhosts.c: writes such records, and returns as lq_records_write(). Sets
+ * `*wrote` if the broker may have changed.
+ */
+enum lq_status lq_records_create(const struct lq_client *client,
+                                 const struct lq_records *records,
+                                 bool *wrote) LQ_CHECK;
 
 /* An operator policy as a policy; false if it has a wrong shape. */
 bool lq_record_policy(const struct lq_record *record, struct lq_arena *arena,

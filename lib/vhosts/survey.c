@@ -35,7 +35,7 @@ enum lq_status lq_survey_open(struct lq_survey *survey,
                         "'--whole-file' needs the management API: give its URL "
                         "with '--management-url'");
     }
-    const enum lq_status status =
+    enum lq_status status =
         with_api ? lq_client_open(connection, hooks, diags, &survey->client)
                  : lq_client_resolve(connection, hooks, false, diags,
                                      &survey->client);
@@ -44,11 +44,15 @@ enum lq_status lq_survey_open(struct lq_survey *survey,
     }
     survey->wanted = wanted;
     survey->client->reads_messages = survey->reads_messages;
+    survey->client->assumes_idle = survey->assumes_idle;
     survey->home = survey->client->vhost;
     survey->records.diags = diags;
     lq_map_init(&survey->readings, diags->arena);
     if (!wanted->records) {
-        return lq_wanted_check_vhost(wanted, survey->home, diags);
+        status = lq_wanted_check_vhost(wanted, survey->home, diags);
+        return status == LQ_OK && survey->creates_vhosts
+                   ? lq_survey_plan_vhosts(survey)
+                   : status;
     }
     survey->records.wanted = wanted->records;
     survey->records.live = &survey->live;
@@ -58,7 +62,10 @@ enum lq_status lq_survey_open(struct lq_survey *survey,
     survey->lists.owner = wanted->owner;
     survey->client->route.check_writes =
         false; /* the vhost may not exist yet */
-    return lq_survey_again(survey);
+    status = lq_survey_again(survey);
+    return status == LQ_OK && survey->creates_vhosts
+               ? lq_survey_plan_vhosts(survey)
+               : status;
 }
 
 enum lq_status lq_survey_again(struct lq_survey *survey)
@@ -126,8 +133,9 @@ void lq_survey_enter(const struct lq_survey *survey, const char *vhost)
 
 bool lq_survey_has_vhost(const struct lq_survey *survey)
 {
-    return !survey->client || !(survey->live.shown & 1U << LQ_RECORD_VHOST) ||
-           lq_records_vhost(&survey->live, survey->client->vhost);
+    return survey->client && survey->live.shown & 1U << LQ_RECORD_VHOST
+               ? lq_records_vhost(&survey->live, survey->client->vhost) != NULL
+               : !survey->lacks_home;
 }
 
 /* Reads what holds for every new vhost: the version, and what it permits. */
@@ -197,7 +205,7 @@ enum lq_status lq_survey_read(struct lq_survey *survey,
     }
     enum lq_status status = exists ? lq_live_fetch(client, wants, out)
                                    : predict_new(survey, plan, out);
-    if (status == LQ_OK && !out->default_queue_type &&
+    if (status == LQ_OK && exists && !out->default_queue_type &&
         survey->live.shown & 1U << LQ_RECORD_VHOST) {
         out->default_queue_type = lq_read_vhost_type(
             lq_records_vhost(&survey->live, client->vhost)->fields, out->arena);

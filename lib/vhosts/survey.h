@@ -17,7 +17,13 @@ struct lq_survey {
     struct lq_live empty;           /* a new vhost, once one is needed */
     /* By vhost, a struct lq_live that lq_survey_read() gives without asking. */
     struct lq_map readings;
-    bool reads_messages; /* set by the caller, for the client */
+    /* Set by the caller; the first two are for the client. */
+    bool reads_messages;
+    bool assumes_idle;
+    bool creates_vhosts;
+    /* With `creates_vhosts`, until lq_survey_create_vhosts(). */
+    struct lq_records new_vhosts; /* with the user's permissions in them */
+    bool lacks_home;              /* never set for the whole file */
 };
 
 /*
@@ -63,5 +69,21 @@ enum lq_status lq_survey_read(struct lq_survey *survey,
                               const struct lq_topology *plan,
                               const struct lq_live_wants *wants,
                               struct lq_live *out) LQ_CHECK;
+
+/*
+ * create.c: fills in `new_vhosts`, for lq_survey_open(). A whole file creates
+ * the vhosts that it declares by itself. LQ_INVALID without a management API.
+ */
+enum lq_status lq_survey_plan_vhosts(struct lq_survey *survey) LQ_CHECK;
+
+/* create.c: LQ_REFUSED with an error if the user may not create them. */
+enum lq_status lq_survey_check_creator(const struct lq_survey *survey) LQ_CHECK;
+
+/*
+ * create.c: writes `new_vhosts`, if there are any, and calls lq_survey_again().
+ * Returns as lq_records_create().
+ */
+enum lq_status lq_survey_create_vhosts(struct lq_survey *survey,
+                                       bool *wrote) LQ_CHECK;
 
 #endif

@@ -48,7 +48,7 @@ fault login "$refused" 'API: access is refused: Login failed\x1b[31m (401)' \
     'a wrong password'
 fault forbidden "$refused" 'API: access is refused (403)' \
     'a refusal without a reason'
-create="; to create it: rabbitmqctl add_vhost / && rabbitmqctl set_permissions -p / someone '.*' '.*' '.*'"
+create="; give '--create-vhost' to sync or apply, or ask an administrator to create it: rabbitmqctl add_vhost / && rabbitmqctl set_permissions -p / someone '.*' '.*' '.*'"
 fault novhost "$refused" 'API: there is no such virtual host, or this user may not use it: Not Found (404)'"$create" \
     'a virtual host that is not there'
 fault vhost "$refused" 'API: there is no such virtual host: vhost_not_found (400)'"$create" \

@@ -124,7 +124,8 @@ static void tells_why_the_login_fails(void **state)
           TEXT("NOT_ALLOWED - vhost / not found")},
          LQ_REFUSED,
          "there is no such virtual host: NOT_ALLOWED - vhost / not found "
-         "(530); to create it: rabbitmqctl add_vhost / && rabbitmqctl "
+         "(530); give '--create-vhost' to sync or apply, or ask an "
+         "administrator to create it: rabbitmqctl add_vhost / && rabbitmqctl "
          "set_permissions -p / guest '.*' '.*' '.*'"},
         {{PEER_OPEN, 0, PEER_ENDS, 530,
           TEXT("NOT_ALLOWED - access to vhost '/' refused for user 'guest'")},
