@@ -55,6 +55,9 @@ static struct lq_count count_queue(const struct lq_backlogs *backlogs,
     const struct lq_queue_totals totals = lq_totals_of(
         &backlogs->totals, id_of(vhost, queue, backlogs->totals.arena));
 
+    if (backlogs->client->assumes_idle) {
+        return (struct lq_count){.known = true};
+    }
     return (struct lq_count){totals.messages.value > 0 ||
                                  (totals.messages.known && totals.classic),
                              totals.messages.value};

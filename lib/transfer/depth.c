@@ -61,7 +61,7 @@ enum lq_status lq_queue_stats_read(struct lq_session *session,
                                    const char *queue,
                                    struct lq_queue_stats *out)
 {
-    if (!session->control) {
+    if (!session->control || session->assumes_idle) {
         *out = surveyed_stats(session, queue);
         return LQ_OK;
     }
@@ -299,7 +299,12 @@ enum lq_status lq_depth_read(struct lq_session *session,
     struct lq_arena scratch;
     enum lq_status status = LQ_OK;
 
-    if (count == 0) {
+    for (size_t i = 0; session->assumes_idle && i < count; ++i) {
+        /* the counts of a missing queue, which is proven empty */
+        lq_depth_update(&depths[i], &depths[i].totals,
+                        &(struct lq_queue_stats){.exists = false}, began);
+    }
+    if (count == 0 || session->assumes_idle) {
         return LQ_OK;
     }
     lq_arena_init(&scratch);

@@ -134,6 +134,18 @@ enum lq_status lq_session_survey(struct lq_session *session)
     const enum lq_status status =
         lq_live_fetch(session->client, &wants, &session->live);
     session->surveyed = status == LQ_OK;
+    for (size_t i = 0; session->surveyed && session->assumes_idle &&
+                       i < session->live.queues.count;
+         ++i) {
+        struct lq_live_queue *const queue =
+            lq_array_pointer(&session->live.queues, i);
+
+        queue->consumers = 0;
+        if (!lq_str_equal_or_null(queue->type, "stream")) {
+            queue->counted = true;
+            queue->messages = queue->bytes = 0;
+        }
+    }
     if (session->surveyed && !session->address) {
         session->connection = *session->client->route.ways;
         session->version = lq_version_of(session->live.version);
@@ -147,6 +159,7 @@ void lq_session_use(struct lq_session *session, struct lq_client *client)
     session->hooks = client->hooks;
     session->diags = client->diags;
     session->management = client->management;
+    session->assumes_idle = client->assumes_idle;
 }
 
 enum lq_status lq_session_connect(struct lq_session *session)
@@ -287,6 +300,19 @@ static enum lq_status take_lock(struct lq_session *session, const char *name,
     return status;
 }
 
+enum lq_status lq_session_refuse_locked(struct lq_session *session,
+                                        const char *queue)
+{
+    const char *const name = lq_session_lock_name(session, queue);
+
+    session->client->busy_lock.vhost = session->connection.vhost;
+    session->client->busy_lock.name = name;
+    return lq_session_refuse(session,
+                             "somebody else is working on queue '%s': they "
+                             "hold the lock '%s' until they disconnect",
+                             queue, name);
+}
+
 enum lq_status lq_session_lock(struct lq_session *session, const char *queue,
                                const char *holder)
 {
@@ -304,11 +330,7 @@ enum lq_status lq_session_lock(struct lq_session *session, const char *queue,
         return status;
     }
     return answer.code == RESOURCE_LOCKED
-               ? lq_session_refuse(
-                     session,
-                     "somebody else is working on queue '%s': they hold the "
-                     "lock '%s' until they disconnect",
-                     queue, name)
+               ? lq_session_refuse_locked(session, queue)
                : lq_session_refuse(session, "cannot take the lock '%s': %s",
                                    name, answer.shown ? answer.shown : "");
 }

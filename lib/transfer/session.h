@@ -32,6 +32,7 @@ struct lq_session {
     const struct lilyq_hooks *hooks;
     struct lq_diags *diags;
     struct lq_management *management; /* NULL: there is no management API */
+    bool assumes_idle;
     /* Set by the caller, who zeroes the rest. */
     const char *rescue_directory; /* NULL: the working directory */
     struct lq_private_copy *copy; /* of the messages that steps move; or NULL */
@@ -118,6 +119,11 @@ enum lq_status lq_session_catch_up(struct lq_session *session) LQ_CHECK;
  */
 enum lq_status lq_session_lock(struct lq_session *session, const char *queue,
                                const char *holder) LQ_CHECK;
+
+/* Refuses since another run has that lock, and sets the client's `busy_lock`.
+ */
+enum lq_status lq_session_refuse_locked(struct lq_session *session,
+                                        const char *queue) LQ_CHECK;
 
 /* The name of the exclusive queue that locks `queue`, in the session's arena.
  */
