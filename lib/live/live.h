@@ -165,6 +165,7 @@ struct lq_live {
     /* By the name of a queue: the struct lq_array of those that name it. */
     struct lq_map shovels_by_queue;
     bool shovels_denied;     /* the API was asked for them, and refused */
+    bool shovels_planned;    /* they are what steps will leave: do not ask */
     struct lq_array lists;   /* struct lq_owner_list *: see live/owners.h */
     struct lq_map exchange_index;
     struct lq_map queue_index;

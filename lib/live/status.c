@@ -69,6 +69,10 @@ enum lq_status lq_live_ask_shovels(struct lq_management *management,
                                    struct lq_live *live)
 {
     struct lq_response response;
+
+    if (live->shovels_planned) {
+        return LQ_OK;
+    }
     const enum lq_status status =
         lq_management_get(management, "parameters/shovel", &response);
 

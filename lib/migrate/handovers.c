@@ -58,6 +58,11 @@ static enum lq_status list_all(const struct lq_migrate_job *job,
         struct lq_queue_stats stats;
 
         status = lq_queue_stats_read(session, queue, &stats);
+        if (item->why && lq_old_queue(item)) {
+            /* the run deletes a shovel first, or is refused for it */
+            stats.consumers -=
+                lq_min(stats.consumers, lq_old_queue(item)->shovels);
+        }
         if (stats.consumers == 0 || !item->why) {
             item->handover = item->is_live && item->is_on_trial &&
                                      !(item->why && stats.ready > 0)
@@ -266,7 +271,8 @@ enum lq_status lq_handovers_check_cancelled(const struct lq_migrate_job *job)
     struct lq_array cancelled = {.item_size = sizeof(json_t *)};
     enum lq_status status = LQ_OK;
 
-    for (size_t i = 0; i < job->migration.replaced.count && status == LQ_OK;
+    for (size_t i = 0; i < job->migration.replaced.count && status == LQ_OK &&
+                       !job->session->assumes_idle;
          ++i) {
         const struct lq_replaced *const item =
             lq_array_pointer(&job->migration.replaced, i);

@@ -1,6 +1,7 @@
 #include "migrate/preflight.h"
 
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "compare/answer.h"
 #include "graph/purpose.h"
@@ -429,6 +430,25 @@ static void take_depth(struct lq_session *session, const struct lq_flows *flows,
     }
 }
 
+/* A shovel that the run deletes first is no consumer to stop. */
+static enum lq_status read_depths(struct lq_session *session,
+                                  const struct lq_flows *flows,
+                                  struct lq_depth *depths)
+{
+    struct lq_backlog *const *const all = flows->backlogs.items;
+    const enum lq_status status =
+        lq_depth_read(session, depths, flows->backlogs.count);
+
+    for (size_t i = 0; i < flows->backlogs.count; ++i) {
+        if (all[i]->queue->shovels > 0) {
+            depths[i].consumers -=
+                lq_min(depths[i].consumers, all[i]->queue->shovels);
+            depths[i].unacked.value = 0;
+        }
+    }
+    return status;
+}
+
 enum lq_status lq_preflight_count(struct lq_session *session,
                                   const struct lq_flows *flows)
 {
@@ -446,13 +466,13 @@ enum lq_status lq_preflight_count(struct lq_session *session,
         depths[i].api_only =
             !all[i]->is_own || all[i]->queue->exclusive == LQ_LIVE_YES;
     }
-    enum lq_status status = lq_depth_read(session, depths, count);
+    enum lq_status status = read_depths(session, flows, depths);
 
     while (status == LQ_OK &&
            should_read_again(flows, depths, lq_now_millis() - began)) {
         status = lq_session_sleep(session, POLL_MILLIS);
         if (status == LQ_OK) {
-            status = lq_depth_read(session, depths, count);
+            status = read_depths(session, flows, depths);
         }
     }
     for (size_t i = 0; i < count && status == LQ_OK; ++i) {

@@ -27,6 +27,7 @@ enum lq_status lq_live_deployed(const struct lq_topology *declared,
     out->shovels = live->shovels;
     out->shovels_by_queue = live->shovels_by_queue;
     out->shovels_denied = live->shovels_denied;
+    out->shovels_planned = live->shovels_planned;
     return LQ_OK;
 }
 
@@ -202,6 +203,7 @@ void lq_live_take_shovels(struct lq_live *live,
             queue->consumers -= queue->consumers > 0;
         }
     }
+    live->shovels_planned = true;
     lq_array_init(&live->shovels, sizeof(*ends));
     lq_map_init(&live->shovels_by_queue, live->arena);
     for (size_t i = 0; i < records->items.count; ++i) {
