@@ -26,6 +26,7 @@ static const struct option_row only_option = {
 
 static const struct option_row *const options[] = {&steps_preview_option,
                                                    &yes_option,
+                                                   &option_create_vhost,
                                                    &option_live,
                                                    &option_attach_timeout,
                                                    &option_close_busy,
@@ -122,11 +123,11 @@ static enum exit_code run_command(struct invocation *invocation)
     static const struct stepping sync = {.verb = "do",
                                          .done = "synced",
                                          .agree = agree,
+                                         .exceeds_bounds = deletes_too_much,
                                          .act = lilyq_sync,
                                          .prepare = prepare};
     const char *const conflict = preview_conflict(invocation);
     size_t most = 0;
-    enum exit_code code = EXIT_DONE;
 
     if (conflict) {
         return command_refuse(invocation, "'--preview' %s", conflict);
@@ -146,11 +147,7 @@ static enum exit_code run_command(struct invocation *invocation)
             "-o json', review the file, and pass it with '--steps'; or use "
             "'--yes'");
     }
-    code = steps_run(invocation, sync);
-    return code == EXIT_DRIFT && steps_dry(invocation) &&
-                   deletes_too_much(invocation)
-               ? EXIT_CONFLICT
-               : code;
+    return steps_run(invocation, sync);
 }
 
 const struct command cmd_sync = {

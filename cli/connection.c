@@ -74,7 +74,8 @@ static const struct option_row timeout_option =
     TIME_OPTION("timeout", 0, "0, no limit", "how long the whole run may take");
 static const struct option_row wait_option =
     TIME_OPTION("wait", 0, "0",
-                "how long to keep trying while the broker cannot be reached");
+                "how long to keep trying while the broker cannot be reached; "
+                "sync, migrate and prune also wait for another run's lock");
 
 const struct option_row *const connection_options[] = {
     &url_option,

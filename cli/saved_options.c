@@ -15,17 +15,29 @@
  * the file of '--against' by itself. The owner is saved apart, as the files may
  * name it too.
  */
-static const char *const names[] = {"only",          "owns-vhost",
-                                    "no-owns-vhost", "force-owner",
-                                    "whole-file",    "from-vhost",
-                                    "rename",        "retire",
-                                    "live",          "attach-timeout",
-                                    "close-busy",    "update-passwords",
-                                    "expect",        "policies",
-                                    "no-policies",   "policy-name",
-                                    "priority",      "dlq-delivery-limit",
-                                    "dlq-retention", "move-letters",
-                                    "read-messages", NULL};
+static const char *const names[] = {"only",
+                                    "owns-vhost",
+                                    "no-owns-vhost",
+                                    "force-owner",
+                                    "whole-file",
+                                    "from-vhost",
+                                    "rename",
+                                    "retire",
+                                    "live",
+                                    "attach-timeout",
+                                    "close-busy",
+                                    "update-passwords",
+                                    "expect",
+                                    "policies",
+                                    "no-policies",
+                                    "policy-name",
+                                    "priority",
+                                    "dlq-delivery-limit",
+                                    "dlq-retention",
+                                    "move-letters",
+                                    "read-messages",
+                                    "create-vhost",
+                                    NULL};
 
 /* The member "options" of saved steps, or NULL; the library reports bad steps.
  */

@@ -37,6 +37,24 @@ static const struct option_row drain_option = {
             "consumers of --live, such as 20m (by default, the delay and "
             "seven minutes more; for consumers, while the backlog shrinks)"};
 
+/* What makes a dry run fail; each includes the later ones. */
+enum failure { FAIL_ON_STEPS, FAIL_ON_REFUSAL, FAIL_ON_INVALID };
+static const char *const failures[] = {"steps", "refusal", "invalid", NULL};
+static const struct option_row fail_on_option = {
+    .name = "fail-on",
+    .kind = OPTION_CHOICE,
+    .metavar = "WHAT",
+    .choices = failures,
+    .preset = "steps",
+    .help = "what a dry run fails for: any steps, a refusal, or only a refusal "
+            "that stopped consumers and empty queues would not end"};
+
+const struct option_row option_create_vhost = {
+    .name = "create-vhost",
+    .sets = LILYQ_OPTION_CREATE_VHOST,
+    .help = "create the vhost if it is missing, and give the user all "
+            "permissions in it"};
+
 const struct option_row steps_no_lock_option = {
     .name = "no-lock",
     .help = "run even if somebody else may be working on the dead letters"};
@@ -48,8 +66,8 @@ const struct option_row steps_preview_option = {
             "tag monitoring and the permissions '^$'; text or markdown"};
 
 const struct option_row *const steps_options[] = {
-    &format_option, &option_input, &option_env, &dry_run_option,
-    &steps_option,  &drain_option, NULL};
+    &format_option,  &option_input, &option_env,   &dry_run_option,
+    &fail_on_option, &steps_option, &drain_option, NULL};
 
 static bool is_preview(const struct invocation *invocation)
 {
@@ -59,6 +77,30 @@ static bool is_preview(const struct invocation *invocation)
 bool steps_dry(const struct invocation *invocation)
 {
     return option_text(invocation, &dry_run_option) || is_preview(invocation);
+}
+
+/* The exit code of a dry run under '--fail-on'. */
+static enum exit_code settle_failure(struct invocation *invocation,
+                                     const struct stepping *stepping,
+                                     enum exit_code code)
+{
+    const bool passes_later =
+        code == EXIT_CONFLICT &&
+        info_count(invocation, LILYQ_INFO_PASSES_IF_IDLE) > 0;
+
+    if (code != EXIT_DRIFT && !passes_later) {
+        return code;
+    }
+    if (stepping->exceeds_bounds && stepping->exceeds_bounds(invocation)) {
+        return EXIT_CONFLICT;
+    }
+    if (passes_later) {
+        report_note(invocation, "the file can be deployed once the consumers "
+                                "are stopped and the queues are empty");
+    }
+    return option_number(invocation, &fail_on_option) == FAIL_ON_STEPS
+               ? code
+               : EXIT_DONE;
 }
 
 /* "12 steps", "3 of 12 steps" */
@@ -455,6 +497,9 @@ static enum exit_code act(struct invocation *invocation,
     printed = print_steps(invocation, &report, agreement.asked);
     report_deleted(invocation);
     code = conclude(invocation, stepping, &report);
+    if (steps_dry(invocation)) {
+        code = settle_failure(invocation, stepping, code);
+    }
     return code == EXIT_DONE ? printed : code;
 }
 
@@ -477,7 +522,9 @@ enum exit_code steps_run(struct invocation *invocation,
         return code;
     }
     wanted.move_letters = option_text(invocation, &option_move_letters) != NULL;
-    if (!options_agree(invocation, &option_owns_vhost, &option_no_owns_vhost)) {
+    if (!options_agree(invocation, &option_owns_vhost, &option_no_owns_vhost) ||
+        !(wanted.dry_run ||
+          option_absent(invocation, &fail_on_option, "needs '--dry-run'"))) {
         return EXIT_INVALID;
     }
     if (!option_names(invocation, option_find(invocation->command, "only"),
@@ -496,6 +543,11 @@ enum exit_code steps_run(struct invocation *invocation,
     code = input_plan(invocation);
     if (code == EXIT_DONE) {
         code = saved_options_pass(invocation);
+    }
+    if (code == EXIT_DONE) {
+        code = option_set(invocation, LILYQ_OPTION_TRY_IDLE,
+                          option_number(invocation, &fail_on_option) ==
+                              FAIL_ON_INVALID);
     }
     if (code == EXIT_DONE) {
         code = stepping.prepare(invocation, &stepping);

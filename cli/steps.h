@@ -10,6 +10,9 @@ extern const struct option_row *const steps_options[];
 /* For the commands' own tables: it comes last there. */
 extern const struct option_row steps_no_lock_option;
 
+/* For sync and apply. */
+extern const struct option_row option_create_vhost;
+
 /* Only sync has it. */
 extern const struct option_row steps_preview_option;
 
@@ -42,6 +45,8 @@ struct stepping {
      */
     bool (*agree)(struct invocation *invocation,
                   const struct lilyq_steps_report *found);
+    /* Whether the steps of a dry run are too many; says so. May be NULL. */
+    bool (*exceeds_bounds)(struct invocation *invocation);
     enum lilyq_status (*act)(struct lilyq *run,
                              const struct lilyq_connection *connection,
                              const struct lilyq_steps_options *options,

@@ -223,6 +223,12 @@ enum lilyq_option {
      * lilyq_apply() may read queues that an application may consume, also in a
      * dry run. That marks their messages as redelivered */
     LILYQ_OPTION_READ_MESSAGES,
+    /* 0 or 1: lilyq_sync() and lilyq_apply() create a missing virtual host, and
+     * give the user of AMQP all permissions in it */
+    LILYQ_OPTION_CREATE_VHOST,
+    /* 0 or 1: a refused dry run of lilyq_sync(), lilyq_migrate() or
+     * lilyq_prune() plans once more, for LILYQ_INFO_PASSES_IF_IDLE */
+    LILYQ_OPTION_TRY_IDLE,
 };
 
 /*
@@ -337,6 +343,11 @@ enum lilyq_info {
     /* Text: a line for each owner that the last diff saw, with its list's size.
      */
     LILYQ_INFO_OWNERS,
+    /*
+     * Number, with LILYQ_OPTION_TRY_IDLE: 1 if the last dry run was refused,
+     * but would pass with all consumers stopped and all queues empty; else 0.
+     */
+    LILYQ_INFO_PASSES_IF_IDLE,
 };
 
 /* A command of the program that ends drift. The run owns it. */
@@ -739,7 +750,9 @@ struct lilyq_connection {
     bool insecure; /* verify neither certificate nor host name */
     unsigned connect_timeout_millis; /* 0: 10 s */
     unsigned timeout_millis;         /* the whole run; 0: no limit */
-    unsigned wait_millis;            /* how long to keep trying to connect */
+    /* how long to keep trying to connect; lilyq_sync(), lilyq_migrate() and
+     * lilyq_prune() also wait so long for another run, and then plan again */
+    unsigned wait_millis;
     unsigned answer_timeout_millis;  /* of one request; 0: 90 s */
     /*
      * The two URLs, if they have been read: what lilyq_read_url() and

@@ -47,6 +47,7 @@ struct lq_apply_request lq_session_apply_request(
         .expect_dropped = lq_option_text(run, LILYQ_OPTION_EXPECT_DROPPED),
         .forces_owner = lq_option_number(run, LILYQ_OPTION_FORCE_OWNER),
         .reads_messages = lq_option_number(run, LILYQ_OPTION_READ_MESSAGES),
+        .creates_vhosts = lq_option_number(run, LILYQ_OPTION_CREATE_VHOST),
         .records = {.owns_vhosts =
                         lq_option_number(run, LILYQ_OPTION_OWNS_VHOST),
                     .update = lq_option_number(run, LILYQ_OPTION_UPDATE),

@@ -107,6 +107,8 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
         return number(run->steps.compared, run->steps.drift);
     case LILYQ_INFO_RETIRING_COUNT:
         return number(run->steps.command, run->retiring);
+    case LILYQ_INFO_PASSES_IF_IDLE:
+        return number(run->steps.command, run->passes_if_idle);
     case LILYQ_INFO_OWNER:
         return text(lq_session_owner(run) ? lq_session_owner(run)
                                           : lq_config_owner(&run->config));

@@ -2,6 +2,7 @@
 #include "api/session.h"
 
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "sync/run.h"
 
@@ -196,7 +197,115 @@ static enum lilyq_status publish(struct lilyq *run, size_t since, size_t own,
     return lq_session_end_from(run, first, status);
 }
 
-/* Plans a job that has its planners, lets the caller agree, and takes it. */
+/* Where the diags of a call stand, as indexes for publish(). */
+struct call_diags {
+    size_t since;
+    size_t own;
+    size_t unseen;
+    bool is_shown; /* the caller shows the review, with its warnings */
+};
+
+/* Plans a job, lets the caller agree, and takes it. */
+static enum lq_status plan_and_take(struct lilyq *run, struct lq_steps_run *job,
+                                    struct call_diags *call)
+{
+    struct lq_change_plan *const plan = &job->plan;
+    const bool is_dry = job->options->dry_run;
+    enum lq_status status = lq_run_plan(job);
+
+    call->is_shown = lq_option_number(run, LILYQ_OPTION_REVIEW_SHOWN) &&
+                     plan->report.steps > 0 &&
+                     (status == LQ_OK || (status == LQ_REFUSED && is_dry));
+    if (call->is_shown) {
+        drop_reviewed(run, plan, call->unseen);
+    }
+    if (status != LQ_OK || is_dry) {
+        return status;
+    }
+    if (plan->report.steps == 0) {
+        return job->wanted.owner ? lq_run_take(job) : LQ_OK;
+    }
+    /* the warnings precede the risks that they name */
+    status = (enum lq_status)publish(run, call->since, call->own, call->unseen,
+                                     status);
+    call->unseen = run->diags.items.count;
+    run->steps = *plan;
+    if (status != LQ_OK) {
+        return status;
+    }
+    return !run->agree || run->agree(run->agree_data, &plan->report)
+               ? lq_run_take(job)
+               : LQ_REFUSED;
+}
+
+/* A job as its caller has set it, from which it can be planned again. */
+struct job_settings {
+    struct lq_steps_run job;
+    struct lq_migrate_request migrate;
+};
+
+static struct job_settings settings_of(const struct lq_steps_run *job)
+{
+    return (struct job_settings){
+        *job, job->migrate ? *job->migrate : (struct lq_migrate_request){0}};
+}
+
+static void reset(struct lq_steps_run *job, const struct job_settings *settings)
+{
+    *job = settings->job;
+    if (job->migrate) {
+        *job->migrate = settings->migrate;
+    }
+}
+
+/* As plan_and_take(), and again whenever it has waited for another run. */
+static enum lq_status take_in_turn(struct lilyq *run, struct lq_steps_run *job,
+                                   const struct job_settings *settings,
+                                   struct call_diags *call)
+{
+    for (;;) {
+        struct lq_diags before = run->diags;
+        const enum lq_status status = plan_and_take(run, job, call);
+
+        before.items.count = call->unseen;
+        if (status != LQ_REFUSED ||
+            job->plan.report.ending == LILYQ_STEPS_PARTLY ||
+            !lq_run_await_lock(job, &before)) {
+            return status;
+        }
+        const struct lq_route *const route = &job->survey.client->route;
+        struct lilyq_connection *const rest =
+            lq_clone(&run->arena, job->connection, sizeof(*rest));
+        if (!rest || lq_run_end(job, status) == LQ_NOMEM) {
+            return LQ_NOMEM;
+        }
+        /* the next attempt gets the time that is left */
+        rest->wait_millis = lq_route_wait_left(route);
+        if (rest->timeout_millis > 0) {
+            rest->timeout_millis =
+                (unsigned)lq_max(lq_millis_until(lq_route_deadline(route)), 1);
+        }
+        reset(job, settings);
+        job->connection = rest;
+    }
+}
+
+/* Plans a refused dry run again, for LILYQ_INFO_PASSES_IF_IDLE. */
+static bool passes_if_idle(struct lq_steps_run *job,
+                           const struct job_settings *settings)
+{
+    const struct lq_steps_run refused = *job;
+    struct lq_diags unheard;
+
+    lq_diags_init(&unheard, job->diags->arena);
+    reset(job, settings);
+    job->diags = &unheard;
+    const bool passes = lq_run_passes_if_idle(job);
+    *job = refused;
+    return passes;
+}
+
+/* Runs a job that has its planners, and keeps its results in the run. */
 static enum lilyq_status run_steps(struct lilyq *run, const char *command,
                                    struct lq_steps_run *job,
                                    struct lilyq_steps_report *out)
@@ -204,11 +313,13 @@ static enum lilyq_status run_steps(struct lilyq *run, const char *command,
     static const struct lilyq_steps_options no_options;
     const uint64_t began = lq_now_millis();
     const size_t own = run->diags.items.count;
-    const size_t since = job->options && job->options->steps ? 0 : own;
+    struct call_diags call = {.since =
+                                  job->options && job->options->steps ? 0 : own,
+                              .own = own,
+                              .unseen = own};
     struct lq_change_plan *const plan = &job->plan;
     const char *const options = lq_option_text(run, LILYQ_OPTION_SAVED_OPTIONS);
     struct lq_saved_steps saved;
-    size_t unseen = own;
     enum lq_status status = LQ_OK;
 
     job->options = job->options ? job->options : &no_options;
@@ -230,27 +341,8 @@ static enum lilyq_status run_steps(struct lilyq *run, const char *command,
         .deleted.arena = &run->arena};
     lq_changes_init(&plan->changes, &run->arena);
     status = read_request(run, job, &saved);
-    status = status == LQ_OK ? lq_run_plan(job) : status;
-    const bool is_shown =
-        lq_option_number(run, LILYQ_OPTION_REVIEW_SHOWN) &&
-        plan->report.steps > 0 &&
-        (status == LQ_OK || (status == LQ_REFUSED && job->options->dry_run));
-    if (is_shown) {
-        drop_reviewed(run, plan, own);
-    }
-    if (status == LQ_OK && !job->options->dry_run && plan->report.steps == 0) {
-        status = job->wanted.owner ? lq_run_take(job) : LQ_OK;
-    } else if (status == LQ_OK && !job->options->dry_run) {
-        /* the warnings precede the risks that they name */
-        status = (enum lq_status)publish(run, since, own, own, status);
-        unseen = run->diags.items.count;
-        run->steps = *plan;
-        if (status == LQ_OK) {
-            status = !run->agree || run->agree(run->agree_data, &plan->report)
-                         ? lq_run_take(job)
-                         : LQ_REFUSED;
-        }
-    }
+    const struct job_settings settings = settings_of(job);
+    status = status == LQ_OK ? take_in_turn(run, job, &settings, &call) : status;
     run->retiring = 0;
     /* otherwise, the caller may be following the commands of a diff */
     if (job->prune && (job->prune->retire || job->wanted.owner)) {
@@ -260,9 +352,13 @@ static enum lilyq_status run_steps(struct lilyq *run, const char *command,
         lq_session_write_commands(run);
     }
     status = lq_run_end(job, status);
+    run->passes_if_idle = status == LQ_REFUSED && job->refused &&
+                          job->options->dry_run &&
+                          lq_option_number(run, LILYQ_OPTION_TRY_IDLE) &&
+                          passes_if_idle(job, &settings);
     /* the steps repeat some checks of the plan */
-    if (is_shown) {
-        drop_reviewed(run, plan, unseen);
+    if (call.is_shown) {
+        drop_reviewed(run, plan, call.unseen);
     }
     note_refusal(run, plan, own);
     plan->report.millis = lq_now_millis() - began;
@@ -275,7 +371,7 @@ static enum lilyq_status run_steps(struct lilyq *run, const char *command,
     run->steps.deleted = plan->deleted;
     run->steps.copies = plan->copies;
     run->steps.report = *out = plan->report;
-    return publish(run, since, own, unseen, status);
+    return publish(run, call.since, own, call.unseen, status);
 }
 
 /* The options of a prune; `options` may be NULL. */
@@ -376,6 +472,7 @@ enum lilyq_status lilyq_sync(struct lilyq *run,
     prune.policies = source.policies;
     job.diff = &diff;
     job.survey.records.update = true;
+    job.survey.creates_vhosts = apply.creates_vhosts;
     apply.wanted = &job.early;
     apply.survey = &job.survey;
     apply.owner = &job.owner;

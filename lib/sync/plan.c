@@ -233,6 +233,22 @@ static enum lq_status plan_deletions(struct lq_steps_run *run,
                            : status;
 }
 
+/* Gives a session's reading the shovels that the first deletions will leave. */
+static enum lq_status hide_first_shovels(const struct lq_steps_run *run,
+                                         struct lq_session *session)
+{
+    if (run->first_shovels.items.count == 0) {
+        return LQ_OK;
+    }
+    const struct lq_records left = lq_records_after_steps(
+        &run->survey.live, &run->first_shovels, run->diags->arena);
+    const enum lq_status status =
+        lq_live_ask_shovels(session->management, &session->live);
+
+    lq_live_take_shovels(&session->live, &left);
+    return status;
+}
+
 static enum lq_status plan_migration(struct lq_steps_run *run,
                                      struct lq_run_part *part)
 {
@@ -241,11 +257,15 @@ static enum lq_status plan_migration(struct lq_steps_run *run,
                                                .vhost = &part->vhost,
                                                .holder = lq_run_holder(run),
                                                .steps = &part->steps};
-    enum lq_status status = lq_migrate_plan(part->migration);
+    enum lq_status status = hide_first_shovels(run, &part->session);
 
+    status = status == LQ_OK ? lq_migrate_plan(part->migration) : status;
     /* a refusal names the broker too */
     if (status == LQ_OK || status == LQ_REFUSED) {
         status = lq_worse(status, connect_part(run, part));
+    }
+    if ((status == LQ_OK || status == LQ_REFUSED) && part->session.address) {
+        status = lq_worse(status, lq_run_check_locks(run, part));
     }
     return status == LQ_OK ? lq_migrate_check(part->migration) : status;
 }
@@ -291,6 +311,14 @@ enum lq_status lq_plan_part(struct lq_steps_run *run, struct lq_run_part *part,
     return lq_arena_status(run->diags->arena, status);
 }
 
+/* Whether the plan is of no use, since the run will wait for a lock. */
+static bool is_waiting(const struct lq_steps_run *run)
+{
+    const struct lq_client *const client = run->survey.client;
+
+    return client->busy_lock.name && lq_route_wait_left(&client->route) > 0;
+}
+
 /*
  * Plans a part, and adds its steps to the plan. Planning goes on after a
  * refusal, so that one run gives all reasons.
@@ -301,7 +329,7 @@ static enum lq_status add_steps(struct lq_steps_run *run,
     enum lq_status status = lq_plan_part(run, part, &run->plan.steps);
 
     lq_run_list_steps(run, part);
-    if (status == LQ_REFUSED && run->plan.source &&
+    if (status == LQ_REFUSED && run->plan.source && !is_waiting(run) &&
         !lq_session_is_cancelled(&part->session)) {
         run->refused = part->is_refused = true;
         status = LQ_OK;
@@ -527,6 +555,23 @@ static bool may_prune(const struct lq_steps_run *run)
     return may;
 }
 
+/*
+ * Only a whole file reads records. If its vhost exists, the saved steps of
+ * '--create-vhost' are taken already.
+ */
+static void note_created_vhost(struct lq_steps_run *run)
+{
+    const struct lq_changes *const saved = &run->saved->changes;
+
+    for (size_t i = 0; i < saved->items.count; ++i) {
+        const struct lq_change *const change = lq_change_at(saved, i);
+
+        if (lq_str_equal(change->kind, lq_step_object(LQ_STEP_SET_RECORD))) {
+            lq_map_keep(&run->plan.changes.present, change->id, change->after);
+        }
+    }
+}
+
 /* Completes a plan that has its steps: its changes, warnings and figures. */
 static void describe(struct lq_steps_run *run, size_t first_diag)
 {
@@ -552,6 +597,10 @@ static void describe(struct lq_steps_run *run, size_t first_diag)
         lq_run_note_readings(run);
     }
     lq_changes_note_records(&plan->changes, &run->survey.live);
+    if (run->saved && run->survey.creates_vhosts && !run->wanted.records &&
+        !run->survey.lacks_home) {
+        note_created_vhost(run);
+    }
     lq_changes_find(&plan->changes, &writes);
     lq_run_check_others(run);
     lq_arena_note(arena, lq_run_plan_claims(run));
@@ -625,6 +674,26 @@ static enum lq_status match_saved(const struct lq_steps_run *run)
                : status;
 }
 
+/* Lists the steps of '--create-vhost'. */
+static enum lq_status plan_new_vhosts(struct lq_steps_run *run)
+{
+    const struct lq_records *const records = &run->survey.new_vhosts;
+    struct lq_arena *const arena = run->diags->arena;
+    const enum lq_status status = lq_survey_check_creator(&run->survey);
+
+    for (size_t i = 0; i < records->items.count; ++i) {
+        const struct lq_record *const record = lq_record_at(records, i);
+
+        lq_steps_add(&run->plan.steps,
+                     &(struct lq_step){.kind = LQ_STEP_SET_RECORD,
+                                       .name = lq_record_label(record, arena),
+                                       .record = record},
+                     arena);
+    }
+    run->refused |= status == LQ_REFUSED;
+    return status == LQ_REFUSED ? LQ_OK : status;
+}
+
 /*
  * Migrations come first, and also set the policies and declare what is missing
  * in their vhosts: a shovel that apply starts needs its queues as planned.
@@ -632,11 +701,34 @@ static enum lq_status match_saved(const struct lq_steps_run *run)
  */
 static enum lq_status plan_sync(struct lq_steps_run *run)
 {
+    const struct lq_diags before = *run->diags;
     enum lq_status status = read_and_compare(run);
 
+    if (status == LQ_OK && lq_run_lock_deployment(run)) {
+        lq_diags_rewind(run->diags, &before);
+        status = lq_survey_again(&run->survey);
+        status = status == LQ_OK ? read_and_compare(run) : status;
+    }
+    status = status == LQ_OK ? plan_new_vhosts(run) : status;
+    lq_steps_add_all(&run->plan.steps, &run->first_shovels, run->diags->arena);
     status = status == LQ_OK ? plan_migrations(run) : status;
     status = status == LQ_OK ? plan_apply(run) : status;
-    return status == LQ_OK && may_prune(run) ? plan_prune(run) : status;
+    return status == LQ_OK && may_prune(run) && !run->survey.lacks_home
+               ? plan_prune(run)
+               : status;
+}
+
+/* Plans a sync anew, once its deletions have shown what must come earlier. */
+static enum lq_status plan_sync_again(struct lq_steps_run *run,
+                                      const struct lq_diags *before)
+{
+    lq_diags_rewind(run->diags, before);
+    run->plan.steps.items.count = run->parts.count = 0;
+    run->refused = false;
+    lq_map_init(&run->migrated, run->diags->arena);
+    const enum lq_status status = lq_survey_again(&run->survey);
+
+    return status == LQ_OK ? plan_sync(run) : status;
 }
 
 bool lq_run_has_unread(const struct lq_steps_run *run)
@@ -679,6 +771,7 @@ enum lq_status lq_run_plan(struct lq_steps_run *run)
     run->early = run->wanted;
     lq_array_init(&run->plan.risks, sizeof(struct lq_risk));
     lq_array_init(&run->held.items, sizeof(struct lq_step));
+    run->first_shovels = run->held;
     lq_array_init(&run->parts, sizeof(struct lq_run_part *));
     run->found = &run->plan.changes;
     run->owner.wanted = &run->wanted;
@@ -706,14 +799,12 @@ enum lq_status lq_run_plan(struct lq_steps_run *run)
         status = run->migrate ? add_migration(run, &run->wanted.first)
                               : plan_prune(run);
     }
-    /* only the deletions show which keys move */
+    if (status == LQ_OK && run->apply && lq_run_find_first_shovels(run)) {
+        status = plan_sync_again(run, &before);
+    }
     if (status == LQ_OK && run->apply && !run->refused &&
         lq_run_hold_moved_keys(run)) {
-        lq_diags_rewind(run->diags, &before);
-        run->plan.steps.items.count = run->parts.count = 0;
-        lq_map_init(&run->migrated, run->diags->arena);
-        status = lq_survey_again(&run->survey);
-        status = status == LQ_OK ? plan_sync(run) : status;
+        status = plan_sync_again(run, &before);
     }
     status = status == LQ_OK
                  ? lq_run_check_known_losses(run, &run->plan.steps, NULL)
@@ -727,4 +818,13 @@ enum lq_status lq_run_plan(struct lq_steps_run *run)
     }
     return lq_arena_status(run->diags->arena,
                            run->saved ? match_saved(run) : LQ_OK);
+}
+
+bool lq_run_passes_if_idle(struct lq_steps_run *run)
+{
+    run->survey.assumes_idle = true;
+    run->saved = NULL;
+    /* '--expect' may agree to more messages than are left */
+    run->consent.least = 0;
+    return lq_run_end(run, lq_run_plan(run)) == LQ_OK;
 }

@@ -68,6 +68,9 @@ struct lq_steps_run {
      * `wanted`. */
     struct lq_steps held;
     struct lq_wanted early;
+    struct lq_steps first_shovels; /* deletions before the migrations */
+    struct lq_consumer *lock;      /* holds the deployment's lock; or NULL */
+    struct lq_diags lock_diags;    /* of `lock`, unheard; zeroed: not tried */
     struct lq_apply_run *applying;
     struct lq_apply_report applied;
     size_t apply_steps; /* how many of the plan's steps are of `applying` */
@@ -91,6 +94,20 @@ enum lq_status lq_run_take(struct lq_steps_run *run) LQ_CHECK;
 /* take.c: disconnects, and completes the report. Returns the final status. */
 enum lq_status lq_run_end(struct lq_steps_run *run,
                           enum lq_status status) LQ_CHECK;
+
+/*
+ * lock.c: after a refusal for another run's lock, waits until that is free or
+ * the connection's waiting time is over, and drops the diags since `before`.
+ * False if there was no such refusal or no time; otherwise plan again.
+ */
+bool lq_run_await_lock(struct lq_steps_run *run, const struct lq_diags *before);
+
+/*
+ * plan.c: whether a refused dry run would pass with all consumers stopped and
+ * all queues empty. `run` is as its caller has set it, and has diags that
+ * nobody reads. It is planned and ended.
+ */
+bool lq_run_passes_if_idle(struct lq_steps_run *run);
 
 /* The rest is shared by the files of this folder. */
 
@@ -185,6 +202,31 @@ enum lq_status lq_run_record_before(struct lq_steps_run *run) LQ_CHECK;
 
 /* owner.c: lists the retired queues, and drops what is gone. The same. */
 enum lq_status lq_run_record_after(struct lq_steps_run *run) LQ_CHECK;
+
+/*
+ * lock.c: lets the syncs of one deployment take turns, if they may wait and
+ * have found drift. True if the reading is outdated by that. A run that cannot
+ * get this lock goes on, since the locks of its queues protect the messages.
+ */
+bool lq_run_lock_deployment(struct lq_steps_run *run);
+void lq_run_unlock_deployment(struct lq_steps_run *run);
+
+/*
+ * lock.c: refuses a migration whose reading shows a lock that it needs. Its
+ * checks and the other run would take each other for consumers.
+ */
+enum lq_status lq_run_check_locks(const struct lq_steps_run *run,
+                                  struct lq_run_part *part) LQ_CHECK;
+
+/*
+ * shovels.c: copies to `first_shovels` the deletions of shovels for which a
+ * migration is refused. True if there are some: plan again then.
+ */
+bool lq_run_find_first_shovels(struct lq_steps_run *run);
+
+/* shovels.c: takes them, unless messages have come to wait for such a shovel.
+ */
+enum lq_status lq_run_delete_first_shovels(struct lq_steps_run *run) LQ_CHECK;
 
 /* applied.c: appends the writes that apply has left to do, as steps. */
 void lq_list_applied(const struct lq_steps_run *run, struct lq_steps *out);

@@ -347,6 +347,40 @@ static enum lq_status protect_retired(struct lq_steps_run *run)
     return status;
 }
 
+/*
+ * Takes a part. If it waits for a lock, it is checked again; before the first
+ * write, the caller of the run plans everything again instead.
+ */
+static enum lq_status take_part(struct lq_steps_run *run,
+                                struct lq_run_part *part)
+{
+    const struct lq_diags before = *run->diags;
+    enum lq_status status = LQ_OK;
+
+    do {
+        status = part->migration ? take_migration(run, part)
+                                 : take_deletions(run, part);
+        lq_session_close(&part->session);
+        part->is_locked = false;
+    } while (status == LQ_REFUSED && has_written(run) &&
+             lq_run_await_lock(run, &before));
+    return status;
+}
+
+/* Takes the steps of '--create-vhost'. */
+static enum lq_status create_vhosts(struct lq_steps_run *run)
+{
+    const size_t count = run->survey.new_vhosts.items.count;
+    bool wrote = false;
+    const enum lq_status status = lq_survey_create_vhosts(&run->survey, &wrote);
+
+    if (wrote) {
+        run->plan.report.ending = LILYQ_STEPS_PARTLY;
+    }
+    run->plan.report.done += status == LQ_OK ? count : 0;
+    return status;
+}
+
 /* Takes the parts that migrate, or else those that delete. */
 static enum lq_status take_parts(struct lq_steps_run *run, bool migrations)
 {
@@ -357,9 +391,7 @@ static enum lq_status take_parts(struct lq_steps_run *run, bool migrations)
 
         if ((part->migration != NULL) == migrations && has_steps(part)) {
             lq_survey_enter(&run->survey, part->vhost.name);
-            status = migrations ? take_migration(run, part)
-                                : take_deletions(run, part);
-            lq_session_close(&part->session);
+            status = take_part(run, part);
             lq_spill_free(&part->copy.spill);
         }
     }
@@ -440,11 +472,17 @@ enum lq_status lq_run_take(struct lq_steps_run *run)
         lq_claims_announce(&run->plan.claims, false, run->survey.client->hooks,
                            run->diags->arena);
     }
+    if (status == LQ_OK) {
+        status = create_vhosts(run);
+    }
     if (status == LQ_OK && any_steps) {
         status = lq_run_record_before(run);
     }
     if (status == LQ_OK && run->apply) {
         status = protect_retired(run);
+    }
+    if (status == LQ_OK && run->first_shovels.items.count > 0) {
+        status = lq_run_delete_first_shovels(run);
     }
     if (status == LQ_OK) {
         status = take_parts(run, true);
@@ -499,6 +537,7 @@ enum lq_status lq_run_end(struct lq_steps_run *run, enum lq_status status)
                          run->diags->arena);
         }
     }
+    lq_run_unlock_deployment(run);
     lq_redelivered_warn(client);
     lq_client_close(client);
     return status;
