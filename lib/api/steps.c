@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/quantity.h"
 #include "base/text.h"
+#include "model/removal.h"
 #include "sync/run.h"
 
 #include <string.h>
@@ -345,7 +346,9 @@ static enum lilyq_status run_steps(struct lilyq *run, const char *command,
     status = status == LQ_OK ? take_in_turn(run, job, &settings, &call) : status;
     run->retiring = 0;
     /* otherwise, the caller may be following the commands of a diff */
-    if (job->prune && (job->prune->retire || job->wanted.owner)) {
+    if (job->prune && (job->prune->retire || job->wanted.owner ||
+                       (job->wanted.first.all &&
+                        lq_has_removals(job->wanted.first.all)))) {
         run->commands.count = 0;
         run->retiring =
             status == LQ_OK ? lq_run_list_retiring(job, &run->commands) : 0;

@@ -294,7 +294,8 @@ static enum lq_status try_deletions(struct lq_steps_run *run,
                              &run->plan);
     /* a retired queue has been filling until now */
     return status == LQ_OK &&
-                   (part->about.retire || part->retained.items.count > 0)
+                   (part->about.retire || part->retained.items.count > 0 ||
+                    lq_files_retire_any(part->about.plan, part->about.live))
                ? lq_prune_count(session, &part->about)
                : status;
 }
