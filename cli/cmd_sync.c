@@ -9,8 +9,6 @@
 
 #include "base/text.h"
 
-static const struct option_row yes_option = {
-    .name = "yes", .letter = 'y', .help = "take the steps without asking"};
 static const struct option_row max_deletions_option = {
     .name = "max-deletions",
     .metavar = "COUNT",
@@ -25,8 +23,12 @@ static const struct option_row only_option = {
             "times"};
 
 static const struct option_row *const options[] = {&steps_preview_option,
+<<<<<<< ours
                                                    &yes_option,
                                                    &option_create_vhost,
+=======
+                                                   &option_yes,
+>>>>>>> theirs
                                                    &option_live,
                                                    &option_attach_timeout,
                                                    &option_close_busy,
@@ -68,13 +70,13 @@ static bool agree(struct invocation *invocation,
                   const struct lilyq_steps_report *found)
 {
     if (!steps_reviewed(invocation) &&
-        !(invocation->reporter.quiet && option_text(invocation, &yes_option))) {
+        !(invocation->reporter.quiet && option_text(invocation, &option_yes))) {
         steps_show(invocation);
     }
     if (deletes_too_much(invocation)) {
         return false;
     }
-    if (steps_reviewed(invocation) || option_text(invocation, &yes_option)) {
+    if (steps_reviewed(invocation) || option_text(invocation, &option_yes)) {
         return true;
     }
     report_paragraph(invocation, "This changes %s.",
@@ -96,7 +98,7 @@ static enum exit_code prepare(struct invocation *invocation,
     }
     stepping->shows = !steps_reviewed(invocation);
     stepping->asks =
-        !option_text(invocation, &yes_option) && !steps_reviewed(invocation);
+        !option_text(invocation, &option_yes) && !steps_reviewed(invocation);
     return code;
 }
 
@@ -106,7 +108,7 @@ static const char *preview_conflict(const struct invocation *invocation)
     if (!option_text(invocation, &steps_preview_option)) {
         return NULL;
     }
-    if (option_text(invocation, &yes_option)) {
+    if (option_text(invocation, &option_yes)) {
         return "takes no steps, so '--yes' has nothing to agree to";
     }
     if (steps_reviewed(invocation)) {
@@ -139,7 +141,7 @@ static enum exit_code run_command(struct invocation *invocation)
                         "needs '--whole-file'"))) {
         return EXIT_INVALID;
     }
-    if (!option_text(invocation, &yes_option) && !steps_reviewed(invocation) &&
+    if (!option_text(invocation, &option_yes) && !steps_reviewed(invocation) &&
         !steps_dry(invocation) && !report_can_ask(invocation)) {
         return command_refuse(
             invocation,
