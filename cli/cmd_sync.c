@@ -23,12 +23,8 @@ static const struct option_row only_option = {
             "times"};
 
 static const struct option_row *const options[] = {&steps_preview_option,
-<<<<<<< ours
-                                                   &yes_option,
-                                                   &option_create_vhost,
-=======
                                                    &option_yes,
->>>>>>> theirs
+                                                   &option_create_vhost,
                                                    &option_live,
                                                    &option_attach_timeout,
                                                    &option_close_busy,
