@@ -105,8 +105,11 @@ static void check_limits(struct lq_lint_run *run,
             run, LQ_LINT_DELIVERY_LIMIT_MAIN, logical, LQ_QUEUE_TYPE,
             "a message that is requeued or left unacknowledged %s is "
             "sent to exchange "
-            "'%s' by the broker itself, without the framework's headers",
-            times(run, &guard->main_limit), logical->dead_letter_exchange);
+            "'%s' by the broker itself, without the framework's headers%s",
+            times(run, &guard->main_limit), logical->dead_letter_exchange,
+            lq_broker_may(run->settings->version, LQ_DOES_NACK_IS_FREE)
+                ? "; from RabbitMQ 4.3 on, a nack does not count"
+                : "");
     }
     if (!is_high(run, &guard->dead_limit)) {
         lq_lint_found(

@@ -350,9 +350,9 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
             "ignore the finding if consumers publish every failure themselves"),
     [LQ_LINT_MISSPELT_ARGUMENT] =
         ROW("LQ058", "misspelt-argument", WARNING, BROKER,
-            "the broker accepts a misspelt queue argument and ignores it",
-            "set the value with a policy, or replace the queue by one with the "
-            "right argument"),
+            "the broker accepts a misspelt argument and ignores it",
+            "correct or remove the argument, or set the value with a policy, "
+            "which needs no replacement of the queue or exchange"),
     [LQ_LINT_POLICY_OUTRANKED] = ROW(
         "LQ059", "policy-outranked", WARNING, BROKER,
         "the policy that sets a dead-letter exchange is not in force, because "
@@ -394,6 +394,19 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
             "a binding of a headers exchange names a header that begins with "
             "x-, which the broker does not compare",
             "set x-match to all-with-x or any-with-x"),
+    [LQ_LINT_NACK_NOT_COUNTED] =
+        ROW("LQ067", "nack-not-counted", NOTE, BROKER,
+            "from RabbitMQ 4.3 on, basic.nack with requeue does not count "
+            "towards a delivery limit",
+            "let consumers requeue a failed message with basic.reject, which "
+            "counts; ignore the finding if they do"),
+    [LQ_LINT_AGE_BY_SEGMENT] = ROW(
+        "LQ068", "age-by-segment",
+        NOTE, BROKER,
+        "a stream's age limit deletes only whole segments, and never the "
+        "newest",
+        "if old messages must go, declare the stream with an "
+        "x-stream-max-segment-size-bytes that it fills well within that age"),
 };
 
 const struct lq_lint_rule *lq_lint_rule(enum lq_lint_code code)

@@ -135,6 +135,7 @@ static void check_queue(struct lq_vhost_lint *lint,
                         const struct lq_queue_node *node)
 {
     if (lq_queue_is(node, "stream")) {
+        lq_vhost_check_stream(lint, node);
         return;
     }
     lq_vhost_check_settings(lint, node);

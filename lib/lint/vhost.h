@@ -83,6 +83,8 @@ void lq_vhost_check_routes(struct lq_vhost_lint *lint,
                            const struct lq_queue_node *node);
 void lq_vhost_check_settings(struct lq_vhost_lint *lint,
                              const struct lq_queue_node *node);
+void lq_vhost_check_stream(struct lq_vhost_lint *lint,
+                           const struct lq_queue_node *node);
 void lq_vhost_check_policies(struct lq_vhost_lint *lint);
 void lq_vhost_check_objects(struct lq_vhost_lint *lint);
 

@@ -4,88 +4,13 @@
  */
 #include "lint/vhost.h"
 
-#include "base/ascii.h"
 #include "base/text.h"
+#include "lint/spelling.h"
 
 #include <string.h>
 
 /* Edges of one queue that a nested loop looks at, to stay linear. */
 #define EDGES_MAX 64
-#define KEY_SIZE 64
-
-/* Copies the letters of a name in lower case; returns them without a first x.
- */
-static const char *letters_of(const char *name, char out[KEY_SIZE])
-{
-    size_t length = 0;
-
-    for (; *name && length < KEY_SIZE - 1; ++name) {
-        const char letter = lq_ascii_lower(*name);
-
-        if (letter >= 'a' && letter <= 'z') {
-            out[length++] = letter;
-        }
-    }
-    out[length] = '\0';
-    return out + (*out == 'x');
-}
-
-/* Whether at most one letter is added, missing, wrong, or swapped. */
-static bool is_near(const char *a, const char *b)
-{
-    while (*a && *a == *b) {
-        ++a;
-        ++b;
-    }
-    if (!*a || !*b) {
-        return strlen(a) + strlen(b) <= 1;
-    }
-    return lq_str_equal(a + 1, b) || lq_str_equal(a, b + 1) ||
-           lq_str_equal(a + 1, b + 1) ||
-           (a[0] == b[1] && a[1] == b[0] && lq_str_equal(a + 2, b + 2));
-}
-
-/* Returns the argument that a key is a misspelling of, or NULL. */
-static const char *intended_argument(const char *key)
-{
-    static const char *const known[] = {
-        "x-queue-type",  "x-dead-letter-exchange", "x-dead-letter-routing-key",
-        "x-message-ttl", "x-max-length",           "x-max-length-bytes",
-        "x-overflow",    "x-delivery-limit",       "x-dead-letter-strategy"};
-    const size_t count = LQ_COUNT_OF(known);
-    char given[KEY_SIZE];
-    char right[KEY_SIZE];
-
-    for (size_t i = 0; i < count; ++i) {
-        if (lq_str_equal(key, known[i])) {
-            return NULL;
-        }
-    }
-    for (size_t i = 0; i < count; ++i) {
-        if (is_near(letters_of(key, given), letters_of(known[i], right))) {
-            return known[i];
-        }
-    }
-    return NULL;
-}
-
-static void check_spelling(struct lq_vhost_lint *lint,
-                           const struct lq_queue_node *node)
-{
-    const struct lq_live_arguments *const arguments = &node->queue->arguments;
-
-    for (size_t i = 0; i < arguments->count; ++i) {
-        const char *const key = arguments->items[i].key;
-        const char *const intended = intended_argument(key);
-
-        if (intended && !lq_setting_of(&node->facts, intended).value) {
-            lq_vhost_report(
-                lint, node, LQ_LINT_MISSPELT_ARGUMENT,
-                "the broker ignores the argument '%s': did you mean '%s'?", key,
-                intended);
-        }
-    }
-}
 
 /* Whether a dead-letter queue is named after a queue, or bound with its key. */
 static bool is_dlq_of(const struct lq_queue_graph *graph,
@@ -260,7 +185,7 @@ static void check_fed(struct lq_vhost_lint *lint,
                       const struct lq_map *used)
 {
     const char *unused = NULL;
-    char letters[KEY_SIZE];
+    char letters[LQ_LETTERS_SIZE];
 
     for (const struct lq_live_binding *binding =
              lq_live_bindings_to(lint->graph->live, node->queue->name);
@@ -270,7 +195,7 @@ static void check_fed(struct lq_vhost_lint *lint,
         if (!*source) {
             continue;
         }
-        (void)letters_of(source, letters);
+        (void)lq_name_letters(source, letters);
         if (lq_map_get(used, source) ||
             !(lq_name_hints(source) & LQ_HINT_DLQ) ||
             !(strstr(letters, "dl") || strstr(letters, "dead"))) {
@@ -324,7 +249,6 @@ void lq_vhost_check_intent(struct lq_vhost_lint *lint)
         if (!lq_vhost_is_known(node)) {
             continue;
         }
-        check_spelling(lint, node);
         check_copies(lint, node);
         check_durable(lint, node);
         if (node->purpose == LQ_PURPOSE_WAITING) {

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "broker/broker.h"
+#include "lint/spelling.h"
 #include "live/planned.h"
 #include "model/violations.h"
 
@@ -91,6 +92,20 @@ static void report_violations(struct object_lint *check,
     }
 }
 
+static void check_spelling(const struct object_lint *check,
+                           const struct lint_subject *subject,
+                           const struct lq_spelt *object)
+{
+    for (size_t i = 0; i < object->count; ++i) {
+        const char *const text =
+            lq_misspelling(check->lint, object, object->arguments[i].key);
+
+        if (text) {
+            report(check, subject, LQ_LINT_MISSPELT_ARGUMENT, text);
+        }
+    }
+}
+
 static void check_exchange(struct object_lint *check,
                            const struct lq_exchange *exchange)
 {
@@ -101,6 +116,10 @@ static void check_exchange(struct object_lint *check,
     report_violations(
         check, &subject,
         lq_exchange_violations(check->broker, exchange, check->arena));
+    check_spelling(check, &subject,
+                   &(struct lq_spelt){exchange->name, true, NULL,
+                                      exchange->arguments,
+                                      exchange->argument_count});
 }
 
 static void check_queue(struct object_lint *check, const struct lq_queue *queue,
@@ -109,10 +128,16 @@ static void check_queue(struct object_lint *check, const struct lq_queue *queue,
     const struct lint_subject subject = {
         lq_format(check->arena, "queue '%s'", queue->name), queue->place,
         queue->name, true};
+    const struct lq_queue_node *const node =
+        lq_graph_node(check->lint->graph, queue->name);
 
     report_violations(
         check, &subject,
         lq_queue_violations(check->broker, queue, type, check->arena));
+    check_spelling(check, &subject,
+                   &(struct lq_spelt){queue->name, false,
+                                      node ? node->type : type,
+                                      queue->arguments, queue->argument_count});
 }
 
 /* Federation marks its own bindings with x-bound-from. */

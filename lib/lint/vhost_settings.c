@@ -7,6 +7,8 @@
 #include <inttypes.h>
 #include <string.h>
 
+#define DEFAULT_SEGMENT_BYTES 500000000
+
 const char *lq_vhost_setting(const struct lq_vhost_lint *lint,
                              const struct lq_queue_node *node,
                              const char *argument)
@@ -165,6 +167,23 @@ static void check_delivery_limit(struct lq_vhost_lint *lint,
     }
 }
 
+/* Only a limit that somebody has set shows that consumers rely on it. */
+static void check_nack(struct lq_vhost_lint *lint,
+                       const struct lq_queue_node *node)
+{
+    const struct lq_setting limit =
+        lq_setting_of(&node->facts, "x-delivery-limit");
+
+    if (limit.value && limit.number >= 0 && node->purpose == LQ_PURPOSE_WORK &&
+        lq_broker_may(lint->version, LQ_DOES_NACK_IS_FREE)) {
+        lq_vhost_report(lint, node, LQ_LINT_NACK_NOT_COUNTED,
+                        "from RabbitMQ 4.3 on, a nack does not count towards "
+                        "the delivery limit (%s): a message that is always "
+                        "requeued with basic.nack returns without end",
+                        lq_vhost_setting(lint, node, "x-delivery-limit"));
+    }
+}
+
 static void check_strategy(struct lq_vhost_lint *lint,
                            const struct lq_queue_node *node)
 {
@@ -297,6 +316,7 @@ void lq_vhost_check_settings(struct lq_vhost_lint *lint,
         return;
     }
     check_delivery_limit(lint, node);
+    check_nack(lint, node);
     check_strategy(lint, node);
     check_delayed_retry(lint, node);
     if (node->purpose == LQ_PURPOSE_DLQ) {
@@ -309,6 +329,29 @@ void lq_vhost_check_settings(struct lq_vhost_lint *lint,
                         "messages that expire (%s) are deleted, not retried: "
                         "the queue has no dead-letter exchange",
                         lq_vhost_setting(lint, node, "x-message-ttl"));
+    }
+}
+
+void lq_vhost_check_stream(struct lq_vhost_lint *lint,
+                           const struct lq_queue_node *node)
+{
+    /* the graph knows no policies of streams */
+    struct lq_queue_node stream = *node;
+
+    stream.facts.target = LQ_TARGET_STREAM;
+    stream.facts.in_force = lq_policies_find(
+        &lint->graph->policies, LQ_TARGET_STREAM, node->queue->name);
+    const char *const age = lq_vhost_setting(lint, &stream, "x-max-age");
+    const int64_t segment =
+        lq_queue_number(&stream, "x-stream-max-segment-size-bytes");
+
+    /* whoever chose smaller segments knows */
+    if (*age && (segment < 0 || segment >= DEFAULT_SEGMENT_BYTES)) {
+        lq_vhost_report(
+            lint, node, LQ_LINT_AGE_BY_SEGMENT,
+            "the age limit (%s) deletes only whole segments: older messages "
+            "stay at least until their segment of %" PRId64 " MB is full",
+            age, (segment < 0 ? DEFAULT_SEGMENT_BYTES : segment) / 1000000);
     }
 }
 

@@ -75,7 +75,7 @@ for slug in dead-letter-{unroutable,cycle} delivery-limit-drops queue-expires \
     {at-least-once,delayed-retry}-ignored messages-discarded \
     waiting-{drops-head,consumed} dead-letter-{queue-unfed,copies} \
     misspelt-argument policy-outranked delay-fans-out transient-dead-letter-queue \
-    header-ignored; do
+    header-ignored nack-not-counted age-by-segment; do
     shown_by[$slug]=any-topology
 done
 not_shown=$(sed -n '/^It leaves out the codes/,/^\.S[hs] /p' "$root/man/lilyq-lint.7" |

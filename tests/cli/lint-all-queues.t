@@ -121,6 +121,49 @@ queue b Message_TTL=5
 queue c dead-letter-exchnage=dlx
 queue d max-retries=3 dead-letter-queue=a max-priority=5 queue-mode=lazy
 END
+
+# says TEXT NAME: the last report has a finding with this text
+says() {
+    has "$(jq -r '.findings[].text' "$out_file")" "$1" "$2"
+}
+
+"$root/tests/lib/definitions" <<<'queue q' >rabbit.json
+mapfile -t keys < <(sed -nE 's/^VALUE\("([a-z-]+)", [^,]*OF_POLICY.*/\1/p' \
+    "$root/lib/model/values.def" | sort -u)
+edit ".queues[0].arguments = {$(printf '"%s": 1,' "${keys[@]}") own: 1}"
+lint -o json
+exits 0 'policy keys as arguments do not fail by default'
+is "$(jq -r '.findings[].text' "$out_file" | cut -d "'" -f 2 | sort | paste -sd ' ')" \
+    "${keys[*]}" 'but each is found'
+says "'expires': did you mean 'x-expires'?" 'with the argument that was meant'
+says "'max-age': a classic queue has no 'x-max-age'" 'unless the broker would refuse it'
+says "'ha-mode' is only a policy key" 'or there is none'
+says "only exchanges have 'alternate-exchange'" 'or it is not for queues'
+finds '' 'the right arguments of exchanges are not reported' <<END
+exchange a direct alternate-exchange=b
+exchange b x-consistent-hash hash-property=message_id x-expires=5
+queue log queue-type=stream
+END
+edit '.exchanges[0].arguments = {"x-alternate-exchange": "b", "federation-upstream": "u"} |
+    .queues[0].arguments["max-age"] = "7D"'
+reports 'LQ058:log LQ058:null LQ058:null' 'streams and exchanges are checked too'
+says "did you mean 'x-max-age'?" 'a stream has x-max-age'
+says "did you mean 'alternate-exchange'?" 'and an exchange has alternate-exchange'
+edit '.policies = [{name: "p", vhost: "/", pattern: "^log$", "apply-to": "queues",
+    definition: {"max-age": "7D"}}] | .exchanges = []'
+reports LQ068:log 'a policy mends the argument, but its age limit goes by segments'
+says "(max-age = 7D in policy 'p')" 'which names the policy'
+finds LQ068:large 'smaller segments end that finding' <<END
+queue large queue-type=stream max-age=1D
+queue small queue-type=stream max-age=1D stream-max-segment-size-bytes=1000000
+END
+finds '' 'before 4.3, a nack counts' --broker-version 4.2 --ignore LQ049 <<END
+queue set queue-type=quorum delivery-limit=4
+queue default queue-type=quorum
+queue endless queue-type=quorum delivery-limit=-1
+END
+reports LQ067:set 'on 4.3 it does not, which matters where a limit is set' \
+    --broker-version 4.3 --ignore LQ049
 finds LQ056:work 'a dead-letter policy may tie' <<END
 queue work
 policy dlx . dead-letter-exchange=gone

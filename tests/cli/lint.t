@@ -482,7 +482,7 @@ policy limits '' '{"delivery-limit": 3}'
 run "$lilyq" lint --definitions now.json
 is "$(grep -oE 'LQ01[56].*' <<<"$out")" \
     "LQ016 [queue:orders.created] a dead letter that is read and requeued more than 3 times (delivery-limit of policy 'limits') is deleted: 'orders.created.dlq.v2' is a quorum queue, and has no dead-letter exchange of its own (RabbitMQ 4.0 and later)
-LQ015 [queue:orders.created] a message that is requeued or left unacknowledged more than 3 times (delivery-limit of policy 'limits') is sent to exchange 'orders.dlx.v2' by the broker itself, without the framework's headers (RabbitMQ 4.0 and later)" \
+LQ015 [queue:orders.created] a message that is requeued or left unacknowledged more than 3 times (delivery-limit of policy 'limits') is sent to exchange 'orders.dlx.v2' by the broker itself, without the framework's headers; from RabbitMQ 4.3 on, a nack does not count (RabbitMQ 4.0 and later)" \
     "a limit below the broker's own is reported, with its source"
 policy cap '' '{"max-length": 1}'
 sed 's/orders\.created/orders.paid/' lilyq.ini >paid.ini

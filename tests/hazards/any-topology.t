@@ -161,4 +161,31 @@ messages publish '' work 1 >/dev/null
 is "$(messages see work 1 drop)" 1 'a message is rejected'
 holds '1 0' 'and only that binding takes it for an expired one' late exact
 
+for how in nack reject; do
+    declare_topology <<<"$dlq"$'\nqueue work queue-type=quorum delivery-limit=4 dead-letter-exchange=dlx'
+    found='' times=5
+    if at_least 4.3; then
+        found=LQ067:work
+        [[ $how == reject ]] || times=30
+    fi
+    is "$(findings)" "$found" "lint finds ${found:-nothing} for a delivery limit"
+    messages publish '' work 1 >/dev/null
+    is "$(messages see work 30 $how)" $times "$how: a message is delivered $times of 30 times"
+done
+
+declare_topology <<END
+exchange events fanout
+queue large queue-type=stream max-age=1s
+queue small queue-type=stream max-age=1s stream-max-segment-size-bytes=1000
+binding events - large
+binding events - small
+END
+is "$(findings)" LQ068:large 'lint finds the age limit with large segments'
+has_aged() {
+    messages publish events '' 2 1000 >/dev/null
+    (($(messages first small) > 0))
+}
+wait_until 'the stream with small segments deletes old messages' has_aged
+is "$(messages first large)" 0 'the other stream still has them'
+
 done_testing

@@ -26,6 +26,7 @@
     client.py URL gaps QUEUE TIMES HOW   consumes, and puts the first message back
                                       each time; prints how many whole seconds
                                       it stayed away
+    client.py URL first STREAM        prints the offset of its oldest message
     client.py URL visit QUEUE         consumes for a moment, and goes away
 
 HOW a look ends: reject or nack, with requeue; recover; channel or connection,
@@ -204,6 +205,13 @@ class Client:
                 return
             self.connection.sleep(0.5)
         print(f'{time.monotonic() - start:.1f}')
+
+    def first(self, stream):
+        self.channel.basic_qos(prefetch_count=1)
+        _, properties, _ = next(self.channel.consume(
+            stream, arguments={'x-stream-offset': 'first'},
+            inactivity_timeout=PATIENCE))
+        print(properties.headers['x-stream-offset'])
 
     def visit(self, queue):
         tag = self.channel.basic_consume(queue, lambda *_: None)
