@@ -6,6 +6,7 @@
 #include "owner.h"
 #include "policy.h"
 #include "remedy.h"
+#include "steps.h"
 #include "watch.h"
 
 #include "base/buffer.h"
@@ -67,6 +68,7 @@ static const struct option_row *const options[] = {&format_option,
                                                    &option_policies,
                                                    &option_no_policies,
                                                    &option_whole_file,
+                                                   &option_create_vhost,
                                                    &update_option,
                                                    &option_update_passwords,
                                                    NULL};
