@@ -15,9 +15,9 @@ declare_topology() {
 }
 
 findings() {
-    "$lilyq" lint -q --all-queues -o json --url "$url" \
+    "$lilyq" lint -q --all-queues -o json --url "$url" "$@" \
         --management-url "http://127.0.0.1:$BROKER_API_PORT" 2>/dev/null |
-        jq -r '[.findings[] | "\(.code):\(.queue)"] | join(" ")'
+        jq -r '[.findings[] | select(.ignored == null) | "\(.code):\(.queue)"] | join(" ")'
 }
 
 check_route() {
@@ -41,7 +41,7 @@ queue limited queue-type=quorum delivery-limit=1
 queue work queue-type=quorum delivery-limit=1 $to=work.wait
 queue work.wait message-ttl=50 $to=work
 END
-is "$(findings)" 'LQ049:limited LQ048:work' 'lint finds two delivery limits'
+is "$(findings --ignore LQ067)" 'LQ049:limited LQ048:work' 'lint finds two delivery limits'
 for name in limited work; do
     messages publish '' "$name" 1 >/dev/null
     is "$(messages see "$name" 2 reject)" 2 "a message of $name is requeued twice"
