@@ -9,6 +9,14 @@ struct write_list {
     struct lq_steps *steps;
 };
 
+/* Apply only looks for such an object, and never declares it. */
+static bool is_external(const struct lq_step *step)
+{
+    return (step->exchange && step->exchange->ownership == LQ_EXTERNAL) ||
+           (step->queue && step->queue->ownership == LQ_EXTERNAL) ||
+           (step->binding && step->binding->ownership == LQ_EXTERNAL);
+}
+
 static void add_if_pending(const struct write_list *list,
                            const struct lq_outcome *outcome,
                            struct lq_step step)
@@ -16,9 +24,9 @@ static void add_if_pending(const struct write_list *list,
     const enum lq_result result = outcome->result;
 
     /* what is refused is listed too, as by migrate */
-    if (result == LQ_NOT_DONE || result == LQ_PENDING ||
-        result == LQ_CONFLICT || result == LQ_FAILED ||
-        result == LQ_UNCERTAIN) {
+    if (!is_external(&step) && (result == LQ_NOT_DONE || result == LQ_PENDING ||
+                                result == LQ_CONFLICT || result == LQ_FAILED ||
+                                result == LQ_UNCERTAIN)) {
         step.vhost = list->vhost;
         step.default_type = list->default_type;
         step.why = outcome->text;
