@@ -73,8 +73,10 @@ bool lq_drop_consent_check(const struct lq_drop_consent *consent,
                  messages, 2 * total);
     } else {
         lq_error(diags, NULL,
-                 "let the messages be consumed first, or agree to drop up to "
-                 "%s in all with '--expect %" PRIu64 "'",
+                 "%sagree to drop up to %s in all with '--expect %" PRIu64 "'",
+                 consent->has_stream
+                     ? "to change the retention all the same, "
+                     : "let the messages be consumed first, or ",
                  messages, total);
     }
     return false;

@@ -22,6 +22,7 @@ struct lq_drop_consent {
     struct lq_drop_sum lost;    /* by the queue or link that loses messages */
     struct lq_drop_sum at_risk; /* by the queue or link that has them now */
     bool is_unknown;            /* a queue at risk could not be counted */
+    bool has_stream;            /* one is a stream, which reading leaves full */
 };
 
 /*

@@ -4,6 +4,7 @@
 #include "base/quantity.h"
 #include "base/text.h"
 #include "broker/check.h"
+#include "broker/url.h"
 #include "compare/unfinished.h"
 #include "graph/purpose.h"
 #include "live/source.h"
@@ -122,6 +123,24 @@ static enum lq_status count_queues(struct loss_count *count)
     return status;
 }
 
+/* Older brokers do not report the segments of a stream. */
+static enum lq_status count_segments(const struct loss_count *count,
+                                     const char *name, struct lq_waiting *out)
+{
+    struct lq_arena *const arena = count->change->arena;
+    json_t *stream = NULL;
+    const enum lq_status status = lq_management_json(
+        count->session->management,
+        lq_format(arena, "queues/%s/%s",
+                  lq_url_encode(arena, count->statistics.vhost),
+                  lq_url_encode(arena, name)),
+        LQ_JSON_IF_OK, &stream);
+
+    out->has_one_segment =
+        json_integer_value(json_object_get(stream, "segments")) == 1;
+    return status;
+}
+
 /*
  * Takes the statistics of a queue once they cover all its messages. AMQP has a
  * stream's count of up to 5 seconds ago, and 0 before the first count. The
@@ -146,6 +165,9 @@ static enum lq_status take_statistics(const struct loss_count *count,
         if (waiting->counted) {
             waiting->text =
                 lq_counted(count->change->arena, waiting->messages, "message");
+        }
+        if (status == LQ_OK && waiting->messages > 0) {
+            status = count_segments(count, figures->name, waiting);
         }
     } else if (figures->messages >= waiting->messages && figures->bytes > 0) {
         waiting->sized = true;

@@ -30,8 +30,9 @@ struct lq_count lq_loss_size(const struct lq_vhost_change *change,
         const struct lq_count has = count_of(change, part);
         const bool in_bytes = loss->kind == LQ_LOSS_BYTES && has.value > 0;
 
-        if (waiting->is_read_later &&
-            (part->by_key || (in_bytes && !waiting->sized))) {
+        if (waiting->has_one_segment ||
+            (waiting->is_read_later &&
+             (part->by_key || (in_bytes && !waiting->sized)))) {
             continue;
         }
         is_new |= part->is_new && (has.value > 0 || !has.known);
@@ -61,7 +62,7 @@ static const char *loss_text(const struct lq_vhost_change *change,
     const struct lq_loss_cause *const cause = &loss->cause;
     struct lq_meeting sources = {.count = 0};
     uint64_t arriving = 0;
-    bool is_sure = !cause->tie;
+    bool is_sure = !cause->tie && loss->kind != LQ_LOSS_RETENTION;
     bool by_expiration = false;
     const char *has = "no messages";
 
@@ -152,6 +153,8 @@ void lq_loss_report(const struct lq_vhost_change *change,
         [LQ_LOSS_LENGTH] = "raise the limit",
         [LQ_LOSS_BYTES] = "raise the limit",
         [LQ_LOSS_SETTING] = "keep the setting while they wait",
+        [LQ_LOSS_RETENTION] = ("a stream drops whole segments, whether or not "
+                               "they were read: keep its retention"),
         [LQ_LOSS_LINK] =
             "keep the policy while they wait, or change it by hand",
         [LQ_LOSS_OVERFLOW] = "",
@@ -199,6 +202,7 @@ void lq_losses_judge(const struct lq_vhost_change *change,
             continue;
         }
         consent->is_unknown |= !size.known;
+        consent->has_stream |= loss->kind == LQ_LOSS_RETENTION;
         /* a limit may drop other messages than a route does */
         lq_drop_sum_add(&consent->lost, before->live->vhost,
                         lq_format(said.arena, "%d%s", lq_loss_is_of_room(loss),

@@ -371,10 +371,11 @@ static void check_settings(struct loss_search *search,
             (risk == LQ_RISK_DELIVERIES && !drops_redelivered(search, will))) {
             continue;
         }
-        struct lq_message_loss loss = {LQ_LOSS_SETTING, was->queue->name,
-                                       .cause = lq_cause_of(search, &was->facts,
-                                                            &will->facts,
-                                                            settings[i].key)};
+        struct lq_message_loss loss = {
+            lq_queue_is(will, "stream") ? LQ_LOSS_RETENTION : LQ_LOSS_SETTING,
+            was->queue->name,
+            .cause = lq_cause_of(search, &was->facts, &will->facts,
+                                 settings[i].key)};
 
         add_part(search, &loss,
                  (struct lq_loss_part){was, risk == LQ_RISK_HELD, true,

@@ -359,8 +359,11 @@ enum lq_status lq_run_check_losses(struct lq_steps_run *run,
         lq_drop_consent_check(&run->consent, run->diags);
     } else if (!lq_drop_is_agreed(&run->consent)) {
         lq_error(run->diags, NULL,
-                 "let the messages be consumed first, and keep the policy or "
-                 "binding in the file until then; or delete it by hand");
+                 "%s; or delete it by hand",
+                 run->consent.has_stream
+                     ? "keep the policy in the file"
+                     : "let the messages be consumed first, and keep the "
+                       "policy or binding in the file until then");
     }
     run->refused |= run->diags->error_count > errors;
     return status;

@@ -40,7 +40,8 @@ if at_least 4.0; then
 fi
 
 pika 'channel.queue_declare("other", durable=True, arguments={"x-queue-type": "quorum", "a\0b": 1})
-channel.queue_declare("log", durable=True, arguments={"x-queue-type": "stream"})
+channel.queue_declare("log", durable=True, arguments={
+    "x-queue-type": "stream", "x-stream-max-segment-size-bytes": 10})
 for queue in ["full", "other", "log"] * 5:
     channel.basic_publish("", queue, "ten bytes.")'
 apply base.json "${managed[@]}"
