@@ -211,10 +211,9 @@ static bool is_passed_on(const struct invocation *invocation,
         command_find(invocation, NULL, advised->name);
     /* a sync that deletes nothing can do without a pipe that it cannot read */
     if (lq_str_equal(row->name, "against")) {
-        return command == &cmd_prune ||
-               (command == &cmd_sync &&
-                !(is_piped(given->text) &&
-                  lq_str_equal(advised->agreement[2], "0")));
+        return command == &cmd_sync &&
+               !(is_piped(given->text) &&
+                 lq_str_equal(advised->agreement[2], "0"));
     }
     if (strstr(row->name, "owns-vhost")) {
         return option_find(command, row->name) &&
@@ -243,10 +242,6 @@ void remedy_report_commands(const struct invocation *invocation, bool lacks_api)
          ++at) {
         struct command_line line = begin(invocation, advised->name);
 
-        /* the sync after it does the same, and shows what it deletes */
-        if (can_ask && lq_str_equal(advised->name, "prune")) {
-            continue;
-        }
         for (size_t i = 0; i < given->count; ++i) {
             if (is_passed_on(invocation, &given->values[i], advised)) {
                 add_option(&line, &given->values[i]);

@@ -50,15 +50,15 @@ struct finding_row {
     const char *advice; /* NULL: see lq_finding_advice() */
 };
 
-#define PRUNE "run 'lilyq prune'"
+#define SYNC "run 'lilyq sync'"
 
 /* Only that file tells such an entry from one of another file. */
-#define PRUNE_GONE                                                             \
-    "run 'lilyq prune --against FILE' with the file that had the entry"
+#define SYNC_GONE                                                             \
+    "run 'lilyq sync --against FILE' with the file that had the entry"
 
 #define V1_LEFT "once no release that uses topology v1 runs, "
 #define V1_MOVE                                                                \
-    V1_LEFT "run 'lilyq prune --move-letters', which keeps the messages"
+    V1_LEFT "run 'lilyq sync --move-letters', which keeps the messages"
 
 /* What shows more than AMQP and exported definitions. */
 #define API "the management API ('--management-url')"
@@ -106,10 +106,10 @@ static const char *advise_on_unseen_policy(const struct lq_finding *finding)
     "old value, or replace the queue with " REPLACE
 
 #define UNDEFINED                                                              \
-    "add to the definitions file, or delete with 'lilyq prune --owns-vhost'"
+    "add to the definitions file, or delete with 'lilyq sync --owns-vhost'"
 #define UNBIND                                                                 \
-    "messages still take this route, as apply never unbinds: add the binding " \
-    "to the file, or delete it with 'lilyq prune'"
+    "messages still take this route: add the binding to the file, or delete "  \
+    "it with 'lilyq sync'"
 #define UPDATE "update with 'lilyq apply --policies'"
 #define REPLACE_EXCHANGE                                                       \
     "an exchange cannot be changed in place: change the file to match, or "    \
@@ -123,10 +123,10 @@ static const char *advise_on_unseen_policy(const struct lq_finding *finding)
 #define REWEIGHT                                                               \
     "a consistent-hash exchange ignores a second binding to a destination, "   \
     "and stops routing there when either is deleted: stop the publishers, "    \
-    "delete every binding between the two, then apply"
+    "delete every binding between the two, then sync"
 #define LEFT                                                                   \
-    "apply deletes nothing: once it is no longer in use, run 'lilyq prune "    \
-    "--against FILE' with the file that had it"
+    "once it is no longer in use, run 'lilyq sync --against FILE' with the "   \
+    "file that had it"
 
 #define NOT_AS_DEFINED                                                         \
     "what is in force is not what the file says: exclude it from that "        \
@@ -214,12 +214,11 @@ static const struct finding_row rows[] = {
                            NULL},
     [LQ_BINDING_ORPHANED] =
         {"binding-orphaned", TO_PRUNE,
-         "apply never unbinds: the binding is deleted with its queue"},
+         "the binding is deleted with its queue"},
     [LQ_BINDING_LEFT] =
         {"binding-left", TO_PRUNE,
-         "apply never unbinds, so messages with this routing key still reach "
-         "the queue; to unbind, run 'lilyq prune --against FILE' with the file "
-         "that had the binding"},
+         "messages with this routing key still reach the queue; to unbind, run "
+         "'lilyq sync --against FILE' with the file that had the binding"},
     [LQ_EXTERNAL_EXCHANGE_DROPPED] = {"external-exchange-dropped",
                                       EXTRA,
                                       DROPPED},
@@ -231,7 +230,7 @@ static const struct finding_row rows[] = {
     [LQ_QUEUE_OF_GONE_ENTRY] = {"queue-of-gone-entry", TO_PRUNE, NULL},
     [LQ_BINDING_OF_GONE_ENTRY] = {"binding-of-gone-entry", TO_PRUNE, NULL},
     [LQ_EXCHANGE_OF_V1] = {"exchange-of-v1", TO_PRUNE,
-                           V1_LEFT PRUNE},
+                           V1_LEFT SYNC},
     [LQ_QUEUE_OF_V1] = {"queue-of-v1", TO_PRUNE, NULL},
     [LQ_EXCHANGE_UNFINISHED] =
         {"exchange-unfinished", MAY_BE_REPLACED,
@@ -262,7 +261,7 @@ static const struct finding_row rows[] = {
     [LQ_BINDING_DUPLICATE] =
         {"binding-duplicate", EXTRA,
          "a direct exchange ignores arguments, so this binding keeps routing "
-         "when the planned one is removed: delete it by hand"},
+         "when the planned one is removed"},
     [LQ_QUEUE_LEADERLESS] =
         {"queue-leaderless", CONFLICT,
          "a quorum queue without a leader accepts and delivers nothing: start "
@@ -303,7 +302,8 @@ static const struct finding_row rows[] = {
     [LQ_OWN_POLICY_ORPHANED] =
         {"own-policy-orphaned", EXTRA,
          "the policy stays in force: pass the options that it was set with, or "
-         "delete it by hand after 'lilyq apply --policies'"},
+         "if no other topology shares the vhost, delete it with 'lilyq sync "
+         "--policies --owns-vhost'"},
     [LQ_OWN_POLICY_SHADOWED] =
         {"own-policy-shadowed", SHADOWED,
          "only one policy is in force for a queue: " OUTRANK},
@@ -379,29 +379,29 @@ static const struct finding_row rows[] = {
 static const char *const role_advice[LQ_FINDING_CODE_COUNT][3] = {
     [LQ_EXCHANGE_ORPHANED] =
         {"the exchange still routes messages to the queues bound to it; "
-         "once nothing publishes there, " PRUNE,
+         "once nothing publishes there, " SYNC,
          "consumers of the old plan still publish retries to the "
-         "exchange; once they are gone, " PRUNE
+         "exchange; once they are gone, " SYNC
          ", unless another file has the exchange",
          "queues of the old plan still dead-letter to the exchange; once "
-         "they are gone, " PRUNE ", unless another file has the exchange"},
+         "they are gone, " SYNC ", unless another file has the exchange"},
     [LQ_QUEUE_ORPHANED] =
         {"the queue stays bound, and still fills; stop the publishers, "
          "let the consumers empty the queue and its retry buckets, "
-         "then " PRUNE,
+         "then " SYNC,
          "messages in the bucket still return when their delay is over; "
-         "once no consumer of the old plan runs, " PRUNE,
+         "once no consumer of the old plan runs, " SYNC,
          "the dead-letter queue keeps its messages: empty it with 'lilyq "
-         "dlq', then " PRUNE},
+         "dlq', then " SYNC},
     [LQ_QUEUE_OF_GONE_ENTRY] =
         {"add the file that has this entry; or stop the publishers, let "
          "the consumers empty the main queue and the retry buckets, "
-         "then " PRUNE_GONE,
+         "then " SYNC_GONE,
          "messages in the bucket still go to the main exchange: add the "
          "file that has this entry; or, once the bucket is "
-         "empty, " PRUNE_GONE,
+         "empty, " SYNC_GONE,
          "add the file that has this entry; or replay, export or discard the "
-         "messages with 'lilyq dlq', then " PRUNE_GONE},
+         "messages with 'lilyq dlq', then " SYNC_GONE},
     [LQ_BINDING_OF_GONE_ENTRY] =
         {"messages with this routing key still reach the queue: add the "
          "file that has this entry, or unbind the queue once nothing "
@@ -418,7 +418,7 @@ static const char *const role_advice[LQ_FINDING_CODE_COUNT][3] = {
          "message: find out why so many fail",
          "a full dead-letter queue stops the consumer at the next final "
          "failure: replay, export or discard messages with 'lilyq dlq'"},
-    [LQ_QUEUE_OF_V1] = {V1_MOVE, V1_LEFT PRUNE, V1_MOVE},
+    [LQ_QUEUE_OF_V1] = {V1_MOVE, V1_LEFT SYNC, V1_MOVE},
 };
 
 struct lq_finding lq_about_exchange(const struct lq_exchange *exchange)
@@ -551,7 +551,7 @@ const char *lq_finding_advice(const struct lq_finding *finding)
         return LQ_FINISH_MIGRATION;
     }
     if (finding->retired || lq_is_retirement_policy(finding->policy)) {
-        return "the queue is no longer retired: sync or prune deletes lilyq's "
+        return "the queue is no longer retired: sync deletes lilyq's "
                "policy, if the user has the tag 'policymaker'";
     }
     if (finding->advice) {
@@ -569,8 +569,7 @@ const char *lq_finding_advice(const struct lq_finding *finding)
     }
     if (finding->code == LQ_EXCHANGE_ORPHANED &&
         lq_finding_is_of_gone(finding)) {
-        return "add the file that has this exchange, or prune it with its "
-               "queues";
+        return "add the file that has this exchange, or " SYNC_GONE;
     }
     if (finding->code == LQ_OWN_POLICY_NOT_SEEN) {
         return advise_on_unseen_policy(finding);

@@ -188,6 +188,7 @@ struct lq_finding {
     const char *advice; /* NULL: that of the code */
     /* What is left to say, or "", if the advised command ends it; else NULL. */
     const char *remark;
+    const char *command; /* that command, "lilyq sync --live"; or NULL */
     /* Of compare/retirement.h: the queue, or "" if it is gone; else NULL. */
     const char *retired;
     const struct lq_place *place; /* of what is planned, or NULL */
@@ -230,7 +231,10 @@ bool lq_finding_is_foreign(const struct lq_finding *finding);
  */
 bool lq_finding_in_place(enum lq_finding_code code);
 
-/* What to do about it, in one sentence without a full stop; printable. */
+/*
+ * What to do about it unless an advised command ends it, in one sentence
+ * without a full stop; printable.
+ */
 const char *lq_finding_advice(const struct lq_finding *finding);
 
 /* Every difference, in the order of the plan. All zero is an empty diff. */

@@ -75,9 +75,9 @@ enum lq_status lq_diff_split_neighbours(const struct lq_topology *plan,
             findings[i].advice =
                 lq_format(arena,
                           "an application or another team may need the "
-                          "binding, so sync and prune keep it: add it to the "
+                          "binding, so sync keeps it: add it to the "
                           "file, give its queue 'foreign_bindings', or delete "
-                          "it with 'lilyq prune --owns-vhost --only %s'",
+                          "it with 'lilyq sync --owns-vhost --only %s'",
                           lq_shell_quoted(arena, findings[i].name));
         }
     }

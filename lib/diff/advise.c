@@ -10,6 +10,7 @@
 #include "live/planned.h"
 #include "loss/loss.h"
 #include "migrate/rename.h"
+#include "model/removal.h"
 #include "policy/replaceable.h"
 #include "prune/find.h"
 #include "prune/renamed.h"
@@ -23,6 +24,7 @@ struct adviser {
     const struct lq_advice *advice;
     struct lq_arena *arena;
     struct lq_diff *diff;
+    struct lq_diff_document *drift; /* of a whole file; else NULL */
     const char *vhost;        /* that the command has to name, or NULL */
     struct lq_array renames;  /* struct lq_rename */
     struct lq_map left_out;   /* set of names: what is busy, or in conflict */
@@ -56,6 +58,12 @@ static const char *chosen_as(const struct lq_finding *finding,
 {
     return finding->logical ? finding->logical->entry->name
                             : lq_finding_planned_name(finding, arena);
+}
+
+/* The policies and leftovers of entries have no name of their own. */
+static bool is_chosen_by_name(const struct lq_finding *finding)
+{
+    return finding->logical || lq_finding_is_outside_v2(finding);
 }
 
 /* Whether apply or migrate ends a finding, once the conflicts are left out. */
@@ -122,9 +130,7 @@ static const struct lq_topology *narrow(struct adviser *it)
         const struct lq_finding *const at = lq_diff_at(it->diff, i);
         const char *const name = chosen_as(at, it->arena);
 
-        /* the policies and leftovers of entries have no name of their own */
-        if (lq_finding_mender(at) &&
-            (at->logical || lq_finding_is_outside_v2(at)) &&
+        if (lq_finding_mender(at) && is_chosen_by_name(at) &&
             !lq_map_get(&it->left_out, name) &&
             lq_map_keep(&listed, name, at) == at) {
             lq_array_add(&names, &name, it->arena);
@@ -168,6 +174,49 @@ static void add_option(struct lq_array *arguments, const char *option,
     }
 }
 
+/*
+ * Gives each finding that a command ends that command, as a document words it:
+ * with the options of the diff that it needs, but without files or a broker.
+ */
+static void tell_findings(const struct adviser *it, const char *name,
+                          const struct lq_array *arguments)
+{
+    const struct lq_advice *const advice = it->advice;
+    struct lq_arena *const arena = it->arena;
+    const bool syncs = lq_str_equal(name, "sync");
+    const char *command =
+        lq_format(arena, "lilyq %s%s%s%s%s", name,
+                  it->drift ? " --whole-file" : "",
+                  syncs && advice->before ? " --against FILE" : "",
+                  syncs && advice->owns_vhost && !it->work.claims &&
+                          advice->vhost->plan->entries
+                      ? " --owns-vhost"
+                      : "",
+                  syncs && advice->policies ? " --policies" : "");
+
+    for (size_t i = 0; i < arguments->count; ++i) {
+        command = lq_format(
+            arena, "%s %s", command,
+            lq_shown(arena,
+                     lq_shell_quoted(arena, lq_array_pointer(arguments, i))));
+    }
+    for (size_t i = 0; i < it->diff->findings.count; ++i) {
+        struct lq_finding *const at = lq_array_at(&it->diff->findings, i);
+
+        if (at->remark && (it->only || advice->vhost->plan->whole) &&
+            is_chosen_by_name(at)) {
+            at->command = lq_format(
+                arena, "%s --only %s", command,
+                lq_shown(arena, lq_shell_quoted(arena, chosen_as(at, arena))));
+        } else if (at->remark) {
+            at->command = command;
+        }
+    }
+    if (it->drift) {
+        it->drift->records_command = command;
+    }
+}
+
 /* Adds a command with the options for the work. Only one that deletes agrees.
  */
 static void add_command(const struct adviser *it, const char *name,
@@ -204,6 +253,7 @@ static void add_command(const struct adviser *it, const char *name,
     if (it->vhost) {
         add_option(&arguments, "--vhost", it->vhost, arena);
     }
+    tell_findings(it, name, &arguments);
     for (const char *const *only = it->only; only && *only; ++only) {
         add_option(&arguments, "--only", *only, arena);
     }
@@ -244,10 +294,7 @@ static void add_deploy(const struct adviser *it)
     }
 }
 
-/*
- * Adds the sync that does the work, if there is any. Mere leftovers get a prune
- * before it, which agrees to no other change.
- */
+/* Adds the sync that does the work, if there is any. */
 static void add_sync(const struct adviser *it)
 {
     const struct lq_work *const work = &it->work;
@@ -256,14 +303,6 @@ static void add_sync(const struct adviser *it)
 
     if (!work->menders && work->steps == 0 && !work->retires) {
         return;
-    }
-    if (!work->menders && work->steps > 0) {
-        add_option(&agreement, "--expect",
-                   lq_format(arena, "%zu", work->queues), arena);
-        add_option(&agreement, "--max-steps",
-                   lq_format(arena, "%zu", work->steps), arena);
-        add_command(it, "prune", "to delete what is left over", agreement);
-        agreement = (struct lq_array){0};
     }
     add_option(&agreement, "--yes", NULL, arena);
     add_option(&agreement, "--max-deletions",
@@ -385,28 +424,43 @@ static const char *deletion_id(struct lq_step step, struct lq_arena *arena)
                                   : step.name);
 }
 
-/* Why an object that definitions left over is not deleted now. */
-static const char *advice_on_kept(const struct adviser *it,
-                                  const struct lq_finding *finding)
+static bool is_stream(const struct lq_live *live,
+                      const struct lq_finding *finding)
 {
-    const bool is_busy = lq_map_get(&it->left_out, finding->name);
+    const struct lq_live_queue *const queue =
+        finding->resource == LQ_QUEUE ? lq_live_queue(live, finding->name)
+                                      : NULL;
 
+    return queue && lq_str_equal_or_null(queue->type, "stream");
+}
+
+/* Why an object that definitions left over is not deleted now. */
+static const char *advice_on_kept(const struct lq_advice *advice,
+                                  const struct lq_finding *finding,
+                                  bool is_busy)
+{
+    const struct lq_topology *const plan = advice->vhost->all;
+
+    if (finding->resource == LQ_QUEUE &&
+        (finding->is_listed ? finding->consumers > 0 : is_busy)) {
+        return lq_format(advice->arena,
+                         "the queue has %s: add it to the file, or its name to "
+                         "%s; like '--retire QUEUE', that unbinds it, and "
+                         "deletes it once it is empty",
+                         finding->is_listed ? "consumers"
+                                            : "messages or consumers",
+                         lq_removal_key(plan, LQ_RETIRE));
+    }
     if (finding->is_listed && finding->resource == LQ_QUEUE) {
-        return finding->consumers > 0
-                   ? "the queue has consumers: stop them, or sync with "
-                     "'--retire QUEUE' to let them empty it"
-                   : "'lilyq sync --dry-run' says why the queue stays; "
-                     "'--retire QUEUE' also removes bindings that others made";
+        return lq_format(advice->arena,
+                         "'lilyq sync --dry-run' says why the queue stays; its "
+                         "name in %s also removes bindings that others made",
+                         lq_removal_key(plan, LQ_RETIRE));
     }
-    if (is_busy && finding->resource == LQ_POLICY) {
-        return "without the policy, a queue may drop messages: add it to the "
-               "file, or let them be consumed and compare again";
-    }
-    return is_busy && finding->resource == LQ_QUEUE
-               ? "the queue has messages or consumers: add it to the file, or "
-                 "sync with '--retire QUEUE', which unbinds it and deletes it "
-                 "once it is empty"
-               : "it is not safe to delete now, and 'lilyq prune --dry-run' "
+    return is_busy && finding->resource == LQ_POLICY
+               ? "without the policy, a queue may drop messages: add it to the "
+                 "file, or sync with the '--expect' that a dry run names"
+               : "it is not safe to delete now, and 'lilyq sync --dry-run' "
                  "says why: add it to the file, or remove that cause";
 }
 
@@ -437,6 +491,11 @@ static const char *remark_on(const struct adviser *it,
     if (lq_is_unwanted(finding) || lq_finding_is_foreign(finding)) {
         return "add to the file what is to stay; the rest is deleted, a queue "
                "only if it is empty";
+    }
+    if (it->work.claims && mender == LILYQ_MENDS_PRUNE &&
+        lq_finding_is_of_gone(finding)) {
+        return "add the file that has this entry, or stop the publishers and "
+               "consumers; a queue is deleted only if it is empty";
     }
     if (finding->code == LQ_BINDING_LEFT) {
         return "messages with this routing key reach the queue until it is "
@@ -477,8 +536,8 @@ static bool ends_too(const struct adviser *it, const struct lq_finding *finding,
         .name = finding->policy ? finding->policy->name : ""};
 
     if (lq_finding_kind(finding->code) == LILYQ_SHADOWED) {
-        return lq_map_get(deleted, deletion_id(policy, it->arena)) ||
-               (!finding->by_operator && it->sets_policies);
+        return !finding->by_operator &&
+               lq_map_get(deleted, deletion_id(policy, it->arena));
     }
     return finding->binding && goes_with_an_end(it, finding->binding, deleted);
 }
@@ -496,7 +555,6 @@ static void account(struct adviser *it)
     for (size_t i = 0; i < it->steps.items.count; ++i) {
         const struct lq_step *const step = lq_step_at(&it->steps, i);
 
-        it->work.queues += step->kind == LQ_STEP_DELETE_QUEUE;
         it->work.deletions += lq_step_deletes(step->kind);
         lq_map_keep(&deleted, deletion_id(*step, it->arena), it);
     }
@@ -510,7 +568,7 @@ static void account(struct adviser *it)
     for (size_t i = 0; i < it->diff->findings.count; ++i) {
         struct lq_finding *const at = &findings[i];
 
-        if (at->resource == LQ_VHOST || (at->reason && !at->advice)) {
+        if (at->resource == LQ_VHOST || (at->reason && !at->suggests_rename)) {
             continue;
         }
         const char *const id = deletion_id(lq_deletion_of(at, NULL), it->arena);
@@ -520,23 +578,63 @@ static void account(struct adviser *it)
         const bool retires = at->is_listed && lq_map_get(&retained, id);
         const bool ends =
             is_deployed(it, at) || lq_map_get(&deleted, id) || retires;
+        const enum lilyq_finding kind = lq_finding_kind(at->code);
 
         it->work.retires |= retires;
-        it->work.is_partial |= lq_finding_kind(at->code) < LILYQ_UNVERIFIED &&
-                               !is_renamed && !ends &&
-                               !ends_too(it, at, &deleted);
-        /* the usual advice warns that another file may have the entry */
-        if (at->advice ||
-            (it->work.claims && !at->is_listed && !lq_is_unwanted(at) &&
-             lq_finding_mender(at) == LILYQ_MENDS_PRUNE)) {
+        if (ends || is_renamed || ends_too(it, at, &deleted)) {
+            /* advice on a rename or on publishers still holds */
+            at->remark = at->advice && (at->suggests_rename || at->by_name)
+                             ? at->advice
+                         : ends && !is_renamed ? remark_on(it, at)
+                                               : "";
+        } else {
+            /* a policy that is set may outrank the one that shadows */
+            it->work.is_partial |= kind < LILYQ_UNVERIFIED &&
+                                   !(kind == LILYQ_SHADOWED &&
+                                     !at->by_operator && it->sets_policies);
+        }
+        if (at->advice || at->reweights) {
             continue;
         }
-        if (is_renamed) {
-            at->remark = "";
-        } else if (ends) {
-            at->remark = remark_on(it, at);
+        if (at->remark ||
+            (lq_finding_mender(at) & ~(unsigned)LILYQ_MENDS_PRUNE)) {
+            at->advice = "sync is refused for another reason: resolve that "
+                         "first, then compare again";
         } else if (lq_is_unwanted(at)) {
-            at->advice = advice_on_kept(it, at);
+            at->advice = advice_on_kept(it->advice, at,
+                                        lq_map_get(&it->left_out, at->name));
+        }
+    }
+}
+
+/* Reading leaves a stream full, so no sync deletes it, with any option. */
+static void advise_on_streams(const struct lq_advice *advice,
+                              const struct lq_live *live, struct lq_diff *diff)
+{
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        struct lq_finding *const at = lq_array_at(&diff->findings, i);
+
+        if ((lq_is_unwanted(at) || at->code == LQ_QUEUE_RETIRED ||
+             at->code == LQ_OBJECT_NEEDED) &&
+            is_stream(live, at)) {
+            at->advice = lq_format(
+                advice->arena,
+                "a stream cannot be proven empty, so it stays: delete it by "
+                "hand, or to keep it, add its name to %s",
+                lq_removal_key(advice->vhost->all, LQ_FORGET));
+        }
+    }
+}
+
+/* Says why what is left over has stayed, for the comparison after a sync. */
+static void advise_on_remains(const struct lq_advice *advice,
+                              struct lq_diff *diff)
+{
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        struct lq_finding *const at = lq_array_at(&diff->findings, i);
+
+        if (!at->advice && lq_is_unwanted(at)) {
+            at->advice = advice_on_kept(advice, at, false);
         }
     }
 }
@@ -551,7 +649,7 @@ static void advise_on_strays(struct lq_diff *diff, struct lq_arena *arena)
         if (at->binding && lq_needs_claim(at) && !lq_finding_is_of_gone(at) &&
             !at->advice && !at->remark) {
             at->advice = lq_format(
-                arena, "%s; 'lilyq prune --owns-vhost --only %s' deletes it",
+                arena, "%s; 'lilyq sync --owns-vhost --only %s' deletes it",
                 at->code == LQ_BINDING_LEFT
                     ? "messages with this routing key reach the queue, and an "
                       "application may have made the binding"
@@ -619,6 +717,10 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
         }
     }
     lq_diff_advise(plan, live, advice->arena, &drift->diff);
+    advise_on_streams(advice, live, &drift->diff);
+    if (advice->is_of_sync) {
+        advise_on_remains(advice, &drift->diff);
+    }
     if (!advice->commands && !advice->before) {
         advise_on_strays(&drift->diff, advice->arena);
     }
@@ -647,7 +749,6 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
     total->is_partial |= it.work.is_partial;
     total->steps += it.work.steps;
     total->deletions += it.work.deletions;
-    total->queues += it.work.queues;
     /* for a whole file, a rename would also apply to other vhosts */
     advice->is_split |= !syncs || it.only || suggests_rename(&it);
     if (advice->is_missing || is_emptied) {
@@ -666,8 +767,11 @@ void lq_advise_whole_file(struct lq_advice *advice,
                           struct lq_diff_document *drift)
 {
     const struct lq_record_finding *const records = drift->records.items;
-    struct adviser it = {
-        .advice = advice, .arena = advice->arena, .work = advice->total};
+    struct adviser it = {.advice = advice,
+                         .arena = advice->arena,
+                         .diff = &drift->diff,
+                         .drift = drift,
+                         .work = advice->total};
 
     if (advice->is_split || !advice->commands) {
         return;
@@ -686,7 +790,19 @@ void lq_advise_whole_file(struct lq_advice *advice,
     }
     advice->commands->count = 0;
     add_sync(&it);
-    drift->syncs_records = true;
+}
+
+void lq_advice_withdraw(const struct lq_array *commands,
+                        struct lq_diff_document *drift)
+{
+    const struct lilyq_command *const first = commands->items;
+
+    if (commands->count > 0 && !lq_has_prefix(first->name, "dlq ")) {
+        return;
+    }
+    for (size_t i = 0; i < drift->diff.findings.count; ++i) {
+        ((struct lq_finding *)drift->diff.findings.items)[i].command = NULL;
+    }
 }
 
 void lq_advise_apply(struct lq_advice *advice, bool whole_file,

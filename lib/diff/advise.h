@@ -16,7 +16,6 @@ struct lq_work {
     bool is_partial;  /* it does not end all drift */
     size_t steps;     /* of prune */
     size_t deletions; /* the steps that delete or unbind */
-    size_t queues;    /* the steps that delete a queue */
 };
 
 /* What the advice depends on, and where it goes. */
@@ -27,6 +26,7 @@ struct lq_advice {
     const struct lq_topology *before; /* an earlier plan, or NULL */
     bool is_missing;                  /* the broker lacks the virtual host */
     bool owns_vhost;
+    bool is_of_sync; /* the comparison is part of a sync */
     const struct lilyq_policy_options *policies; /* of entries; or NULL */
     struct lq_map accepting;   /* see lq_accepting_entries() */
     struct lq_arena *arena;    /* notes a lack of memory */
@@ -48,6 +48,10 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift);
  */
 void lq_advise_whole_file(struct lq_advice *advice,
                           struct lq_diff_document *drift);
+
+/* Takes the advised command from the findings, once `commands` has lost it. */
+void lq_advice_withdraw(const struct lq_array *commands,
+                        struct lq_diff_document *drift);
 
 /*
  * Adds a command that deletes nothing after an apply, with or without policies,

@@ -292,6 +292,16 @@ struct lq_map lq_accepting_entries(const struct lq_wanted *wanted,
     return reasons;
 }
 
+/* A gone entry may share an exchange with a chosen one, but sync leaves it. */
+static bool is_of_unchosen_entry(const struct vhost_diff *job,
+                                 const struct lq_finding *finding)
+{
+    return job->request->survey && job->vhost->plan->whole &&
+           !finding->is_listed &&
+           (finding->code == LQ_QUEUE_OF_GONE_ENTRY ||
+            finding->code == LQ_BINDING_OF_GONE_ENTRY);
+}
+
 /*
  * Drops the findings about what is not chosen, and sets apart the bindings of
  * others that comments in the input accept, as in lint.
@@ -317,7 +327,8 @@ static void sift(struct vhost_diff *job, const struct lq_map *accepting)
             lq_array_add(&job->drift.accepted, at, arena);
         }
         if (at->accepted ||
-            (job->request->partial_input && lq_finding_is_of_gone(at))) {
+            (job->request->partial_input && lq_finding_is_of_gone(at)) ||
+            is_of_unchosen_entry(job, at)) {
             --diff->counts[lq_finding_kind(at->code)];
         } else {
             findings[kept++] = *at;
@@ -516,7 +527,8 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
     const struct lilyq_source *const source = request->source;
     struct lq_survey survey = {
         .records = {.diags = diags, .owns_vhosts = request->owns_vhost}};
-    struct lq_advice advice = {.policies = source->policies,
+    struct lq_advice advice = {.is_of_sync = request->survey != NULL,
+                               .policies = source->policies,
                                .accepting =
                                    lq_accepting_entries(wanted, diags->arena),
                                .arena = diags->arena,
@@ -588,6 +600,7 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
         lq_advise_owner(
             &(struct lq_owner_job){.wanted = wanted, .survey = &known}, out,
             commands);
+        lq_advice_withdraw(commands, out);
     }
     lq_client_close(request->survey ? NULL : survey.client);
     return status;

@@ -17,8 +17,8 @@
 #define EVERYWHERE ", on the broker and in the file"
 
 static const char empty_and_apply[] =
-    "stop its publishers, let its consumers empty it, delete it and run "
-    "'lilyq apply'";
+    "stop its publishers, let its consumers empty it, delete it and "
+    "deploy again";
 
 static const char retain_by_policy[] =
     "keep the old arguments and set the retention in the stream's policy, "
@@ -78,7 +78,7 @@ static bool check_kind(struct replacement *it)
         refuse(it, LQ_OBSTACLE_AUTO_DELETE,
                "is auto-delete, so reading it deletes it",
                "stop its publishers, let its consumers empty it, and stop "
-               "them; if it stays, migrate with '" LQ_PUBLISHERS_STOPPED "'");
+               "them; if it stays, add '" LQ_PUBLISHERS_STOPPED "'");
     } else if (!is_movable_type(it->live->type)) {
         refuse(it, LQ_OBSTACLE_TYPE,
                lq_format(it->arena,
@@ -261,8 +261,8 @@ static void check_source(struct replacement *it,
                       "is bound to exchange '%s' of type '%s', which may "
                       "route differently once a queue is bound anew",
                       source->name, source->type),
-            "stop the publishers of that exchange, unbind the queue, and "
-            "migrate with '" LQ_PUBLISHERS_STOPPED "'");
+            "stop the publishers of that exchange, unbind the queue, and add "
+            "'" LQ_PUBLISHERS_STOPPED "'");
     }
 }
 

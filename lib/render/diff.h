@@ -18,12 +18,13 @@ struct lq_diff_document {
     bool has_policies;       /* lilyq's own policies are part of it */
     bool lacks_policies;     /* they are not, which may matter */
     bool since_review;       /* LILYQ_OPTION_SINCE_REVIEW */
-    bool syncs_records;      /* the advised command covers them */
+    const char *records_command; /* as in a finding, if it covers the records */
     enum lilyq_source_kind kind;
     const char *source;  /* an address or a file, printable */
     const char *vhost;   /* of the source; NULL: it has none */
     const char *version; /* of the broker, or NULL: unknown */
     const char *owners;  /* LILYQ_INFO_OWNERS */
+    struct lq_array skipped; /* for Markdown: see lq_session_skipped() */
 };
 
 /*
@@ -58,10 +59,20 @@ enum lq_status lq_diff_suite_render(
     enum lq_status (*write)(const struct lq_suite *,
                             const struct lilyq_sink *)) LQ_CHECK;
 
-/* What to do about a record, in one sentence without a full stop. */
-const char *lq_record_advice(const struct lq_record_finding *finding);
-
 /* Findings in words; all texts are printable. */
+
+/*
+ * The one way to end a finding, for every format: a sentence without a full
+ * stop. Unless `names_command`, it leaves out the advised command, which the
+ * reader gets elsewhere, and may be "".
+ */
+const char *lq_finding_way(const struct lq_finding *finding, bool names_command,
+                           struct lq_arena *arena);
+
+/* The same for a record. */
+const char *lq_record_way(const struct lq_diff_document *about,
+                          const struct lq_record_finding *finding,
+                          bool names_command, struct lq_arena *arena);
 
 /* "exchange", "queue", "binding", "policy", "virtual host" */
 const char *lq_resource_word(enum lq_resource resource);

@@ -71,7 +71,8 @@ static void write_policy(struct lq_json *json, const struct lq_finding *finding)
 }
 
 static void write_finding(struct lq_json *json,
-                          const struct lq_finding *finding)
+                          const struct lq_finding *finding,
+                          struct lq_arena *arena)
 {
     const struct lq_place *const place = lq_finding_place(finding);
 
@@ -124,18 +125,18 @@ static void write_finding(struct lq_json *json,
         lq_json_name(json, "reason", finding->accepted);
     }
     lq_json_bool(json, "in_place", lq_finding_in_place(finding->code));
-    lq_json_text(json, "advice", lq_finding_advice(finding));
+    lq_json_text(json, "advice", lq_finding_way(finding, true, arena));
     lq_json_object_end(json);
 }
 
 static void write_findings(struct lq_json *json, const char *key,
-                           const struct lq_array *list)
+                           const struct lq_array *list, struct lq_arena *arena)
 {
     const struct lq_finding *const findings = list->items;
 
     lq_json_lines_begin(json, key);
     for (size_t i = 0; i < list->count; ++i) {
-        write_finding(json, &findings[i]);
+        write_finding(json, &findings[i], arena);
     }
     lq_json_lines_end(json);
 }
@@ -178,19 +179,24 @@ enum lq_status lq_diff_json_render(const struct lq_diff_document *about,
                       about->diff.counts[kind]);
     }
     lq_json_object_end(&json);
-    write_findings(&json, "findings", &about->diff.findings);
+    write_findings(&json, "findings", &about->diff.findings, arena);
     if (about->accepted.count > 0) {
-        write_findings(&json, "accepted", &about->accepted);
+        write_findings(&json, "accepted", &about->accepted, arena);
     }
     if (about->neighbours.findings.count > 0) {
-        write_findings(&json, "neighbours", &about->neighbours.findings);
+        write_findings(&json, "neighbours", &about->neighbours.findings, arena);
     }
     if (about->records.count > 0) {
         lq_json_lines_begin(&json, "records");
         for (size_t i = 0; i < about->records.count; ++i) {
+            const char *const way =
+                lq_record_way(about, &records[i], true, arena);
+
             lq_json_value(
                 &json, NULL,
-                json_incref(lq_record_finding_json(&records[i], arena)));
+                lq_json_with(
+                    json_incref(lq_record_finding_json(&records[i], arena)),
+                    "advice", lq_json_string(way)));
         }
         lq_json_lines_end(&json);
     }

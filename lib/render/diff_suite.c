@@ -68,10 +68,11 @@ static const char *text_of(const struct lq_finding *finding,
 {
     const char *const text = lq_joined(arena, subject_of(finding, arena), ": ",
                                        lq_finding_detail(finding, arena));
-    const char *const advice = lq_finding_advice(finding);
-    const bool advised = !next || next->code != finding->code ||
-                         lq_finding_place(next) != lq_finding_place(finding) ||
-                         !lq_str_equal(lq_finding_advice(next), advice);
+    const char *const advice = lq_finding_way(finding, true, arena);
+    const bool advised =
+        !next || next->code != finding->code ||
+        lq_finding_place(next) != lq_finding_place(finding) ||
+        !lq_str_equal(lq_finding_way(next, true, arena), advice);
 
     return advised ? lq_format(arena, "%s\n%s", text, advice) : text;
 }
@@ -139,7 +140,8 @@ static void add_records(struct diff_cases *builder)
         ++builder->cases[builder->count - 1].count;
         *row = row_of(builder, findings[i].kind, findings[i].code,
                       lq_format(builder->arena, "%s\n%s", findings[i].text,
-                                lq_record_advice(&findings[i])));
+                                lq_record_way(builder->about, &findings[i],
+                                              true, builder->arena)));
     }
 }
 

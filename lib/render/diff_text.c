@@ -114,14 +114,19 @@ static void write_to_do(struct diff_printer *printer, enum lilyq_finding kind,
     write_item(printer, kind, text);
 }
 
-/* The advice of a finding, without what the advised command takes care of. */
+/* Where a kind counts as drift, the advised command follows the text. */
+static bool names_command(const struct diff_printer *printer,
+                          enum lilyq_finding kind)
+{
+    return !(printer->style->fail_on & 1U << kind);
+}
+
 static const char *advice_of(const struct diff_printer *printer,
                              const struct lq_finding *finding)
 {
-    return finding->remark && printer->style->fail_on &
-                                  1U << lq_finding_kind(finding->code)
-               ? finding->remark
-               : lq_finding_advice(finding);
+    return lq_finding_way(
+        finding, names_command(printer, lq_finding_kind(finding->code)),
+        printer->arena);
 }
 
 /* Writes each advice once: "2 queues, 1 binding: ask the owner ..." */
@@ -344,54 +349,24 @@ static void write_groups(struct diff_printer *printer)
     write_lines(printer, "not shown", &unseen, ALONE_MOST + 1);
 }
 
-const char *lq_record_advice(const struct lq_record_finding *finding)
-{
-    static const char *const advice[LILYQ_FINDING_COUNT] = {
-        [LILYQ_MISSING] = "set with 'lilyq apply --whole-file'",
-        [LILYQ_DIFFERENT] =
-            "change the file to match, or the broker with 'lilyq apply "
-            "--whole-file --update'; passwords need '--update-passwords'",
-        [LILYQ_UNEXPECTED] = "add it to the file, or delete it with 'lilyq "
-                             "prune --whole-file', which deletes no vhost",
-        [LILYQ_UNVERIFIED] = "to verify, use '--whole-file' as an "
-                             "administrator, with the file's variables set"};
-
-    if (finding->advice) {
-        return finding->advice;
-    }
-    return advice[finding->kind]
-               ? advice[finding->kind]
-               : "may be another team's; add it to the file if it is yours";
-}
-
-/* Writes each finding about a record, or else the advice for each kind. */
+/* Writes each finding about a record, or else each advice once. */
 static void write_records(struct diff_printer *printer, bool advises)
 {
     const struct lq_array *const list = &printer->about->records;
-    const struct lq_record_finding *const findings = list->items;
-    const unsigned synced =
-        printer->about->syncs_records ? printer->style->fail_on : 0;
-    bool told[LILYQ_FINDING_COUNT] = {false};
     struct lq_map said = {.arena = printer->arena};
 
     for (size_t i = 0; i < list->count; ++i) {
-        const struct lq_record_finding *const at = &findings[i];
-        const bool is_synced =
-            at->kind < LILYQ_SHADOWED && (synced & 1U << at->kind);
+        const struct lq_record_finding *const at = lq_array_at(list, i);
+        const char *const way =
+            lq_record_way(printer->about, at, names_command(printer, at->kind),
+                          printer->arena);
 
         if (!advises) {
             write_item(printer, at->kind, at->text);
-        } else if (!is_synced &&
-                   lq_map_keep(&said, lq_record_advice(at), at) == at) {
-            write_to_do(
-                printer, at->kind,
-                lq_format(printer->arena, "records: %s", lq_record_advice(at)));
-        } else if (!told[at->kind] && at->kind == LILYQ_UNEXPECTED) {
+        } else if (*way && lq_map_keep(&said, way, at) == at) {
             write_to_do(printer, at->kind,
-                        "records: add to the file what is to stay; the rest is "
-                        "deleted, but no vhost");
+                        lq_format(printer->arena, "records: %s", way));
         }
-        told[at->kind] = true;
     }
 }
 

@@ -321,3 +321,55 @@ const char *lq_finding_detail(const struct lq_finding *finding,
     }
     return finding->field ? field_detail(finding, arena) : "";
 }
+
+static const char *with_command(const char *remark, const char *command,
+                                struct lq_arena *arena)
+{
+    return lq_joined(arena, remark, "; ",
+                     lq_format(arena, "run '%s'", command));
+}
+
+const char *lq_finding_way(const struct lq_finding *finding, bool names_command,
+                           struct lq_arena *arena)
+{
+    if (!finding->command) {
+        return lq_finding_advice(finding);
+    }
+    return names_command
+               ? with_command(finding->remark, finding->command, arena)
+               : finding->remark;
+}
+
+const char *lq_record_way(const struct lq_diff_document *about,
+                          const struct lq_record_finding *finding,
+                          bool names_command, struct lq_arena *arena)
+{
+    const bool is_left = finding->kind == LILYQ_UNEXPECTED;
+    const char *const remark =
+        is_left ? "add to the file what is to stay; the rest is deleted" : "";
+    const char *command = about->records_command;
+
+    if (finding->advice) {
+        return finding->advice;
+    }
+    if (finding->kind == LILYQ_UNVERIFIED) {
+        return "to verify, use '--whole-file' as an administrator, with the "
+               "file's variables set";
+    }
+    if (finding->kind > LILYQ_UNEXPECTED) {
+        return "may be another team's; add it to the file if it is yours";
+    }
+    if (is_left && finding->record->kind == LQ_RECORD_VHOST) {
+        return "lilyq deletes no vhost: add it to the file, or delete it by "
+               "hand";
+    }
+    if (command && !names_command) {
+        return remark;
+    }
+    if (!command) {
+        command = lq_str_equal_or_null(finding->field, "password")
+                      ? "lilyq sync --whole-file --update-passwords"
+                      : "lilyq sync --whole-file";
+    }
+    return with_command(remark, command, arena);
+}

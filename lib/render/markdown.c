@@ -18,6 +18,8 @@
 #define MOST_NOTE_BYTES 2000 /* an error may name thousands of queues */
 #define NOTE_COLUMNS 100
 
+#define SKIPPED_HEADING "What is skipped or doubtful in the input"
+
 struct markdown {
     struct lq_writer writer;
     struct lq_arena *arena;
@@ -69,6 +71,15 @@ static void add_note(struct markdown *page, const char *text)
     add_item(page, lq_buffer_text(&lines), MOST_BYTES / 2);
 }
 
+static void add_notes(struct markdown *page, const char *heading,
+                      struct lq_array texts)
+{
+    page->heading = heading;
+    for (size_t i = 0; i < texts.count; ++i) {
+        add_note(page, lq_array_pointer(&texts, i));
+    }
+}
+
 /* Writes the title: each count that is not 0 before its word, or `none`. */
 static void write_title(struct markdown *page, const char *command,
                         const size_t *counts, const char *const *words,
@@ -118,10 +129,7 @@ static void write_outline(struct markdown *page,
                        lq_manual_text(&about->steps), NULL);
     }
     lq_write_text(&page->writer, about->is_preview ? LQ_PREVIEW_TEXT : "");
-    page->heading = "Why lilyq refuses this plan";
-    for (size_t i = 0; i < about->errors.count; ++i) {
-        add_note(page, lq_array_pointer(&about->errors, i));
-    }
+    add_notes(page, "Why lilyq refuses this plan", about->errors);
 }
 
 static void add_lines(struct markdown *page, const char *sign,
@@ -157,7 +165,6 @@ enum lq_status lq_steps_markdown_render(const struct lq_change_plan *about,
         "to create", "to change",        "to replace", "to rename",
         "to delete", "left as they are", "to adopt",   NULL};
     const struct lq_changes *const changes = &about->changes;
-    const struct lq_array notes = lq_plan_notes(about, true, arena);
     const bool is_refused = about->report.ending == LILYQ_STEPS_REFUSED;
     struct markdown page = {.arena = arena, .room = MOST_BYTES};
     size_t counts[LQ_COUNT_OF(words)] = {0};
@@ -173,10 +180,8 @@ enum lq_status lq_steps_markdown_render(const struct lq_change_plan *about,
     write_title(&page, about->command, counts, words,
                 is_refused ? "refused" : "nothing to do");
     write_outline(&page, about);
-    page.heading = "What to know";
-    for (size_t i = 0; i < notes.count; ++i) {
-        add_note(&page, lq_array_pointer(&notes, i));
-    }
+    add_notes(&page, "What to know", lq_plan_notes(about, true, arena));
+    add_notes(&page, SKIPPED_HEADING, about->skipped);
     page.heading = is_refused ? "Changes that will not be made" : "Changes";
     for (size_t i = 0; i < changes->items.count; ++i) {
         const struct lq_change *const change = lq_change_at(changes, i);
@@ -200,6 +205,18 @@ static void add_finding(struct markdown *page, enum lilyq_finding kind,
     add_item(page, lq_format(page->arena, "%c %s\n", "+~-!?*"[kind], text), 0);
 }
 
+/* Adds advice, unless `said` has it for that kind of finding. */
+static void add_way(struct markdown *page, enum lilyq_finding kind,
+                    const char *way, struct lq_map *said)
+{
+    const char *const text =
+        lq_format(page->arena, "%s: %s", lq_finding_kind_name(kind), way);
+
+    if (lq_map_keep(said, text, text) == text) {
+        add_note(page, text);
+    }
+}
+
 enum lq_status lq_diff_markdown_render(const struct lq_diff_document *about,
                                        struct lq_arena *arena,
                                        const struct lilyq_sink *sink)
@@ -217,16 +234,15 @@ enum lq_status lq_diff_markdown_render(const struct lq_diff_document *about,
     write_title(&page, "diff", diff->counts, words, "in sync");
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(diff, i);
-        const char *const advice =
-            at->remark ? at->remark : lq_finding_advice(at);
 
-        if (*advice && lq_map_keep(&said, advice, at) == at) {
-            add_note(&page,
-                     lq_format(arena, "%s: %s",
-                               lq_finding_kind_name(lq_finding_kind(at->code)),
-                               advice));
-        }
+        add_way(&page, lq_finding_kind(at->code),
+                lq_finding_way(at, true, arena), &said);
     }
+    for (size_t i = 0; i < about->records.count; ++i) {
+        add_way(&page, records[i].kind,
+                lq_record_way(about, &records[i], true, arena), &said);
+    }
+    add_notes(&page, SKIPPED_HEADING, about->skipped);
     page.heading = "Findings";
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(diff, i);

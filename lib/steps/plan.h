@@ -68,6 +68,7 @@ struct lq_change_plan {
     size_t deletion_count; /* LILYQ_INFO_DELETION_COUNT */
     size_t kept_count;     /* LILYQ_INFO_KEPT_COUNT */
     size_t staying_count;  /* LILYQ_INFO_STAYING_COUNT */
+    struct lq_array skipped; /* for Markdown: see lq_session_skipped() */
     /* What became of it. */
     struct lilyq_steps_report report;
     struct lq_array errors;   /* const char *, printable: why it is refused */

@@ -100,7 +100,6 @@ What to do
   - 1 queue: messages in a bucket still return when their delay is over; sync once no consumer of the old plan runs" \
     'a bucket that is no longer planned is an orphan, and its messages are explained'
 is "$err" 'lilyq: a change: 2 left behind, compared with old.ini
-lilyq: to delete what is left over: lilyq prune --against old.ini --expect 1 --max-steps 3 new.ini
 lilyq: to bring the broker in sync: lilyq sync --against old.ini --yes --max-deletions 2 new.ini' \
     'and the summary counts it, and ends with the command that takes it away'
 old 's/retry_attempts = 2/retry_attempts = 1/'
@@ -186,7 +185,7 @@ old 's/retry_attempts = 2/retry_attempts = 3/' -q
 is "$err" '' '--quiet has no summary'
 
 old '/^\[queue:billing/,$d' -o github
-is "$(head -1 <<<"$out")" "::error file=new.ini,line=14,title=billing%3A exchange created::exchange 'billing'%0Aexchange 'billing.dlx.v2'%0Adeclare with 'lilyq apply'" \
+is "$(head -1 <<<"$out")" "::error file=new.ini,line=14,title=billing%3A exchange created::exchange 'billing'%0Aexchange 'billing.dlx.v2'%0Arun 'lilyq sync --against FILE'" \
     'annotations are at the entry'
 run "$lilyq" diff --against new.ini -o junit - <old.ini
 has "$out" 'no longer planned' 'a JUnit report has a test for what is no longer planned'

@@ -101,8 +101,8 @@ is "$(jq -c '[.summary, .drift, .source]' <<<"$out")" \
     'which the document counts'
 changed '.queues[0].arguments["x-max-length"] = 5 | del(.queues[5])' -o json
 is "$(jq -c '.findings[]' <<<"$out")" \
-    '{"kind":"different","code":"queue-argument-different","resource":"queue","name":"orders.created","logical_queue":"orders.created","role":"main","file":"lilyq.ini","line":9,"field":"x-max-length","planned":{"type":"integer","value":1000},"actual":{"type":"integer","value":5},"in_place":false,"advice":"a queue cannot be changed in place: change the file to match, or replace the queue with '\''lilyq migrate'\'', which keeps its messages"}
-{"kind":"missing","code":"queue-missing","resource":"queue","name":"billing","logical_queue":"billing","role":"main","file":"lilyq.ini","line":14,"in_place":true,"advice":"declare with '\''lilyq apply'\''"}' \
+    '{"kind":"different","code":"queue-argument-different","resource":"queue","name":"orders.created","logical_queue":"orders.created","role":"main","file":"lilyq.ini","line":9,"field":"x-max-length","planned":{"type":"integer","value":1000},"actual":{"type":"integer","value":5},"in_place":false,"advice":"a queue cannot be changed in place, so it is replaced, and keeps its messages: stop its consumers first; run '\''lilyq sync'\''"}
+{"kind":"missing","code":"queue-missing","resource":"queue","name":"billing","logical_queue":"billing","role":"main","file":"lilyq.ini","line":14,"in_place":true,"advice":"run '\''lilyq sync'\''"}' \
     'a finding has its place in the input'
 
 cp "$out_file" document.json
@@ -198,7 +198,7 @@ is "$out" "testsuite 2 1 1
 orders.created lilyq.ini 9
 failure queue-argument-different queue argument different
 queue-argument-different: queue 'orders.created': x-max-length is '<&>\\x01\\xef\\xbf\\xbf\\x0a' (string), plan says 1000 (integer)
-a queue cannot be changed in place: change the file to match, or replace the queue with 'lilyq migrate', which keeps its messages
+a queue cannot be changed in place, so it is replaced, and keeps its messages: stop its consumers first; run 'lilyq sync'
 billing lilyq.ini 14
 skipped None property unverified
 property-unverified: queue 'billing': durable is not shown, plan says true
@@ -215,8 +215,8 @@ billing lilyq.ini 14' 'has a test for each logical queue'
 changed '.queues[0].arguments["x-max-length"] = "100%\r\n::" | del(.queues[1:3])
     | del(.queues[3].durable)' -o github
 exits 3 'annotations have the same exit status'
-is "$out" "::error file=lilyq.ini,line=9,title=orders.created%3A queue argument different::queue 'orders.created': x-max-length is '100%25\\x0d\\x0a::' (string), plan says 1000 (integer)%0Aa queue cannot be changed in place: change the file to match, or replace the queue with 'lilyq migrate', which keeps its messages
-::error file=lilyq.ini,line=9,title=orders.created%3A queue missing::queue 'orders.created.retry.v2.1000ms'%0Aqueue 'orders.created.retry.v2.2000ms'%0Adeclare with 'lilyq apply'
+is "$out" "::error file=lilyq.ini,line=9,title=orders.created%3A queue argument different::queue 'orders.created': x-max-length is '100%25\\x0d\\x0a::' (string), plan says 1000 (integer)%0Aa queue cannot be changed in place, so it is replaced, and keeps its messages: stop its consumers first; run 'lilyq sync'
+::error file=lilyq.ini,line=9,title=orders.created%3A queue missing::queue 'orders.created.retry.v2.1000ms'%0Aqueue 'orders.created.retry.v2.2000ms'%0Arun 'lilyq sync'
 ::notice file=lilyq.ini,line=14,title=billing%3A property unverified::queue 'billing': durable is not shown, plan says true%0Ato verify, use the management API ('--management-url')" \
     'similar neighbours share a line'
 changed '.bindings += [{source: "orders", destination: "\u001b\r\n::\u202ex\u2028",
@@ -250,8 +250,7 @@ is "$(sed '/^$/,$d' <<<"$out")" "virtual host '/'
   - binding from exchange 'billing' to queue 'billing' with key 'billing': belongs to no entry
   - binding from exchange 'billing.dlx.v2' to queue 'billing.dlq.v2' with key 'billing': belongs to no entry" \
     'the text names all that it had'
-has "$out" "- 1 queue ('billing.dlq.v2'): add the file" 'advice for one queue names it'
-like "$out" "stop the publishers.*then run 'lilyq prune --against FILE'" \
+like "$out $err" 'add the file.*stop the publishers.* lilyq sync .*--owns-vhost' \
     'and says how to remove it'
 run "$lilyq" diff --owns-vhost --definitions all.json -o json fewer.ini
 is "$(jq -r '.findings[] | select(.resource == "queue")

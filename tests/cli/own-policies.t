@@ -98,7 +98,7 @@ has "$out" "...', plan says '^([ab]\\.dlq\\.v2)\\z'" 'and says that it was'
 changed '.policies += [.policies[1] | .name = "lilyq-shop-dlq-2" | .pattern = "^z$"]'
 exits 3 'one that is no longer planned is drift'
 has "$out" "  - policy 'lilyq-shop-dlq-2': no longer planned" 'by its name'
-has "$out" 'pass the options that it was set with, or delete it by hand' \
+has "$out" "delete it with 'lilyq sync --policies --owns-vhost'" \
     'with what to do'
 changed '.policies += [.policies[1] | .name = "lilyq-other-dlq" | .pattern = "^z$"]'
 exits 0 'a policy with another name is not one of ours'
@@ -120,7 +120,7 @@ has "$out" "  ? policy 'lilyq-shop-dlq': policy 'strict' of priority 9 may be in
 changed '.policies[1].pattern = "^c" | .queues += [.queues[0] | .name = "c.dlq.v2"]'
 has "$out" "  ~ policy 'lilyq-shop-dlq': not as planned, and in force for queue 'c.dlq.v2', which the plan does not have" \
     'one that may belong to another topology is left alone'
-hasnt "$out" "update with 'lilyq apply" 'as apply would not'
+hasnt "$out" "run 'lilyq sync" 'as sync would not'
 
 changed 'del(.rabbit_version, .policies[1])'
 exits 3 'what any broker should have is drift if the version is unknown'
@@ -145,7 +145,7 @@ changed . -o junit
 is "$(grep -c '<testcase.* name="policies"' <<<"$out") $(grep -c '<failure' <<<"$out")" \
     '1 0' 'which passes when they are as planned'
 changed 'del(.policies[0])' -o github
-is "$out" "::error title=policies%3A own policy missing::policy 'lilyq-shop-at-least-once'%0Aset with 'lilyq apply --policies'" \
+is "$out" "::error title=policies%3A own policy missing::policy 'lilyq-shop-at-least-once'%0Arun 'lilyq sync --policies'" \
     'GitHub has an annotation'
 changed 'del(.policies[0])' --fail-on different
 exits 0 'findings that --fail-on leaves out exit with 0'
@@ -158,8 +158,7 @@ exits 3 'a change of plans changes policies'
 has "$out" "policies
   ~ policy 'lilyq-at-least-once': pattern was '" 'and each is reported'
 run "$lilyq" diff --against old.ini --policies -o json
-has "$out" "which keeps former retry buckets in the policy until they are pruned" \
-    'and what that means'
+has "$out" "run 'lilyq sync --against FILE --policies'" 'with the command that updates it'
 run "$lilyq" diff --against old.ini
 has "$err" "; policies were not compared ('--policies')" \
     'the summary says when they were left out'

@@ -70,12 +70,11 @@ ready() {
 deploy .
 api POST "bindings/$vhost/e/in/q/a" '{"routing_key": "stray"}'
 compare base.json
-is "$(commands)" 'prune --expect 0 --max-steps 1 base.json
-sync --yes --max-deletions 1 base.json' 'a stray binding gets two bounded commands'
+is "$(commands)" 'sync --yes --max-deletions 1 base.json' 'a stray binding gets a bounded command'
 api POST "bindings/$vhost/e/in/q/a" '{"routing_key": "later"}'
 paste_commands
 is "$(grep -o 'nothing was changed' <<<"$failures" | wc -l) $(contents | jq '.bindings | length')" \
-    '2 3' 'and neither deletes more, later'
+    '1 3' 'which deletes no more, later'
 
 write '.exchanges[0].type = "topic" | .queues[0].arguments["x-max-length"] = 9 |
     .queues += [{name: "c"}] | .bindings += [{source: "in", destination: "c"}]'

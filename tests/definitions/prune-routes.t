@@ -48,7 +48,7 @@ prune d.json --owns-vhost --only old --expect 1
 like "$status $err" "^4 .*binding of 'new' to exchange 'in' is missing" "'--only' waits for the successor"
 jq '.exchanges[0].type = "topic"' d.json >blocked.json
 run "$lilyq" diff --url "$url" "${managed[@]}" blocked.json --owns-vhost
-hasnt "$err" 'lilyq prune' 'diff prints no prune while a conflict keeps that away'
+unlike "$err" 'max-deletions [1-9]' 'diff advises no deletion while a conflict keeps that away'
 apply d.json "${managed[@]}" --only new
 prune d.json --owns-vhost --only old --expect 1
 exits 0 'and then goes on'
@@ -89,7 +89,7 @@ is "$(jq '.steps | length' <<<"$out")" 1 'of an earlier export, the objects of p
 run "$lilyq" prune --url "${url%/*}" "${managed[@]}" base.json --against export.json --dry-run
 like "$status $err" "^2 .*planned for vhost '$vhost'" 'it says nothing of another vhost'
 run "$lilyq" diff base.json --definitions export.json --owns-vhost
-like "$err" "lilyq prune .*--vhost $vhost " 'and the command after a diff with it names its vhost'
+like "$err" "lilyq sync .*--vhost $vhost " 'and the command after a diff with it names its vhost'
 
 # The broker confirms the unbind of a binding that it imported without a key, and keeps it.
 deploy .

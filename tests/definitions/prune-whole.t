@@ -102,7 +102,7 @@ is "$(everything)" "$before" 'and nothing has changed so far'
 
 whole diff base.json --owns-vhost
 PATH=${lilyq%/*}:$PATH run bash -c "$(sed -n 's/^lilyq: to [^:]*: lilyq /lilyq /p' <<<"$err")"
-like "$status $err" '^0 .*pruned http.*: 11 steps' 'the command that diff prints deletes them'
+like "$status $err" '^0 .*synced http.*: 11 steps' 'the command that diff prints deletes them'
 is "$(everything)" "$wanted" 'and nothing else'
 is "$(grep -c '^lilyq: deleted ' <<<"$err")" 11 'and names each'
 

@@ -128,7 +128,7 @@ api POST "bindings/$vhost/e/amq.topic/q/work" '{"routing_key": "sensor.#"}'
 api POST "bindings/$vhost/e/amq.fanout/e/shop" '{}'
 before=$(contents)
 on_broker diff base.json
-like "$status $out" "^3 .*amq.topic.*prune --owns-vhost --only work" \
+like "$status $out" "^3 .*amq.topic.*sync --owns-vhost --only work" \
     'a binding from an exchange that the file lacks is drift'
 hasnt "$err" 'lilyq sync' 'for which diff advises no sync'
 on_broker prune base.json --expect 0
@@ -140,7 +140,7 @@ jq '.bindings += [{source: "amq.fanout", destination: "shop", destination_type: 
     base.json >before.json
 on_broker prune base.json --against before.json --expect 0
 is "$status $(contents | jq '.bindings | length')" '0 5' 'unless the earlier file had it'
-on_broker prune --owns-vhost --only work --expect 0 base.json
+on_broker sync --owns-vhost --only work --yes base.json
 on_broker diff base.json
 is "$status $(contents | jq '.bindings | length')" '0 3' 'or the advised command is run'
 api POST "bindings/$vhost/e/theirs/q/work" '{}'

@@ -31,8 +31,8 @@ def remove(test, document, way):
         lilyq(test, document, "sync", "--yes", "--retire", "audit", owner=None, status=3)
     elif way == "advice":
         result = lilyq(test, document, "diff", status=3)
-        limits = re.search(r"--expect \d+ --max-steps \d+", result.stdout + result.stderr)
-        lilyq(test, document, "prune", *limits[0].split())
+        limits = re.search(r"--yes --max-deletions \d+", result.stderr)
+        lilyq(test, document, "sync", *limits[0].split())
     elif way in ("sync", "prune"):
         steps = lilyq(test, document, way, "-n", "-ojson", status=3).stdout
         jsonschema.validate(json.loads(steps), SCHEMA)

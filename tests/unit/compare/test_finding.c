@@ -244,8 +244,8 @@ static void advises_on_leftovers_and_full_queues_by_their_role(void **state)
     }
 }
 
-/* 'lilyq prune' deletes in an order that loses nothing. */
-static void leaves_it_to_prune_to_delete_leftovers(void **state)
+/* 'lilyq sync' deletes in an order that loses nothing. */
+static void leaves_it_to_sync_to_delete_leftovers(void **state)
 {
     static const enum lq_finding_code codes[] = {LQ_QUEUE_OF_GONE_ENTRY,
                                                  LQ_QUEUE_ORPHANED};
@@ -258,9 +258,9 @@ static void leaves_it_to_prune_to_delete_leftovers(void **state)
 
         assert_non_null(
             strstr(lq_finding_advice(&main), "let the consumers empty the"));
-        assert_non_null(strstr(lq_finding_advice(&main), "'lilyq prune"));
+        assert_non_null(strstr(lq_finding_advice(&main), "'lilyq sync"));
         assert_non_null(strstr(lq_finding_advice(&letters), "'lilyq dlq'"));
-        assert_non_null(strstr(lq_finding_advice(&letters), "'lilyq prune"));
+        assert_non_null(strstr(lq_finding_advice(&letters), "'lilyq sync"));
     }
 }
 
@@ -292,7 +292,7 @@ int main(void)
         TEST(knows_what_mends_all_that_apply_does),
         TEST(leaves_what_is_not_planned_alone),
         TEST(advises_on_leftovers_and_full_queues_by_their_role),
-        TEST(leaves_it_to_prune_to_delete_leftovers),
+        TEST(leaves_it_to_sync_to_delete_leftovers),
         TEST(never_advises_to_unbind_a_dlq_or_bucket),
     };
 

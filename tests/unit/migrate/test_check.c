@@ -131,7 +131,7 @@ static void refuses_queues_that_cannot_be_emptied(void **state)
         "lilyq.ini:1: queue 'q' is auto-delete, so reading it deletes it: stop "
         "its "
         "publishers, let its consumers empty it, and stop them; if it stays, "
-        "migrate with '--publishers-stopped'",
+        "add '--publishers-stopped'",
         "queue 'q.retry.v2.1000ms' has no x-message-ttl, so the 3 "
         "messages "
         "that it holds would stay: move or remove them first"};
