@@ -170,7 +170,9 @@ static void summarize(const struct invocation *invocation,
                         "AMQP shows only the first difference of a resource");
         }
     }
-    if (neighbours > 0) {
+    /* the list of an owner tells which objects are its own */
+    if (neighbours > 0 && (invocation->reporter.verbose ||
+                           !info_text(invocation, LILYQ_INFO_OWNER))) {
         report_note(invocation,
                     "%s may belong to another topology; 'diff --owns-vhost' "
                     "lists %s, and 'sync --against EARLIER' deletes what an "

@@ -1,5 +1,6 @@
 #include "input.h"
 
+#include "base/diag.h"
 #include "base/encoding.h"
 #include "base/file.h"
 #include "base/map.h"
@@ -601,13 +602,18 @@ static enum exit_code plan(struct invocation *invocation,
     const bool has_findings = status == LILYQ_OK &&
                               invocation->command == &cmd_lint &&
                               definitions_only(invocation);
+    const bool shows_external = invocation->reporter.verbose ||
+                                invocation->command == &cmd_plan ||
+                                invocation->command == &cmd_lint;
     const struct lilyq_problem *problem = NULL;
 
     if (status == LILYQ_NOMEM) {
         return command_out_of_memory(invocation);
     }
     while ((problem = input_next_problem(invocation))) {
-        if (!has_findings || !problem->warning || problem->line == 0) {
+        if (!problem->warning ||
+            ((!has_findings || problem->line == 0) &&
+             (shows_external || !lq_is_of_external(problem->text)))) {
             report_problem(invocation, problem);
         }
     }

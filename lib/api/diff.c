@@ -1,5 +1,6 @@
 #include "api/session.h"
 
+#include "api/skipped.h"
 #include "base/text.h"
 #include "compare/defined.h"
 #include "diff/diff.h"
@@ -87,6 +88,7 @@ static enum lq_status render(struct lilyq *run, enum lilyq_diff_format format,
     case LILYQ_DIFF_JSON:
         return lq_diff_json_render(&run->drift, style, &run->arena, sink);
     case LILYQ_DIFF_MARKDOWN:
+        run->drift.skipped = lq_session_skipped(run, NULL);
         return lq_diff_markdown_render(&run->drift, &run->arena, sink);
     case LILYQ_DIFF_JUNIT:
         return lq_diff_suite_render(&run->drift, style, &run->arena, sink,

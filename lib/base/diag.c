@@ -455,3 +455,11 @@ void lq_diags_sort(struct lq_diags *diags)
         items[i] = ranked[i].diag;
     }
 }
+
+bool lq_is_of_external(const char *text)
+{
+    const size_t length = strlen(text);
+
+    return length > strlen(LQ_MUST_EXIST) &&
+           lq_str_equal(text + length - strlen(LQ_MUST_EXIST), LQ_MUST_EXIST);
+}

@@ -119,6 +119,15 @@ enum lq_status lq_error(struct lq_diags *diags, const struct lq_place *place,
 void lq_warning(struct lq_diags *diags, const struct lq_place *place,
                 const char *format, ...) __attribute__((format(printf, 3, 4)));
 
+/* Ends a warning about an object that the files use, and do not define. */
+#define LQ_MUST_EXIST "must exist on the broker"
+
+/*
+ * Whether that is the text of a warning. It matters only without a broker: a
+ * run that has one reports the object if it is missing.
+ */
+bool lq_is_of_external(const char *text);
+
 /* Adds a brief to the warning that was added last. Its texts may be raw. */
 void lq_warning_brief(struct lq_diags *diags, struct lq_review_brief brief);
 
