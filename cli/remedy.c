@@ -220,8 +220,10 @@ static bool is_passed_on(const struct invocation *invocation,
                (definitions_file(invocation) ||
                 lq_has_prefix(row->name, "no-"));
     }
-    return row != &option_quiet && row != &option_verbose &&
-           row != &option_color && row != &option_no_color &&
+    /* '--yes' agreed to this command, not to another */
+    return row != &option_yes && row != &option_quiet &&
+           row != &option_verbose && row != &option_color &&
+           row != &option_no_color &&
            (option_applies(command, row) || row == &option_only);
 }
 
