@@ -8,6 +8,7 @@
 #include "compare/defined.h"
 #include "live/planned.h"
 #include "live/system.h"
+#include "model/removal.h"
 #include "policy/transition.h"
 #include "prune/retire.h"
 #include "prune/search.h"
@@ -153,27 +154,6 @@ static void keep_foreign_objects(struct unwanted_search *search)
     }
 }
 
-/* Keeps what nobody has agreed to delete, of the owner's objects or the rest.
- */
-static void keep_unreviewed(struct unwanted_search *search, bool of_owner)
-{
-    for (size_t i = 0; i < search->count; ++i) {
-        struct unwanted_object *const at = &search->objects[i];
-        const struct lq_step step =
-            lq_deletion_of(at->finding, search->about->vhost);
-        /* the others are judged with every policy gone, so none may stay */
-        const char *const why =
-            at->finding->resource != LQ_POLICY &&
-                    at->finding->is_listed == of_owner
-                ? lq_prune_unlisted(search->about, &step, search->arena)
-                : NULL;
-
-        if (why) {
-            lq_search_keep(search, at, why, NULL);
-        }
-    }
-}
-
 /* The broker without all that goes so far. LQ_OK or LQ_NOMEM. */
 static enum lq_status build_after(const struct unwanted_search *search,
                                   struct lq_live *out)
@@ -218,7 +198,10 @@ static void keep_ends(struct unwanted_search *search)
                                        lq_live_binding_id(at, search->arena)) ||
                         lq_search_anchor_obstacle(search, at->source)
                     ? "that would delete its binding from exchange"
-                    : "only '--retire' removes its binding from exchange",
+                    : lq_format(search->arena,
+                                "only %s or '--retire' removes its binding "
+                                "from exchange",
+                                lq_removal_key(search->about->plan, LQ_RETIRE)),
                 at->source);
         }
     }
@@ -276,6 +259,35 @@ static enum lq_status run_rounds(struct unwanted_search *search,
         status = lq_arena_status(search->arena, run_round(search, after));
     } while (status == LQ_OK && search->changed);
     return status;
+}
+
+/*
+ * Keeps what is needed, and then what nobody has agreed to delete, of the
+ * owner's objects or the rest. An object keeps its first reason, and the latter
+ * says the least. LQ_OK or LQ_NOMEM.
+ */
+static enum lq_status settle(struct unwanted_search *search, bool of_owner,
+                             struct lq_live *after)
+{
+    const enum lq_status status = run_rounds(search, after);
+
+    for (size_t i = 0; status == LQ_OK && i < search->count; ++i) {
+        struct unwanted_object *const at = &search->objects[i];
+        const struct lq_step step =
+            lq_deletion_of(at->finding, search->about->vhost);
+        /* the others are judged with every policy gone, so none may stay */
+        const char *const why =
+            at->finding->resource != LQ_POLICY &&
+                    at->finding->is_listed == of_owner
+                ? lq_prune_unlisted(search->about, &step, search->arena)
+                : NULL;
+
+        if (why) {
+            lq_search_keep(search, at, why, NULL);
+        }
+    }
+    return status == LQ_OK && search->changed ? run_rounds(search, after)
+                                              : status;
 }
 
 struct lq_step lq_deletion_of(const struct lq_finding *finding,
@@ -338,16 +350,13 @@ enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
         return LQ_NOMEM;
     }
     keep_busy_retired(&search);
-    /* an object keeps its first reason, and this one says the least */
-    keep_unreviewed(&search, false);
     lq_search_find_keys(&search);
-    enum lq_status status = run_rounds(&search, after);
+    enum lq_status status = settle(&search, false, after);
     /* what has stayed so far is drift, and what stays from here on is not */
     if (status == LQ_OK && about->plan->owner) {
         search.retains = true;
         lq_search_retire(&search, diags);
-        keep_unreviewed(&search, true);
-        status = run_rounds(&search, after);
+        status = settle(&search, true, after);
         lq_search_retain_policies(&search, true);
     }
     if (status == LQ_OK) {
