@@ -298,32 +298,49 @@ static bool is_unplanned(const struct lq_finding *finding)
            lq_finding_is_undefined(finding);
 }
 
+/* Drops the findings that say that an object of `lines` is not planned. */
+static void drop_unplanned(const struct lq_line_set *lines,
+                           struct lq_diff *diff)
+{
+    struct lq_arena *const arena = lines->index.arena;
+    const struct lq_diff before = *diff;
+
+    *diff = (struct lq_diff){.counts = {0}};
+    for (size_t i = 0; i < before.findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(&before, i);
+
+        if (!is_unplanned(at) ||
+            !lq_line_set_has(lines, lq_finding_line(at, arena))) {
+            lq_diff_add(diff, at, arena);
+        }
+    }
+}
+
+void lq_diff_drop_forgotten(const struct lq_topology *plan,
+                            const struct lq_live *live, struct lq_diff *diff)
+{
+    struct lq_line_set lines = lq_line_set_new(live->arena);
+
+    lq_forgotten_lines(plan, live, &lines);
+    drop_unplanned(&lines, diff);
+}
+
 /*
  * Puts the findings that were `found` in place of those about their objects. A
  * forgotten object is not left over, whether it is listed or not.
  */
 static void replace_findings(struct listed_search *search)
 {
-    const struct lq_diff before = *search->diff;
-    struct lq_map replaced = {.arena = search->arena};
+    struct lq_line_set replaced = lq_line_set_new(search->arena);
 
     /* a broker lists its objects in no particular order */
     lq_array_sort(&search->found, lq_compare_names);
-    *search->diff = (struct lq_diff){.counts = {0}};
     const struct listed_finding *const found = search->found.items;
     for (size_t i = 0; i < search->found.count; ++i) {
-        lq_map_keep(&replaced, found[i].line, search);
+        lq_line_set_add(&replaced, found[i].line);
     }
-    for (size_t i = 0; i < before.findings.count; ++i) {
-        const struct lq_finding *const at = lq_diff_at(&before, i);
-        const char *const line =
-            is_unplanned(at) ? lq_finding_line(at, search->arena) : "";
-
-        if (!lq_map_get(&replaced, line) &&
-            !lq_line_set_has(&search->forgotten, line)) {
-            lq_diff_add(search->diff, at, search->arena);
-        }
-    }
+    lq_line_set_add_all(&replaced, &search->forgotten);
+    drop_unplanned(&replaced, search->diff);
     for (enum lq_resource kind = 0; kind < LQ_VHOST; ++kind) {
         for (size_t i = 0; i < search->found.count; ++i) {
             if (found[i].finding.resource == kind) {

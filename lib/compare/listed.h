@@ -20,6 +20,10 @@ enum lq_status lq_diff_listed(const struct lq_topology *plan,
                               const struct lq_map *renames,
                               struct lq_diff *diff) LQ_CHECK;
 
+/* Only drops what the files forget, for a diff with an earlier plan. */
+void lq_diff_drop_forgotten(const struct lq_topology *plan,
+                            const struct lq_live *live, struct lq_diff *diff);
+
 /* The line of the object of a finding; "" for the vhost. */
 const char *lq_finding_line(const struct lq_finding *finding,
                             struct lq_arena *arena);

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "compare/unfinished.h"
+#include "model/removal.h"
 
 #include <string.h>
 
@@ -32,6 +33,10 @@ static const char *split(const char *line, const struct lq_vhost *vhosts,
         for (const struct lq_vhost *vhost = vhosts; vhost && at > line;
              vhost = vhost->next) {
             if (lq_rename_applies(&pair, vhost->all)) {
+                if (lq_queue_removal(vhost->all, LQ_FORGET, vhost->all->vhost,
+                                     pair.old_name)) {
+                    return "the file forgets the old queue";
+                }
                 if (out->new_name && out->new_name != pair.new_name) {
                     return "more than one '=' is followed by a queue's name";
                 }

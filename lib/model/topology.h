@@ -83,6 +83,7 @@ struct lq_queue {
     bool foreign_bindings; /* those that the files lack are an application's */
     const char *renamed_from; /* its former name, or NULL; never declared */
     unsigned renamed_line;    /* of that member; 0: not known */
+    bool is_reverted; /* the owner's list gives that name: live/reverts.h */
 };
 
 struct lq_binding {

@@ -7,6 +7,7 @@
 #include "compare/unfinished.h"
 #include "live/planned.h"
 #include "model/names.h"
+#include "model/removal.h"
 #include "prune/find.h"
 #include "prune/leftover.h"
 #include "prune/unwanted.h"
@@ -122,9 +123,11 @@ static void check_bindings(const struct pruner *pruner)
             lq_error(
                 pruner->diags, NULL,
                 "cannot delete %s '%s': no plan has its binding to exchange "
-                "'%s' with key '%s'; remove that binding if nobody needs it",
+                "'%s' with key '%s'; remove that binding if nobody needs it, "
+                "or else add the name to %s",
                 at->to_exchange ? "exchange" : "queue", at->destination,
-                at->source, at->routing_key);
+                at->source, at->routing_key,
+                lq_removal_key(pruner->about->plan, LQ_FORGET));
         }
     }
 }
@@ -149,9 +152,10 @@ static const char *advise(const struct pruner *pruner,
     case LQ_ROLE_MAIN:
         return lq_format(
             pruner->arena,
-            "let its consumers empty the queue, unbind it with '--retire "
+            "let its consumers empty the queue, unbind it with %s or '--retire "
             "QUEUE', or move %s to its successor with 'lilyq sync "
             "--rename OLD=NEW'",
+            lq_removal_key(pruner->about->plan, LQ_RETIRE),
             leaver->queue->messages == 1 ? "the message" : them);
     case LQ_ROLE_RETRY:
         return "retries expire into the main queue; let its consumers empty "
@@ -193,12 +197,18 @@ static void check_queue(const struct pruner *pruner,
     } else if (live->consumers > 0) {
         lq_error(pruner->diags, NULL,
                  "queue '%s' has %s: stop %s first, unless the queue is "
-                 "another plan's",
+                 "another plan's; or add its name to %s, which unbinds it, or "
+                 "to %s, which leaves it as it is",
                  name, lq_counted(pruner->arena, live->consumers, "consumer"),
-                 lq_it_or_them(live->consumers));
+                 lq_it_or_them(live->consumers),
+                 lq_removal_key(pruner->about->plan, LQ_RETIRE),
+                 lq_removal_key(pruner->about->plan, LQ_FORGET));
     } else if (advice) {
-        lq_error(pruner->diags, NULL, "queue '%s' has %s: %s", name,
-                 lq_counted(pruner->arena, live->messages, "message"), advice);
+        lq_error(pruner->diags, NULL,
+                 "queue '%s' has %s: %s; to leave it as it is, add its name to "
+                 "%s",
+                 name, lq_counted(pruner->arena, live->messages, "message"),
+                 advice, lq_removal_key(pruner->about->plan, LQ_FORGET));
     }
 }
 

@@ -3,8 +3,87 @@
 
 #include "base/text.h"
 #include "compare/skipped.h"
+#include "live/reverts.h"
+#include "model/removal.h"
 #include "steps/replaced.h"
 #include "vhosts/list_store.h"
+
+/* The reverts of a vhost, but for the queues that '--rename' or '--retire' name. */
+static struct lq_map find_reverts(const struct lq_steps_run *run,
+                                  const struct lq_vhost *vhost)
+{
+    struct lq_arena *const arena = run->diags->arena;
+    const struct lq_map all =
+        lq_find_reverts(vhost->all, lq_run_reading(run, vhost));
+    struct lq_map reverts = {.arena = arena};
+    struct lq_map named = reverts;
+
+    if (all.count == 0 || lq_survey_is_foreign(&run->survey, vhost->name)) {
+        return reverts;
+    }
+    for (size_t i = 0; run->migrate && i < run->migrate->renames.count; ++i) {
+        const struct lq_rename *const at =
+            lq_array_at(&run->migrate->renames, i);
+
+        if (!at->in_file) {
+            lq_map_keep(&named, at->old_name, at);
+            lq_map_keep(&named, at->new_name, at);
+        }
+    }
+    for (const char *rest = run->prune ? run->prune->retire : NULL; rest;) {
+        lq_map_keep(&named, lq_next_part(&rest, "\n", arena), run);
+    }
+    for (size_t i = 0; i < vhost->all->queue_count; ++i) {
+        const char *const name = vhost->all->queues[i].name;
+        const char *const later = lq_map_get(&all, name);
+
+        if (later && !lq_map_get(&named, name) && !lq_map_get(&named, later)) {
+            lq_map_keep(&reverts, name, later);
+        }
+    }
+    return reverts;
+}
+
+/* Lets a run take each rename that the files revert, as if they named it. */
+static void add_reverts(struct lq_steps_run *run)
+{
+    struct lq_arena *const arena = run->diags->arena;
+    bool any = false;
+
+    for (struct lq_vhost *at = &run->wanted.first, *next = NULL; at;
+         at = next) {
+        const struct lq_map reverts = find_reverts(run, at);
+
+        any |= reverts.count > 0;
+        lq_vhost_revert(at, &reverts);
+        run->diags->vhost = at->name;
+        for (size_t i = 0; run->migrate && i < at->plan->queue_count; ++i) {
+            const struct lq_queue *const queue = &at->plan->queues[i];
+
+            if (lq_map_get(&reverts, queue->name)) {
+                lq_array_add(
+                    &run->migrate->renames,
+                    &(struct lq_rename){queue->renamed_from, queue->name, true},
+                    arena);
+            }
+            if (queue->is_reverted) {
+                lq_warning(run->diags, NULL,
+                           "queue '%s' had the name '%s', so it is renamed "
+                           "back; if '%s' is meant to be a new queue, add '%s' "
+                           "to %s",
+                           queue->renamed_from, queue->name, queue->name,
+                           queue->renamed_from,
+                           lq_removal_key(at->all, LQ_RETIRE));
+            }
+        }
+        run->diags->vhost = NULL;
+        /* later runs of the session have the same list */
+        at->next = next =
+            at->next ? lq_clone(arena, at->next, sizeof(*at)) : NULL;
+    }
+    /* a second planning finds none, and keeps its `early` */
+    run->early = any ? run->wanted : run->early;
+}
 
 enum lq_status lq_run_check_owner(struct lq_steps_run *run)
 {
@@ -15,6 +94,9 @@ enum lq_status lq_run_check_owner(struct lq_steps_run *run)
         return LQ_OK;
     }
     enum lq_status status = run->apply ? LQ_OK : lq_run_read(run);
+    if (status == LQ_OK) {
+        add_reverts(run);
+    }
     for (size_t i = 0; run->migrate && i < run->migrate->renames.count; ++i) {
         const struct lq_rename *const rename =
             lq_array_at(&run->migrate->renames, i);
@@ -220,6 +302,23 @@ static void rename_key_lines(struct lq_steps_run *run,
     }
 }
 
+/* Lists the former names of a queue, for a file that reverts its rename. */
+static void add_rename_lines(struct lq_steps_run *run,
+                             const struct lq_step *deletion)
+{
+    const struct lq_queue *const queue =
+        deletion->replaced->planned[LQ_ORIGINAL];
+    struct lq_line_set lines = lq_line_set_new(run->diags->arena);
+
+    if (queue->role == LQ_ROLE_MAIN) {
+        lq_rename_lines(&lq_run_part_in(run, deletion->vhost, true)->before,
+                        run->wanted.owner, deletion->name, queue->name, &lines);
+    }
+    for (size_t i = 0; i < lines.items.count; ++i) {
+        lq_owner_add_line(&run->owner, deletion->vhost, lq_line_at(&lines, i));
+    }
+}
+
 /*
  * A rename brings all bindings along, also those that have left the files. And
  * a backlog keeps the keys of a binding that goes.
@@ -241,6 +340,9 @@ enum lq_status lq_run_record_before(struct lq_steps_run *run)
         }
         if (step->kind == LQ_STEP_MOVE && lq_step_renames(step)) {
             rename_key_lines(run, step);
+        }
+        if (step->kind == LQ_STEP_DELETE_QUEUE && lq_step_renames(step)) {
+            add_rename_lines(run, step);
         }
         if (list) {
             struct lq_binding former = *step->binding;

@@ -128,6 +128,24 @@ static bool is_waiting_key(const struct line_judge *judge, const char *line)
 }
 
 /*
+ * Whether a file could still revert the rename of an LQ_LINE_RENAMED line. Once
+ * the files have both names, these are two queues.
+ */
+static bool is_revertible(const struct line_judge *judge, const char *line)
+{
+    struct lq_arena *const arena = judge->live->arena;
+    const char *rest = line + strlen(LQ_LINE_RENAMED " ");
+    const char *const queue =
+        lq_name_join(arena, LQ_LINE_QUEUE " ", lq_next_part(&rest, " ", arena));
+    const char *const former = lq_name_join(
+        arena, LQ_LINE_QUEUE " ", rest ? lq_next_part(&rest, " ", arena) : "");
+
+    return stays_listed(judge, queue) &&
+           !(lq_line_set_has(&judge->planned, queue) &&
+             lq_line_set_has(&judge->planned, former));
+}
+
+/*
  * Marks the names that the files retire, once their queues are gone. Such a
  * name may stay in the files, and must not retire somebody's later queue.
  */
@@ -198,10 +216,11 @@ static void add_remaining(struct lq_list_target *target,
                                line + strlen(LQ_LINE_RETIRED))
                 : line;
 
-        if (lq_has_prefix(line, LQ_LINE_KEY " ")) {
-            if (is_waiting_key(&judge, line)) {
-                lq_line_set_add(&target->lines, line);
-            }
+        if ((lq_has_prefix(line, LQ_LINE_KEY " ") &&
+             is_waiting_key(&judge, line)) ||
+            (lq_has_prefix(line, LQ_LINE_RENAMED " ") &&
+             is_revertible(&judge, line))) {
+            lq_line_set_add(&target->lines, line);
         } else if (lq_line_is_object(subject) &&
                    stays_listed(&judge, subject) &&
                    (subject == line ||

@@ -3,6 +3,7 @@
 #include "vhosts/owner.h"
 
 #include "base/text.h"
+#include "live/reverts.h"
 #include "model/names.h"
 #include "model/removal.h"
 
@@ -77,7 +78,7 @@ static bool shares_queue(const struct lq_topology *plan,
         shares = lq_removal_of(plan, at->kind, live->vhost, at->name) &&
                  lq_owner_lists(live, plan->owner, LQ_LINE_QUEUE, at->name);
     }
-    return shares;
+    return shares || lq_find_reverts(plan, live).count > 0;
 }
 
 /* Adds the listed queues that are not retired, external or known to be gone. */

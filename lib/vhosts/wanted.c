@@ -38,6 +38,45 @@ struct lq_vhost lq_vhost_of(const struct lq_topology *plan, const char *name)
     return (struct lq_vhost){name, plan, lq_v2_part(plan), plan, NULL};
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): a plan has one whole and one v2 part */
+static const struct lq_topology *with_reverts(const struct lq_topology *plan,
+                                              const struct lq_map *reverts)
+{
+    struct lq_topology *const copy =
+        plan && plan->queue_count > 0
+            ? lq_clone(reverts->arena, plan, sizeof(*plan))
+            : NULL;
+    struct lq_queue *const queues =
+        copy ? lq_clone(reverts->arena, plan->queues,
+                        plan->queue_count * sizeof(*queues))
+             : NULL;
+
+    if (!queues) {
+        return plan;
+    }
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        const char *const later = lq_map_get(reverts, queues[i].name);
+
+        if (later) {
+            queues[i].renamed_from = later;
+            queues[i].is_reverted = true;
+        }
+    }
+    copy->queues = queues;
+    copy->entries = with_reverts(plan->entries, reverts);
+    copy->whole = with_reverts(plan->whole, reverts);
+    return copy;
+}
+
+void lq_vhost_revert(struct lq_vhost *vhost, const struct lq_map *reverts)
+{
+    if (reverts->count > 0) {
+        vhost->all = with_reverts(vhost->all, reverts);
+        vhost->entries = lq_v2_part(vhost->all);
+        vhost->plan = with_reverts(vhost->plan, reverts);
+    }
+}
+
 /* Appends a copy of a plan to an array, unless `names` has its vhost. */
 static void list_once(struct lq_topology plan, struct lq_map *names,
                       struct lq_array *plans)

@@ -54,6 +54,12 @@ struct lq_topology *lq_plan_with_owner(const struct lq_topology *plan,
 /* A vhost of which all is chosen. `name` may be NULL. */
 struct lq_vhost lq_vhost_of(const struct lq_topology *plan, const char *name);
 
+/*
+ * Gives a vhost copies of its plans, in which queues have the `renamed_from`
+ * that lq_find_reverts() has found. A lack of memory is noted in the arena.
+ */
+void lq_vhost_revert(struct lq_vhost *vhost, const struct lq_map *reverts);
+
 /* Whether a vhost is to have no exchange, queue or policy. */
 bool lq_topology_is_empty(const struct lq_topology *plan);
 

@@ -273,6 +273,8 @@ static void assert_refused(struct scene *scene, const char *line)
     assert_one_reported(scene->fixture, line);
 }
 
+#define OR_FORGET "; to leave it as it is, add its name to 'forget' of [broker]"
+
 static void says_which_messages_are_in_the_way(void **state)
 {
     static const struct {
@@ -280,14 +282,15 @@ static void says_which_messages_are_in_the_way(void **state)
         const char *line;
     } cases[] = {
         {"gone", "queue 'gone' has 2 messages: let its consumers empty the "
-                 "queue, unbind it with '--retire QUEUE', or move "
-                 "them to its successor with 'lilyq sync --rename OLD=NEW'"},
+                 "queue, unbind it with 'retire' of [broker] or '--retire "
+                 "QUEUE', or move them to its successor with 'lilyq sync "
+                 "--rename OLD=NEW'" OR_FORGET},
         {"gone.retry.v2.1000ms",
          "queue 'gone.retry.v2.1000ms' has 2 messages: retries expire into the "
-         "main queue; let its consumers empty both queues"},
+         "main queue; let its consumers empty both queues" OR_FORGET},
         {"gone.dlq.v2",
          "queue 'gone.dlq.v2' has 2 messages: replay or discard them with "
-         "'lilyq dlq' and the file that had the entry"},
+         "'lilyq dlq' and the file that had the entry" OR_FORGET},
     };
     struct scene scene;
 
@@ -314,7 +317,8 @@ static void does_not_let_a_bucket_lose_what_it_holds(void **state)
     assert_refused(
         &scene,
         "queue 'q.retry.v2.700ms' has 1 message: what expires there reaches no "
-        "queue; bind the main queue to the bucket's dead-letter exchange");
+        "queue; bind the main queue to the bucket's dead-letter exchange"
+        OR_FORGET);
 }
 
 static void says_who_else_uses_what_would_go(void **state)
@@ -328,7 +332,8 @@ static void says_who_else_uses_what_would_go(void **state)
                             .routing_key = "k"};
     assert_refused(&scene, "cannot delete queue 'q.retry.v2.700ms': no plan "
                            "has its binding to exchange 'theirs' with key 'k'; "
-                           "remove that binding if nobody needs it");
+                           "remove that binding if nobody needs it, or else "
+                           "add the name to 'forget' of [broker]");
 }
 
 static void keeps_the_queue_of_an_entry_that_a_shovel_needs(void **state)
