@@ -67,7 +67,7 @@ enum lq_status lq_list_probe(const struct lq_survey *survey, const char *owner,
 
     /* an import needs no permission, and a dry run no URL for AMQP */
     if (survey->records.wanted || client->is_preview ||
-        client->route.is_default) {
+        client->route.is_default || !lq_survey_has_vhost(survey)) {
         return LQ_OK;
     }
     enum lq_status status = lq_lazy_connect(&client->amqp);
