@@ -493,8 +493,8 @@ static const char *remark_on(const struct adviser *it,
                "only if it is empty";
     }
     if (it->work.claims && mender == LILYQ_MENDS_PRUNE &&
-        lq_finding_is_of_gone(finding)) {
-        return "add the file that has this entry, or stop the publishers and "
+        (lq_finding_is_of_gone(finding) || finding->resource == LQ_EXCHANGE)) {
+        return "add the file that has it, or else stop the publishers and "
                "consumers; a queue is deleted only if it is empty";
     }
     if (finding->code == LQ_BINDING_LEFT) {

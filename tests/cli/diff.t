@@ -261,7 +261,7 @@ run "$lilyq" diff --owns-vhost --definitions all.json -o junit fewer.ini
 has "$out" "queue 'billing': belongs to no entry, and still fills" \
     'and a JUnit report'
 run "$lilyq" diff --owns-vhost --definitions all.json -o github fewer.ini
-has "$out" "queue 'billing': belongs to no entry, and still fills%0Aadd" \
+has "$out" "queue 'billing.dlq.v2': belongs to no entry%0Aadd" \
     'and annotations, each with what to do'
 jq 'del(.bindings[] | select(.destination == "billing"))' all.json >unbound.json
 run "$lilyq" diff --owns-vhost --definitions unbound.json fewer.ini
@@ -468,9 +468,9 @@ run "$lilyq" diff --definitions shared.json one.ini two.ini
 exits 0 'all files of a virtual host together are in sync with it'
 run "$lilyq" diff --owns-vhost --definitions shared.json one.ini
 exits 3 "with one file alone, the other's resources look left behind"
-is "$(grep -c '^  - [0-9]' <<<"$out")" 7 'in seven ways'
+is "$(grep -c '^  - [0-9]' <<<"$out")" 1 'with one way for all'
 is "$(grep '^  - [0-9]' <<<"$out" |
-    grep -vcE 'unless another file has|add the file that has')" 0 \
+    grep -vc 'add the file that has')" 0 \
     'and all advice about them mentions other files'
 
 # --- the example of the README ---------------------------------------------------------
