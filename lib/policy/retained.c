@@ -4,6 +4,7 @@
 #include "live/owners.h"
 #include "model/names.h"
 #include "model/own.h"
+#include "model/removal.h"
 #include "policy/in_force.h"
 
 /*
@@ -35,7 +36,7 @@ static bool is_unlisted(const struct lq_own *names, const char *name,
            lq_own_entry(names, name, length, &out->logical) == LQ_OWN_ENTRY;
 }
 
-/* The same for a queue of an entry that has left the files of the owner. */
+/* The same for an entry that has left the owner's files, or is forgotten. */
 static bool has_left(const struct lq_own *names, const struct lq_live *live,
                      const char *name, struct lq_queue *out)
 {
@@ -47,7 +48,8 @@ static bool has_left(const struct lq_own *names, const struct lq_live *live,
                     ? LQ_ROLE_DEAD_LETTER
                     : LQ_ROLE_MAIN};
     return !lq_own_binding_to(names, lq_name_entry(name, live->arena)) &&
-           lq_owner_lists(live, names->plan->owner, LQ_LINE_QUEUE, name) &&
+           (lq_owner_lists(live, names->plan->owner, LQ_LINE_QUEUE, name) ||
+            lq_queue_removal(names->plan, LQ_FORGET, live->vhost, name)) &&
            !lq_other_owner(live, names->plan->owner,
                            lq_line_of(LQ_LINE_QUEUE, name, live->arena));
 }

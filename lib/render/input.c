@@ -1,6 +1,7 @@
 #include "render/input.h"
 
 #include "base/text.h"
+#include "model/removal.h"
 #include "model/schema.h"
 #include "json/write.h"
 
@@ -190,6 +191,14 @@ enum lq_status lq_input_schema_render(const struct lilyq_sink *sink)
     /* The queues are in one of two places; other members are not lilyq's. */
     lq_json_members_begin(&json, "properties");
     write_reference(&json, "queues", "queues");
+    for (size_t kind = 0; kind < LQ_REMOVAL_KINDS; ++kind) {
+        lq_json_value(&json, lq_removal_members[kind],
+                      json_pack("{s:s, s:[s, s], s:{s:[s, s], s:i}}",
+                                "description",
+                                lq_keys[LQ_BROKER_KEY_retire + kind].help,
+                                "type", "array", "null", "items", "type",
+                                "string", "object", "minLength", 1));
+    }
     lq_json_value(&json, "rabbitmq",
                   json_pack("{s:{s:{s:[s, s], s:{s:{s:s}}, s:b}}}",
                             "properties", "topology", "type", "object", "null",

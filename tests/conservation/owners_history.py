@@ -212,7 +212,7 @@ class History:
         return f"dead-letter {self._change(owner, each, dead_letters=way)} by {way or 'nothing'}"
 
     def revert(self, owner):
-        """Go back to an earlier file. Half of the reverts also rename the queues back."""
+        """Go back to an earlier file. Half of the reverts leave it to sync to rename back."""
         if len(self.earlier[owner]) < 2:
             return None
         commit = self.rng.choice(self.earlier[owner][-4:-1] + self.earlier[owner][-2:-1])

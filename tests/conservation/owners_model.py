@@ -2,6 +2,7 @@
 
 import collections
 import time
+from dataclasses import replace
 
 import broker
 from messages import Ledger
@@ -53,6 +54,13 @@ class Deployed:
                 allowed |= set.union(*needs)
         self.required = self.owner.with_policies(required, broker.version())
         self.allowed = self.owner.with_policies(allowed, broker.version())
+
+    def renames(self, file):
+        """Return the file's renames, and those by which a sync may undo earlier ones."""
+        names = {(each.origin, each.name) for found in self.versions.values() for each in found}
+        back = [replace(each, renamed_from=name) for each in file for origin, name in sorted(names)
+                if origin == each.origin and name != each.name]
+        return renames_of(back) | renames_of(file)
 
     def leaving(self, file):
         """Return the exchanges that a sync of this file may delete."""

@@ -148,7 +148,7 @@ class Trial:
             stranger = replace(commit.file[0], name="stranger", keys=("other",), renamed_from="")
             self.expect_refusal(Run(commit.owner, (stranger,), *SYNC), "unrelated file")
         leaving = {each.name for each in deployed.file} - planned.keys() - {
-            *renames_of(commit.file), *self.other(deployed).versions}
+            *deployed.renames(commit.file), *self.other(deployed).versions}
         if commit.has_consumer and leaving:
             channel = self.vhost.connect()
             self.consume({queue := min(leaving)})
@@ -214,7 +214,7 @@ class Trial:
     def begin(self, owner, file, *command, **options):
         """Return a run that may change the broker."""
         self.deployed[owner].begin(file)
-        self.messages.follow(renames_of(file))
+        self.messages.follow(self.deployed[owner].renames(file))
         return Run(owner, file, *command, **options)
 
     def deploy(self, commits):
@@ -283,13 +283,14 @@ class Trial:
     def causes(self, run):
         """Return the kinds of refusal that the state of the broker justifies, with the queues."""
         deployed, planned, ready = self.deployed[run.owner], queues_of(run.file), self.ready()
-        former = {new: old for old, new in renames_of(run.file).items()}
+        former = {new: old for old, new in deployed.renames(run.file).items() if old in ready}
         known = deployed.versions.keys() & ready.keys()
         present = exported_objects(self.export(), ())
         bound = {each.destination for each in present if isinstance(each, Binding)}
         found = {
             "retired queue returns changed": known & {*planned, *former.values()} - bound,
-            "unrelated file": known if known and not known & {*planned, *former.values()} else (),
+            "unrelated file": known if known and not known & {*planned, *renames_of(run.file)}
+            else (),
             "unfinished migration": {queue for queue in deployed.versions
                                      if queue + TEMPORARY in ready and queue not in planned},
             "dead-letter route": {
