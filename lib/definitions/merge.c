@@ -206,10 +206,9 @@ static void require_end(struct object_merge *merge,
                              : add(merge, LQ_OBJECT_QUEUE, name, &queue);
 
     if (!defined && *name && !lq_name_is_reserved(name) && !merge->incomplete) {
-        lq_warning(
-            merge->diags, place,
-            "%s '%s' is bound, but not defined: it must exist on the broker",
-            is_exchange ? "exchange" : "queue", name);
+        lq_warning(merge->diags, place,
+                   "%s '%s' is bound, but not defined: it " LQ_MUST_EXIST,
+                   is_exchange ? "exchange" : "queue", name);
     }
 }
 

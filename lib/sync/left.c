@@ -41,12 +41,17 @@ void lq_run_list_steps(struct lq_steps_run *run, const struct lq_run_part *part)
     }
 }
 
-/* Whether a finding only says that another owner's object is not planned. */
+/*
+ * Whether a finding only says that another team's object is not planned. Once
+ * the owner has a list, an object that it lacks has never been in the files.
+ */
 static bool is_neighbour(const struct lq_finding *finding,
                          const struct lq_live *live, const char *owner)
 {
     return lq_finding_mender(finding) == LILYQ_MENDS_PRUNE &&
-           lq_finding_other_owner(finding, live, owner);
+           (lq_finding_other_owner(finding, live, owner) ||
+            (lq_finding_is_undefined(finding) && !finding->is_listed &&
+             lq_owner_list_of(live, owner)));
 }
 
 /* Lists what differs in a vhost once all steps are taken. */
