@@ -50,6 +50,14 @@ static void add_reverts(struct lq_steps_run *run)
     struct lq_arena *const arena = run->diags->arena;
     bool any = false;
 
+    /* a run that plans again starts from the former array */
+    if (run->migrate && run->migrate->renames.count > 0) {
+        struct lq_array *const pairs = &run->migrate->renames;
+
+        pairs->items =
+            lq_clone(arena, pairs->items, pairs->count * pairs->item_size);
+        pairs->capacity = pairs->count = pairs->items ? pairs->count : 0;
+    }
     for (struct lq_vhost *at = &run->wanted.first, *next = NULL; at;
          at = next) {
         const struct lq_map reverts = find_reverts(run, at);
