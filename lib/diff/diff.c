@@ -13,7 +13,10 @@
 #include "diff/renames.h"
 #include "diff/retired.h"
 #include "lint/lint.h"
+#include "live/planned.h"
+#include "live/reverts.h"
 #include "live/status.h"
+#include "model/removal.h"
 #include "policy/options.h"
 #include "prune/renamed.h"
 #include "steps/deployed.h"
@@ -32,6 +35,23 @@ struct vhost_diff {
     struct lq_diff_document drift;
 };
 
+/* Compares a reverted rename like any other. A sync has done that itself. */
+static void add_reverts(struct vhost_diff *job)
+{
+    const struct lq_map reverts = lq_find_reverts(job->whole, &job->live);
+    struct lq_vhost *const vhost =
+        reverts.count > 0 && !job->request->survey
+            ? lq_clone(job->diags->arena, job->vhost, sizeof(*vhost))
+            : NULL;
+
+    if (vhost) {
+        lq_vhost_revert(vhost, &reverts);
+        job->vhost = vhost;
+        job->whole = lq_whole(vhost->plan);
+        job->drift.plan = vhost->plan;
+    }
+}
+
 /* Compares with `live`, from whichever source. */
 static enum lq_status compare_live(struct vhost_diff *job)
 {
@@ -40,6 +60,8 @@ static enum lq_status compare_live(struct vhost_diff *job)
     const struct lq_live *const live = &job->live;
     struct lq_arena *const arena = job->diags->arena;
     const struct lq_own_policies *own = NULL;
+
+    add_reverts(job);
     enum lq_status status = lq_own_policies_on(job->vhost->entries, live,
                                                policies, job->diags, &own);
 
@@ -210,6 +232,13 @@ static enum lq_status compare_with_plan(struct vhost_diff *job,
     job->drift.source = job->request->earlier->name;
     if (status == LQ_OK) {
         status = lq_diff_order(job->whole, arena, diff);
+    }
+    if (status == LQ_OK && lq_has_removals(job->whole)) {
+        struct lq_live earlier;
+
+        status = lq_live_of(before, arena, &earlier);
+        earlier.vhost = job->whole->vhost;
+        lq_diff_drop_forgotten(job->whole, &earlier, diff);
     }
     if (status == LQ_OK) {
         status = lq_own_policies_at(lq_v2_part(before), NULL,

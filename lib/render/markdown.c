@@ -170,7 +170,9 @@ enum lq_status lq_steps_markdown_render(const struct lq_change_plan *about,
     size_t counts[LQ_COUNT_OF(words)] = {0};
 
     for (size_t i = 0; !is_refused && i < changes->items.count; ++i) {
-        ++counts[lq_change_at(changes, i)->action];
+        const struct lq_change *const change = lq_change_at(changes, i);
+
+        counts[change->action] += !lq_map_get(&about->implied, change->id);
     }
     if (!is_refused) {
         counts[LQ_ACTION_KEEP] += about->claims.counts[LQ_CLAIM_RELEASE];
@@ -193,7 +195,9 @@ enum lq_status lq_steps_markdown_render(const struct lq_change_plan *about,
             lines = lq_format(arena, "%s    %s\n", lines,
                               ((const char **)details.items)[k]);
         }
-        add_item(&page, lines, 0);
+        if (!lq_map_get(&about->implied, change->id)) {
+            add_item(&page, lines, 0);
+        }
     }
     add_claims(&page, &about->claims);
     return end_page(&page);

@@ -408,7 +408,9 @@ static void add_risks(struct lq_notes *notes, const struct lq_change_plan *plan,
     for (size_t i = 0; i < plan->risks.count; ++i) {
         const struct lq_risk *const risk = lq_array_at(&plan->risks, i);
 
-        lq_notes_add(notes, risk->brief, risk->vhost);
+        if (!lq_map_get(&plan->implied, risk->text)) {
+            lq_notes_add(notes, risk->brief, risk->vhost);
+        }
     }
     for (const struct risk *risk = risks; risk < risks + LQ_COUNT_OF(risks);
          ++risk) {

@@ -80,6 +80,10 @@ static void write_changes(struct steps_printer *printer)
     for (size_t i = 0; i < changes->items.count; ++i) {
         const struct lq_change *const change = lq_change_at(changes, i);
 
+        if (printer->format == LILYQ_STEPS_SUMMARY &&
+            lq_map_get(&printer->about->implied, change->id)) {
+            continue;
+        }
         if (change->action == LQ_ACTION_KEEP && ++kept > MOST_KEPT &&
             printer->format == LILYQ_STEPS_SUMMARY) {
             write_item(printer, lq_change_sign(change),
