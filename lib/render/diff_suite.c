@@ -154,10 +154,16 @@ static void build(struct diff_cases *builder)
 
     for (size_t i = 0; i < count; ++i) {
         const struct lq_finding *const at = &findings[i];
+        /* each object of a definitions file is a case, and needs its advice */
+        const bool has_next =
+            i + 1 < count &&
+            (at->logical || !about->plan->entries ||
+             lq_str_equal(subject_of(at, builder->arena),
+                          subject_of(at + 1, builder->arena)));
 
         builder->rows[i] = row_of(
             builder, lq_finding_kind(at->code), lq_finding_code(at->code),
-            text_of(at, i + 1 < count ? at + 1 : NULL, builder->arena));
+            text_of(at, has_next ? at + 1 : NULL, builder->arena));
     }
     for (size_t i = 0; i < about->plan->logical_count; ++i) {
         const struct lq_logical *const logical = &about->plan->logicals[i];
