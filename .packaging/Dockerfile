@@ -13,7 +13,8 @@ RUN --mount=from=build,source=/src/build/deb,target=/deb \
     apt-get update && \
     apt-get install -y --no-install-recommends /deb/lilyq_*.deb ca-certificates && \
     rm -rf /var/lib/apt/lists/* && \
-    useradd --create-home lilyq
-USER lilyq
+    useradd --create-home --uid 1000 lilyq
+# Kubernetes can check only a number for runAsNonRoot.
+USER 1000
 WORKDIR /work
 CMD ["lilyq", "help"]
