@@ -856,6 +856,13 @@ static enum lq_status refused(struct lq_management *management,
             management, LQ_REFUSED, "access is refused: %s (%d); %s", reason,
             status, lq_management_tag_advice(management, "management", NULL));
     }
+    if (strstr(reason, "not authorised to access virtual host")) {
+        return lq_management_fail(
+            management, LQ_REFUSED,
+            "access is refused: %s (%d); an administrator must give the user "
+            "permissions in it, of which '^$' are enough for diff and previews",
+            reason, status);
+    }
     return lq_management_fail(management, status >= 500 ? LQ_LOST : LQ_REFUSED,
                               "%s%s%s (%d)%s", status_words(status, reason),
                               *reason ? ": " : "", reason, status,
