@@ -10,10 +10,12 @@
 static enum lq_status fetch_records(void *data)
 {
     struct lq_survey *const survey = data;
-    const struct lq_client *const client = survey->client;
+    struct lq_client *const client = survey->client;
     enum lq_status status =
         lq_records_fetch(client->management, client->diags, &survey->live);
 
+    client->route.lacks_vhost =
+        survey->creates_vhosts && !lq_survey_has_vhost(survey);
     if (status != LQ_OK || !survey->lists.owner) {
         return status;
     }
