@@ -47,7 +47,7 @@ static const struct option_row fail_on_option = {
     .choices = failures,
     .preset = "steps",
     .help = "what a dry run fails for: any steps, a refusal, or only a refusal "
-            "that stopped consumers and empty queues would not end"};
+            "that stopped clients and empty queues would not end"};
 
 const struct option_row option_create_vhost = {
     .name = "create-vhost",
@@ -95,8 +95,8 @@ static enum exit_code settle_failure(struct invocation *invocation,
         return EXIT_CONFLICT;
     }
     if (passes_later) {
-        report_note(invocation, "the file can be deployed once the consumers "
-                                "are stopped and the queues are empty");
+        report_note(invocation, "the file is valid: the refusal ends with "
+                                "stopped clients or empty queues");
     }
     return option_number(invocation, &fail_on_option) == FAIL_ON_STEPS
                ? code

@@ -345,7 +345,8 @@ enum lilyq_info {
     LILYQ_INFO_OWNERS,
     /*
      * Number, with LILYQ_OPTION_TRY_IDLE: 1 if the last dry run was refused,
-     * but would pass with all consumers stopped and all queues empty; else 0.
+     * but would pass with all consumers and publishers stopped, and all queues
+     * empty; otherwise 0.
      */
     LILYQ_INFO_PASSES_IF_IDLE,
 };

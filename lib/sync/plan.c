@@ -824,6 +824,9 @@ bool lq_run_passes_if_idle(struct lq_steps_run *run)
 {
     run->survey.assumes_idle = true;
     run->saved = NULL;
+    if (run->migrate) {
+        run->migrate->publishers_stopped = true;
+    }
     /* '--expect' may agree to more messages than are left */
     run->consent.least = 0;
     return lq_run_end(run, lq_run_plan(run)) == LQ_OK;

@@ -103,7 +103,7 @@ enum lq_status lq_run_end(struct lq_steps_run *run,
 bool lq_run_await_lock(struct lq_steps_run *run, const struct lq_diags *before);
 
 /*
- * plan.c: whether a refused dry run would pass with all consumers stopped and
+ * plan.c: whether a refused dry run would pass with all clients stopped and
  * all queues empty. `run` is as its caller has set it, and has diags that
  * nobody reads. It is planned and ended.
  */
