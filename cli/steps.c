@@ -233,8 +233,11 @@ static enum exit_code report_drift(struct invocation *invocation)
                      lq_counted(invocation->arena, retiring, "retired queue"));
         return EXIT_DRIFT;
     }
-    report_error(invocation, "not in sync: %s that sync cannot end",
-                 lq_counted(invocation->arena, (size_t)drift, "difference"));
+    report_error(invocation, "not in sync: %s left; %s how to end %s",
+                 lq_counted(invocation->arena, (size_t)drift, "difference"),
+                 invocation->reporter.quiet ? "'lilyq diff' says"
+                                            : "the advice above says",
+                 lq_it_or_them((size_t)drift));
     return EXIT_DRIFT;
 }
 

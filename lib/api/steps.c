@@ -1,6 +1,7 @@
 /* The commands that take steps: migrate, prune and sync. */
 #include "api/session.h"
 
+#include "api/skipped.h"
 #include "base/clock.h"
 #include "base/quantity.h"
 #include "base/text.h"
@@ -498,6 +499,7 @@ static enum lq_status render(struct lilyq *run, enum lilyq_steps_format format,
         shown.warnings = listed_warnings(run, &run->steps);
         return lq_steps_text_render(&shown, format, &run->arena, sink);
     case LILYQ_STEPS_MARKDOWN:
+        shown.skipped = lq_session_skipped(run, &shown);
         return lq_steps_markdown_render(&shown, &run->arena, sink);
     case LILYQ_STEPS_JSON:
         return shown.is_preview
