@@ -113,7 +113,9 @@ static enum lq_status add_closing(struct lq_session *session, const char *name,
     }
     /* also said of a connection that has just gone, whose user is unknown */
     if (lack && *lack) {
-        lq_session_busy(session, "only an administrator may close %s: %s",
+        lq_session_busy(session,
+                        "only an administrator may close %s: unless you stop "
+                        "that client, %s",
                         closing->text, lack);
     }
     return status;
