@@ -2,7 +2,10 @@
 
 import pathlib
 import re
+import shlex
 from dataclasses import dataclass, field
+
+import yaml
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
@@ -21,7 +24,8 @@ class Section:
     """What is shown under one heading."""
 
     commands: list = field(default_factory=list)
-    files: list = field(default_factory=list)  # the texts of INI files
+    files: list = field(default_factory=list)  # the texts of INI files, JSON and Dockerfiles
+    documents: list = field(default_factory=list)  # parsed YAML
 
 
 def readme_blocks():
@@ -42,18 +46,28 @@ def guide_blocks():
             (ROOT / "man/lilyq-guide.7").read_text(), re.M | re.S):
         heading = title or heading
         if not title:
-            yield heading, (line or block).replace("\\&", "").replace("\\e", "\\")
+            text = (line or block).replace("\\&", "").replace("\\(dq", '"')
+            yield heading, text.replace("\\e", "\\")
 
 
-def workflow_commands(text):
-    """Return the `run` steps of a workflow, each with its own and the workflow's variables."""
-    def variables(part):
-        return dict(re.findall(r"^ *(LILYQ_\w+): (.*)", part, re.M))
+def commands_in(node):
+    """Return the commands of a YAML document: of a workflow's steps, and of containers."""
+    if isinstance(node, list):
+        return [command for item in node for command in commands_in(item)]
+    if not isinstance(node, dict):
+        return []
+    if "run" in node:
+        return [Command(node["run"].strip(), variables=node.get("env", {}))]
+    if "command" in node:
+        return [Command(shlex.join(container_words(node)))]
+    return commands_in(list(node.values()))
 
-    head, *steps = re.split(r"^ *- (?=run:|uses:)", text, flags=re.M)
-    script = re.compile(r"run: (?:\|\n)?(.*?)(?:^ *env:|\Z)", re.M | re.S)
-    return [Command(script.match(step)[1].strip(), variables=variables(head) | variables(step))
-            for step in steps if step.startswith("run:")]
+
+def container_words(container):
+    """Return the arguments with which a compose service or a pod's container starts."""
+    command = container["command"]
+    return (shlex.split(command) if isinstance(command, str) else command) + container.get(
+        "args", [])
 
 
 def rights():
@@ -76,10 +90,12 @@ def sections():
     found = {}
     for heading, text in (*readme_blocks(), *guide_blocks()):
         section = found.setdefault(heading, Section())
-        if text.startswith("["):
+        if text.startswith(("[", '"', "FROM ")):
             section.files.append(text)
-        elif re.match(r"(on|repos|- run):", text):
-            section.commands += workflow_commands(text)
+        elif re.match(r"(- )?\w+:\s", text):
+            # BaseLoader leaves every scalar a string, also the key "on".
+            section.documents.append(yaml.load(text, yaml.BaseLoader))
+            section.commands += commands_in(section.documents[-1])
         else:
             section.commands += shell_commands(text)
     return found
