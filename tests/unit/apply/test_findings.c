@@ -146,7 +146,7 @@ static void lists_every_difference_of_every_conflict(void **state)
         "false; a queue cannot be changed in place, and this one cannot be "
         "replaced, as it is auto-delete, so reading it deletes it: change the "
         "file to match, use a new name, or stop its publishers, let its "
-        "consumers empty it, and stop them; if it stays, migrate with "
+        "consumers empty it, and stop them; if it stays, add "
         "'--publishers-stopped'",
     };
     struct lq_live_argument *argument = NULL;
