@@ -136,22 +136,77 @@ static struct lq_review_brief retired_brief(const struct lq_run_part *part,
                             lq_shown(arena, step->name))};
 }
 
-/* Lists what stays for a retired queue or another owner. */
+/* Whether an earlier run has retired the queue of a step, or of its binding. */
+static bool is_of_retired(const struct lq_run_part *part,
+                          const struct lq_step *step)
+{
+    return (step->kind == LQ_STEP_DELETE_QUEUE ||
+            (step->binding && !step->binding->to_exchange)) &&
+           lq_was_retired(&part->about, step->name);
+}
+
+/*
+ * Whether the line of a queue that an earlier run has retired stands for an
+ * object too: its route, an empty queue on that route, or their exchange.
+ */
+static bool is_implied(const struct lq_run_part *part,
+                       const struct lq_step *step)
+{
+    const struct lq_live *const live = part->about.live;
+    size_t bindings = 0;
+
+    if (step->kind != LQ_STEP_DELETE_EXCHANGE) {
+        return is_of_retired(part, step) && step->messages == 0 &&
+               !lq_str_equal(step->why, LQ_RETIRED);
+    }
+    for (size_t i = 0; i < live->bindings.count; ++i) {
+        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
+
+        if (lq_str_equal(at->source, step->name)) {
+            if (!lq_was_retired(&part->about, at->destination)) {
+                return false;
+            }
+            ++bindings;
+        }
+    }
+    return bindings > 0;
+}
+
+/*
+ * Lists what stays for a retired queue or another owner. Only the run that
+ * retires a queue explains it; later runs give it one line.
+ */
 static void list_retained(struct lq_steps_run *run,
                           const struct lq_run_part *part)
 {
     struct lq_arena *const arena = run->diags->arena;
+    bool shows_retired = false; /* some line stands for the implied ones */
 
+    for (size_t i = 0; i < part->retained.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&part->retained, i);
+
+        shows_retired |= is_of_retired(part, step) && !is_implied(part, step);
+    }
+    run->plan.implied.arena = arena;
     for (size_t i = 0; i < part->retained.items.count; ++i) {
         const struct lq_step *const step = lq_step_at(&part->retained, i);
         const char *const hint = step->kind == LQ_STEP_DELETE_QUEUE
                                      ? lq_retired_hint(part->about.live, step)
                                      : NULL;
+        const bool is_known = is_of_retired(part, step);
 
-        lq_changes_keep(&run->plan.changes, step,
-                        lq_format(arena, "do not %s: %s",
-                                  lq_step_text(step, arena),
-                                  lq_shown(arena, step->why)));
+        lq_changes_keep(
+            &run->plan.changes, step,
+            lq_format(
+                arena, "do not %s: %s%s", lq_step_text(step, arena),
+                lq_shown(arena, step->why),
+                is_known && step->messages > 0
+                    ? lq_format(arena, ", and keeps %s",
+                                lq_counted(arena, step->messages, "message"))
+                    : ""));
+        if (shows_retired && is_implied(part, step)) {
+            lq_map_keep(&run->plan.implied, lq_step_id(step, arena), step);
+        }
         if (hint) {
             const char *const text = lq_text_in_vhost(hint, step->vhost, arena);
 
@@ -160,6 +215,10 @@ static void list_retained(struct lq_steps_run *run,
                                            retired_brief(part, step, hint),
                                            step->vhost},
                          arena);
+            /* the route of a retry queue still brings messages */
+            if (is_known && step->role != LQ_ROLE_RETRY) {
+                lq_map_keep(&run->plan.implied, text, step);
+            }
         }
     }
 }
@@ -291,7 +350,7 @@ size_t lq_run_list_retiring(const struct lq_steps_run *run,
             const struct lq_step *const step = lq_step_at(&part->retained, k);
 
             if (step->kind == LQ_STEP_DELETE_QUEUE &&
-                step->role != LQ_ROLE_RETRY) {
+                step->role != LQ_ROLE_RETRY && !is_of_retired(part, step)) {
                 lq_advise_retired(about->live, step->name, commands);
             }
         }

@@ -178,14 +178,13 @@ def retires_a_queue_and_follows_the_advice(test, kind):
     for form in "text", "markdown":
         review = lilyq(test, jobs, "sync", "-n", "-o", form, status=3).stdout
         assert "lilyq dlq discard" in words(review), review
-    deploy(test, jobs)
+    advice = deploy(test, jobs).stderr
     assert not keys_of(test, "audit") and test.vhost.ready("audit") == 5
     for form in "text", "markdown":
         assert "keeps 5 messages" in words(lilyq(test, jobs, "sync", "-n", "-o", form).stdout)
     jsonschema.validate(json.loads(lilyq(test, jobs, "sync", "-n", "-ojson").stdout), SCHEMA)
     result = diff_with_export(test, jobs)
     assert result.returncode == 0 and "'audit': retired" in result.stdout, result
-    advice = lilyq(test, jobs, "sync", "--yes").stderr
     commands = [line.partition(": lilyq ")[2] for line in advice.splitlines() if ": lilyq " in line]
     assert len(commands) == 2, advice
     for command in commands:
