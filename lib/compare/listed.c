@@ -18,7 +18,7 @@ struct listed_search {
     struct lq_diff *diff;
     struct lq_map left;  /* set of the listed lines that the plan lacks */
     struct lq_map known; /* by line, what lq_diff_all() calls unplanned */
-    struct lq_line_set external; /* in the plan: such an object stays */
+    struct lq_line_set external;  /* in the plan: such an object stays */
     struct lq_line_set forgotten; /* a part of `external` */
     struct lq_own entries;
     struct lq_map old_names; /* of renamed queues, by their new names */

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "config/ini_lines.h"
 #include "config/owner.h"
+#include "model/names.h"
 #include "json/scan.h"
 #include "json/stream.h"
 #include "json/value.h"
@@ -56,12 +57,11 @@ static enum lq_status take_element(void *data,
 
     lq_json_scan_element(&reader->scan);
     if (kind < LQ_REMOVAL_KINDS) {
-        add_value(
-            (struct lq_removal){
-                .kind = (enum lq_removal_kind)kind,
-                .key = lq_removal_members[kind],
-                .place = {.file = reader->file, .line = reader->scan.line}},
-            element->value, reader->diags, reader->out);
+        add_value((struct lq_removal){.kind = (enum lq_removal_kind)kind,
+                                      .key = lq_removal_members[kind],
+                                      .place = {.file = reader->file,
+                                                .line = reader->scan.line}},
+                  element->value, reader->diags, reader->out);
     }
     return LQ_OK;
 }
@@ -124,8 +124,8 @@ static void read_key(const struct lq_broker_settings *broker,
         const struct lq_slice name = lq_trimmed(part, strlen(part));
 
         removal.name = lq_strndup(arena, name.text, name.length);
-        if (!*removal.name || strpbrk(removal.name, " \t\"';") ||
-            strchr("[$", *removal.name)) {
+        if (lq_identity_check(name.text, name.length) != LQ_IDENTITY_OK ||
+            strpbrk(removal.name, " \"';") || strchr("[$", *removal.name)) {
             lq_error(diags, &removal.place,
                      "%s '%s' must be names between commas, as in: mail, "
                      "news; or all in double quotes, as in: \"my mail\", "
@@ -191,7 +191,8 @@ const struct lq_removals *lq_config_removals(const struct lq_config *config,
     return lq_clone(arena, &out, sizeof(out));
 }
 
-/* Adds an error if the files have a `name` of that kind, which `place` `does`. */
+/* Adds an error if the files have a `name` of that kind, which `place` `does`.
+ */
 static void refuse(const struct lq_topology *plan, enum lq_removal_kind kind,
                    const char *name, const char *does,
                    const struct lq_place *place, struct lq_diags *diags)

@@ -31,9 +31,8 @@ static struct lq_array list_former_names(const struct lq_owner_list *list,
             words[k] =
                 lq_percent_decoded(lq_next_part(&rest, " ", arena), arena);
         }
-        lq_array_add(&names,
-                     &(struct former_name){words[1], words[2], words[3]},
-                     arena);
+        lq_array_add(
+            &names, &(struct former_name){words[1], words[2], words[3]}, arena);
     }
     return names;
 }

@@ -8,7 +8,8 @@
 #include "steps/replaced.h"
 #include "vhosts/list_store.h"
 
-/* The reverts of a vhost, but for the queues that '--rename' or '--retire' name. */
+/* The reverts of a vhost, but for the queues that '--rename' or '--retire'
+ * name. */
 static struct lq_map find_reverts(const struct lq_steps_run *run,
                                   const struct lq_vhost *vhost)
 {

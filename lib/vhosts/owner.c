@@ -217,6 +217,24 @@ void lq_owner_warn_spared(const struct lq_owner_job *job)
     warn_of_environments(job);
 }
 
+/* For apply, which declares the former name beside the later one. */
+static void warn_of_reverts(const struct lq_topology *plan,
+                            const struct lq_live *live, struct lq_diags *diags)
+{
+    const struct lq_map reverts = lq_find_reverts(lq_whole(plan), live);
+
+    for (size_t i = 0; reverts.count > 0 && i < plan->queue_count; ++i) {
+        const char *const later = lq_map_get(&reverts, plan->queues[i].name);
+
+        if (later) {
+            lq_warning(diags, NULL,
+                       "queue '%s' keeps its messages: only sync and migrate "
+                       "rename it back to '%s'",
+                       later, plan->queues[i].name);
+        }
+    }
+}
+
 enum lq_status lq_owner_check(const struct lq_owner_job *job,
                               const struct lq_array *renames)
 {
@@ -236,6 +254,9 @@ enum lq_status lq_owner_check(const struct lq_owner_job *job,
         if (live) {
             status = lq_worse(
                 status, lq_owner_check_list(live, pair->now.all->owner, diags));
+        }
+        if (live && !renames) {
+            warn_of_reverts(pair->now.plan, live, diags);
         }
         diags->vhost = NULL;
     }

@@ -50,7 +50,10 @@ const char *lq_owner_mismatch(const struct lq_owner_job *job,
  */
 void lq_owner_warn_spared(const struct lq_owner_job *job);
 
-/* All three, for a run that will write. LQ_OK, or LQ_REFUSED with errors. */
+/*
+ * All three, for a run that will write; `renames` is NULL for an apply. LQ_OK,
+ * or LQ_REFUSED with errors.
+ */
 enum lq_status lq_owner_check(const struct lq_owner_job *job,
                               const struct lq_array *renames) LQ_CHECK;
 

@@ -28,7 +28,7 @@ struct lq_wanted {
     struct lq_definitions_input definitions;
     /* Set by lq_wanted_plan(). The `plan` of each vhost leads to that of the
      * next, so that the first stands for all in a document. */
-    struct lq_vhost first;  /* zeroed without a plan */
+    struct lq_vhost first;              /* zeroed without a plan */
     const struct lq_removals *removals; /* each plan has them too */
     const char *home_vhost; /* of objects that name none, among several */
     const struct lq_records *records; /* NULL without the whole file */
