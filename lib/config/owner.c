@@ -91,8 +91,13 @@ static const char *meant_member(const char *key)
         }
     }
     const char *const word = lq_suggest(letters, words, LQ_COUNT_OF(words));
-    return members[lq_word_index(word ? word : "", words, LQ_COUNT_OF(words)) /
-                   2];
+    const size_t index =
+        lq_word_index(word ? word : "", words, LQ_COUNT_OF(words));
+
+    /* other members are near the two verbs, such as "format" and "target" */
+    return word && index > 0 && index % 2 == 0 && !lq_has_prefix(letters, word)
+               ? NULL
+               : members[index / 2];
 }
 
 void lq_warn_misspelt_members(const struct lq_json_source *source,
