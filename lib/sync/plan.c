@@ -233,22 +233,6 @@ static enum lq_status plan_deletions(struct lq_steps_run *run,
                            : status;
 }
 
-/* Gives a session's reading the shovels that the first deletions will leave. */
-static enum lq_status hide_first_shovels(const struct lq_steps_run *run,
-                                         struct lq_session *session)
-{
-    if (run->first_shovels.items.count == 0) {
-        return LQ_OK;
-    }
-    const struct lq_records left = lq_records_after_steps(
-        &run->survey.live, &run->first_shovels, run->diags->arena);
-    const enum lq_status status =
-        lq_live_ask_shovels(session->management, &session->live);
-
-    lq_live_take_shovels(&session->live, &left);
-    return status;
-}
-
 static enum lq_status plan_migration(struct lq_steps_run *run,
                                      struct lq_run_part *part)
 {
@@ -257,7 +241,7 @@ static enum lq_status plan_migration(struct lq_steps_run *run,
                                                .vhost = &part->vhost,
                                                .holder = lq_run_holder(run),
                                                .steps = &part->steps};
-    enum lq_status status = hide_first_shovels(run, &part->session);
+    enum lq_status status = lq_run_hide_first_shovels(run, part);
 
     status = status == LQ_OK ? lq_migrate_plan(part->migration) : status;
     /* a refusal names the broker too */

@@ -224,6 +224,10 @@ enum lq_status lq_run_check_locks(const struct lq_steps_run *run,
  */
 bool lq_run_find_first_shovels(struct lq_steps_run *run);
 
+/* shovels.c: makes the reading of a migration show the broker without them. */
+enum lq_status lq_run_hide_first_shovels(const struct lq_steps_run *run,
+                                         struct lq_run_part *part) LQ_CHECK;
+
 /* shovels.c: takes them, unless messages have come to wait for such a shovel.
  */
 enum lq_status lq_run_delete_first_shovels(struct lq_steps_run *run) LQ_CHECK;

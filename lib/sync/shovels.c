@@ -1,10 +1,14 @@
 /* Shovels that have left the files, and are in the way of a replacement. */
 #include "sync/run.h"
 
+#include "apply/backlog.h"
 #include "base/text.h"
 #include "live/shovel.h"
+#include "policy/during.h"
 #include "prune/links.h"
 #include "prune/records.h"
+#include "steps/consumers.h"
+#include "steps/deployed.h"
 
 static bool is_of_shovel(const struct lq_step *step, enum lq_step_kind kind)
 {
@@ -12,24 +16,35 @@ static bool is_of_shovel(const struct lq_step *step, enum lq_step_kind kind)
            lq_json_text_is(step->record->fields, "component", "shovel");
 }
 
-/* Whether a migration deletes a queue or exchange that a shovel names. */
-static bool is_in_the_way(const struct lq_record *shovel,
-                          const struct lq_run_part *migration)
+/* The struct lq_live_shovel of a shovel that may be in the vhost of a part. */
+static struct lq_array ends_in(const struct lq_run_part *part,
+                               const struct lq_record *shovel)
 {
     struct lq_live live;
 
-    lq_live_init(&live, migration->vhost.name, migration->before.arena);
+    lq_live_init(&live, part->vhost.name, part->before.arena);
     lq_live_add_shovel(&live, shovel->fields);
-    for (size_t i = 0; i < live.shovels.count; ++i) {
-        const struct lq_live_shovel *const end = lq_array_at(&live.shovels, i);
+    return live.shovels;
+}
+
+/*
+ * Whether a migration deletes a queue that a shovel names. For an end that is
+ * an exchange, any deleted exchange counts, since bindings may lead there.
+ */
+static bool is_in_the_way(const struct lq_record *shovel,
+                          const struct lq_run_part *migration)
+{
+    const struct lq_array ends = ends_in(migration, shovel);
+
+    for (size_t i = 0; i < ends.count; ++i) {
+        const struct lq_live_shovel *const end = lq_array_at(&ends, i);
 
         for (size_t k = 0; k < migration->steps.items.count; ++k) {
             const struct lq_step *const step = lq_step_at(&migration->steps, k);
 
-            if (step->kind == (end->exchange ? LQ_STEP_DELETE_EXCHANGE
-                                             : LQ_STEP_DELETE_QUEUE) &&
-                lq_str_equal(step->name,
-                             end->exchange ? end->exchange : end->queue)) {
+            if (end->exchange ? step->kind == LQ_STEP_DELETE_EXCHANGE
+                              : step->kind == LQ_STEP_DELETE_QUEUE &&
+                                    lq_str_equal(step->name, end->queue)) {
                 return true;
             }
         }
@@ -38,28 +53,36 @@ static bool is_in_the_way(const struct lq_record *shovel,
 }
 
 /*
- * Whether the steps set another shovel on the same source. That shovel starts
- * after the migrations, so nothing would take the source's messages meanwhile.
+ * Whether the run may give a shovel's messages another route, which starts only
+ * after the shovel's deletion. A queue that stays keeps them meanwhile, unless
+ * a new shovel is to empty it. The queue of a shovel from an exchange goes with
+ * the shovel, and then any new binding, policy or parameter may be that route.
  */
-static bool has_successor(const struct lq_record *shovel,
-                          const struct lq_steps *steps)
+static bool has_successor(const struct lq_steps_run *run,
+                          const struct lq_record *shovel)
 {
-    static const char *const sources[] = {"src-queue", "src-exchange",
-                                          "src-address"};
     const json_t *const value = json_object_get(shovel->fields, "value");
-    bool found = false;
+    struct lq_array own_queues;
+    const bool loses_source =
+        lq_record_backlogs(&(struct lq_backlogs){.client = run->survey.client},
+                           shovel, &own_queues) != LQ_OK ||
+        own_queues.count > 0;
+    bool found = loses_source && run->drift->diff.counts[LILYQ_MISSING] > 0;
 
-    for (size_t i = 0; i < steps->items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(steps, i);
+    for (size_t i = 0; i < run->plan.steps.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&run->plan.steps, i);
+        const json_t *const other =
+            is_of_shovel(step, LQ_STEP_SET_RECORD)
+                ? json_object_get(step->record->fields, "value")
+                : NULL;
 
-        for (size_t k = 0;
-             is_of_shovel(step, LQ_STEP_SET_RECORD) && k < LQ_COUNT_OF(sources);
-             ++k) {
-            found |= json_equal(
-                json_object_get(value, sources[k]),
-                json_object_get(json_object_get(step->record->fields, "value"),
-                                sources[k]));
-        }
+        found |= loses_source &&
+                 (step->kind == LQ_STEP_SET_RECORD ||
+                  (step->policy && !lq_name_is_interim_policy(step->name)));
+        found |= json_equal(json_object_get(value, "src-queue"),
+                            json_object_get(other, "src-queue")) ||
+                 json_equal(json_object_get(value, "src-address"),
+                            json_object_get(other, "src-address"));
     }
     return found;
 }
@@ -67,6 +90,7 @@ static bool has_successor(const struct lq_record *shovel,
 bool lq_run_find_first_shovels(struct lq_steps_run *run)
 {
     const struct lq_steps *const steps = &run->plan.steps;
+    const size_t errors = run->diags->error_count;
 
     for (size_t i = 0; run->refused && i < steps->items.count; ++i) {
         const struct lq_step *const step = lq_step_at(steps, i);
@@ -75,14 +99,87 @@ bool lq_run_find_first_shovels(struct lq_steps_run *run)
         for (size_t k = 0;
              is_of_shovel(step, LQ_STEP_DELETE_RECORD) && k < run->parts.count;
              ++k) {
-            comes_first |= lq_part_at(run, k)->migration &&
-                           is_in_the_way(step->record, lq_part_at(run, k));
+            const struct lq_run_part *const part = lq_part_at(run, k);
+
+            comes_first |= part->migration && part->is_refused &&
+                           is_in_the_way(step->record, part);
         }
-        if (comes_first && !has_successor(step->record, steps)) {
+        if (comes_first && has_successor(run, step->record)) {
+            lq_error(run->diags, NULL,
+                     "the %s has left the file, but must run until the new "
+                     "routes exist: deploy those first, with its removal, and "
+                     "the replacement in a later run",
+                     step->name);
+        } else if (comes_first) {
             lq_steps_add(&run->first_shovels, step, run->diags->arena);
         }
     }
-    return run->first_shovels.items.count > 0;
+    return run->first_shovels.items.count > 0 &&
+           run->diags->error_count == errors;
+}
+
+/*
+ * Sets the `shovels` of a queue that a leaving shovel names as its source. That
+ * shovel may not be running, or may read another broker. So once the API lists
+ * an application among the consumers, only listed shovels count.
+ */
+static enum lq_status count_shovel(struct lq_session *session,
+                                   const struct lq_consumers *consumers,
+                                   struct lq_live_queue *queue)
+{
+    uint64_t shovels = 0;
+    bool has_application = false;
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < consumers->listed.count && status == LQ_OK; ++i) {
+        const struct lq_listed_consumer *const at =
+            lq_array_at(&consumers->listed, i);
+        json_t *connection = NULL;
+
+        if (lq_str_equal(at->queue, queue->name)) {
+            status = lq_ask_about(session, "connections", at->connection,
+                                  &connection);
+            const bool is_shovel = lq_has_prefix(
+                lq_json_get_text(connection, "user_provided_name", ""),
+                "Shovel ");
+            shovels += is_shovel;
+            has_application |= connection && !is_shovel;
+        }
+    }
+    queue->shovels = has_application ? shovels : queue->shovels + 1;
+    return status;
+}
+
+enum lq_status lq_run_hide_first_shovels(const struct lq_steps_run *run,
+                                         struct lq_run_part *part)
+{
+    const struct lq_steps *const steps = &run->first_shovels;
+    struct lq_session *const session = &part->session;
+    struct lq_consumers consumers;
+
+    if (steps->items.count == 0) {
+        return LQ_OK;
+    }
+    const struct lq_records left =
+        lq_records_after_steps(&run->survey.live, steps, run->diags->arena);
+    enum lq_status status = lq_consumers_list(session, &consumers);
+
+    lq_live_take_shovels(&session->live, &left);
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        const struct lq_array ends =
+            ends_in(part, lq_step_at(steps, i)->record);
+
+        for (size_t k = 0; k < ends.count && status == LQ_OK; ++k) {
+            const struct lq_live_shovel *const end = lq_array_at(&ends, k);
+            struct lq_live_queue *const queue =
+                lq_live_queue(&session->live, end->queue);
+
+            if (queue && end->is_source) {
+                status = count_shovel(session, &consumers, queue);
+            }
+        }
+    }
+    return status;
 }
 
 enum lq_status lq_run_delete_first_shovels(struct lq_steps_run *run)

@@ -467,7 +467,11 @@ static enum lq_status narrow_policies(struct lq_steps_run *run)
 enum lq_status lq_run_take(struct lq_steps_run *run)
 {
     const bool any_steps = run->plan.report.steps > 0;
-    enum lq_status status = lq_run_has_unread(run) ? read_backlogs(run) : LQ_OK;
+    /* no shovel is deleted for a migration that a lock or a trial refuses */
+    enum lq_status status =
+        lq_run_has_unread(run) || run->first_shovels.items.count > 0
+            ? read_backlogs(run)
+            : LQ_OK;
 
     if (status == LQ_OK && any_steps && !run->is_reviewed) {
         lq_claims_announce(&run->plan.claims, false, run->survey.client->hooks,

@@ -4,6 +4,7 @@ import concurrent.futures
 import contextlib
 import json
 import os
+import re
 import subprocess
 import types
 
@@ -381,14 +382,82 @@ def replaces_no_queue_of_a_shovel_that(test, how):
         "GET", f"parameters/shovel/{test.vhost.name}")] == ["relay"]
 
 
-def keeps_the_shovel_for_a_consumer_of_its_source(test):
-    deploy_shovel(test)
+def await_application(test, name, count):
+    """Wait until the API lists the worker as a consumer of a queue, and its connection."""
+    def is_listed():
+        connections = {item["name"] for item in broker.api("GET", "connections")
+                       if item.get("user_provided_name") == "shop-7"}
+        return any(item["queue"]["name"] == name and item["channel_details"]
+                   and item["channel_details"].get("connection_name") in connections
+                   for item in broker.api("GET", f"consumers/{test.vhost.name}"))
+
+    broker.wait_until(is_listed, "the API lists the worker")
+    path = f"queues/{test.vhost.name}/{name}"
+    broker.wait_until(lambda: broker.api("GET", path).get("consumers") == count,
+                      "the statistics count the consumers")
+
+
+def keeps_a_shovel_for_a_consumer_of_its_source(test, state):
+    """A shovel whose destination is unreachable does not consume."""
+    [moving] = shovel(test, "outbox", "jobs")
+    if state == "stopped":
+        moving["value"]["dest-uri"] = f"amqp://nobody:wrong@{broker.HOST}:{broker.setting('PORT')}"
+    run(test, with_shovel(test, ["classic"] * 2, [moving]), "sync", "--yes", WHOLE)
+    document = with_shovel(test, ["quorum", "classic"], [])
     with Worker(test, queues=["outbox"]):
-        broker.wait_until(lambda: test.vhost.channel.queue_declare(
-            "outbox", passive=True).method.consumer_count == 2, "the worker consumes")
-        said = writes_nothing(test, with_shovel(test, ["quorum", "classic"], []),
-                              "sync", "--yes", WHOLE)
-    assert "queue 'outbox' has 1 consumer" in said, said
+        await_application(test, "outbox", 2 if state == "running" else 1)
+        for how in "--preview", "--yes":
+            said = run(test, document, "sync", how, WHOLE, status=4).stderr
+            assert re.search("queue 'outbox' has . consumer", said), said
+    assert broker.api("GET", f"parameters/shovel/{test.vhost.name}")
+
+
+def from_exchange(test, kind, *keys, has_shovel=False):
+    """Return a file whose shovel, if any, feeds 'jobs' with the key 'order' of 'shop'."""
+    [moving] = shovel(test, "", "jobs")
+    del moving["value"]["src-queue"]
+    moving["value"] |= {"src-exchange": "shop", "src-exchange-key": "order"}
+    return owned(test, whole(test.vhost.name, definitions(
+        queue("jobs", queue_type=kind), parameters=[moving] * has_shovel,
+        bindings=[binding("shop", "jobs", key) for key in ("jobs", *keys)])))
+
+
+def deploy_from_exchange(test):
+    run(test, from_exchange(test, "classic", has_shovel=True), "sync", "--yes", WHOLE)
+    broker.wait_until(lambda: any(item["routing_key"] == "order" for item in broker.api(
+        "GET", f"bindings/{test.vhost.name}")), "the shovel has bound its queue")
+
+
+def leaves_no_gap_between_a_shovel_and_a_new_binding(test):
+    """The shovel's own queue is the only route of its key, and goes with the shovel."""
+    deploy_from_exchange(test)
+    before = test.vhost.topology()
+    said = run(test, from_exchange(test, "quorum", "order"), "sync", "--yes", WHOLE,
+               status=4).stderr
+    assert "deploy those first" in said and test.vhost.topology() == before, said
+    for kind in "classic", "quorum":
+        run(test, from_exchange(test, kind, "order"), "sync", "--yes", WHOLE)
+
+
+def removes_a_shovel_from_an_exchange_without_a_successor(test):
+    deploy_from_exchange(test)
+    run(test, from_exchange(test, "quorum"), "sync", "--yes", WHOLE)
+    assert type_of(test) == "quorum"
+
+
+def removes_a_shovel_that_reaches_a_replaced_exchange(test):
+    [moving] = shovel(test, "outbox", "")
+    del moving["value"]["dest-queue"]
+    moving["value"]["dest-exchange"] = "front"
+
+    def document(kind, parameters):
+        return owned(test, whole(test.vhost.name, {
+            **definitions(queue("jobs"), queue("outbox"), parameters=parameters, bindings=[
+                binding("shop", "jobs", "jobs"), binding("front", "shop", "jobs", "exchange")]),
+            "exchanges": [{"name": "front", "type": "direct"}, {"name": "shop", "type": kind}]}))
+
+    run(test, document("topic", [moving]), "sync", "--yes", WHOLE)
+    run(test, document("direct", []), "sync", "--yes", WHOLE, "--publishers-stopped")
 
 
 CASES = [
@@ -425,7 +494,11 @@ CASES = [
     (removes_a_shovel_and_replaces_its_queue, "source", "--live"),
     (replaces_no_queue_of_a_shovel_that, "stays"),
     (replaces_no_queue_of_a_shovel_that, "has a successor"),
-    (keeps_the_shovel_for_a_consumer_of_its_source,),
+    (keeps_a_shovel_for_a_consumer_of_its_source, "running"),
+    (keeps_a_shovel_for_a_consumer_of_its_source, "stopped"),
+    (leaves_no_gap_between_a_shovel_and_a_new_binding,),
+    (removes_a_shovel_from_an_exchange_without_a_successor,),
+    (removes_a_shovel_that_reaches_a_replaced_exchange,),
 ]
 if broker.version() >= (3, 11):
     CASES.append((creates_a_vhost_with_the_default_type_of_the_file,))
