@@ -7,6 +7,7 @@
 #include "model/names.h"
 #include "json/value.h"
 
+#include <string.h>
 #include <unistd.h>
 
 enum broker_evidence {
@@ -14,6 +15,7 @@ enum broker_evidence {
     EVIDENCE_OTHER_NAME,
     EVIDENCE_SAME_NAME, /* which two clusters may have */
     EVIDENCE_OTHER_BROKER,
+    EVIDENCE_NO_LOGIN, /* to a broker in which a vhost is to be created */
     EVIDENCE_SAME_BROKER
 };
 
@@ -117,14 +119,25 @@ static void compare_names(struct broker_check *check, const char *name)
     }
 }
 
+static const char *last_cause(const struct broker_check *check)
+{
+    const size_t count = check->causes.items.count;
+
+    return count > 0 ? lq_diags_at(&check->causes, count - 1)->text
+                     : "the API does not show its user this run's connection";
+}
+
 /* A run that only reads needs no login: the greeting has the cluster's name. */
 static enum lq_status examine_way(struct broker_check *check)
 {
     const char *name = "";
     enum lq_status status = look_for_login(check, &name);
 
-    if ((status == LQ_REFUSED || status == LQ_INVALID) &&
-        (!check->route->check_writes || check->route->lacks_vhost)) {
+    if (status == LQ_REFUSED && check->route->lacks_vhost &&
+        check->route->check_writes && strstr(last_cause(check), "(403)")) {
+        check->evidence = EVIDENCE_NO_LOGIN;
+    } else if ((status == LQ_REFUSED || status == LQ_INVALID) &&
+               (!check->route->check_writes || check->route->lacks_vhost)) {
         status = lq_amqp_ask_cluster_name(&check->way, &check->causes, &name);
     }
     if (check->evidence == EVIDENCE_NONE && *name) {
@@ -152,14 +165,6 @@ static enum lq_status examine(void *data)
         status = examine_way(check);
     }
     return status;
-}
-
-static const char *last_cause(const struct broker_check *check)
-{
-    const size_t count = check->causes.items.count;
-
-    return count > 0 ? lq_diags_at(&check->causes, count - 1)->text
-                     : "the API does not show its user this run's connection";
 }
 
 static const char *describe_doubt(const struct broker_check *check)
@@ -207,7 +212,8 @@ static bool accept_evidence(const struct broker_check *check,
         (check->evidence == EVIDENCE_SAME_NAME && check->route->lacks_vhost)) {
         return true;
     }
-    if (check->evidence == EVIDENCE_OTHER_BROKER) {
+    if (check->evidence == EVIDENCE_OTHER_BROKER ||
+        check->evidence == EVIDENCE_NO_LOGIN) {
         lq_error(diags, NULL, "%s", last_cause(check));
         return false;
     }

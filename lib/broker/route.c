@@ -483,8 +483,7 @@ static uint64_t spent(const struct lq_route *route)
     return lq_now_millis() - route->begun;
 }
 
-/* An attempt without time would only hide why the earlier ones failed. */
-static bool has_time(const struct lq_route *route)
+bool lq_route_has_time(const struct lq_route *route)
 {
     const unsigned limit = route->ways[0].timeout_millis;
 
@@ -498,7 +497,7 @@ uint64_t lq_route_deadline(const struct lq_route *route)
 
 unsigned lq_route_wait_left(const struct lq_route *route)
 {
-    return has_time(route)
+    return lq_route_has_time(route)
                ? (unsigned)lq_millis_until(route->begun + route->wait_millis)
                : 0;
 }
@@ -544,7 +543,7 @@ enum lq_status lq_persist(const struct lq_route *route,
         tell_waiting(&silence, route->begun + limit, hooks, diags);
         sleep_until(lq_min(lq_now_millis() + pause, route->begun + limit),
                     hooks);
-        if (!has_time(route) || lq_hooks_stop(hooks)) {
+        if (!lq_route_has_time(route) || lq_hooks_stop(hooks)) {
             return status;
         }
         pause = lq_min(pause * 2, LONGEST_PAUSE_MILLIS);
@@ -593,7 +592,7 @@ static enum lq_status try_all(void *data)
     enum lq_status status = LQ_LOST;
 
     for (size_t i = 0; i < route->count && status == LQ_LOST; ++i) {
-        if (i > 0 && (!has_time(route) || lq_hooks_stop(search->hooks))) {
+        if (i > 0 && (!lq_route_has_time(route) || lq_hooks_stop(search->hooks))) {
             break;
         }
         search->used = &route->ways[i];
@@ -637,7 +636,7 @@ enum lq_status lq_route_go_on(const struct lq_route *route,
                                   .management = route->management};
     enum lq_status status = LQ_LOST;
 
-    if (rest.count > 0 && has_time(route) && !lq_hooks_stop(hooks)) {
+    if (rest.count > 0 && lq_route_has_time(route) && !lq_hooks_stop(hooks)) {
         status = lq_route_open(&rest, hooks, said->diags, used, out);
     }
     if (status == LQ_OK) {

@@ -88,6 +88,9 @@ lq_management_addresses(struct lq_arena *arena,
 /* When a run with a timeout must be over: lq_now_millis(). */
 uint64_t lq_route_deadline(const struct lq_route *route);
 
+/* False after its timeout, when an attempt would only hide an earlier error. */
+bool lq_route_has_time(const struct lq_route *route);
+
 /* What is left of `wait_millis` since the run began; 0 after its timeout. */
 unsigned lq_route_wait_left(const struct lq_route *route);
 

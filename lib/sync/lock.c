@@ -8,13 +8,50 @@
 #define RESOURCE_LOCKED 405 /* a reply code of AMQP */
 #define HTTP_OK 200
 #define HEARTBEAT_SECONDS 30
+/* A run may need five connections, beside those of replicas that wait. */
+#define FEW_CONNECTIONS 20
 
-/* For each planned queue, a run may need a lock and a temporary queue. */
-static bool has_room_for_lock(const struct lq_live *live,
-                              const struct lq_topology *plan)
+/* Whether a list of limits in the API allows only a few connections. */
+static bool has_few_connections(struct lq_management *api, const char *list,
+                                const char *name, struct lq_arena *arena)
 {
-    return !live->has_max_queues ||
-           lq_live_queue_room(live) > 2 * plan->queue_count;
+    json_t *limits = NULL;
+    uint64_t most = 0;
+
+    return name &&
+           lq_management_json(
+               api, lq_format(arena, "%s/%s", list, lq_url_encode(arena, name)),
+               LQ_JSON_IF_ANY, &limits) == LQ_OK &&
+           lq_json_as_count(
+               json_object_get(
+                   json_object_get(json_array_get(limits, 0), "value"),
+                   "max-connections"),
+               &most) &&
+           most < FEW_CONNECTIONS;
+}
+
+/*
+ * Whether the limits that the user can see leave a queue and a connection for
+ * the lock. For each planned queue, the run may need another lock and a
+ * temporary queue.
+ */
+static bool has_room_for_lock(struct lq_steps_run *run,
+                              const struct lq_vhost *vhost)
+{
+    const struct lq_client *const client = run->survey.client;
+    struct lq_management *const api = client->management;
+    struct lq_live live = *lq_run_reading(run, vhost);
+
+    lq_management_tell(api, &run->lock_diags);
+    const bool has_room =
+        lq_live_ask_limits(api, &live) == LQ_OK &&
+        (!live.has_max_queues ||
+         lq_live_queue_room(&live) > 2 * vhost->plan->queue_count) &&
+        !has_few_connections(api, "vhost-limits", client->vhost, live.arena) &&
+        !has_few_connections(api, "user-limits", client->route.ways->username,
+                             live.arena);
+    lq_management_tell(api, run->diags);
+    return has_room;
 }
 
 struct deployment_lock {
@@ -53,19 +90,12 @@ static enum lq_status persist(const struct lq_client *client,
     return lq_persist(&route, client->hooks, diags, attempt, data);
 }
 
-/* Connects to the client's vhost, unless its queue limit leaves no room. */
-static void connect_for_lock(struct lq_steps_run *run,
-                             const struct lq_vhost *vhost)
+/* Connects by the first URL that leads to a broker, without waiting. */
+static void connect_for_lock(struct lq_steps_run *run)
 {
     const struct lq_client *const client = run->survey.client;
-    struct lq_live live = *lq_run_reading(run, vhost);
 
-    lq_management_tell(client->management, &run->lock_diags);
-    const bool has_room =
-        lq_live_ask_limits(client->management, &live) == LQ_OK &&
-        has_room_for_lock(&live, vhost->plan);
-    lq_management_tell(client->management, run->diags);
-    for (size_t i = 0; has_room && !run->lock && i < client->route.count; ++i) {
+    for (size_t i = 0; i < client->route.count; ++i) {
         struct lq_connection way = client->route.ways[i];
 
         way.deadline = lq_route_deadline(&client->route);
@@ -85,15 +115,15 @@ bool lq_run_lock_deployment(struct lq_steps_run *run)
     const struct lq_topology *const plan = vhost->all;
 
     if (run->lock_diags.arena || lq_route_wait_left(&client->route) == 0 ||
-        !lq_run_holder(run) || client->is_preview ||
+        !lq_run_holder(run) || client->is_preview || client->assumes_idle ||
         (client->route.is_default && run->wanted.records) ||
         lq_diff_drift(&run->drift->diff) == 0) {
         return false;
     }
     lq_diags_init(&run->lock_diags, run->diags->arena);
     lq_survey_enter(&run->survey, vhost->name);
-    if (lq_survey_has_vhost(&run->survey)) {
-        connect_for_lock(run, vhost);
+    if (lq_survey_has_vhost(&run->survey) && has_room_for_lock(run, vhost)) {
+        connect_for_lock(run);
     }
     lq_survey_enter(&run->survey, NULL);
     if (!run->lock) {
@@ -129,7 +159,8 @@ enum lq_status lq_run_check_locks(const struct lq_steps_run *run,
     const bool waits = lq_route_wait_left(&session->client->route) > 0;
     enum lq_status status = LQ_OK;
 
-    if (!lq_run_holder(run) || (run->options->dry_run && !waits)) {
+    if (!lq_run_holder(run) || session->assumes_idle ||
+        (run->options->dry_run && !waits)) {
         return LQ_OK;
     }
     for (size_t i = 0; i < queues->count && status == LQ_OK; ++i) {
@@ -183,7 +214,8 @@ bool lq_run_await_lock(struct lq_steps_run *run, const struct lq_diags *before)
     const struct lq_diags refused = *run->diags;
     const enum lq_status status =
         persist(client, run->diags, look_for_lock, client);
-    const bool goes_on = status != LQ_NOMEM && !lq_client_is_stopped(client);
+    const bool goes_on = status != LQ_NOMEM && !lq_client_is_stopped(client) &&
+                         lq_route_has_time(&client->route);
 
     client->busy_lock.name = NULL;
     lq_diags_rewind(run->diags, goes_on ? before : &refused);

@@ -11,7 +11,7 @@ import types
 from live_cases import Worker, listed, typed
 from migrate import DECLARE, binding, definitions, policy, queue, run, type_of
 from migrate_counts import Before
-from plan_cases import DIRECT, WHOLE, await_count, shovel, whole, writes_nothing
+from plan_cases import DIRECT, WHOLE, attempt, await_count, shovel, whole, writes_nothing
 from sync_cases import deploy, request, review, save
 
 import broker
@@ -123,6 +123,9 @@ def gives_the_new_vhost_to_the_user_of_amqp(test):
     login = f"{broker.setting('USER')}:{broker.setting('PASSWORD')}"
     api = f"http://{login}@{broker.HOST}:{broker.setting('API_PORT')}"
     with user(test, "") as deployer, missing_vhost(test) as name:
+        run(test, JOBS, "sync", "--yes", CREATE, "--user", "nobody", "--management-url", api,
+            status=1)
+        assert name not in vhosts()
         run(test, JOBS, "sync", "--yes", CREATE, "--user", deployer, "--management-url", api)
         assert broker.api("GET", f"permissions/{name}/{deployer}").items() >= ALL.items()
 
@@ -269,6 +272,14 @@ def names_the_lock_and_no_consumer(test, *patience):
     holder.basic_consume("jobs", lambda *_: None)
     said = writes_nothing(test, LIMITED, "sync", "--yes", *patience)
     assert "somebody else is working on queue 'jobs'" in said and "consumer" not in said, said
+    run(test, LIMITED, "sync", "-n", *INVALID, *patience)
+
+
+def names_the_lock_at_its_timeout(test):
+    deploy(test, JOBS)
+    holder = lock(test, "jobs")
+    result = attempt(test, LIMITED, "sync", "--yes", *WAIT, "--timeout", "8")
+    assert result.status in (1, 4) and " 1 ms" not in result.stderr and holder.is_open, result
 
 
 def goes_on_without_the_lock_of_the_deployment(test):
@@ -279,9 +290,10 @@ def goes_on_without_the_lock_of_the_deployment(test):
     assert holder.is_open
 
 
-def leaves_the_last_queue_of_the_limit_to_the_file(test):
+def leaves_the_last_room_of_a_limit_to_the_run(test, limit):
+    """The test itself has one connection."""
     deploy(test, JOBS)
-    broker.api("PUT", f"vhost-limits/{test.vhost.name}/max-queues", {"value": 2})
+    broker.api("PUT", f"vhost-limits/{test.vhost.name}/{limit}", {"value": 2})
     run(test, definitions(queue("jobs"), queue("new")), "sync", "--yes", *WAIT)
 
 
@@ -480,8 +492,10 @@ CASES = [
     (waits_for_a_lock_after_its_first_write,),
     (names_the_lock_and_no_consumer,),
     (names_the_lock_and_no_consumer, "--wait=2"),
+    (names_the_lock_at_its_timeout,),
     (goes_on_without_the_lock_of_the_deployment,),
-    (leaves_the_last_queue_of_the_limit_to_the_file,),
+    (leaves_the_last_room_of_a_limit_to_the_run, "max-queues"),
+    (leaves_the_last_room_of_a_limit_to_the_run, "max-connections"),
     (reviews_the_same_with_its_lock,),
     (fails_on_steps_only_by_default,),
     (is_not_invalid_for_a_consumer,),
