@@ -140,7 +140,9 @@ static enum lq_status count_shovel(struct lq_session *session,
             status = lq_ask_about(session, "connections", at->connection,
                                   &connection);
             const bool is_shovel = lq_has_prefix(
-                lq_json_get_text(connection, "user_provided_name", ""),
+                lq_json_get_text(
+                    json_object_get(connection, "client_properties"),
+                    "connection_name", ""),
                 "Shovel ");
             shovels += is_shovel;
             has_application |= connection && !is_shovel;
@@ -164,6 +166,8 @@ enum lq_status lq_run_hide_first_shovels(const struct lq_steps_run *run,
         lq_records_after_steps(&run->survey.live, steps, run->diags->arena);
     enum lq_status status = lq_consumers_list(session, &consumers);
 
+    /* lq_live_take_shovels() would take each known shovel for a consumer */
+    session->live.shovels.count = 0;
     lq_live_take_shovels(&session->live, &left);
     for (size_t i = 0; i < steps->items.count; ++i) {
         const struct lq_array ends =
