@@ -17,10 +17,9 @@ static void add_text(struct skip_list *list, const char *text)
 
 static void add_name(struct skip_list *list, const char *noun, const char *name)
 {
-    lq_buffer_add(&list->names,
-                  lq_format(list->arena, "%s%s '%s'",
-                            list->names.length > 0 ? ", " : "", noun,
-                            lq_shown(list->arena, name)));
+    lq_buffer_add(&list->names, lq_format(list->arena, "%s%s '%s'",
+                                          list->names.length > 0 ? ", " : "",
+                                          noun, lq_shown(list->arena, name)));
 }
 
 /* Makes a sentence of the names so far, if there are any. */

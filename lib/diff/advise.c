@@ -25,8 +25,8 @@ struct adviser {
     struct lq_arena *arena;
     struct lq_diff *diff;
     struct lq_diff_document *drift; /* of a whole file; else NULL */
-    const char *vhost;        /* that the command has to name, or NULL */
-    struct lq_array renames;  /* struct lq_rename */
+    const char *vhost;              /* that the command has to name, or NULL */
+    struct lq_array renames;        /* struct lq_rename */
     struct lq_map left_out;   /* set of names: what is busy, or in conflict */
     const char *const *only;  /* the names that are not; NULL: everything */
     struct lq_steps steps;    /* of prune */
@@ -184,15 +184,14 @@ static void tell_findings(const struct adviser *it, const char *name,
     const struct lq_advice *const advice = it->advice;
     struct lq_arena *const arena = it->arena;
     const bool syncs = lq_str_equal(name, "sync");
-    const char *command =
-        lq_format(arena, "lilyq %s%s%s%s%s", name,
-                  it->drift ? " --whole-file" : "",
-                  syncs && advice->before ? " --against FILE" : "",
-                  syncs && advice->owns_vhost && !it->work.claims &&
-                          advice->vhost->plan->entries
-                      ? " --owns-vhost"
-                      : "",
-                  syncs && advice->policies ? " --policies" : "");
+    const char *command = lq_format(
+        arena, "lilyq %s%s%s%s%s", name, it->drift ? " --whole-file" : "",
+        syncs && advice->before ? " --against FILE" : "",
+        syncs && advice->owns_vhost && !it->work.claims &&
+                advice->vhost->plan->entries
+            ? " --owns-vhost"
+            : "",
+        syncs && advice->policies ? " --policies" : "");
 
     for (size_t i = 0; i < arguments->count; ++i) {
         command = lq_format(
@@ -542,6 +541,35 @@ static bool ends_too(const struct adviser *it, const struct lq_finding *finding,
     return finding->binding && goes_with_an_end(it, finding->binding, deleted);
 }
 
+/* Completes a finding that has its `remark` if the command ends it. */
+static void complete_advice(struct adviser *it, struct lq_finding *finding)
+{
+    const enum lilyq_finding kind = lq_finding_kind(finding->code);
+    /* a policy that is set may outrank the one that shadows */
+    const bool may_end =
+        kind == LILYQ_SHADOWED && !finding->by_operator && it->sets_policies;
+
+    it->work.is_partial |=
+        !finding->remark && kind < LILYQ_UNVERIFIED && !may_end;
+    /* advice on a rename or on publishers still holds */
+    if (finding->remark && finding->advice &&
+        (finding->suggests_rename || finding->by_name)) {
+        finding->remark = finding->advice;
+    }
+    if (finding->advice || finding->reweights) {
+        return;
+    }
+    if (finding->remark ||
+        (lq_finding_mender(finding) & ~(unsigned)LILYQ_MENDS_PRUNE)) {
+        /* for the case that no command covers it after all */
+        finding->advice = "sync is refused for another reason: resolve that "
+                          "first, then compare again";
+    } else if (lq_is_unwanted(finding)) {
+        finding->advice = advice_on_kept(
+            it->advice, finding, lq_map_get(&it->left_out, finding->name));
+    }
+}
+
 /* Counts the steps, and tells each finding whether the command ends it. */
 static void account(struct adviser *it)
 {
@@ -578,32 +606,14 @@ static void account(struct adviser *it)
         const bool retires = at->is_listed && lq_map_get(&retained, id);
         const bool ends =
             is_deployed(it, at) || lq_map_get(&deleted, id) || retires;
-        const enum lilyq_finding kind = lq_finding_kind(at->code);
 
         it->work.retires |= retires;
-        if (ends || is_renamed || ends_too(it, at, &deleted)) {
-            /* advice on a rename or on publishers still holds */
-            at->remark = at->advice && (at->suggests_rename || at->by_name)
-                             ? at->advice
-                         : ends && !is_renamed ? remark_on(it, at)
-                                               : "";
-        } else {
-            /* a policy that is set may outrank the one that shadows */
-            it->work.is_partial |= kind < LILYQ_UNVERIFIED &&
-                                   !(kind == LILYQ_SHADOWED &&
-                                     !at->by_operator && it->sets_policies);
+        if (ends && !is_renamed) {
+            at->remark = remark_on(it, at);
+        } else if (is_renamed || ends_too(it, at, &deleted)) {
+            at->remark = "";
         }
-        if (at->advice || at->reweights) {
-            continue;
-        }
-        if (at->remark ||
-            (lq_finding_mender(at) & ~(unsigned)LILYQ_MENDS_PRUNE)) {
-            at->advice = "sync is refused for another reason: resolve that "
-                         "first, then compare again";
-        } else if (lq_is_unwanted(at)) {
-            at->advice = advice_on_kept(it->advice, at,
-                                        lq_map_get(&it->left_out, at->name));
-        }
+        complete_advice(it, at);
     }
 }
 

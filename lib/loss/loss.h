@@ -41,7 +41,7 @@ struct lq_waiting {
     bool sized;       /* `bytes` is known */
     uint64_t bytes;
     bool has_one_segment; /* of a stream: no retention drops that segment */
-    bool is_read; /* as far as the messages can be read */
+    bool is_read;         /* as far as the messages can be read */
     /* The run reads them before its first write, and judges again. Until then,
        a loss that depends on their keys, size or expiration is left open. */
     bool is_read_later;
@@ -104,11 +104,11 @@ struct lq_loss_cause {
 /* Messages are lost if the parts together have more than `most`. */
 struct lq_message_loss {
     enum {
-        LQ_LOSS_ROUTE,   /* no queue, only a tap, or a cycle of TTLs */
-        LQ_LOSS_EXPIRY,  /* in the queue of the last part, after `millis` */
-        LQ_LOSS_LENGTH,  /* the queue is over its limit */
-        LQ_LOSS_BYTES,   /* the same, and `most` is in bytes */
-        LQ_LOSS_SETTING, /* expiry, delivery limit, strategy */
+        LQ_LOSS_ROUTE,     /* no queue, only a tap, or a cycle of TTLs */
+        LQ_LOSS_EXPIRY,    /* in the queue of the last part, after `millis` */
+        LQ_LOSS_LENGTH,    /* the queue is over its limit */
+        LQ_LOSS_BYTES,     /* the same, and `most` is in bytes */
+        LQ_LOSS_SETTING,   /* expiry, delivery limit, strategy */
         LQ_LOSS_RETENTION, /* of a stream, which drops closed segments */
         LQ_LOSS_LINK, /* `queue` is an exchange whose federation links restart
                        */

@@ -358,8 +358,7 @@ enum lq_status lq_run_check_losses(struct lq_steps_run *run,
     if (status == LQ_OK && run->migrate) {
         lq_drop_consent_check(&run->consent, run->diags);
     } else if (!lq_drop_is_agreed(&run->consent)) {
-        lq_error(run->diags, NULL,
-                 "%s; or delete it by hand",
+        lq_error(run->diags, NULL, "%s; or delete it by hand",
                  run->consent.has_stream
                      ? "keep the policy in the file"
                      : "let the messages be consumed first, and keep the "
