@@ -1,7 +1,6 @@
 /* Shovels that have left the files, and are in the way of a replacement. */
 #include "sync/run.h"
 
-#include "apply/backlog.h"
 #include "base/text.h"
 #include "live/shovel.h"
 #include "policy/during.h"
@@ -10,9 +9,9 @@
 #include "steps/consumers.h"
 #include "steps/deployed.h"
 
-static bool is_of_shovel(const struct lq_step *step, enum lq_step_kind kind)
+static bool deletes_shovel(const struct lq_step *step)
 {
-    return step->kind == kind &&
+    return step->kind == LQ_STEP_DELETE_RECORD &&
            lq_json_text_is(step->record->fields, "component", "shovel");
 }
 
@@ -53,38 +52,29 @@ static bool is_in_the_way(const struct lq_record *shovel,
 }
 
 /*
- * Whether the run may give a shovel's messages another route, which starts only
- * after the shovel's deletion. A queue that stays keeps them meanwhile, unless
- * a new shovel is to empty it. The queue of a shovel from an exchange goes with
- * the shovel, and then any new binding, policy or parameter may be that route.
+ * Whether the run adds a binding, a policy or a parameter. Any of them may be
+ * the new route of a shovel's messages, which would have no route between the
+ * shovel's deletion and that step.
  */
-static bool has_successor(const struct lq_steps_run *run,
-                          const struct lq_record *shovel)
+static bool adds_route(const struct lq_steps_run *run)
 {
-    const json_t *const value = json_object_get(shovel->fields, "value");
-    struct lq_array own_queues;
-    const bool loses_source =
-        lq_record_backlogs(&(struct lq_backlogs){.client = run->survey.client},
-                           shovel, &own_queues) != LQ_OK ||
-        own_queues.count > 0;
-    bool found = loses_source && run->drift->diff.counts[LILYQ_MISSING] > 0;
+    const struct lq_diff *const diff = &run->drift->diff;
+    bool adds = false;
 
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(diff, i);
+
+        adds |= at->resource == LQ_BINDING &&
+                lq_finding_kind(at->code) == LILYQ_MISSING;
+    }
     for (size_t i = 0; i < run->plan.steps.items.count; ++i) {
         const struct lq_step *const step = lq_step_at(&run->plan.steps, i);
-        const json_t *const other =
-            is_of_shovel(step, LQ_STEP_SET_RECORD)
-                ? json_object_get(step->record->fields, "value")
-                : NULL;
 
-        found |= loses_source &&
-                 (step->kind == LQ_STEP_SET_RECORD ||
-                  (step->policy && !lq_name_is_interim_policy(step->name)));
-        found |= json_equal(json_object_get(value, "src-queue"),
-                            json_object_get(other, "src-queue")) ||
-                 json_equal(json_object_get(value, "src-address"),
-                            json_object_get(other, "src-address"));
+        adds |= (step->kind == LQ_STEP_SET_RECORD &&
+                 step->record->kind == LQ_RECORD_PARAMETER) ||
+                (step->policy && !lq_name_is_interim_policy(step->name));
     }
-    return found;
+    return adds;
 }
 
 bool lq_run_find_first_shovels(struct lq_steps_run *run)
@@ -96,15 +86,13 @@ bool lq_run_find_first_shovels(struct lq_steps_run *run)
         const struct lq_step *const step = lq_step_at(steps, i);
         bool comes_first = false;
 
-        for (size_t k = 0;
-             is_of_shovel(step, LQ_STEP_DELETE_RECORD) && k < run->parts.count;
-             ++k) {
+        for (size_t k = 0; deletes_shovel(step) && k < run->parts.count; ++k) {
             const struct lq_run_part *const part = lq_part_at(run, k);
 
             comes_first |= part->migration && part->is_refused &&
                            is_in_the_way(step->record, part);
         }
-        if (comes_first && has_successor(run, step->record)) {
+        if (comes_first && adds_route(run)) {
             lq_error(run->diags, NULL,
                      "the %s has left the file, but must run until the new "
                      "routes exist: deploy those first, with its removal, and "

@@ -451,6 +451,15 @@ def leaves_no_gap_between_a_shovel_and_a_new_binding(test):
         run(test, from_exchange(test, kind, "order"), "sync", "--yes", WHOLE)
 
 
+def leaves_no_gap_behind_the_source_queue_of_a_shovel(test):
+    """What reaches 'outbox' before 'jobs' is bound with its key would stay there."""
+    deploy_shovel(test)
+    document = with_shovel(test, ["classic", "quorum"], [])
+    document["bindings"].append({**binding("shop", "jobs", "outbox"), "vhost": test.vhost.name})
+    said = run(test, document, "sync", "--yes", WHOLE, status=4).stderr
+    assert "deploy those first" in said, said
+
+
 def removes_a_shovel_from_an_exchange_without_a_successor(test):
     deploy_from_exchange(test)
     run(test, from_exchange(test, "quorum"), "sync", "--yes", WHOLE)
@@ -511,6 +520,7 @@ CASES = [
     (keeps_a_shovel_for_a_consumer_of_its_source, "running"),
     (keeps_a_shovel_for_a_consumer_of_its_source, "stopped"),
     (leaves_no_gap_between_a_shovel_and_a_new_binding,),
+    (leaves_no_gap_behind_the_source_queue_of_a_shovel,),
     (removes_a_shovel_from_an_exchange_without_a_successor,),
     (removes_a_shovel_that_reaches_a_replaced_exchange,),
 ]
