@@ -30,7 +30,10 @@ struct lq_count lq_loss_size(const struct lq_vhost_change *change,
         const struct lq_count has = count_of(change, part);
         const bool in_bytes = loss->kind == LQ_LOSS_BYTES && has.value > 0;
 
-        if (waiting->has_one_segment ||
+        /* that figure is seconds old, and a byte limit drops a segment that
+           has closed since */
+        if ((waiting->has_one_segment &&
+             lq_str_equal_or_null(loss->cause.key, "max-age")) ||
             (waiting->is_read_later &&
              (part->by_key || (in_bytes && !waiting->sized)))) {
             continue;

@@ -121,6 +121,9 @@ if [[ $(api GET "queues/$vhost/log" | jq .segments) == 1 ]]; then
 else
     exits 4 'a broker that does not report segments may have several'
 fi
+jq "$(policy bytes '^log$' 1 '"max-length-bytes": 1')" d.json >bytes.json
+on_broker sync --yes bytes.json
+exits 4 'a byte limit is refused all the same, as that segment may just have closed'
 jq '.queues -= [.queues[2]]' d.json >without.json
 on_broker diff --owns-vhost without.json
 has "$out" "delete it by hand, or to keep it, add its name to 'lilyq_forget'" \
