@@ -15,6 +15,7 @@
 #include "lint/lint.h"
 #include "live/planned.h"
 #include "live/reverts.h"
+#include "live/shovel.h"
 #include "live/status.h"
 #include "model/removal.h"
 #include "policy/options.h"
@@ -113,6 +114,25 @@ static void mark_lagging_counts(const struct lq_live *live,
     }
 }
 
+/* A shovel that has left the files blocks no replacement: sync deletes it
+ * first. */
+static void ignore_leaving_shovels(struct vhost_diff *job,
+                                   const struct lq_records *present)
+{
+    struct lq_live staying;
+
+    lq_live_init(&staying, job->live.vhost, job->diags->arena);
+    for (size_t i = 0; i < present->items.count; ++i) {
+        const struct lq_record *const record = lq_record_at(present, i);
+
+        if (lq_json_text_is(record->fields, "component", "shovel") &&
+            lq_map_get(&job->synced->by_id, record->id)) {
+            lq_live_add_shovel(&staying, record->fields);
+        }
+    }
+    job->live.shovels_by_queue = staying.shovels_by_queue;
+}
+
 /* Compares once more with the counts of the queues, if the findings need them.
  */
 static enum lq_status compare_with_api(struct vhost_diff *job,
@@ -125,6 +145,10 @@ static enum lq_status compare_with_api(struct vhost_diff *job,
     struct lq_diff *const diff = &job->drift.diff;
     enum lq_status status = lq_survey_read(survey, plan, &wants, live);
 
+    if (status == LQ_OK && live->shovels.count > 0 &&
+        job->synced->shown & 1U << LQ_RECORD_PARAMETER) {
+        ignore_leaving_shovels(job, &survey->live);
+    }
     if (status == LQ_OK) {
         status = compare_live(job);
     }

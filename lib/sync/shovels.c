@@ -79,11 +79,19 @@ static bool adds_route(const struct lq_steps_run *run)
 
 bool lq_run_find_first_shovels(struct lq_steps_run *run)
 {
-    const struct lq_steps *const steps = &run->plan.steps;
     const size_t errors = run->diags->error_count;
+    struct lq_steps steps = {.items.item_size = sizeof(struct lq_step)};
 
-    for (size_t i = 0; run->refused && i < steps->items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(steps, i);
+    if (!run->refused || !run->wanted.records) {
+        return false;
+    }
+    /* after the steps come the deletions that wait for a backlog */
+    lq_steps_add_all(&steps, &run->plan.steps, run->diags->arena);
+    for (size_t i = 0; i < run->parts.count; ++i) {
+        lq_steps_add_all(&steps, &lq_part_at(run, i)->kept, run->diags->arena);
+    }
+    for (size_t i = 0; i < steps.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&steps, i);
         bool comes_first = false;
 
         for (size_t k = 0; deletes_shovel(step) && k < run->parts.count; ++k) {
@@ -92,7 +100,13 @@ bool lq_run_find_first_shovels(struct lq_steps_run *run)
             comes_first |= part->migration && part->is_refused &&
                            is_in_the_way(step->record, part);
         }
-        if (comes_first && adds_route(run)) {
+        if (comes_first && i >= run->plan.steps.items.count) {
+            lq_error(run->diags, NULL,
+                     "the %s has left the file, but cannot be deleted now: "
+                     "deploy its removal first, and the replacement in a later "
+                     "run",
+                     step->name);
+        } else if (comes_first && adds_route(run)) {
             lq_error(run->diags, NULL,
                      "the %s has left the file, but must run until the new "
                      "routes exist: deploy those first, with its removal, and "

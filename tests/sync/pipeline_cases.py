@@ -375,6 +375,8 @@ def removes_a_shovel_and_replaces_its_queue(test, end, *options):
     deploy_shovel(test)
     kinds = ["quorum", "classic"] if end == "source" else ["classic", "quorum"]
     document = with_shovel(test, kinds, [])
+    advice = run(test, document, "diff", WHOLE, status=3)
+    assert "cannot be replaced" not in advice.stdout and "lilyq sync" in advice.stderr, advice
     assert "shovel" in review(test, document, WHOLE, *options)[0]["text"]
     with test.publishing(10, 0.05) as published:
         run(test, document, "sync", "--steps", "steps.json")
@@ -460,6 +462,16 @@ def leaves_no_gap_behind_the_source_queue_of_a_shovel(test):
     assert "deploy those first" in said, said
 
 
+def names_a_leaving_shovel_that_has_to_stay(test):
+    """Without acknowledgements, it may always hold messages."""
+    [moving] = shovel(test, "outbox", "jobs")
+    moving["value"]["ack-mode"] = "no-ack"
+    run(test, with_shovel(test, ["classic"] * 2, [moving]), "sync", "--yes", WHOLE)
+    said = run(test, with_shovel(test, ["classic", "quorum"], []), "sync", "--yes", WHOLE,
+               status=4).stderr
+    assert "deploy its removal first" in said, said
+
+
 def removes_a_shovel_from_an_exchange_without_a_successor(test):
     deploy_from_exchange(test)
     run(test, from_exchange(test, "quorum"), "sync", "--yes", WHOLE)
@@ -521,6 +533,7 @@ CASES = [
     (keeps_a_shovel_for_a_consumer_of_its_source, "stopped"),
     (leaves_no_gap_between_a_shovel_and_a_new_binding,),
     (leaves_no_gap_behind_the_source_queue_of_a_shovel,),
+    (names_a_leaving_shovel_that_has_to_stay,),
     (removes_a_shovel_from_an_exchange_without_a_successor,),
     (removes_a_shovel_that_reaches_a_replaced_exchange,),
 ]
