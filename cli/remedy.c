@@ -244,6 +244,10 @@ void remedy_report_commands(const struct invocation *invocation, bool lacks_api)
          ++at) {
         struct command_line line = begin(invocation, advised->name);
 
+        /* the sync after it does the same, and a person gets one way */
+        if (lq_str_equal(advised->name, "prune")) {
+            continue;
+        }
         for (size_t i = 0; i < given->count; ++i) {
             if (is_passed_on(invocation, &given->values[i], advised)) {
                 add_option(&line, &given->values[i]);

@@ -293,7 +293,10 @@ static void add_deploy(const struct adviser *it)
     }
 }
 
-/* Adds the sync that does the work, if there is any. */
+/*
+ * Adds the sync that does the work, if there is any. Mere leftovers get a prune
+ * before it, for a caller of the library that agrees to no other change.
+ */
 static void add_sync(const struct adviser *it)
 {
     const struct lq_work *const work = &it->work;
@@ -302,6 +305,14 @@ static void add_sync(const struct adviser *it)
 
     if (!work->menders && work->steps == 0 && !work->retires) {
         return;
+    }
+    if (!work->menders && work->steps > 0) {
+        add_option(&agreement, "--expect",
+                   lq_format(arena, "%zu", work->queues), arena);
+        add_option(&agreement, "--max-steps",
+                   lq_format(arena, "%zu", work->steps), arena);
+        add_command(it, "prune", "to delete what is left over", agreement);
+        agreement = (struct lq_array){0};
     }
     add_option(&agreement, "--yes", NULL, arena);
     add_option(&agreement, "--max-deletions",
@@ -583,6 +594,7 @@ static void account(struct adviser *it)
     for (size_t i = 0; i < it->steps.items.count; ++i) {
         const struct lq_step *const step = lq_step_at(&it->steps, i);
 
+        it->work.queues += step->kind == LQ_STEP_DELETE_QUEUE;
         it->work.deletions += lq_step_deletes(step->kind);
         lq_map_keep(&deleted, deletion_id(*step, it->arena), it);
     }
@@ -759,6 +771,7 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
     total->is_partial |= it.work.is_partial;
     total->steps += it.work.steps;
     total->deletions += it.work.deletions;
+    total->queues += it.work.queues;
     /* for a whole file, a rename would also apply to other vhosts */
     advice->is_split |= !syncs || it.only || suggests_rename(&it);
     if (advice->is_missing || is_emptied) {

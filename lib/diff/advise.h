@@ -16,6 +16,7 @@ struct lq_work {
     bool is_partial;  /* it does not end all drift */
     size_t steps;     /* of prune */
     size_t deletions; /* the steps that delete or unbind */
+    size_t queues;    /* the steps that delete a queue */
 };
 
 /* What the advice depends on, and where it goes. */

@@ -336,6 +336,33 @@ static void gives_its_advice_as_vectors_and_as_text(void **state)
     lilyq_free(run);
 }
 
+/* The program prints only the sync; callers of earlier releases take the prune. */
+static void offers_a_prune_for_mere_leftovers(void **state)
+{
+#define BOUND_WITH(key)                                                        \
+    "{\"source\":\"x\",\"destination\":\"q\",\"destination_type\":\"queue\","  \
+    "\"routing_key\":\"" key "\",\"arguments\":{}}"
+#define OBJECTS                                                                \
+    "{\"exchanges\":[{\"name\":\"x\",\"type\":\"direct\",\"durable\":true,"    \
+    "\"auto_delete\":false}],\"queues\":[{\"name\":\"q\",\"durable\":true,"    \
+    "\"auto_delete\":false,\"arguments\":{}}],\"bindings\":[" BOUND_WITH("k")
+    static const char wanted[] = OBJECTS "]}";
+    static const char exported[] = OBJECTS "," BOUND_WITH("stray") "]}";
+    struct lilyq *const run = lilyq_new();
+    struct lilyq_drift drift;
+
+    (void)state;
+    assert_int_equal(lilyq_load_text(run, "wanted.json", wanted, strlen(wanted),
+                                     LILYQ_INPUT_JSON),
+                     LILYQ_OK);
+    assert_int_equal(lilyq_plan(run), LILYQ_OK);
+    assert_int_equal(diff_text(run, exported, &drift), LILYQ_OK);
+    assert_non_null(lilyq_command_at(run, 1));
+    assert_string_equal(lilyq_command_at(run, 0)->name, "prune");
+    assert_string_equal(lilyq_command_at(run, 1)->name, "sync");
+    lilyq_free(run);
+}
+
 static void survives_any_failed_allocation(void **state)
 {
     static struct page page;
@@ -378,6 +405,7 @@ int main(void)
         cmocka_unit_test(a_failed_comparison_leaves_nothing_to_render),
         cmocka_unit_test(refuses_what_it_does_not_know),
         cmocka_unit_test(gives_its_advice_as_vectors_and_as_text),
+        cmocka_unit_test(offers_a_prune_for_mere_leftovers),
         cmocka_unit_test(survives_any_failed_allocation),
     };
 
