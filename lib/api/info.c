@@ -108,7 +108,7 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
     case LILYQ_INFO_RETIRING_COUNT:
         return number(run->steps.command, run->retiring);
     case LILYQ_INFO_PASSES_IF_IDLE:
-        return number(run->steps.command, run->passes_if_idle);
+        return number(run->steps.command, run->steps.passes_if_idle);
     case LILYQ_INFO_OWNER:
         return text(lq_session_owner(run) ? lq_session_owner(run)
                                           : lq_config_owner(&run->config));

@@ -39,7 +39,6 @@ struct lilyq {
     struct lq_diff_document drift;
     struct lq_array commands;  /* struct lilyq_command */
     size_t retiring;           /* LILYQ_INFO_RETIRING_COUNT */
-    bool passes_if_idle;       /* LILYQ_INFO_PASSES_IF_IDLE */
     const char *command_lines; /* the same as LILYQ_INFO_COMMANDS */
     bool compared;             /* there is a drift to render */
     bool linted;               /* `lint` holds what was found */

@@ -356,10 +356,10 @@ static enum lilyq_status run_steps(struct lilyq *run, const char *command,
         lq_session_write_commands(run);
     }
     status = lq_run_end(job, status);
-    run->passes_if_idle = status == LQ_REFUSED && job->refused &&
-                          job->options->dry_run &&
-                          lq_option_number(run, LILYQ_OPTION_TRY_IDLE) &&
-                          passes_if_idle(job, &settings);
+    if (status == LQ_REFUSED && job->refused && job->options->dry_run &&
+        lq_option_number(run, LILYQ_OPTION_TRY_IDLE)) {
+        plan->passes_if_idle = passes_if_idle(job, &settings);
+    }
     /* the steps repeat some checks of the plan */
     if (call.is_shown) {
         drop_reviewed(run, plan, call.unseen);
@@ -371,6 +371,7 @@ static enum lilyq_status run_steps(struct lilyq *run, const char *command,
         run->steps = *plan;
     }
     run->steps.compared = plan->compared;
+    run->steps.passes_if_idle = plan->passes_if_idle;
     run->steps.rollback = plan->rollback;
     run->steps.deleted = plan->deleted;
     run->steps.copies = plan->copies;

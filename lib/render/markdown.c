@@ -129,7 +129,11 @@ static void write_outline(struct markdown *page,
                        lq_manual_text(&about->steps), NULL);
     }
     lq_write_text(&page->writer, about->is_preview ? LQ_PREVIEW_TEXT : "");
-    add_notes(page, "Why lilyq refuses this plan", about->errors);
+    add_notes(page,
+              about->passes_if_idle ? "The file is valid, but lilyq refuses it "
+                                      "until clients stop or queues are empty"
+                                    : "Why lilyq refuses this plan",
+              about->errors);
 }
 
 static void add_lines(struct markdown *page, const char *sign,
@@ -180,11 +184,15 @@ enum lq_status lq_steps_markdown_render(const struct lq_change_plan *about,
     }
     lq_writer_init(&page.writer, sink);
     write_title(&page, about->command, counts, words,
-                is_refused ? "refused" : "nothing to do");
+                about->passes_if_idle ? "refused for now"
+                : is_refused          ? "refused"
+                                      : "nothing to do");
     write_outline(&page, about);
     add_notes(&page, "What to know", lq_plan_notes(about, true, arena));
     add_notes(&page, SKIPPED_HEADING, about->skipped);
-    page.heading = is_refused ? "Changes that will not be made" : "Changes";
+    page.heading = is_refused && !about->passes_if_idle
+                       ? "Changes that will not be made"
+                       : "Changes";
     for (size_t i = 0; i < changes->items.count; ++i) {
         const struct lq_change *const change = lq_change_at(changes, i);
         const struct lq_array details = lq_change_details(change, arena);

@@ -77,6 +77,7 @@ struct lq_change_plan {
     struct lq_array errors;   /* const char *, printable: why it is refused */
     struct lq_array copies;   /* struct lq_queue_copy * */
     const char *rollback;     /* LILYQ_INFO_ROLLBACK */
+    bool passes_if_idle;      /* LILYQ_INFO_PASSES_IF_IDLE */
     size_t deserted;          /* then LILYQ_INFO_NO_CONSUMER_COUNT */
     bool compared;            /* sync has compared the broker as it leaves it */
     size_t drift;             /* then LILYQ_INFO_DRIFT_COUNT */

@@ -327,6 +327,9 @@ def is_not_invalid_for_a_consumer(test):
     with listed(test, Worker(test)):
         for document, status in (replaced, 0), (definitions(queue("mail")), 0), (mistyped, 4):
             assert_statuses(test, owned(test, document), (4, 4, status))
+            page = run(test, owned(test, document), "sync", "--preview", "-o", "markdown",
+                       *INVALID, status=status).stdout
+            assert ("is valid" in page, "will not be made" in page) == (not status, status > 0), page
 
 
 def is_not_invalid_for_publishers(test):
