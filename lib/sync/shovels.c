@@ -3,7 +3,6 @@
 
 #include "base/text.h"
 #include "live/shovel.h"
-#include "policy/during.h"
 #include "prune/links.h"
 #include "prune/records.h"
 #include "steps/consumers.h"
@@ -72,7 +71,7 @@ static bool adds_route(const struct lq_steps_run *run)
 
         adds |= (step->kind == LQ_STEP_SET_RECORD &&
                  step->record->kind == LQ_RECORD_PARAMETER) ||
-                (step->policy && !lq_name_is_interim_policy(step->name));
+                (step->policy && !lq_name_is_migration_policy(step->name));
     }
     return adds;
 }

@@ -347,7 +347,9 @@ static void offers_a_prune_for_mere_leftovers(void **state)
     "\"auto_delete\":false}],\"queues\":[{\"name\":\"q\",\"durable\":true,"    \
     "\"auto_delete\":false,\"arguments\":{}}],\"bindings\":[" BOUND_WITH("k")
     static const char wanted[] = OBJECTS "]}";
-    static const char exported[] = OBJECTS "," BOUND_WITH("stray") "]}";
+    static const char before[] = OBJECTS "," BOUND_WITH("old") "]}";
+    const struct lilyq_earlier earlier = {"before.json", before,
+                                          strlen(before)};
     struct lilyq *const run = lilyq_new();
     struct lilyq_drift drift;
 
@@ -356,7 +358,10 @@ static void offers_a_prune_for_mere_leftovers(void **state)
                                      LILYQ_INPUT_JSON),
                      LILYQ_OK);
     assert_int_equal(lilyq_plan(run), LILYQ_OK);
-    assert_int_equal(diff_text(run, exported, &drift), LILYQ_OK);
+    assert_int_equal(
+        lilyq_diff(run, &(struct lilyq_source){.earlier = &earlier}, NULL,
+                   &drift),
+        LILYQ_OK);
     assert_non_null(lilyq_command_at(run, 1));
     assert_string_equal(lilyq_command_at(run, 0)->name, "prune");
     assert_string_equal(lilyq_command_at(run, 1)->name, "sync");
