@@ -76,7 +76,8 @@ static bool shares_queue(const struct lq_topology *plan,
             lq_array_at(&plan->removals->items, i);
 
         shares = lq_removal_of(plan, at->kind, live->vhost, at->name) &&
-                 lq_owner_lists(live, plan->owner, LQ_LINE_QUEUE, at->name);
+                 lq_owner_lists(live, plan->owner, LQ_LINE_QUEUE, at->name) &&
+                 !lq_owner_lists(live, plan->owner, LQ_LINE_RETIRED, at->name);
     }
     return shares || lq_find_reverts(plan, live).count > 0;
 }

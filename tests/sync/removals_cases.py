@@ -90,6 +90,14 @@ def spares_a_later_queue_of_a_retired_name(test):
     assert keys_of(test, "mail") == {("amq.topic", "theirs")}
 
 
+def is_the_wrong_file_despite_an_earlier_retirement(test, kind):
+    deploy(test, file(kind, "jobs", "mail"))
+    test.fill([0], key="mail")
+    deploy(test, file(kind, "jobs", retire=["mail"]))
+    deploy(test, file(kind, "other", retire=["mail"]), status=4)
+    assert keys_of(test, "jobs")
+
+
 def retires_an_unlisted_queue(test, kind, owner):
     lilyq(test, file(kind, "jobs", "mail"), "apply", owner=None)
     test.fill(range(3), key="mail")
@@ -298,7 +306,8 @@ MOMENTS = {"declaration": (DECLARE, "mail"), "binding": (BIND, "mail", "shop"),
 CASES = [
     *((case, kind) for kind in KINDS
       for case in (retires_a_queue_with_a_consumer, shards_the_only_queue, forgets_a_retired_queue,
-                   explains_a_retired_queue_once, follows_chains_of_renames)),
+                   explains_a_retired_queue_once, follows_chains_of_renames,
+                   is_the_wrong_file_despite_an_earlier_retirement)),
     (spares_a_later_queue_of_a_retired_name,),
     *((retires_an_unlisted_queue, kind, owner) for kind in KINDS for owner in ("shop", None)),
     *((forgets_a_subscriber, kind, command) for kind in KINDS
