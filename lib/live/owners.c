@@ -242,6 +242,20 @@ static bool is_only_named(const struct lq_topology *plan)
            plan->exchange_count + plan->queue_count + plan->policy_count == 0;
 }
 
+/* Whether the owner's whole file has a topology in several vhosts. */
+static bool spans_vhosts(const struct lq_topology *plan,
+                         const struct lq_live *live)
+{
+    const struct lq_owner_list *const list =
+        plan->listed ? lq_owner_list_of(live, plan->owner) : NULL;
+    size_t count = 0;
+
+    for (size_t i = 0; list && i < list->scope.items.count; ++i) {
+        count += lq_has_prefix(lq_line_at(&list->scope, i), LQ_SCOPE_VHOST " ");
+    }
+    return count > 1;
+}
+
 bool lq_files_retire(const struct lq_topology *plan, const struct lq_live *live,
                      const char *queue)
 {
@@ -255,6 +269,7 @@ bool lq_files_retire(const struct lq_topology *plan, const struct lq_live *live,
                         lq_line_of(LQ_LINE_QUEUE, queue, live->arena)) &&
         (lq_owner_lists(live, plan->owner, LQ_LINE_QUEUE, queue) ||
          !(is_only_named(whole) ||
+           (!removal->vhost && spans_vhosts(whole, live)) ||
            lq_owner_lists(live, plan->owner, LQ_LINE_DELETED, removal->name)));
 
     for (size_t i = 0; retires && i < whole->queue_count; ++i) {

@@ -146,8 +146,9 @@ static bool is_revertible(const struct line_judge *judge, const char *line)
 }
 
 /*
- * Marks the names that the files retire, once their queues are gone. Such a
- * name may stay in the files, and must not retire somebody's later queue.
+ * Marks the names that the files retire, once their queues are gone or another
+ * owner's. Such a name may stay in the files, and must not retire somebody's
+ * later queue.
  */
 static void add_deleted(const struct line_judge *judge)
 {
@@ -158,9 +159,16 @@ static void add_deleted(const struct line_judge *judge)
 
     for (size_t i = 0; i < live->queues.count; ++i) {
         const char *const name = lq_live_queue_at(live, i)->name;
+        const char *const line = lq_line_of(LQ_LINE_QUEUE, name, live->arena);
 
+        if (lq_other_owner(live, plan->owner, line)) {
+            continue;
+        }
         lq_map_keep(&in_use, name, live);
-        lq_map_keep(&in_use, lq_name_entry(name, live->arena), live);
+        /* the list alone leads to the rest of an entry that it has */
+        if (!lq_line_set_has(&target->lines, line)) {
+            lq_map_keep(&in_use, lq_name_entry(name, live->arena), live);
+        }
     }
     for (size_t i = 0; i < plan->removals->items.count; ++i) {
         const struct lq_removal *const at =

@@ -90,6 +90,56 @@ def spares_a_later_queue_of_a_retired_name(test):
     assert keys_of(test, "mail") == {("amq.topic", "theirs")}
 
 
+def spares_a_later_queue_beside_the_dead_letters_of_a_retired_entry(test):
+    deploy(test, file("entries", "jobs", "mail"))
+    test.fill([0], exchange="", key="mail.dlq.v2")
+    document = file("entries", "jobs", retire=["mail"])
+    deploy(test, document)
+    test.vhost.channel.queue_declare("mail", durable=True)
+    test.vhost.channel.queue_bind("mail", "amq.topic", "theirs")
+    deploy(test, document)
+    assert keys_of(test, "mail") == {("amq.topic", "theirs")}
+    assert take(test, "mail.dlq.v2") == [0]
+    deploy(test, document)
+    assert named(test, "mail")[0] == {"mail"}
+
+
+def spares_a_retired_name_that_another_owner_forgets(test):
+    deploy(test, file("definitions", "jobs", "mail"))
+    deploy(test, file("definitions", "bills", "mail"), owner="billing")
+    document = file("definitions", "jobs", retire=["mail"])
+    deploy(test, document)
+    deploy(test, file("definitions", "bills", forget=["mail"]), owner="billing")
+    deploy(test, document)
+    assert keys_of(test, "mail")
+
+
+def spares_an_unlisted_namesake_in_another_vhost(test):
+    with broker.Vhost("other") as other:
+        def deploy_whole(*names, **more):
+            deploy(test, {"vhosts": [{"name": each.name} for each in (test.vhost, other)],
+                          "queues": [{"name": "jobs", "vhost": other.name},
+                                     *({"name": name, "vhost": test.vhost.name} for name in names)],
+                          **more}, "--whole-file", owner=other.name)
+
+        deploy_whole("jobs", "mail")
+        other.channel.queue_declare("mail", durable=True)
+        deploy_whole("jobs", lilyq_retire=["mail"])
+        assert "mail" not in queues(test) and "mail" in other.topology().queues
+        deploy_whole("jobs", lilyq_retire=[{"name": "mail", "vhost": other.name}])
+        assert "mail" not in other.topology().queues
+
+
+def forgets_a_queue_and_an_exchange_of_one_name(test):
+    kept = [binding("mail", "jobs", "jobs")]
+    deploy(test, {"exchanges": [{"name": "mail", "type": "direct"}],
+                  "queues": [queue("jobs"), queue("mail")],
+                  "bindings": [*kept, binding("mail", "mail", "mail")]})
+    deploy(test, {"exchanges": [], "queues": [queue("jobs")], "bindings": kept,
+                  "lilyq_forget": ["mail"]})
+    assert keys_of(test, "mail") == {("mail", "mail")} and keys_of(test, "jobs")
+
+
 def is_the_wrong_file_despite_an_earlier_retirement(test, kind):
     deploy(test, file(kind, "jobs", "mail"))
     test.fill([0], key="mail")
@@ -309,6 +359,10 @@ CASES = [
                    explains_a_retired_queue_once, follows_chains_of_renames,
                    is_the_wrong_file_despite_an_earlier_retirement)),
     (spares_a_later_queue_of_a_retired_name,),
+    (spares_a_later_queue_beside_the_dead_letters_of_a_retired_entry,),
+    (spares_a_retired_name_that_another_owner_forgets,),
+    (spares_an_unlisted_namesake_in_another_vhost,),
+    (forgets_a_queue_and_an_exchange_of_one_name,),
     *((retires_an_unlisted_queue, kind, owner) for kind in KINDS for owner in ("shop", None)),
     *((forgets_a_subscriber, kind, command) for kind in KINDS
       for command in ("sync --yes", "apply", "migrate", "prune --expect 0")),
