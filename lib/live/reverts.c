@@ -184,6 +184,8 @@ struct lq_map lq_find_reverts(const struct lq_topology *plan,
             lq_map_get(&renamed, at->new_name) ||
             (queue->renamed_from && lq_live_queue(live, queue->renamed_from)) ||
             !is_undecided(plan, live, at->new_name) ||
+            lq_other_owner(live, plan->owner,
+                           lq_line_of(LQ_LINE_QUEUE, at->old_name, arena)) ||
             !keeps_route(plan, live, at)) {
             continue;
         }

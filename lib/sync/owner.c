@@ -319,7 +319,8 @@ static void add_rename_lines(struct lq_steps_run *run,
         deletion->replaced->planned[LQ_ORIGINAL];
     struct lq_line_set lines = lq_line_set_new(run->diags->arena);
 
-    if (queue->role == LQ_ROLE_MAIN) {
+    /* an entry's main queue stands for its other queues */
+    if (queue->role == LQ_ROLE_MAIN || !lq_queue_is_grouped(queue)) {
         lq_rename_lines(&lq_run_part_in(run, deletion->vhost, true)->before,
                         run->wanted.owner, deletion->name, queue->name, &lines);
     }

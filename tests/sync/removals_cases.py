@@ -140,6 +140,28 @@ def forgets_a_queue_and_an_exchange_of_one_name(test):
     assert keys_of(test, "mail") == {("mail", "mail")} and keys_of(test, "jobs")
 
 
+def reverts_the_rename_of_a_dead_letter_queue(test):
+    def document(name, **more):
+        return definitions(
+            queue("jobs", dead_letter_exchange="amq.fanout"), {**queue(name), **more},
+            bindings=[binding("shop", "jobs", "jobs"), binding("amq.fanout", name)])
+
+    deploy(test, document("dead"))
+    test.fill(range(3), exchange="amq.fanout")
+    deploy(test, document("failed", renamed_from="dead"))
+    deploy(test, document("dead"))
+    assert take(test, "dead") == [0, 1, 2] and "failed" not in queues(test)
+
+
+def renames_nothing_back_into_the_queue_of_another_owner(test):
+    deploy(test, file("definitions", "jobs", "mail:paid"))
+    deploy(test, file("definitions", "jobs", "mailer:paid:mail"))
+    deploy(test, file("definitions", "mail:other"), owner="billing")
+    test.fill([0], key="paid")
+    deploy(test, file("definitions", "jobs", "mail:paid"))
+    assert take(test, "mailer") == [0]
+
+
 def is_the_wrong_file_despite_an_earlier_retirement(test, kind):
     deploy(test, file(kind, "jobs", "mail"))
     test.fill([0], key="mail")
@@ -373,6 +395,8 @@ CASES = [
     *((forgets_without_an_owner, kind, option) for kind in KINDS
       for option in ("--against", "--owns-vhost")),
     (names_a_vhost_of_a_whole_file,),
+    (reverts_the_rename_of_a_dead_letter_queue,),
+    (renames_nothing_back_into_the_queue_of_another_owner,),
     *((reverts_a_rename, kind, key) for kind in KINDS for key in ("paid", "sent")),
     *((resumes_a_revert, moment) for moment in MOMENTS),
     *((renames_nothing_back, kind, why) for kind in KINDS
