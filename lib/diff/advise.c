@@ -464,8 +464,10 @@ static const char *advice_on_kept(const struct lq_advice *advice,
     if (finding->is_listed && finding->resource == LQ_QUEUE) {
         return lq_format(advice->arena,
                          "'lilyq sync --dry-run' says why the queue stays; its "
-                         "name in %s also removes bindings that others made",
-                         lq_removal_key(plan, LQ_RETIRE));
+                         "name in %s also removes bindings that others made, "
+                         "and in %s it leaves the queue to whatever needs it",
+                         lq_removal_key(plan, LQ_RETIRE),
+                         lq_removal_key(plan, LQ_FORGET));
     }
     return is_busy && finding->resource == LQ_POLICY
                ? "without the policy, a queue may drop messages: add it to the "
