@@ -405,4 +405,4 @@ CASES = [
 ]
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(CASES))
+    raise SystemExit(states.main(CASES, 12))
