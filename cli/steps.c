@@ -229,7 +229,7 @@ static enum exit_code report_drift(struct invocation *invocation)
         remedy_report_commands(invocation, false);
         report_error(invocation,
                      "kept %s: run the command again when the messages "
-                     "and consumers are gone",
+                     "and consumers are gone; only a stream is deleted by hand",
                      lq_counted(invocation->arena, retiring, "retired queue"));
         return EXIT_DRIFT;
     }
