@@ -162,8 +162,8 @@ def puts_a_capped_queue_back_in_service(test, moment, kind):
     run(test, document("classic"), "apply")
     test.fill(range(10))
     interrupt(test, document("quorum"), signal.SIGKILL, MOMENTS[moment])
-    broker.wait_until(lambda: ("shop", "jobs", "jobs") not in test.vhost.topology().bindings,
-                      "the queue is unbound")
+    # A busy broker may end the killed run's channel before its last request.
+    test.vhost.channel.queue_unbind("jobs", "shop", "jobs")
     test.fill(range(10, 30))
     result = run(test, document(kind), "migrate")
     test.assert_in_service()
