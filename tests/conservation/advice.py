@@ -211,7 +211,7 @@ class Operator:
                     if option == "--only"]
             found = json.loads(self.lilyq.run("diff", "-o", "json", *only, "new.json").stdout)
             drift = [each for each in found["findings"] if each["kind"] in DRIFT_KINDS]
-            if drift and all(each["code"] == "binding-extra" and "keep it" in str(each) and
+            if drift and all(each["code"] == "binding-extra" and "keeps it" in str(each) and
                              (each["source"], each["routing_key"]) in theirs for each in drift):
                 result.status = DONE
         return result
