@@ -261,8 +261,8 @@ enum lq_status lq_prune_vhost_plan(struct lq_session *session,
     struct lq_array queues = {.item_size = sizeof(struct lq_live_queue *)};
     enum lq_status status =
         about->plan->entries || about->retire || about->plan->owner ||
-                lq_has_removals(about->plan) ||
-                about->prunes_entries || about->fed.count > 0
+                lq_has_removals(about->plan) || about->prunes_entries ||
+                about->fed.count > 0
             ? lq_prune_count(session, about)
             : LQ_OK;
 

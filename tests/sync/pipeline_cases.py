@@ -329,7 +329,7 @@ def is_not_invalid_for_a_consumer(test):
             assert_statuses(test, owned(test, document), (4, 4, status))
             page = run(test, owned(test, document), "sync", "--preview", "-o", "markdown",
                        *INVALID, status=status).stdout
-            assert ("is valid" in page, "will not be made" in page) == (not status, status > 0), page
+            assert ("is valid" in page) == ("will not be made" not in page) == (status == 0), page
 
 
 def is_not_invalid_for_publishers(test):

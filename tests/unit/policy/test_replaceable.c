@@ -150,7 +150,8 @@ static void refuses_a_short_expiry_from_any_source(void **state)
     struct scene scene;
 
     open_scene(&scene, *state, "x-expires=3599999");
-    assert_non_null(strstr(only(&scene, LQ_OBSTACLE_EXPIRES)->advice, "deploy"));
+    assert_non_null(
+        strstr(only(&scene, LQ_OBSTACLE_EXPIRES)->advice, "deploy"));
     assert_false(only(&scene, LQ_OBSTACLE_EXPIRES)->refuses);
     plan_arguments(&scene, "x-expires=3599998");
     assert_true(only(&scene, LQ_OBSTACLE_EXPIRES)->refuses);
