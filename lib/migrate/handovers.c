@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/quantity.h"
 #include "migrate/application.h"
+#include "migrate/closings.h"
 #include "migrate/preflight.h"
 #include "migrate/redeclare.h"
 #include "steps/amqp10.h"
@@ -128,83 +129,6 @@ static void check_queue(const struct lq_migrate_job *job,
     }
 }
 
-/* Only the run can tell which queues get those messages. */
-static enum lq_status warn_of_default_exchange(const struct lq_migrate_job *job)
-{
-    struct lq_session *const session = job->session;
-    bool used = false;
-    const enum lq_status status = lq_default_exchange_is_used(session, &used);
-
-    if (used) {
-        lq_warning(
-            session->diags, NULL,
-            "somebody publishes through the default exchange: the run watches "
-            "each replaced queue for some seconds, and stops if it gets a "
-            "message by name; a rarer one can still be lost in the switch");
-    }
-    for (size_t i = 0; used && i < job->migration.replaced.count; ++i) {
-        const struct lq_replaced *const item =
-            lq_array_pointer(&job->migration.replaced, i);
-
-        if (item->handover) {
-            lq_warning_brief(
-                session->diags,
-                (struct lq_review_brief){
-                    LQ_HARM_LOSS,
-                    "the default exchange is in use: a message by name to ",
-                    " stops the run, but a rare one can be lost",
-                    lq_format(session->diags->arena, "'%s'",
-                              item->planned[LQ_ORIGINAL]->name),
-                    "direct-publish-lost"});
-        }
-    }
-    return status;
-}
-
-/* A connection that the client has not named has its address in its name. */
-static const char *short_text(const struct lq_closing *closing,
-                              struct lq_arena *arena)
-{
-    return strstr(closing->text, closing->name)
-               ? lq_format(arena, "connection '%s'", closing->name)
-               : closing->text;
-}
-
-/* The review has one item for all connections, and counts their queues. */
-static void warn_of_closings(const struct lq_consumers *consumers,
-                             struct lq_diags *diags)
-{
-    const struct lq_listed_consumer *const all = consumers->listed.items;
-    struct lq_map queues = {.arena = diags->arena};
-    const char *before = NULL;
-
-    for (size_t i = 0; i < consumers->listed.count; ++i) {
-        if (lq_map_get(&consumers->by_name, all[i].connection)) {
-            lq_map_keep(&queues, all[i].queue, all);
-        }
-    }
-    for (size_t i = 0; i < consumers->closings.count; ++i) {
-        const struct lq_closing *const closing =
-            lq_array_pointer(&consumers->closings, i);
-
-        if (!before) {
-            before = lq_format(
-                diags->arena,
-                "consumers of '%s'%s reconnect once: the run closes ",
-                closing->item->planned[LQ_ORIGINAL]->name,
-                queues.count > 1
-                    ? lq_format(diags->arena, " and %zu more", queues.count - 1)
-                    : "");
-        }
-        lq_warning(diags, NULL, "the run closes %s, which consumes %s",
-                   closing->text, closing->queues);
-        lq_warning_brief(diags,
-                         (struct lq_review_brief){
-                             LQ_HARM_OTHER, before, "",
-                             .object = short_text(closing, diags->arena)});
-    }
-}
-
 /* Joins the handovers that share a connection, and names the connections. */
 static enum lq_status find_closings(const struct lq_migrate_job *job,
                                     struct lq_consumers *consumers)
@@ -234,10 +158,7 @@ static enum lq_status find_closings(const struct lq_migrate_job *job,
                               closing->item->handover);
         }
     }
-    warn_of_closings(consumers, job->session->diags);
-    return status == LQ_OK && queues.count > 0 && !job->input.publishers_stopped
-               ? warn_of_default_exchange(job)
-               : status;
+    return status == LQ_OK ? lq_closings_review(job, consumers) : status;
 }
 
 enum lq_status lq_handovers_find(struct lq_migrate_job *job)
