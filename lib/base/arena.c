@@ -94,7 +94,7 @@ static struct lq_arena_block *add_block(struct lq_arena *arena, size_t size)
 /* Nothing can be allocated from now on. */
 static void *fail(struct lq_arena *arena)
 {
-    arena->failed = true;
+    lq_arena_note(arena, LQ_NOMEM);
     return NULL;
 }
 

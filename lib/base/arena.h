@@ -25,6 +25,7 @@ struct lq_arena {
     size_t limit; /* allocations that may still succeed; tests lower it */
     bool failed;  /* until the arena is initialized again */
     void *pcre;   /* what the patterns of policy/pcre.c share, or NULL */
+    struct lq_arena *outer; /* of a scratch arena: fails with it; or NULL */
 };
 
 void lq_arena_init(struct lq_arena *arena);
@@ -42,7 +43,9 @@ static inline enum lq_status lq_arena_status(const struct lq_arena *arena,
 /* Passes a lack of memory elsewhere on to the arena. */
 static inline void lq_arena_note(struct lq_arena *arena, enum lq_status status)
 {
-    arena->failed |= status == LQ_NOMEM;
+    for (; arena && status == LQ_NOMEM; arena = arena->outer) {
+        arena->failed = true;
+    }
 }
 
 /* Returns `size` zeroed bytes aligned for any type, or NULL: out of memory. */

@@ -178,10 +178,18 @@ const char *lq_redact(struct lq_arena *arena, const struct lq_login *login,
 void lq_diags_init(struct lq_diags *diags, struct lq_arena *arena)
 {
     *diags = (struct lq_diags){.arena = arena,
+                               .lasting = arena,
                                .items.item_size = sizeof(struct lq_diag),
                                .files.item_size = sizeof(const char *),
                                .logins.item_size = sizeof(struct lq_login),
                                .error_reported = LQ_ERRORS_MAX};
+}
+
+const char *lq_diags_keep(const struct lq_diags *diags, const char *text)
+{
+    return text && diags->arena != diags->lasting
+               ? lq_strdup(diags->lasting, text)
+               : text;
 }
 
 void lq_diags_excuse(struct lq_diags *diags, const struct lq_diags *before)
@@ -203,7 +211,7 @@ void lq_diags_rewind(struct lq_diags *diags, const struct lq_diags *before)
 
 void lq_diags_add_file(struct lq_diags *diags, const char *file)
 {
-    lq_array_add(&diags->files, &file, diags->arena);
+    lq_array_add(&diags->files, &file, diags->lasting);
 }
 
 const struct lq_diag *lq_diags_at(const struct lq_diags *diags, size_t index)
@@ -214,10 +222,12 @@ const struct lq_diag *lq_diags_at(const struct lq_diags *diags, size_t index)
 static void add(struct lq_diags *diags, enum lq_severity severity,
                 const struct lq_place *place, const char *text)
 {
-    const struct lq_diag diag = {place ? *place : (struct lq_place){0},
-                                 severity, text, diags->vhost, NULL};
+    struct lq_diag diag = {place ? *place : (struct lq_place){0}, severity,
+                           lq_diags_keep(diags, text), diags->vhost, NULL};
 
-    lq_array_add(&diags->items, &diag, diags->arena);
+    diag.place.file = lq_diags_keep(diags, diag.place.file);
+    diag.place.path = lq_diags_keep(diags, diag.place.path);
+    lq_array_add(&diags->items, &diag, diags->lasting);
 }
 
 void lq_diags_hide(struct lq_diags *diags, const struct lq_login *login)
@@ -230,7 +240,7 @@ void lq_diags_hide(struct lq_diags *diags, const struct lq_login *login)
             return;
         }
     }
-    lq_array_add(&diags->logins, login, diags->arena);
+    lq_array_add(&diags->logins, login, diags->lasting);
 }
 
 bool lq_diags_hides(const struct lq_diags *diags)
@@ -286,23 +296,24 @@ void lq_warning_brief(struct lq_diags *diags, struct lq_review_brief brief)
 {
     const char **const texts[] = {&brief.before, &brief.object, &brief.after};
 
-    if (diags->arena->failed) {
+    if (diags->lasting->failed) {
         return;
     }
     struct lq_diag *const last =
         (struct lq_diag *)diags->items.items + diags->items.count - 1;
 
     for (size_t i = 0; brief.before && i < LQ_COUNT_OF(texts); ++i) {
-        *texts[i] = lq_diags_shown(diags, *texts[i], strlen(*texts[i]));
+        *texts[i] = lq_diags_keep(
+            diags, lq_diags_shown(diags, *texts[i], strlen(*texts[i])));
     }
     if (!last->briefs) {
-        last->briefs = lq_alloc(diags->arena, sizeof(*last->briefs));
+        last->briefs = lq_alloc(diags->lasting, sizeof(*last->briefs));
         if (!last->briefs) {
             return;
         }
         lq_array_init(last->briefs, sizeof(brief));
     }
-    lq_array_add(last->briefs, &brief, diags->arena);
+    lq_array_add(last->briefs, &brief, diags->lasting);
 }
 
 void lq_warning_about(struct lq_diags *diags, enum lq_harm harm,

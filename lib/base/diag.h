@@ -67,6 +67,9 @@ struct lq_diag {
  */
 struct lq_diags {
     struct lq_arena *arena;
+    /* Owns the problems. The same as `arena`, unless that is a scratch arena
+       for the moment: see transfer/poll.h. */
+    struct lq_arena *lasting;
     struct lq_array items;  /* struct lq_diag */
     struct lq_array files;  /* const char *, in the order of their problems */
     struct lq_array logins; /* struct lq_login, to be kept out of all texts */
@@ -76,6 +79,9 @@ struct lq_diags {
 };
 
 void lq_diags_init(struct lq_diags *diags, struct lq_arena *arena);
+
+/* The text, or a copy that outlasts a scratch arena. NULL stays NULL. */
+const char *lq_diags_keep(const struct lq_diags *diags, const char *text);
 
 /* Drops what was added since `before` was copied from the diags. */
 void lq_diags_rewind(struct lq_diags *diags, const struct lq_diags *before);

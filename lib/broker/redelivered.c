@@ -29,9 +29,9 @@ void lq_redelivered_note(const struct lq_client *client, const char *queue,
         list->item_size = sizeof(struct marked_queue);
         lq_array_add(list,
                      &(struct marked_queue){diags->vhost,
-                                            lq_strdup(diags->arena, queue),
+                                            lq_strdup(diags->lasting, queue),
                                             requeued},
-                     diags->arena);
+                     diags->lasting);
     }
 }
 

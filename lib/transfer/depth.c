@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "broker/url.h"
 #include "transfer/count.h"
+#include "transfer/poll.h"
 #include "json/value.h"
 
 #include <inttypes.h>
@@ -244,29 +245,12 @@ void lq_depth_update(struct lq_depth *depth,
                    now >= depth->occupied_at + SETTLE_MILLIS;
 }
 
-/* Reads into the arena of `totals`: a wait makes thousands of readings. */
-static enum lq_status read_totals(struct lq_session *session,
-                                  struct lq_map *totals)
-{
-    struct lq_diags own;
-
-    lq_diags_init(&own, totals->arena);
-    lq_management_tell(session->management, &own);
-    const enum lq_status status = lq_totals_read(
-        session->management, session->connection.vhost, &own, totals);
-    lq_management_tell(session->management, session->diags);
-    for (size_t i = 0; i < own.items.count; ++i) {
-        lq_error(session->diags, NULL, "%s", lq_diags_at(&own, i)->text);
-    }
-    return status;
-}
-
 /* Declares all queues passively but for the `api_only`, in one batch. */
 static enum lq_status declare_all(struct lq_session *session,
                                   struct lq_depth *depths, size_t count,
-                                  struct lq_arena *scratch,
                                   struct lq_answer **out)
 {
+    struct lq_arena *const scratch = session->diags->arena;
     struct lq_queue *const queues =
         lq_alloc_array(scratch, count, sizeof(*queues));
     struct lq_request *const requests =
@@ -275,8 +259,7 @@ static enum lq_status declare_all(struct lq_session *session,
         .requests = requests,
         .answers = lq_alloc_array(scratch, count, sizeof(struct lq_answer))};
 
-    if (!queues || !requests || !batch.answers ||
-        session->diags->arena->failed) {
+    if (!queues || !requests || !batch.answers) {
         return LQ_NOMEM;
     }
     for (size_t i = 0; i < count; ++i) {
@@ -296,7 +279,7 @@ enum lq_status lq_depth_read(struct lq_session *session,
 {
     const uint64_t began = lq_now_millis();
     struct lq_answer *answers = NULL;
-    struct lq_arena scratch;
+    struct lq_scratch scratch;
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; session->assumes_idle && i < count; ++i) {
@@ -307,13 +290,14 @@ enum lq_status lq_depth_read(struct lq_session *session,
     if (count == 0 || session->assumes_idle) {
         return LQ_OK;
     }
-    lq_arena_init(&scratch);
-    struct lq_map all = {.arena = &scratch};
+    lq_scratch_enter(&scratch, session);
+    struct lq_map all = {.arena = &scratch.arena};
     if (session->management) {
-        status = read_totals(session, &all);
+        status = lq_totals_read(session->management, session->connection.vhost,
+                                session->diags, &all);
     }
     if (status == LQ_OK) {
-        status = declare_all(session, depths, count, &scratch, &answers);
+        status = declare_all(session, depths, count, &answers);
     }
     for (size_t i = 0; i < count && status == LQ_OK; ++i) {
         struct lq_queue_totals totals = lq_totals_of(&all, depths[i].queue);
@@ -338,8 +322,7 @@ enum lq_status lq_depth_read(struct lq_session *session,
             depths[i].active_at = lq_now_millis(); /* the API may be slow */
         }
     }
-    lq_arena_free(&scratch);
-    return status;
+    return lq_scratch_leave(&scratch, status);
 }
 
 static bool meets(const struct lq_depth *depth, enum lq_depth_goal goal,
@@ -356,30 +339,25 @@ enum lq_status lq_depth_wait(struct lq_session *session,
                              enum lq_depth_goal goal)
 {
     const uint64_t began = lq_now_millis();
-    uint64_t progress_at = began;
+    struct lq_poll poll =
+        lq_poll_of(session, LQ_DEPTH_TIMEOUT_MILLIS, POLL_MILLIS);
     uint64_t lowest = UINT64_MAX;
-    enum lq_status status = lq_depth_read(session, depths, count);
+    enum lq_status status = LQ_OK;
 
-    while (status == LQ_OK && session->management) {
+    while (lq_poll_next(&poll, &status)) {
         uint64_t sum = 0;
         size_t met = 0;
 
+        status = lq_depth_read(session, depths, count);
         for (size_t i = 0; i < count; ++i) {
             sum += depths[i].total.value;
             met += meets(&depths[i], goal, began);
         }
         if (sum < lowest) {
             lowest = sum;
-            progress_at = lq_now_millis();
+            poll.until = lq_now_millis() + LQ_DEPTH_TIMEOUT_MILLIS;
         }
-        if (met == count ||
-            lq_now_millis() - progress_at >= LQ_DEPTH_TIMEOUT_MILLIS) {
-            break;
-        }
-        status = lq_session_sleep(session, POLL_MILLIS);
-        if (status == LQ_OK) {
-            status = lq_depth_read(session, depths, count);
-        }
+        poll.is_done = met == count || !session->management;
     }
     return status;
 }

@@ -79,13 +79,13 @@ enum lq_status lq_session_busy(struct lq_session *session, const char *format,
     if (!session->busy) {
         return lq_session_refuse(session, "%s", text);
     }
-    *session->busy = text;
+    *session->busy = lq_diags_keep(session->diags, text);
     return LQ_REFUSED;
 }
 
 static void add_option(struct lq_session *session, const char *option)
 {
-    struct lq_arena *const arena = session->diags->arena;
+    struct lq_arena *const arena = session->diags->lasting;
     const char **const options = &session->remedy.options;
 
     ++session->liftable;
@@ -131,8 +131,12 @@ enum lq_status lq_session_survey(struct lq_session *session)
     if (!session->management) {
         return LQ_OK;
     }
+    struct lq_arena *const arena = session->diags->arena;
+
+    session->diags->arena = session->diags->lasting; /* as the session is */
     const enum lq_status status =
         lq_live_fetch(session->client, &wants, &session->live);
+    session->diags->arena = arena;
     session->surveyed = status == LQ_OK;
     for (size_t i = 0; session->surveyed && session->assumes_idle &&
                        i < session->live.queues.count;
@@ -242,7 +246,9 @@ void lq_session_set_barrier(struct lq_session *session, const char *exchange,
                             const char *queue)
 {
     session->stages.barrier = session->connection.barrier =
-        lq_barrier_new(exchange, queue, session->diags->arena);
+        lq_barrier_new(exchange, queue, session->diags->lasting);
+    lq_arena_note(session->diags->arena,
+                  session->connection.barrier ? LQ_OK : LQ_NOMEM);
 }
 
 void lq_session_note_bind(struct lq_session *session,
@@ -294,7 +300,7 @@ static enum lq_status take_lock(struct lq_session *session, const char *name,
         lq_consumer_lock(session->consumer, name, holder, answer);
 
     if (status == LQ_OK && answer->kind == LQ_DONE) {
-        session->lock = name;
+        session->lock = lq_diags_keep(session->diags, name);
         return identify(session, holder);
     }
     return status;
@@ -306,7 +312,7 @@ enum lq_status lq_session_refuse_locked(struct lq_session *session,
     const char *const name = lq_session_lock_name(session, queue);
 
     session->client->busy_lock.vhost = session->connection.vhost;
-    session->client->busy_lock.name = name;
+    session->client->busy_lock.name = lq_diags_keep(session->diags, name);
     return lq_session_refuse(session,
                              "somebody else is working on queue '%s': they "
                              "hold the lock '%s' until they disconnect",

@@ -107,8 +107,8 @@ bool lq_amqp_arguments(struct lq_link *link,
     struct lq_arena *const arena = link->diags->arena;
 
     if (count + (barrier != NULL) > link->entry_capacity) {
-        link->entries =
-            lq_alloc_array(arena, 2 * count + 2, sizeof(*link->entries));
+        link->entries = lq_alloc_array(link->diags->lasting, 2 * count + 2,
+                                       sizeof(*link->entries));
         link->entry_capacity = link->entries ? 2 * count + 2 : 0;
         if (!link->entries) {
             return false;

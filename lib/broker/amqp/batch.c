@@ -218,7 +218,7 @@ static enum lq_status share_out(struct lq_flight *flight)
     flight->quiet = can_be_quiet(batch);
     for (size_t i = 0; i < flight->channel_count; ++i) {
         if (lq_channel_reset(&link->channels[i], careful ? 1 : window, window,
-                             link->diags->arena) != LQ_OK) {
+                             link->diags->lasting) != LQ_OK) {
             return LQ_NOMEM;
         }
     }

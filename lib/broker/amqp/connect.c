@@ -51,7 +51,7 @@ static enum lq_status open_link(const struct lq_connection *given,
                                 struct lq_diags *diags,
                                 enum link_purpose purpose, struct lq_link **out)
 {
-    struct lq_link *const link = lq_alloc(diags->arena, sizeof(*link));
+    struct lq_link *const link = lq_alloc(diags->lasting, sizeof(*link));
     struct lq_connection *connection = NULL;
     const char *quote = NULL;
     enum lq_status status = LQ_OK;
@@ -77,7 +77,8 @@ static enum lq_status open_link(const struct lq_connection *given,
     lq_diags_hide(
         diags, &(struct lq_login){connection->username, connection->password});
     quote = connection->username ? "'" : "";
-    link->name = lq_format(diags->arena, "broker %s (vhost '%s', user %s%s%s)",
+    link->name = lq_format(diags->lasting,
+                           "broker %s (vhost '%s', user %s%s%s)",
                            lq_connection_address(diags->arena, connection),
                            connection->vhost, quote,
                            connection->username ? connection->username

@@ -21,7 +21,7 @@ enum lq_status lq_consumer_open(const struct lq_connection *connection,
                                 struct lq_consumer **out)
 {
     struct lq_consumer *const consumer =
-        lq_alloc(diags->arena, sizeof(*consumer));
+        lq_alloc(diags->lasting, sizeof(*consumer));
     enum lq_status status = LQ_NOMEM;
 
     if (consumer) {
@@ -126,7 +126,7 @@ static enum lq_status start(struct lq_consumer *consumer, const char *queue,
                             struct lq_answer *answer)
 {
     struct lq_link *const link = consumer->carrier.link;
-    struct lq_arena *const arena = link->diags->arena;
+    struct lq_arena *const arena = link->diags->lasting;
     amqp_basic_consume_t method = {.queue = amqp_cstring_bytes(queue),
                                    .exclusive = alone};
     const amqp_basic_consume_ok_t *consumed = NULL;

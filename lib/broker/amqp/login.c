@@ -126,7 +126,10 @@ static const char *property(const struct lq_link *link,
     struct lq_bytes text = {0};
 
     return lq_table_text(greeting->properties, key, &text)
-               ? lq_diags_shown(link->diags, (const char *)text.at, text.length)
+               ? lq_diags_keep(link->diags,
+                               lq_diags_shown(link->diags,
+                                              (const char *)text.at,
+                                              text.length))
                : "";
 }
 
@@ -166,7 +169,7 @@ static enum lq_status greet(struct lq_link *link)
     link->version = property(link, &greeting, "version");
     (void)lq_table_text(greeting.properties, "cluster_name", &name);
     link->cluster_name =
-        lq_strndup(link->diags->arena, (const char *)name.at, name.length);
+        lq_strndup(link->diags->lasting, (const char *)name.at, name.length);
     lq_amqp_recognise(link, property(link, &greeting, "platform"));
     return LQ_OK;
 }

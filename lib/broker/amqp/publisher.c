@@ -46,7 +46,7 @@ enum lq_status lq_publisher_open(const struct lq_connection *connection,
                                  struct lq_publisher **out)
 {
     struct lq_publisher *const publisher =
-        lq_alloc(diags->arena, sizeof(*publisher));
+        lq_alloc(diags->lasting, sizeof(*publisher));
     struct lq_answer answer;
     enum lq_status status = LQ_NOMEM;
 
@@ -287,7 +287,7 @@ static enum lq_status note_reason(struct lq_publisher *publisher,
                        lq_amqp_bytes(returned->reply_text))) {
         return LQ_OK;
     }
-    reason = lq_alloc(link->diags->arena, sizeof(*reason));
+    reason = lq_alloc(link->diags->lasting, sizeof(*reason));
     if (!reason) {
         return LQ_NOMEM;
     }

@@ -91,11 +91,17 @@ enum lq_status lq_amqp_status(struct lq_link *link, int status)
 struct lq_answer lq_amqp_denial(const struct lq_link *link, int code,
                                 amqp_bytes_t reason)
 {
-    return (struct lq_answer){
+    struct lq_answer denial = {
         .kind = LQ_DENIED,
         .code = code,
         .text = lq_strndup(link->diags->arena, reason.bytes, reason.len),
         .shown = lq_diags_shown(link->diags, reason.bytes, reason.len)};
+
+    if (link->carries) { /* a consumer or a publisher remembers it */
+        denial.text = lq_diags_keep(link->diags, denial.text);
+        denial.shown = lq_diags_keep(link->diags, denial.shown);
+    }
+    return denial;
 }
 
 bool lq_amqp_is_stopped(const struct lq_link *link)
