@@ -44,6 +44,37 @@ static const char *short_text(const struct lq_closing *closing,
                : closing->text;
 }
 
+/* What the closing means for what a connection publishes. */
+static const struct lq_review_brief publishing[] = {
+    [LQ_PUBLISHES_UNKNOWN] =
+        {.harm = LQ_HARM_UNKNOWN,
+         "the broker does not show whether a client also publishes on ",
+         ": without confirms, messages can be lost when it is closed"},
+    [LQ_PUBLISHES_NOT] = {.before = NULL},
+    [LQ_PUBLISHES_CONFIRMED] = {.harm = LQ_HARM_OTHER,
+                                "a client also publishes on ",
+                                ", with confirms: that fails until it is back, "
+                                "and it must resend what is not confirmed"},
+    [LQ_PUBLISHES_UNCONFIRMED] = {
+        .harm = LQ_HARM_LOSS,
+        "a client also publishes on ",
+        ", without confirms: messages can be lost until it is back, so give it "
+        "confirms or a second connection"}};
+
+static void warn_of_publishing(const struct lq_closing *closing,
+                               struct lq_diags *diags)
+{
+    struct lq_review_brief brief = publishing[closing->publishes];
+
+    if (brief.before) {
+        brief.object =
+            lq_format(diags->arena, "connection '%s'", closing->label);
+        lq_warning(diags, NULL, "%s%s%s", brief.before, closing->text,
+                   brief.after);
+        lq_warning_brief(diags, brief);
+    }
+}
+
 /* The review has one item for all connections, and counts their queues. */
 static void warn_of_closings(const struct lq_consumers *consumers,
                              struct lq_diags *diags)
@@ -76,6 +107,7 @@ static void warn_of_closings(const struct lq_consumers *consumers,
                          (struct lq_review_brief){
                              LQ_HARM_OTHER, before, "",
                              .object = short_text(closing, diags->arena)});
+        warn_of_publishing(closing, diags);
     }
 }
 

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "broker/url.h"
 #include "live/status.h"
+#include "steps/publishers.h"
 #include "transfer/depth.h"
 
 #include <string.h>
@@ -93,17 +94,22 @@ static enum lq_status add_closing(struct lq_session *session, const char *name,
     json_t *found = NULL;
     enum lq_status status = lq_ask_about(session, "connections", name, &found);
     const char *const user = lq_json_get_text(found, "user", "?");
+    const char *const label =
+        lq_json_get_text(found, "user_provided_name", name);
 
     if (!closing) {
         return LQ_NOMEM;
     }
     *closing = (struct lq_closing){
-        name,
-        lq_format(arena, "connection '%s' of user '%s' from %s:%lld",
-                  lq_json_get_text(found, "user_provided_name", name), user,
-                  lq_json_get_text(found, "peer_host", "?"),
-                  json_integer_value(json_object_get(found, "peer_port"))),
-        lq_client_of(found, arena), "", item};
+        .name = name,
+        .text =
+            lq_format(arena, "connection '%s' of user '%s' from %s:%lld", label,
+                      user, lq_json_get_text(found, "peer_host", "?"),
+                      json_integer_value(json_object_get(found, "peer_port"))),
+        .client = lq_client_of(found, arena),
+        .queues = "",
+        .item = item,
+        .label = label};
     lq_map_keep(&consumers->by_name, name, closing);
     lq_array_add(&consumers->closings, &closing, arena);
     if (status == LQ_OK &&
@@ -294,6 +300,9 @@ enum lq_status lq_closings_find(struct lq_session *session,
     }
     if (status == LQ_OK && consumers->closings.count > 0) {
         status = check_dependents(session, consumers);
+        status = status == LQ_OK
+                     ? lq_closings_find_publishers(session, consumers)
+                     : status;
     }
     return status == LQ_OK && session->refused > refused ? LQ_REFUSED : status;
 }

@@ -22,6 +22,14 @@ struct lq_listed_consumer {
     uint64_t prefetch; /* 0: no limit */
 };
 
+/* Whether a connection publishes. Of its channels, the highest value counts. */
+enum lq_publishes {
+    LQ_PUBLISHES_UNKNOWN, /* the broker has no such statistics */
+    LQ_PUBLISHES_NOT,
+    LQ_PUBLISHES_CONFIRMED, /* or in transactions */
+    LQ_PUBLISHES_UNCONFIRMED
+};
+
 /* A connection that is to be closed. */
 struct lq_closing {
     const char *name;         /* in the API */
@@ -29,6 +37,8 @@ struct lq_closing {
     const char *client;       /* of lq_client_of() */
     const char *queues;       /* all that it consumes, as text */
     struct lq_replaced *item; /* the first queue that it is closed for */
+    const char *label;        /* the client's name for it, or else `name` */
+    enum lq_publishes publishes;
 };
 
 /* The consumers of a vhost, and the connections to close among theirs. */
@@ -57,9 +67,9 @@ uint64_t lq_consumers_of(const struct lq_consumers *consumers,
 
 /*
  * Finds the connections that consume `queues`, which has a struct lq_replaced
- * for each name. LQ_REFUSED, with all reasons, if the user may not close one,
- * if that would lose messages, or if a consumer is known to be unable to
- * return.
+ * for each name, and whether they publish. LQ_REFUSED, with all reasons, if the
+ * user may not close one, if that would lose messages, or if a consumer is
+ * known to be unable to return.
  */
 enum lq_status lq_closings_find(struct lq_session *session,
                                 const struct lq_map *queues,

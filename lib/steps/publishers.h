@@ -1,0 +1,15 @@
+/* What the broker's statistics show about publishers. They lag by seconds. */
+#ifndef LQ_STEPS_PUBLISHERS_H
+#define LQ_STEPS_PUBLISHERS_H
+
+#include "steps/consumers.h"
+
+/*
+ * Sets `publishes` of each closing, from the channels that its connection has
+ * open. Returns as lq_management_get().
+ */
+enum lq_status
+lq_closings_find_publishers(struct lq_session *session,
+                            const struct lq_consumers *consumers) LQ_CHECK;
+
+#endif
