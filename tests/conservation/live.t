@@ -37,7 +37,7 @@ if [[ -n ${cluster_size:-} ]]; then
     wait_until 'HAProxy listens' node_listening "$HAPROXY_API_PORT"
 fi
 
-export BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
+export BROKER_DIR BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
 tap_done=true # live_main.py prints the plan
 LILYQ=$lilyq BROKER_VERSION=$release PYTHONPATH=$root/tests/migrate \
     /usr/bin/python3 -B "$root/tests/conservation/live_main.py" "$@"

@@ -5,6 +5,7 @@ live_scenario.py draws a scenario. Start this program through live.t.
 
 import collections
 import contextlib
+import itertools
 import json
 import os
 import signal
@@ -18,23 +19,29 @@ from concurrent.futures import ThreadPoolExecutor, as_completed
 import broker
 import faults
 import live_apps
+import live_hold
 import marks
 from fixture import fixture
-from live_scenario import MOMENTS, UNCHANGED, Scenario, without_type
+from live_scenario import ARCHIVE, HELD, MOMENTS, UNCHANGED, Scenario, without_type
 from live_waits import Waits
 from main import Verdict, comment, counts, parse_arguments, report, seed_range, summarize
 from messages import ORDINARY, Ledger, Shape
 from program import DONE, PARTLY
 
-# Clients that return in 0.1 s, a rolling deployment, a default type and a rollback.
+# Clients that return in 0.1 s or poll, a rolling deployment, a default type, and holds of
+# publishers with a passed trial and with a rollback.
 # A long task makes consumers wait 8 s, which is too near the limit for a busy machine.
 DEFAULT_SEEDS = "1 2 5 11 26"
 BACKLOG = 60  # messages in each queue
+ARCHIVE_BACKLOG = 2000
 LONG_TASK = b"long task"  # the body of a message that takes seconds
 COUNTDOWN = b"countdown"  # the body of a message that no consumer acknowledges
 LONGEST_WAIT = 10  # seconds for an idle consumer outside a trial
+LONGEST_HOLD = 20  # seconds
 FAILING_TRIAL = 8  # seconds
+UNSEEN_HABITS = "next release", "polling"  # the broker lists no such consumer before the run
 EXPIRING = Shape(properties={"expiration": "20000"})
+UNPROTECTED = Shape()  # sent by name after a kill that left its queue missing
 IDLE_PATIENCE = 60  # seconds without a delivery after which no more are expected
 
 
@@ -96,6 +103,23 @@ class Consumer(live_apps.Consumer):
             super().handle(queue, channel, method, properties, body)
 
 
+class Poller(Consumer):
+    """Asks for each message with basic.get, so the broker counts no consumer."""
+
+    def serve(self, channel):
+        queue, = self.queues
+        self.is_idle = True
+        try:
+            while not self.stopping.is_set():
+                method, properties, body = channel.basic_get(queue)
+                if method:
+                    self.handle(queue, channel, method, properties, body)
+                else:
+                    self.stopping.wait(0.2)
+        finally:
+            self.is_idle = False
+
+
 class Publisher(live_apps.Publisher):
     """Gives some messages an expiration, and drives the clock of the waits."""
 
@@ -113,20 +137,60 @@ class Publisher(live_apps.Publisher):
                                              if each.is_idle for name in each.queues})
 
 
+class Requests(live_apps.Application):
+    """A publisher under a web server: each request connects, binds its queue, and publishes."""
+
+    def __init__(self, trial):
+        super().__init__(trial.vhost, "requests", 0.4)
+        self.ledger = trial.ledger
+        self.turns = itertools.cycle(trial.scenario.rebound)
+
+    def serve(self, channel):
+        name = next(self.turns)
+        channel.queue_bind(name, "shop", name)
+        self.ledger.publish(channel, ("shop", name), name, mandatory=False)
+
+
+class PublisherByName(live_apps.Publisher):
+    """Publishes through the default exchange. Without confirms, every message counts as sent."""
+
+    def __init__(self, trial, confirms):
+        scenario = trial.scenario
+        super().__init__(trial.vhost, trial.ledger, {name: ("", name) for name in scenario.by_name},
+                         0.3 if "slow" in scenario.habits(*scenario.by_name) else 0.08)
+        self.name = "by name" + " without confirms" * (not confirms)
+        self.trial = trial
+        self.confirms = confirms
+        self.may_send = threading.Event()
+        self.may_send.set()
+        self.has_paused = threading.Event()
+
+    def pause(self):
+        """Return once the broker has routed all that was sent."""
+        self.has_paused.clear()
+        self.may_send.clear()
+        self.has_paused.wait(LONGEST_HOLD)  # a queue that was deleted may never confirm
+
+    def serve(self, channel):
+        super().serve(channel if self.confirms else channel.connection.channel())
+
+    def publish(self, channel, queue, route):
+        if self.may_send.is_set():
+            shape = UNPROTECTED if queue in self.trial.unprotected else ORDINARY
+            self.ledger.publish(channel, route, queue, shape, mandatory=False)
+        else:
+            channel.basic_qos()  # a channel answers in order
+            self.has_paused.set()
+
+
 class FaultRelay(faults.Relay):
     """Leads to the port of the fault's moment, and signals lilyq at that moment."""
 
-    def __init__(self, fault, lilyq):
-        def send(_relay):
-            process = lilyq.process
-            if fault.delay:
-                threading.Timer(fault.delay, process.send_signal, [fault.signal]).start()
-            else:
-                process.send_signal(fault.signal)
-
+    def __init__(self, trial):
+        fault = trial.scenario.fault
         self.setting, marker = MOMENTS[fault.moment]
         self._port = int(balanced_ports().get(self.setting) or broker.setting(self.setting))
-        super().__init__(send, fault.count, marker=marker)
+        super().__init__(lambda _relay: trial.send_signal(), fault.count, marker=marker)
 
     def connect(self):
         return socket.create_connection((broker.HOST, self._port))
@@ -146,8 +210,9 @@ def is_same(arguments, others):
 class Trial:
     """One scenario in one virtual host."""
 
-    def __init__(self, scenario, test):
+    def __init__(self, scenario, test, options):
         self.scenario = scenario
+        self.options = [*scenario.options, *options]
         self.vhost, self.lilyq = test.vhost, marks.Lilyq(test.vhost, test.lilyq.directory)
         self.lilyq.ports = balanced_ports()
         self.file = test.file.with_name(scenario.file_name)
@@ -163,8 +228,16 @@ class Trial:
         self.new = self._write_file(is_new=True)
         self.routes = {name: ("shop", name)
                        for name in (*scenario.changes, *scenario.side_queues, *UNCHANGED)}
-        self.consumers = [Consumer(self, client) for client in scenario.clients]
+        self.consumers = [(Poller if client.habit == "polling" else Consumer)(self, client)
+                          for client in scenario.clients]
         self.publisher = Publisher(self)
+        self.by_name = [PublisherByName(self, each) for each in (True, False) if scenario.hold]
+        self.publishers = [self.publisher, *self.by_name] + [Requests(self)] * any(scenario.rebound)
+        self.hold = None
+        self.hold_problems = []
+        self.unprotected = set()  # the queues that a kill has left missing
+        self.has_fired = False  # the fault
+        self.killed = None  # the process
 
     def _write_file(self, is_new):
         """Write the file, and return the arguments of its queues."""
@@ -179,18 +252,68 @@ class Trial:
         scenario, channel = self.scenario, self.vhost.channel
         for name in scenario.changes:
             Ledger().fill(channel, self.routes[name], name, 3)
-        self.lilyq.look(scenario.command, "--live", *scenario.options, self.file.name)
+        self.lilyq.look(scenario.command, "--live", *self.options, self.file.name)
         for name in scenario.changes:
             channel.queue_purge(name)
 
+    def send_signal(self):
+        fault, process = self.scenario.fault, self.lilyq.process
+
+        def send():
+            if fault.signal == signal.SIGKILL:
+                self.killed = process
+            process.send_signal(fault.signal)
+
+        self.has_fired = True
+        if fault.delay:
+            threading.Timer(fault.delay, send).start()
+        else:
+            send()
+
+    def _begin_hold(self):
+        if not self.has_begun:
+            self.hold_problems.append("a dry run started the command")
+        if self.scenario.hold == "alarm":
+            live_hold.raise_alarm()
+        else:
+            for each in self.by_name:
+                each.pause()
+        fault = self.scenario.fault
+        if fault and (fault.moment, fault.count) == (HELD, len(self.hold.lengths) + 1):
+            if not self.results:
+                self.send_signal()
+
+    def _end_hold(self):
+        """Only a kill may end a hold while a queue is missing."""
+        was_killed = self.killed is self.lilyq.process
+        if was_killed:
+            self.vhost.await_no_locks()  # the broker has then served lilyq's last request
+        missing = set(self.scenario.by_name) - self.vhost.topology().queues.keys()
+        # An earlier kill may have left a queue that this hold was not for.
+        if not was_killed and missing - self.unprotected:
+            self.hold_problems.append(f"it ended without {sorted(missing)}")
+        self.unprotected = missing if was_killed else missing & self.unprotected
+        if self.scenario.hold == "alarm":
+            live_hold.clear_alarm()
+        for each in self.by_name:
+            each.may_send.set()
+
     def play(self):
-        self._look()
         with contextlib.ExitStack() as running:
+            if self.scenario.hold:
+                # An alarm stops the clock of the waits.
+                clock = {"alarm": time.monotonic, "pause": lambda: self.waits.elapsed}
+                self.hold = running.enter_context(
+                    live_hold.Hold(self._begin_hold, self._end_hold, clock[self.scenario.hold]))
+                self.options += ["--hold-publishers", self.hold.command]
+            self._look()
             for consumer in self.consumers:
                 running.enter_context(consumer)
             live_apps.await_consumers(self.vhost, sum(len(each.queues) for each in self.consumers
-                                                      if each.habit != "next release"))
-            with self.publisher:
+                                                      if each.habit not in UNSEEN_HABITS))
+            with contextlib.ExitStack() as publishing:
+                for publisher in self.publishers:
+                    publishing.enter_context(publisher)
                 self._fill()
                 self._run_command()
                 self.after = self.vhost.topology()
@@ -209,15 +332,17 @@ class Trial:
                                 prefetch=100) as census:
             self.waiting = census.handled
             self.lost = self._await_messages([*self.routes, "held"])
-        self.expired = self._expiring() - self.handled().keys()
+        self.expired = self._ids(EXPIRING) - self.handled().keys()
+        self.excused = self._ids(UNPROTECTED) - self.handled().keys() - set(self.waiting)
 
-    def _expiring(self):
-        return {each.id for each in self.ledger.confirmed() if each.shape is EXPIRING}
+    def _ids(self, shape):
+        return {each.id for each in self.ledger.confirmed() if each.shape is shape}
 
     def _fill(self):
         channel = self.vhost.channel
         for name in *self.scenario.changes, *(f"{each}.dead" for each in self.scenario.retrying):
-            self.ledger.fill(channel, self.routes[name], name, BACKLOG)
+            self.ledger.fill(channel, self.routes[name], name,
+                             ARCHIVE_BACKLOG if name == ARCHIVE else BACKLOG)
         first = self.scenario.clients[0]
         name = first.queues[0]
         if first.habit == "long task":
@@ -231,29 +356,42 @@ class Trial:
         stalls = scenario.habits(*scenario.changes) & {"stuck", "leaving", "countdown"}
         command = (scenario.command, "--live", "--drain-timeout", "15s" if stalls else "5m",
                    "--attach-timeout", f"{FAILING_TRIAL}s" if scenario.deserted() else "1m",
-                   *["--yes"] * (scenario.command == "sync"), *scenario.options, self.file.name)
+                   *["--yes"] * (scenario.command == "sync"), *self.options, self.file.name)
         self.has_begun = True
         if scenario.fault:
-            with FaultRelay(scenario.fault, self.lilyq) as relay:
-                self.lilyq.ports[relay.setting] = relay.port
+            with contextlib.ExitStack() as stack:
+                if scenario.fault.moment != HELD:
+                    relay = stack.enter_context(FaultRelay(self))
+                    self.lilyq.ports[relay.setting] = relay.port
                 self.results.append(self.lilyq.run(*command))
             self.lilyq.ports = balanced_ports()
-            self.was_signalled = relay.fired and self.results[0].status != DONE
+            self.was_signalled = self.has_fired and self.results[0].status != DONE
         if self.was_signalled or not scenario.fault:
+            self._await_release()
             self.waits.end(*self.routes)
             self.results.append(self.lilyq.run(*command))
+        self._await_release()
+        self.unprotected = set()
+
+    def _await_release(self):
+        if self.hold:
+            if self.hold.is_on and self.results and self.results[-1].status != -signal.SIGKILL:
+                self.hold_problems.append("it outlasted the run")
+            broker.wait_until(lambda: not self.hold.is_on, "the hold has ended")
+        if self.scenario.hold == "alarm":
+            live_hold.await_no_alarm()
 
     def handled(self):
         return sum((collections.Counter(dict(each.handled)) for each in self.consumers),
                    collections.Counter())
 
     def _await_messages(self, queues):
-        """Return the ids that were confirmed for these queues, cannot expire, and are missing."""
+        """Return the ids that were confirmed for these queues, have no excuse, and are missing."""
         missing, deadline = None, 0
         while True:
             former = missing
-            missing = (self.ledger.ids(*queues) - self._expiring() - self.handled().keys()
-                       - set(self.waiting))
+            missing = (self.ledger.ids(*queues) - self._ids(EXPIRING) - self._ids(UNPROTECTED)
+                       - self.handled().keys() - set(self.waiting))
             if missing != former:
                 deadline = time.monotonic() + IDLE_PATIENCE
             if not missing or time.monotonic() > deadline:
@@ -313,9 +451,23 @@ def topology_problems(trial):
 
 
 def connection_problems(trial):
-    for application in trial.publisher, trial.consumers[-1]:
+    for application in *trial.publishers, trial.consumers[-1]:
         if application.times_closed:
             yield "other connection", f"{application.name} was closed"
+
+
+def hold_problems(trial):
+    if not trial.hold:
+        return
+    for text in trial.hold_problems:
+        yield "hold", text
+    if (longest := max(trial.hold.lengths, default=0)) > LONGEST_HOLD:
+        yield "hold", f"it lasted {longest:.1f} s"
+    if trial.results[-1].status == DONE and not trial.hold.lengths:
+        yield "hold", "there was none"
+    for each in trial.by_name:
+        if each.errors and not trial.killed:
+            yield "hold", f"the publisher {each.name} met errors"
 
 
 def status_problems(trial):
@@ -340,31 +492,45 @@ def status_problems(trial):
                 yield "names", "the closed connection is not named"
 
 
-def judge(scenario):
+def judge(scenario, verbose):
     """Play a scenario; return its verdict and its counts."""
     start, results = time.monotonic(), []
     try:
         with fixture() as test:
-            trial = Trial(scenario, test)
+            trial = Trial(scenario, test, ["-v"] * verbose)
             results = trial.results
             trial.play()
     except Exception:  # fails this scenario, and lets the others finish
         return Verdict(scenario, "not judged", [("harness", traceback.format_exc())], results), {}
     checks = (message_problems, wait_problems, topology_problems, connection_problems,
-              status_problems)
+              hold_problems, status_problems)
     copies = trial.handled() + trial.waiting
     totals = {"confirmed": len(trial.ledger.confirmed()), "lost": len(trial.lost),
               "expired": len(trial.expired), "duplicates": sum(copies.values()) - len(copies),
               "connections closed": sum(each.times_closed > 0 for each in trial.consumers),
               "of them more than once": sum(each.times_closed > 1 for each in trial.consumers)}
+    if trial.hold:
+        totals |= {"holds": len(trial.hold.lengths), "lost by name after a kill": len(trial.excused)}
     outcome = {DONE: "completed", PARTLY: "rolled back"}.get(results[-1].status, "failed")
     errors = [f"{each.name} met: {dict(each.errors)}"
-              for each in (trial.publisher, *trial.consumers) if each.errors]
+              for each in (*trial.publishers, *trial.consumers) if each.errors]
+    if verbose:
+        results = [f"{each.stderr}exit {each.status}" for each in results]
+    holds = [f"held for {each:.1f} s" for each in (trial.hold.lengths if trial.hold else ())]
     return Verdict(scenario, outcome + " after a signal" * trial.was_signalled,
                    [problem for check in checks for problem in check(trial)] + trial.lilyq.problems,
-                   [*results, *errors,
+                   [*results, *errors, *holds,
                     f"longest wait {max(trial.waits.longest.values(), default=0):.1f} s",
                     f"{counts(totals)}; took {time.monotonic() - start:.0f} s"]), totals
+
+
+def play_all(scenarios, options):
+    """Yield the result of `judge` for each. An alarm blocks all publishers, so those run alone."""
+    with ThreadPoolExecutor(options.jobs) as pool:
+        for future in as_completed([pool.submit(judge, each, options.verbose)
+                                    for each in scenarios if each.hold != "alarm"]):
+            yield future.result()
+    yield from (judge(each, options.verbose) for each in scenarios if each.hold == "alarm")
 
 
 def main():
@@ -377,12 +543,10 @@ def main():
         return 0
     print(f"1..{len(scenarios)}", flush=True)
     verdicts, totals = [], collections.Counter()
-    with ThreadPoolExecutor(options.jobs) as pool:
-        for future in as_completed([pool.submit(judge, each) for each in scenarios]):
-            verdict, its_totals = future.result()
-            verdicts.append(verdict)
-            totals.update(its_totals)
-            report(len(verdicts), verdict, options.verbose)
+    for verdict, its_totals in play_all(scenarios, options):
+        verdicts.append(verdict)
+        totals.update(its_totals)
+        report(len(verdicts), verdict, options.verbose)
     summarize(verdicts, outcomes=())
     comment(counts(totals))
     return int(any(verdict.problems for verdict in verdicts))

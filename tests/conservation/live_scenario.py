@@ -35,9 +35,11 @@ MOMENTS = {
     "delete": ("PORT", b"\x00\x32\x00\x28"),
     "publish": ("PORT", b"\x00\x3c\x00\x28"),
 }
+HELD = "hold"  # a further moment: the command of --hold-publishers has printed its line
 SIGNALS = [signal.SIGKILL] * 3 + [signal.SIGINT, signal.SIGTERM]
 
 UNCHANGED = ("audit", "mail")  # the first may share a connection with queues that change
+ARCHIVE = "archive"  # has no consumer, and a long backlog
 LIMIT = 50000  # messages
 RETRY_DELAY = 1000  # milliseconds
 
@@ -84,6 +86,9 @@ class Scenario:
                                                    "untyped", "countdown"}]
         self.task_seconds = rng.choice([12, 25, 25]) if habit == "long task" else 0
         self.closes_busy = habit == "countdown" and rng.random() < 0.6
+        # Each has its own generator, so that a new choice changes no other.
+        self._draw_hold(random.Random(f"holds {seed}"))
+        self._draw_requests(random.Random(f"requests {seed}"))
 
     def __str__(self):
         changes = ", ".join(f"{kind} of {old_type}" + " with retries" * (name in self.retrying)
@@ -91,6 +96,10 @@ class Scenario:
                             for name, (kind, old_type) in self.changes.items())
         clients = ", ".join(f"{each.habit} on {'+'.join(each.queues)} ({each.delay} s)"
                             for each in self.clients[:-1])
+        if self.hold:
+            clients += f"; by name to {'+'.join(self.by_name)}, held by {self.hold}"
+        if self.rebound:
+            clients += f"; each request binds {'+'.join(self.rebound)}"
         command = " ".join([self.command, *self.options, self.file_name])
         fault = self.fault and "{0.name} {3} s after {1} {2}".format(*self.fault)
         return f"seed {self.seed}: {command}; {changes}; {clients}; {fault or 'no fault'}"
@@ -111,6 +120,35 @@ class Scenario:
             self.changes["refunds"] = None
             self.clients.append(Client("refunder", "vanishing", ["refunds"], 1))
         self.changes = dict.fromkeys(self.changes, Change("type", "classic"))
+
+    def _draw_hold(self, rng):
+        """Add publishers by name, and the way in which they are held."""
+        self.hold = rng.choices([None, "pause", "alarm"], [60, 34, 6])[0]
+        self.by_name = []
+        if not self.hold:
+            return
+        self.by_name = sorted(rng.sample(list(self.changes), rng.randint(1, len(self.changes))))
+        if rng.random() < 0.4:
+            self.by_name.append(self._add_queue(ARCHIVE, rng))
+        if not self.fault and rng.random() < 0.7:
+            self.fault = Fault(rng.choice(SIGNALS), HELD, rng.choice([1, 1, 2]) if self.deserted()
+                               else 1, rng.choice([0, round(rng.uniform(0, 2), 2)]))
+
+    def _draw_requests(self, rng):
+        """Add a worker that polls, and a publisher that binds its queues at each request."""
+        self.rebound = []
+        if rng.random() < 0.25:
+            self.rebound.append(rng.choice(list(self.changes)))
+        if rng.random() < 0.25:
+            name = self._add_queue("invoices", rng)
+            self.clients.insert(-1, Client("poller", "polling", [name], rng.choice([0.1, 1])))
+            self.rebound += [name] * (rng.random() < 0.6)
+            self.by_name += [name] * (bool(self.hold) and rng.random() < 0.5)
+
+    def _add_queue(self, name, rng):
+        change = Change(rng.choice(["type", "limit"]), rng.choice(["classic", "quorum"]))
+        self.changes[name] = Change("type", "classic") if self.sets_default_type else change
+        return name
 
     @property
     def options(self):

@@ -11,7 +11,8 @@ class Waits:
 
     def __init__(self):
         self.longest = {}  # seconds by queue
-        self._running = {}  # the same, since the first confirm after the queue's last delivery
+        self.elapsed = 0  # seconds
+        self._running = {}  # seconds by queue, since the first confirm after its last delivery
         self._latest = time.monotonic()
         self._lock = threading.Lock()
 
@@ -20,6 +21,7 @@ class Waits:
         with self._lock:
             now = time.monotonic()
             step, self._latest = min(now - self._latest, LONGEST_STEP), now
+            self.elapsed += step
             self._running = {name: seconds + step for name, seconds in self._running.items()
                              if name in idle_queues}
             for name, seconds in self._running.items():
