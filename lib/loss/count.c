@@ -8,6 +8,7 @@
 #include "compare/unfinished.h"
 #include "graph/purpose.h"
 #include "live/source.h"
+#include "transfer/poll.h"
 
 /* The default of collect_statistics_interval, and a stream's; with a margin. */
 #define STATISTICS_MILLIS 6000
@@ -182,18 +183,19 @@ static enum lq_status read_statistics(struct loss_count *count)
 {
     struct lq_session *const session = count->session;
     struct lq_live *const live = &count->statistics;
-    bool lacks = count->wanted.count > 0;
+    struct lq_poll poll = lq_poll_of(session, LQ_NEVER, 1000);
     enum lq_status status = LQ_OK;
 
-    for (int attempt = 1;
-         status == LQ_OK && lacks && attempt <= STATISTICS_ATTEMPTS;
-         ++attempt) {
-        lacks = false;
-        status =
-            lq_session_sleep(session, attempt == 1 ? STATISTICS_MILLIS : 1000);
-        if (status == LQ_OK) {
-            status = lq_live_count(session->management, session->diags, live);
-        }
+    if (count->wanted.count == 0) {
+        return LQ_OK;
+    }
+    poll.keeps_memory = true; /* each round adds to `live` */
+    status = lq_session_sleep(session, STATISTICS_MILLIS);
+    while (lq_poll_next(&poll, &status)) {
+        const bool is_last = poll.rounds == STATISTICS_ATTEMPTS;
+        bool lacks = false;
+
+        status = lq_live_count(session->management, session->diags, live);
         for (size_t i = 0; status == LQ_OK && i < count->wanted.count; ++i) {
             const struct lq_live_queue gone = {
                 .name = lq_array_pointer(&count->wanted, i)};
@@ -201,8 +203,9 @@ static enum lq_status read_statistics(struct loss_count *count)
                 lq_live_queue(live, gone.name);
 
             status = take_statistics(count, figures ? figures : &gone,
-                                     attempt == STATISTICS_ATTEMPTS, &lacks);
+                                     is_last, &lacks);
         }
+        poll.is_done = is_last || !lacks;
     }
     return status;
 }

@@ -1,9 +1,9 @@
 #include "migrate/disk.h"
 
-#include "base/clock.h"
 #include "base/quantity.h"
 #include "base/text.h"
 #include "steps/temporary.h"
+#include "transfer/poll.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -25,7 +25,6 @@
 /* From this need on, a limit that was raised seconds ago is worth a wait. */
 #define LARGE_BYTES (256 * MIB)
 #define STATISTICS_MILLIS 12000 /* two default intervals, and some slack */
-#define POLL_MILLIS 500
 /* The first new sample may have been taken before the wait began. */
 #define FRESH_SAMPLES 2
 
@@ -213,20 +212,21 @@ static bool is_renewed(const struct lq_disk_needs *now,
 
 static enum lq_status await_figures(struct disk_check *check)
 {
-    const uint64_t until = lq_now_millis() + STATISTICS_MILLIS;
+    struct lq_arena *const arena = check->session->diags->arena;
+    struct lq_poll poll =
+        lq_poll_of(check->session, STATISTICS_MILLIS, LQ_SLOW_POLL_MILLIS);
     struct lq_disk_needs before = *check->needs;
     enum lq_status status = LQ_OK;
     unsigned samples = 0;
 
-    while (status == LQ_OK && samples < FRESH_SAMPLES &&
-           lq_now_millis() < until) {
-        status = lq_session_sleep(check->session, POLL_MILLIS);
-        if (status == LQ_OK) {
-            status = read_disks(check, true);
-        }
+    poll.rounds = 1;
+    while (lq_poll_next(&poll, &status)) {
+        status = read_disks(check, true);
         if (is_renewed(check->needs, &before)) {
             before = *check->needs;
-            ++samples;
+            before.nodes = lq_clone(arena, before.nodes,
+                                    before.count * sizeof(*before.nodes));
+            poll.is_done = ++samples == FRESH_SAMPLES;
         }
     }
     return status;

@@ -12,6 +12,7 @@
 #include "steps/temporary.h"
 #include "policy/settings.h"
 #include "transfer/cost.h"
+#include "transfer/poll.h"
 
 #include <string.h>
 
@@ -19,7 +20,6 @@
 #define HTTP_UNAVAILABLE 503
 
 #define CONSUMER_MILLIS 3000 /* a consumer that has left is counted so long */
-#define POLL_MILLIS 200
 
 /* So many are still read if the new queue might drop some. */
 #define MAX_MEASURED_MESSAGES 1000000
@@ -466,14 +466,13 @@ enum lq_status lq_preflight_count(struct lq_session *session,
         depths[i].api_only =
             !all[i]->is_own || all[i]->queue->exclusive == LQ_LIVE_YES;
     }
-    enum lq_status status = read_depths(session, flows, depths);
+    struct lq_poll poll = lq_poll_of(session, LQ_NEVER, LQ_DEPTH_POLL_MILLIS);
+    enum lq_status status = LQ_OK;
 
-    while (status == LQ_OK &&
-           should_read_again(flows, depths, lq_now_millis() - began)) {
-        status = lq_session_sleep(session, POLL_MILLIS);
-        if (status == LQ_OK) {
-            status = read_depths(session, flows, depths);
-        }
+    while (lq_poll_next(&poll, &status)) {
+        status = read_depths(session, flows, depths);
+        poll.is_done =
+            !should_read_again(flows, depths, lq_now_millis() - began);
     }
     for (size_t i = 0; i < count && status == LQ_OK; ++i) {
         if (!depths[i].api_only || depths[i].total.known) {

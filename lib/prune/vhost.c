@@ -16,6 +16,7 @@
 #include "steps/deployed.h"
 #include "steps/replicas.h"
 #include "transfer/depth.h"
+#include "transfer/poll.h"
 
 /* Between readings of the result; together, the lag of the API's node. */
 #define FIRST_PAUSE_MILLIS 300
@@ -359,7 +360,9 @@ enum lq_status lq_prune_finish(struct lq_session *session,
                                enum lq_status status,
                                struct lq_change_plan *plan)
 {
-    struct lq_arena *const arena = session->diags->arena;
+    struct lq_poll poll = lq_poll_of(session, LQ_NEVER, FIRST_PAUSE_MILLIS / 2);
+    struct lq_buffer deleted = {.arena = session->diags->arena};
+    size_t left = 0;
 
     if (status != LQ_OK) {
         lq_deletions_add_stopped(&plan->deleted, steps, done,
@@ -367,12 +370,14 @@ enum lq_status lq_prune_finish(struct lq_session *session,
         return status;
     }
     session->figures = false;
-    for (uint64_t pause = FIRST_PAUSE_MILLIS;; pause *= 2) {
+    while (lq_poll_next(&poll, &status)) {
+        struct lq_arena *const arena = session->diags->arena;
         struct lq_binding_index bound = {&session->live, {.arena = arena}};
         struct lq_records records = {.shown = 0};
-        struct lq_buffer deleted = {.arena = arena};
-        size_t left = 0;
 
+        poll.pause_millis *= 2;
+        deleted = (struct lq_buffer){.arena = arena};
+        left = 0;
         status = session->control ? lq_session_survey(session)
                                   : lq_records_fetch(session->management,
                                                      session->diags, &records);
@@ -386,7 +391,7 @@ enum lq_status lq_prune_finish(struct lq_session *session,
                 continue;
             }
             ++left;
-            if (pause > LAST_PAUSE_MILLIS) {
+            if (poll.pause_millis > LAST_PAUSE_MILLIS) {
                 lq_error(
                     session->diags, NULL,
                     "the step to %s has had no effect: %s",
@@ -398,13 +403,10 @@ enum lq_status lq_prune_finish(struct lq_session *session,
                         : "somebody has created it again");
             }
         }
-        if (left > 0 && pause <= LAST_PAUSE_MILLIS &&
-            (status = lq_session_sleep(session, pause)) == LQ_OK) {
-            continue;
-        }
-        lq_buffer_add(&plan->deleted, lq_buffer_text(&deleted));
-        plan->report.done -= left;
-        return lq_arena_status(arena, left > 0 && status == LQ_OK ? LQ_REFUSED
-                                                                  : status);
+        poll.is_done = left == 0 || poll.pause_millis > LAST_PAUSE_MILLIS;
     }
+    lq_buffer_add(&plan->deleted, lq_buffer_text(&deleted));
+    plan->report.done -= left;
+    return lq_arena_status(session->diags->arena,
+                           left > 0 && status == LQ_OK ? LQ_REFUSED : status);
 }

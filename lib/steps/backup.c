@@ -1,13 +1,11 @@
 #include "steps/backup.h"
 
-#include "base/clock.h"
 #include "base/text.h"
 #include "live/planned.h"
 #include "live/source.h"
 #include "steps/execute.h"
 #include "steps/replicas.h"
-
-#define POLL_MILLIS 250
+#include "transfer/poll.h"
 
 struct lq_array lq_missing_bindings(const struct lq_live *live,
                                     const char *from, const char *to)
@@ -72,9 +70,10 @@ enum lq_status lq_exchange_guard(struct lq_session *session,
     const bool is_backup = !lq_str_equal(step->name, name);
     /* the backup may hold the only copy of a binding that is hidden */
     const bool lacked_bindings = change->lacks_bindings;
-    const uint64_t until = lq_now_millis() + LQ_STEP_LAG_MILLIS;
+    struct lq_poll poll =
+        lq_poll_of(session, LQ_STEP_LAG_MILLIS, LQ_POLL_MILLIS);
     const size_t refused = session->refused;
-    struct lq_live live;
+    struct lq_array missing = {.count = 0};
     enum lq_status status = LQ_OK;
 
     if (is_backup) {
@@ -87,27 +86,27 @@ enum lq_status lq_exchange_guard(struct lq_session *session,
     if (session->refused > refused) {
         return lq_worse(status, LQ_REFUSED);
     }
-    while (status == LQ_OK &&
-           (status = lq_live_fetch(session->client, &wants, &live)) == LQ_OK) {
-        const struct lq_array missing = lq_missing_bindings(
-            &live, step->name, is_backup ? name : change->backup_name);
+    while (lq_poll_next(&poll, &status)) {
+        struct lq_live live;
+
+        status = lq_live_fetch(session->client, &wants, &live);
+        if (status == LQ_OK) {
+            missing = lq_missing_bindings(
+                &live, step->name, is_backup ? name : change->backup_name);
+        }
+        poll.is_done = missing.count == 0;
+    }
+    if (status == LQ_OK && missing.count > 0) {
         const struct lq_live_binding *const first = missing.items;
 
-        if (missing.count == 0) {
-            status = lq_require_visible_bindings(session, step->name);
-            change->lacks_bindings =
-                status == LQ_OK ? !is_backup : lacked_bindings;
-            break;
-        }
-        status = lq_now_millis() < until
-                     ? lq_session_sleep(session, POLL_MILLIS)
-                     : lq_session_refuse(
-                           session,
-                           "the bindings of exchange '%s' have changed during "
-                           "the run: the one from '%s' to '%s' with key '%s' "
-                           "has no copy",
-                           name, first->source, first->destination,
-                           first->routing_key);
+        status = lq_session_refuse(
+            session,
+            "the bindings of exchange '%s' have changed during the run: the "
+            "one from '%s' to '%s' with key '%s' has no copy",
+            name, first->source, first->destination, first->routing_key);
+    } else if (status == LQ_OK) {
+        status = lq_require_visible_bindings(session, step->name);
+        change->lacks_bindings = status == LQ_OK ? !is_backup : lacked_bindings;
     }
     return lq_arena_status(session->diags->arena, status);
 }

@@ -1,12 +1,10 @@
 #include "steps/stage.h"
 
-#include "base/clock.h"
 #include "base/text.h"
 #include "live/planned.h"
 #include "live/source.h"
 #include "steps/replicas.h"
-
-#define POLL_MILLIS 250
+#include "transfer/poll.h"
 
 /* Sets, in memory of one check. */
 struct guard {
@@ -22,7 +20,7 @@ struct guard {
 static const char *id_of(const struct guard *guard,
                          const struct lq_live_binding *binding)
 {
-    return lq_live_binding_id(binding, guard->arena);
+    return lq_live_binding_id(binding, guard->session->diags->arena);
 }
 
 static bool is_to_queue(const struct guard *guard,
@@ -134,7 +132,7 @@ static enum lq_status read_live(const struct guard *guard, struct lq_live *out)
     struct lq_diags diags;
     enum lq_status status = LQ_OK;
 
-    lq_diags_init(&diags, guard->arena);
+    lq_diags_init(&diags, session->diags->arena);
     lq_management_tell(session->management, &diags);
     api->stop = lq_keepalive_tick; /* it notices the loss of the locks */
     api->data = &keepalive;
@@ -168,31 +166,27 @@ static bool shows_unbound(const struct guard *guard, const struct lq_live *live)
 static enum lq_status read_current(const struct guard *guard,
                                    struct lq_live *out)
 {
-    const uint64_t until = lq_now_millis() + LQ_STEP_LAG_MILLIS;
-    const struct lq_arena_mark mark = lq_arena_mark(guard->arena);
-    enum lq_status status = read_live(guard, out);
+    struct lq_poll poll =
+        lq_poll_of(guard->session, LQ_STEP_LAG_MILLIS, LQ_POLL_MILLIS);
+    enum lq_status status = LQ_OK;
 
-    while (status == LQ_OK && shows_unbound(guard, out) &&
-           lq_now_millis() < until) {
-        lq_arena_release(guard->arena, &mark);
-        status = lq_session_sleep(guard->session, POLL_MILLIS);
-        if (status == LQ_OK) {
-            status = read_live(guard, out);
-        }
+    while (lq_poll_next(&poll, &status)) {
+        status = read_live(guard, out);
+        poll.is_done = status == LQ_OK && !shows_unbound(guard, out);
     }
     return status;
 }
 
 enum lq_status lq_guard_bindings(const struct lq_stage *stage)
 {
-    struct lq_arena scratch;
+    struct lq_scratch scratch;
     struct guard guard = {.session = stage->execution->session,
-                          .arena = &scratch,
+                          .arena = &scratch.arena,
  .is_live = stage->steps->handover != NULL};
     struct lq_live live = {.arena = NULL};
     enum lq_status status = LQ_OK;
 
-    lq_arena_init(&scratch);
+    lq_scratch_enter(&scratch, guard.session);
     build_sets(&guard, stage);
     status = read_current(&guard, &live);
     if (status == LQ_OK && stage->steps->kind == LQ_STEP_DELETE_EXCHANGE) {
@@ -206,7 +200,5 @@ enum lq_status lq_guard_bindings(const struct lq_stage *stage)
             status = check_binding(&guard, binding);
         }
     }
-    status = lq_arena_status(&scratch, status);
-    lq_arena_free(&scratch);
-    return status;
+    return lq_scratch_leave(&scratch, status);
 }

@@ -1,16 +1,16 @@
 #include "steps/leader.h"
 
-#include "base/clock.h"
+#include "base/hooks.h"
 #include "base/text.h"
 #include "broker/redelivered.h"
 #include "live/cluster.h"
 #include "transfer/delete.h"
+#include "transfer/poll.h"
 
 #define ANSWER_MILLIS 10000 /* more than an election takes */
 /* A queue that the broker has not forgotten has a leader by then, even on a
    busy machine whose broker has just started again. */
 #define PATIENCE_MILLIS 60000
-#define PAUSE_MILLIS 500
 
 /* Only a leader answers a consumer: without one, this ends with LQ_LOST. */
 static enum lq_status consume_briefly(const struct lq_session *session,
@@ -73,21 +73,19 @@ static enum lq_status count_led(const struct lq_session *session,
 static enum lq_status find_leader(const struct lq_session *session,
                                   const char *queue, bool patient, size_t *led)
 {
-    const struct lilyq_hooks *const hooks = session->hooks;
-    const uint64_t until = lq_now_millis() + (patient ? PATIENCE_MILLIS : 0);
-    enum lq_status status = count_led(session, &queue, 1, led);
+    struct lq_poll poll = lq_poll_of(session, patient ? PATIENCE_MILLIS : 0,
+                                     LQ_SLOW_POLL_MILLIS);
+    enum lq_status status = LQ_OK;
 
-    if (status == LQ_OK && *led == 0 && patient && hooks->notice) {
-        hooks->notice(hooks->data,
-                      lq_format(session->diags->arena,
-                                "queue '%s' has no leader; waiting up to %u s "
-                                "for one",
-                                queue, PATIENCE_MILLIS / 1000));
-    }
-    while (status == LQ_OK && *led == 0 && lq_now_millis() < until) {
-        status = lq_session_sleep(session, PAUSE_MILLIS);
-        if (status == LQ_OK) {
-            status = count_led(session, &queue, 1, led);
+    while (lq_poll_next(&poll, &status)) {
+        status = count_led(session, &queue, 1, led);
+        poll.is_done = *led > 0;
+        if (status == LQ_OK && !poll.is_done && patient && poll.rounds == 1) {
+            lq_hooks_notice(session->hooks,
+                            lq_format(session->diags->arena,
+                                      "queue '%s' has no leader; waiting up to "
+                                      "%u s for one",
+                                      queue, PATIENCE_MILLIS / 1000));
         }
     }
     return status;

@@ -9,11 +9,11 @@
 #include "steps/leader.h"
 #include "steps/private_copy.h"
 #include "steps/temporary.h"
+#include "transfer/poll.h"
 
 #include <inttypes.h>
 
 #define REQUEUE_MILLIS 5000 /* for the messages that made room to be ready */
-#define POLL_MILLIS 100
 
 /* The messages that a holder of a replaced queue must have. */
 struct tally {
@@ -192,22 +192,21 @@ static enum lq_status count(const struct tally *tally)
     const struct lq_queue_limits *const limits =
         &tally->item->limits[tally->holder];
     struct lq_queue_run *const run = tally->run;
-    const uint64_t until = lq_now_millis() + REQUEUE_MILLIS;
-    struct lq_queue_stats stats;
-    enum lq_status status = lq_queue_stats_read(session, tally->queue, &stats);
+    struct lq_poll poll =
+        lq_poll_of(session, REQUEUE_MILLIS, LQ_QUICK_POLL_MILLIS);
+    struct lq_queue_stats stats = {.exists = false};
+    enum lq_status status = LQ_OK;
 
-    if (status == LQ_OK && limits->quorum && !lq_stats_are_proven(&stats)) {
-        status = lq_leader_check(session, &tally->queue, 1);
-        status = status == LQ_OK
-                     ? lq_queue_stats_read(session, tally->queue, &stats)
-                     : status;
-    }
-    while (status == LQ_OK && stats.ready < tally->expected &&
-           run->excess > 0 && lq_now_millis() < until) {
-        status = lq_session_sleep(session, POLL_MILLIS);
-        status = status == LQ_OK
-                     ? lq_queue_stats_read(session, tally->queue, &stats)
-                     : status;
+    while (lq_poll_next(&poll, &status)) {
+        status = lq_queue_stats_read(session, tally->queue, &stats);
+        if (status == LQ_OK && poll.rounds == 1 && limits->quorum &&
+            !lq_stats_are_proven(&stats)) {
+            status = lq_leader_check(session, &tally->queue, 1);
+            status = status == LQ_OK
+                         ? lq_queue_stats_read(session, tally->queue, &stats)
+                         : status;
+        }
+        poll.is_done = stats.ready >= tally->expected || run->excess == 0;
     }
     run->has_others = stats.consumers > 0 || stats.ready != run->took;
     /* a delayed retry hides the messages that made room */

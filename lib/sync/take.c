@@ -1,14 +1,12 @@
 /* Takes the steps of a plan, part by part. */
 #include "sync/run.h"
 
-#include "base/clock.h"
 #include "base/text.h"
 #include "broker/redelivered.h"
 #include "prune/records.h"
 #include "prune/vhost.h"
 #include "render/steps.h"
-
-#include <poll.h>
+#include "transfer/poll.h"
 
 #define POLL_MILLIS 1000
 /* How often deletions are planned anew, since a queue has got a message. */
@@ -403,18 +401,19 @@ static enum lq_status take_parts(struct lq_steps_run *run, bool migrations)
 /* Behind a load balancer, the next answer may come from a node that lags. */
 static enum lq_status compare_again(struct lq_steps_run *run)
 {
-    const uint64_t until = lq_now_millis() + LQ_STEP_LAG_MILLIS;
+    const struct lq_session unconnected = {.hooks = run->survey.client->hooks,
+                                           .diags = run->diags};
+    struct lq_poll poll =
+        lq_poll_of(&unconnected, LQ_STEP_LAG_MILLIS, POLL_MILLIS);
+    enum lq_status status = LQ_OK;
 
-    for (;;) {
-        enum lq_status status = lq_survey_again(&run->survey);
-
+    poll.keeps_memory = true; /* the survey keeps parts of each reading */
+    while (lq_poll_next(&poll, &status)) {
+        status = lq_survey_again(&run->survey);
         status = status == LQ_OK ? lq_run_compare(run) : status;
-        if (status != LQ_OK || lq_diff_drift(&run->drift->diff) == 0 ||
-            lq_now_millis() >= until) {
-            return status;
-        }
-        (void)poll(NULL, 0, POLL_MILLIS);
+        poll.is_done = status == LQ_OK && lq_diff_drift(&run->drift->diff) == 0;
     }
+    return status;
 }
 
 /* Whether all drift, if any, is in the patterns of the entries' policies. */

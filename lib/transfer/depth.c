@@ -14,7 +14,6 @@
 #define QUORUM_LAG_MILLIS 6000 /* its tick, and a margin */
 /* For messages that were routed just before, and for a new leader's totals. */
 #define SETTLE_MILLIS 1000
-#define POLL_MILLIS 200
 
 #define TOTALS_QUERY                                                           \
     "?disable_stats=true&enable_queue_totals=true&columns=name,type,state,"    \
@@ -340,7 +339,7 @@ enum lq_status lq_depth_wait(struct lq_session *session,
 {
     const uint64_t began = lq_now_millis();
     struct lq_poll poll =
-        lq_poll_of(session, LQ_DEPTH_TIMEOUT_MILLIS, POLL_MILLIS);
+        lq_poll_of(session, LQ_DEPTH_TIMEOUT_MILLIS, LQ_DEPTH_POLL_MILLIS);
     uint64_t lowest = UINT64_MAX;
     enum lq_status status = LQ_OK;
 

@@ -129,6 +129,7 @@ enum lq_depth_goal {
 
 /* A timeout that lets every available queue become fresh, and decided. */
 #define LQ_DEPTH_TIMEOUT_MILLIS 20000
+#define LQ_DEPTH_POLL_MILLIS 200 /* between two readings of a count */
 
 /*
  * Reads until every queue meets the goal, or their sum has not fallen for

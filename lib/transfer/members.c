@@ -1,11 +1,10 @@
 #include "transfer/members.h"
 
-#include "base/clock.h"
 #include "base/text.h"
 #include "broker/url.h"
+#include "transfer/poll.h"
 #include "json/dump.h"
 
-#define POLL_MILLIS 500
 #define HTTP_REDIRECTION 300
 #define REPLACE_MEMBER                                                         \
     "replace that member with 'rabbitmq-queues delete_member' and "            \
@@ -88,10 +87,8 @@ enum lq_status lq_members_judge(struct lq_session *session,
         advice(cluster, lq_cluster_members(cluster, queue)));
 }
 
-/* Reads into `scratch`, since a run makes many readings. */
 static enum lq_status read_cluster(struct lq_session *session,
                                    const struct lq_members_check *check,
-                                   struct lq_arena *scratch,
                                    struct lq_cluster *out)
 {
     const struct lq_cluster_query query = {.vhost = session->connection.vhost,
@@ -101,7 +98,7 @@ static enum lq_status read_cluster(struct lq_session *session,
                                                check->need != LQ_NEED_MEMBERS};
     struct lq_diags own;
 
-    lq_diags_init(&own, scratch);
+    lq_diags_init(&own, session->diags->arena);
     own.logins = session->diags->logins;
     const enum lq_status status =
         lq_cluster_read(session->management, &query, &own, out);
@@ -144,73 +141,62 @@ static enum lq_status replace_member(struct lq_session *session,
     return status;
 }
 
-struct members_wait {
-    const struct lq_members_check *check;
-    uint64_t until;       /* of lq_now_millis() */
-    const char *minority; /* what the last reading showed of one, or NULL */
-    bool may_repair;
-    bool over;
-};
-
-/* Acts on one reading. */
-static enum lq_status advance(struct lq_session *session,
-                              const struct lq_cluster *cluster,
-                              struct members_wait *wait)
+/* Reads until the cluster is as the check needs it, or the time is over. */
+static enum lq_status await_members(struct lq_session *session,
+                                    const struct lq_members_check *check,
+                                    struct lq_cluster *out)
 {
-    const struct lq_members_check *const check = wait->check;
-    const struct lq_members first =
-        lq_cluster_members(cluster, check->count > 0 ? check->queues[0] : "");
+    struct lq_poll poll =
+        lq_poll_of(session, check->wait_millis, LQ_SLOW_POLL_MILLIS);
+    struct lq_arena *const arena = session->diags->arena;
+    const char *minority = NULL; /* what the last reading showed of one */
     const char *queue = NULL;
-    const bool met = meets(&cluster->partition, check->need);
+    enum lq_status status = LQ_OK;
 
-    wait->minority =
-        cluster->partition.state == LQ_CLUSTER_MINORITY
-            ? lq_partition_text(&cluster->partition, session->diags->arena)
-            : NULL;
-    /* Mnesia does not heal by waiting */
-    if ((!met || count_degraded(cluster, check, &queue) > 0) &&
-        (met || !cluster->partition.split) && lq_now_millis() < wait->until) {
-        return lq_session_sleep(session, POLL_MILLIS);
+    while (lq_poll_next(&poll, &status)) {
+        status = read_cluster(session, check, out);
+        if (status == LQ_OK) {
+            minority = out->partition.state == LQ_CLUSTER_MINORITY
+                           ? lq_partition_text(&out->partition, arena)
+                           : NULL;
+            /* Mnesia does not heal by waiting */
+            poll.is_done = meets(&out->partition, check->need)
+                               ? count_degraded(out, check, &queue) == 0
+                               : out->partition.split;
+        }
     }
-    if (wait->may_repair && first.broken &&
-        !lq_is_partitioned(&cluster->partition)) {
-        const enum lq_status status =
-            replace_member(session, check->queues[0], first.offline);
-
-        wait->may_repair = false;
-        wait->until = lq_now_millis() + check->wait_millis;
-        return status;
+    /* with pause_minority, such a node stops during the wait */
+    if (status == LQ_LOST && minority) {
+        lq_session_refuse(session, "just before, %s", minority);
     }
-    wait->over = true;
-    return lq_members_judge(session, cluster, check);
+    return status;
 }
 
 enum lq_status lq_members_require(struct lq_session *session,
                                   const struct lq_members_check *check)
 {
-    struct members_wait wait = {.check = check,
-                                .until = lq_now_millis() + check->wait_millis,
-                                .may_repair = check->repairs,
-                                .over = check->count == 0 &&
-                                        check->need == LQ_NEED_MEMBERS};
-    enum lq_status status = LQ_OK;
+    struct lq_scratch scratch; /* a run makes many checks */
+    struct lq_cluster cluster;
 
-    while (status == LQ_OK && !wait.over) {
-        struct lq_cluster cluster;
-        struct lq_arena scratch;
+    if (check->count == 0 && check->need == LQ_NEED_MEMBERS) {
+        return LQ_OK;
+    }
+    lq_scratch_enter(&scratch, session);
+    enum lq_status status = await_members(session, check, &cluster);
+    if (status == LQ_OK && check->repairs && check->count > 0) {
+        const struct lq_members first =
+            lq_cluster_members(&cluster, check->queues[0]);
 
-        lq_arena_init(&scratch);
-        status = read_cluster(session, check, &scratch, &cluster);
-        if (status == LQ_OK) {
-            status = advance(session, &cluster, &wait);
+        if (first.broken && !lq_is_partitioned(&cluster.partition)) {
+            status = replace_member(session, check->queues[0], first.offline);
+            status = status == LQ_OK ? await_members(session, check, &cluster)
+                                     : status;
         }
-        lq_arena_free(&scratch);
     }
-    /* with pause_minority, such a node stops during the wait */
-    if (status == LQ_LOST && wait.minority) {
-        lq_session_refuse(session, "just before, %s", wait.minority);
+    if (status == LQ_OK) {
+        status = lq_members_judge(session, &cluster, check);
     }
-    return status;
+    return lq_scratch_leave(&scratch, status);
 }
 
 enum lq_status lq_members_require_majority(struct lq_session *session,

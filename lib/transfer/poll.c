@@ -1,7 +1,5 @@
 #include "transfer/poll.h"
 
-#include "base/clock.h"
-
 static void enter(struct lq_arena *scratch, struct lq_diags *diags)
 {
     *scratch = (struct lq_arena){.limit = diags->arena->limit,
@@ -77,7 +75,9 @@ bool lq_poll_next(struct lq_poll *poll, enum lq_status *status)
             return false;
         }
         *status = lq_session_sleep(poll->session, poll->pause_millis);
-        *status = *status == LQ_OK ? renew_scratch(poll) : *status;
+        if (*status == LQ_OK && !poll->keeps_memory) {
+            *status = renew_scratch(poll);
+        }
     }
     poll->rounds += *status == LQ_OK;
     return *status == LQ_OK;

@@ -2,7 +2,13 @@
 #ifndef LQ_TRANSFER_POLL_H
 #define LQ_TRANSFER_POLL_H
 
+#include "base/clock.h"
 #include "transfer/session.h"
+
+/* The usual pauses between two rounds. */
+#define LQ_QUICK_POLL_MILLIS 100
+#define LQ_POLL_MILLIS 250
+#define LQ_SLOW_POLL_MILLIS 500
 
 /*
  * Between lq_scratch_enter() and lq_scratch_leave(), `session->diags->arena` is
@@ -42,7 +48,8 @@ enum lq_status lq_scratch_leave(struct lq_scratch *scratch,
  * The first round is an ordinary part of the caller. Each later one has a
  * scratch, which the next round frees. So what the last round has read stays
  * valid after the loop, and a round must not use what the one before has read.
- * End the loop through `is_done` or the status, not by `break` or `return`.
+ * End the loop through `is_done` or the status, not by `break` or `return`, and
+ * judge a timeout after the loop.
  */
 struct lq_poll {
     const struct lq_session *session;
@@ -50,6 +57,9 @@ struct lq_poll {
     uint64_t until; /* of lq_now_millis(): no pause begins from then on */
     uint64_t pause_millis;
     bool is_done;
+    /* No round gets a scratch, as for rounds that move messages or add up what
+       they read. Set it before the loop. */
+    bool keeps_memory;
     /* Begun so far. A caller who has asked once already starts with 1. */
     size_t rounds;
     /* Private; it lives as long as the caller's arena. NULL: not needed yet. */

@@ -1,14 +1,13 @@
 #include "transfer/room.h"
 
-#include "base/clock.h"
 #include "letter/origin.h"
 #include "letter/properties.h"
 #include "live/status.h"
 #include "model/table.h"
+#include "transfer/poll.h"
 
 /* A queue reports every 5 seconds, and the API collects that as often. */
 #define STATISTICS_MILLIS 12000
-#define POLL_MILLIS 500
 
 struct lq_count lq_room_used(uint64_t ready, uint64_t messages, uint64_t bytes)
 {
@@ -49,20 +48,18 @@ static enum lq_status read_used(struct lq_session *session,
                                 const struct lq_queue_info *queue,
                                 struct lq_count *out)
 {
-    const uint64_t until = lq_now_millis() + STATISTICS_MILLIS;
+    struct lq_poll poll =
+        lq_poll_of(session, STATISTICS_MILLIS, LQ_SLOW_POLL_MILLIS);
     const json_t *report = NULL;
     enum lq_status status = LQ_OK;
 
-    while (status == LQ_OK) {
+    while (lq_poll_next(&poll, &status)) {
         status = lq_live_ask_report(session->management, &session->live,
                                     queue->name, &report);
         *out = lq_room_used(queue->stats.ready,
                             lq_count_in(report, "messages").value,
                             lq_count_in(report, "message_bytes").value);
-        if (status != LQ_OK || out->known || lq_now_millis() >= until) {
-            break;
-        }
-        status = lq_session_sleep(session, POLL_MILLIS);
+        poll.is_done = out->known;
     }
     return status;
 }

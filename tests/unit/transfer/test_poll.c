@@ -1,7 +1,5 @@
 #include "transfer/poll.h"
 
-#include "base/clock.h"
-
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -174,6 +172,20 @@ static void a_long_poll_does_not_grow(void **state)
     assert_string_equal(last, "reading");
 }
 
+static void a_poll_may_keep_all_its_rounds(void **state)
+{
+    struct fixture *const f = *state;
+    struct lq_poll poll = lq_poll_of(&f->session, LQ_NEVER, 0);
+    enum lq_status status = LQ_OK;
+
+    poll.keeps_memory = true;
+    while (lq_poll_next(&poll, &status)) {
+        hold(f);
+        poll.is_done = poll.rounds == 5;
+    }
+    assert_int_equal(f->held, 5);
+}
+
 static void a_poll_asks_once_even_without_time(void **state)
 {
     struct fixture *const f = *state;
@@ -250,6 +262,7 @@ int main(void)
         TEST(the_state_of_the_session_outlasts_a_scratch),
         TEST(a_lack_of_memory_outlasts_a_scratch),
         TEST(a_long_poll_does_not_grow),
+        TEST(a_poll_may_keep_all_its_rounds),
         TEST(a_poll_asks_once_even_without_time),
         TEST(a_round_may_move_the_deadline),
         TEST(a_failure_ends_a_poll),
