@@ -434,16 +434,6 @@ static const char *deletion_id(struct lq_step step, struct lq_arena *arena)
                                   : step.name);
 }
 
-static bool is_stream(const struct lq_live *live,
-                      const struct lq_finding *finding)
-{
-    const struct lq_live_queue *const queue =
-        finding->resource == LQ_QUEUE ? lq_live_queue(live, finding->name)
-                                      : NULL;
-
-    return queue && lq_str_equal_or_null(queue->type, "stream");
-}
-
 /* Why an object that definitions left over is not deleted now. */
 static const char *advice_on_kept(const struct lq_advice *advice,
                                   const struct lq_finding *finding,
@@ -640,7 +630,8 @@ static void advise_on_streams(const struct lq_advice *advice,
 
         if ((lq_is_unwanted(at) || at->code == LQ_QUEUE_RETIRED ||
              at->code == LQ_OBJECT_NEEDED) &&
-            is_stream(live, at)) {
+            at->resource == LQ_QUEUE &&
+            lq_live_is_stream(lq_live_queue(live, at->name))) {
             at->advice = lq_format(
                 advice->arena,
                 "a stream cannot be proven empty, so it stays: delete it by "

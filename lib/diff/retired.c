@@ -132,11 +132,6 @@ enum lq_status lq_diff_settle_owners(const struct lq_vhost *vhost,
     return lq_arena_status(live->arena, status);
 }
 
-static bool is_stream(const struct lq_live_queue *queue)
-{
-    return lq_str_equal_or_null(queue->type, "stream");
-}
-
 void lq_advise_retired(const struct lq_live *live, const char *name,
                        struct lq_array *commands)
 {
@@ -145,7 +140,7 @@ void lq_advise_retired(const struct lq_live *live, const char *name,
     const struct lq_live_queue *const queue = lq_live_queue(live, name);
     size_t number = 1; /* of the export, which needs a file of its own */
 
-    if (!queue || is_stream(queue) ||
+    if (!queue || lq_live_is_stream(queue) ||
         (queue->counted && queue->messages == 0)) {
         return;
     }
@@ -189,7 +184,7 @@ const char *lq_retired_hint(const struct lq_live *live,
         lq_shown(arena, lq_shell_quoted(arena, step->name));
     const struct lq_live_queue *const queue = lq_live_queue(live, step->name);
 
-    if (queue && is_stream(queue)) {
+    if (lq_live_is_stream(queue)) {
         return lq_format(
             arena,
             "stream '%s' is retired; it cannot be proven empty, so "

@@ -6,8 +6,6 @@
 #include "dlq/routing.h"
 #include "dlq/stock.h"
 
-#define RESOURCE_LOCKED 405
-
 static enum lq_status sum_up(struct lq_look *look, struct lq_scan *out)
 {
     struct lq_arena *const arena = look->session.diags->arena;
@@ -121,7 +119,7 @@ static enum lq_status scan_queue(struct lq_look *look, struct lq_stock *row,
         status = lq_access_check_queue(
             &look->session,
             lq_session_lock_name(&look->session, lq_stock_queue(row)), &answer);
-        scan->incomplete = answer.code == RESOURCE_LOCKED;
+        scan->incomplete = answer.code == LQ_RESOURCE_LOCKED;
         if (!scan->incomplete && row->consumers.value > 0) {
             lq_warn_of_consumers(&look->session, lq_stock_queue(row));
         }

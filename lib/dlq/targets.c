@@ -11,7 +11,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define RESOURCE_LOCKED 405
 #define HANDLING_MILLIS 5000
 #define WARNINGS_MAX 20 /* about messages that are not returned */
 /* A passive declare finds these pseudo-queues, but they store nothing. */
@@ -99,7 +98,7 @@ static enum lq_status examine(const struct lq_targets *targets,
 
     if (targets->source && lq_str_equal(queue, targets->source)) {
         target->obstacle = LQ_OBSTACLE_SOURCE;
-    } else if (answer.code == RESOURCE_LOCKED) {
+    } else if (answer.code == LQ_RESOURCE_LOCKED) {
         target->obstacle = LQ_OBSTACLE_EXCLUSIVE;
     } else if (lq_is_missing_queue(&answer) ||
                lq_has_prefix(queue, DIRECT_REPLY_TO)) {

@@ -228,6 +228,11 @@ struct lq_live_queue *lq_live_queue(const struct lq_live *live,
     return lq_map_get(&live->queue_index, name);
 }
 
+bool lq_live_is_stream(const struct lq_live_queue *queue)
+{
+    return queue && lq_str_equal_or_null(queue->type, "stream");
+}
+
 const struct lq_live_binding *lq_live_bindings_to(const struct lq_live *live,
                                                   const char *queue)
 {

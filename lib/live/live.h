@@ -152,6 +152,8 @@ struct lq_live {
     bool has_unlisted;              /* there are other queues */
     bool has_max_queues;            /* the virtual host has the next limit */
     uint64_t max_queues;
+    bool has_max_connections; /* the same; only lq_live_ask_limits() reads it */
+    uint64_t max_connections;
     bool shows_internal; /* an exchange was listed with that member */
     const char *const *exchange_types;   /* up to a NULL; NULL: unknown */
     enum lq_live_flag permits_transient; /* non-exclusive queues */
@@ -235,6 +237,9 @@ const struct lq_live_exchange *lq_live_exchange(const struct lq_live *live,
                                                 const char *name);
 struct lq_live_queue *lq_live_queue(const struct lq_live *live,
                                     const char *name);
+
+/* False for NULL. */
+bool lq_live_is_stream(const struct lq_live_queue *queue);
 
 /* The first binding to a queue, from which `next` leads to the others. */
 const struct lq_live_binding *lq_live_bindings_to(const struct lq_live *live,

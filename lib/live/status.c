@@ -47,6 +47,8 @@ enum lq_status lq_live_ask_limits(struct lq_management *management,
         /* a negative limit means that there is none */
         live->has_max_queues |= lq_json_as_count(
             json_object_get(value, "max-queues"), &live->max_queues);
+        live->has_max_connections |= lq_json_as_count(
+            json_object_get(value, "max-connections"), &live->max_connections);
     }
     if (status != LQ_OK) {
         return status;

@@ -9,7 +9,8 @@
 #include "live/live.h"
 
 /*
- * Sets `max_queues` and `permits_transient`. LQ_OK, or as lq_management_get().
+ * Sets `max_queues`, `max_connections` and `permits_transient`. LQ_OK, or as
+ * lq_management_get().
  */
 enum lq_status lq_live_ask_limits(struct lq_management *management,
                                   struct lq_live *live) LQ_CHECK;

@@ -125,7 +125,7 @@ static struct lq_review_brief retired_brief(const struct lq_run_part *part,
         lq_live_queue(part->about.live, step->name);
 
     if (step->role == LQ_ROLE_RETRY ||
-        (queue && lq_str_equal_or_null(queue->type, "stream"))) {
+        lq_live_is_stream(queue)) {
         return (struct lq_review_brief){LQ_HARM_OTHER, "", "", .object = hint};
     }
     return (struct lq_review_brief){

@@ -5,22 +5,22 @@
 #include "broker/url.h"
 #include "live/status.h"
 
-#define RESOURCE_LOCKED 405 /* a reply code of AMQP */
 #define HTTP_OK 200
 #define HEARTBEAT_SECONDS 30
 /* A run may need five connections, beside those of replicas that wait. */
 #define FEW_CONNECTIONS 20
 
-/* Whether a list of limits in the API allows only a few connections. */
-static bool has_few_connections(struct lq_management *api, const char *list,
-                                const char *name, struct lq_arena *arena)
+/* Whether the limits of a user allow only a few connections. */
+static bool has_few_connections(struct lq_management *api, const char *name,
+                                struct lq_arena *arena)
 {
     json_t *limits = NULL;
     uint64_t most = 0;
 
     return name &&
            lq_management_json(
-               api, lq_format(arena, "%s/%s", list, lq_url_encode(arena, name)),
+               api,
+               lq_format(arena, "user-limits/%s", lq_url_encode(arena, name)),
                LQ_JSON_IF_ANY, &limits) == LQ_OK &&
            lq_json_as_count(
                json_object_get(
@@ -47,9 +47,9 @@ static bool has_room_for_lock(struct lq_steps_run *run,
         lq_live_ask_limits(api, &live) == LQ_OK &&
         (!live.has_max_queues ||
          lq_live_queue_room(&live) > 2 * vhost->plan->queue_count) &&
-        !has_few_connections(api, "vhost-limits", client->vhost, live.arena) &&
-        !has_few_connections(api, "user-limits", client->route.ways->username,
-                             live.arena);
+        (!live.has_max_connections ||
+         live.max_connections >= FEW_CONNECTIONS) &&
+        !has_few_connections(api, client->route.ways->username, live.arena);
     lq_management_tell(api, run->diags);
     return has_room;
 }
@@ -71,7 +71,7 @@ static enum lq_status try_deployment_lock(void *data)
         LQ_OK) {
         return LQ_REFUSED;
     }
-    if (answer.code == RESOURCE_LOCKED) {
+    if (answer.code == LQ_RESOURCE_LOCKED) {
         lq_error(lock->diags, NULL, "another run holds the lock '%s'",
                  lock->name);
         return LQ_LOST;

@@ -12,7 +12,6 @@
 #include <stdarg.h>
 #include <string.h>
 
-#define RESOURCE_LOCKED 405
 #define HEARTBEAT_SECONDS 10
 #define LOCK_MILLIS 1000 /* for the broker to free a killed process's lock */
 #define LOCK_PAUSE_MILLIS 100
@@ -145,7 +144,7 @@ enum lq_status lq_session_survey(struct lq_session *session)
             lq_array_pointer(&session->live.queues, i);
 
         queue->consumers = 0;
-        if (!lq_str_equal_or_null(queue->type, "stream")) {
+        if (!lq_live_is_stream(queue)) {
             queue->counted = true;
             queue->messages = queue->bytes = 0;
         }
@@ -327,7 +326,7 @@ enum lq_status lq_session_lock(struct lq_session *session, const char *queue,
     struct lq_answer answer;
     enum lq_status status = take_lock(session, name, holder, &answer);
 
-    while (status == LQ_OK && answer.code == RESOURCE_LOCKED &&
+    while (status == LQ_OK && answer.code == LQ_RESOURCE_LOCKED &&
            lq_now_millis() < until && !lq_session_is_cancelled(session)) {
         lq_sleep(LOCK_PAUSE_MILLIS);
         status = take_lock(session, name, holder, &answer);
@@ -335,7 +334,7 @@ enum lq_status lq_session_lock(struct lq_session *session, const char *queue,
     if (status != LQ_OK || answer.kind == LQ_DONE) {
         return status;
     }
-    return answer.code == RESOURCE_LOCKED
+    return answer.code == LQ_RESOURCE_LOCKED
                ? lq_session_refuse_locked(session, queue)
                : lq_session_refuse(session, "cannot take the lock '%s': %s",
                                    name, answer.shown ? answer.shown : "");
@@ -349,7 +348,7 @@ enum lq_status lq_session_try_lock(struct lq_session *session,
     const enum lq_status status = take_lock(
         session, lq_session_lock_name(session, queue), holder, &answer);
 
-    *busy = status == LQ_OK && answer.code == RESOURCE_LOCKED;
+    *busy = status == LQ_OK && answer.code == LQ_RESOURCE_LOCKED;
     return status;
 }
 
