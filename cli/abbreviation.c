@@ -65,6 +65,7 @@ static const struct {
     {"migrate", "con", "connect-timeout"},
     {"migrate", "e", "env"},
     {"migrate", "f", "from-vhost"},
+    {"migrate", "h", "help"},
     {"migrate", "no-c", "no-color"},
     {"migrate", "p", "password-file"},
     {"migrate", "r", "rename"},
@@ -79,6 +80,7 @@ static const struct {
     {"prune", "w", "wait"},
     {"rehearse", "pr", "priority"},
     {"sync", "f", "from-vhost"},
+    {"sync", "h", "help"},
     {"sync", "ow", "owns-vhost"},
     {"sync", "r", "rename"},
 };

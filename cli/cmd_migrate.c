@@ -16,6 +16,13 @@ const struct option_row option_publishers_stopped = {
     .sets = LILYQ_OPTION_PUBLISHERS_STOPPED,
     .help = "say that nothing is published to the replaced exchanges, nor by "
             "name to the replaced queues"};
+const struct option_row option_hold_publishers = {
+    .name = "hold-publishers",
+    .metavar = "COMMAND",
+    .sets = LILYQ_OPTION_HOLD_COMMAND,
+    .help = "run this shell command while a replaced queue or exchange is "
+            "missing; it must hold the publishers from its first line of "
+            "output until its input ends (see lilyq-hold(7))"};
 const struct option_row option_rename = {
     .name = "rename",
     .kind = OPTION_LINES,
@@ -40,11 +47,22 @@ const struct option_row option_close_busy = {
             "that they hold are delivered again"};
 
 static const struct option_row *const options[] = {
-    &option_only,           &option_live,          &option_attach_timeout,
-    &option_close_busy,     &option_rename,        &option_publishers_stopped,
-    &option_expect_dropped, &option_read_messages, &steps_no_lock_option,
-    &confirm_option,        &option_no_confirm,    &option_yes,
-    &option_policies,       &option_no_policies,   NULL};
+    &option_only,
+    &option_live,
+    &option_attach_timeout,
+    &option_close_busy,
+    &option_rename,
+    &option_publishers_stopped,
+    &option_hold_publishers,
+    &option_expect_dropped,
+    &option_read_messages,
+    &steps_no_lock_option,
+    &confirm_option,
+    &option_no_confirm,
+    &option_yes,
+    &option_policies,
+    &option_no_policies,
+    NULL};
 
 static bool ask(struct invocation *invocation,
                 const struct lilyq_steps_report *found)
@@ -106,6 +124,8 @@ enum exit_code migrate_pass_options(struct invocation *invocation)
            option_absent(invocation, &option_close_busy, "needs '--live'"))) ||
         option_set(invocation, LILYQ_OPTION_ATTACH_MILLIS, (int64_t)millis) !=
             EXIT_DONE ||
+        option_set(invocation, LILYQ_OPTION_LOG_TRANSITIONS,
+                   invocation->reporter.verbose) != EXIT_DONE ||
         policy_options_read(invocation, &given) != EXIT_DONE ||
         policy_options_settle(invocation, &given, &policies) != EXIT_DONE) {
         return EXIT_INVALID;
@@ -143,7 +163,7 @@ const struct command cmd_migrate = {
         "where 'lilyq apply' ends with a conflict. Their messages move to "
         "temporary queues and back, and their bindings stay. Stop their "
         "consumers, or use --live. Stop publishers that use the default "
-        "exchange; other "
+        "exchange, or use --hold-publishers; other "
         "publishers can continue. Buckets and delay queues empty themselves. "
         "A cluster needs all its nodes up. Messages that were published over "
         "AMQP 1.0 lose some fields. With --publishers-stopped it also replaces "

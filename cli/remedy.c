@@ -6,6 +6,7 @@
 #include "connection.h"
 #include "definitions.h"
 #include "input.h"
+#include "steps.h"
 
 #include <string.h>
 #include <sys/stat.h>
@@ -14,6 +15,7 @@
 struct command_line {
     struct lq_buffer text;
     bool lacks_password; /* that the user gave in a URL or through a pipe */
+    bool lacks_hold;     /* the command of that option, which may hold a secret */
     bool reads_stdin;
     const char *unsaved; /* the files that it names in place of pipes, or "" */
 };
@@ -109,6 +111,11 @@ static void add_option(struct command_line *line,
         line->lacks_password = true;
         return;
     }
+    if (row == &option_hold_publishers) {
+        lq_buffer_add(&line->text, " --hold-publishers \"$HOLD\"");
+        line->lacks_hold = true;
+        return;
+    }
     do {
         const char *const given =
             lq_next_part(&text, has_lines ? "\n" : "", arena);
@@ -147,8 +154,9 @@ static const char *finish(struct command_line *line,
         add_input(line, given->operands[i], lq_format(arena, "file%zu", i + 1));
     }
     return lq_format(
-        arena, "%s%s%s%s:%s%s", purpose,
+        arena, "%s%s%s%s%s:%s%s", purpose,
         line->lacks_password ? " (with the password in LILYQ_PASSWORD)" : "",
+        line->lacks_hold ? " (with the same hold command in HOLD)" : "",
         line->reads_stdin ? " (with the same standard input)" : "",
         *line->unsaved ? lq_format(arena, " (first save the piped input as %s)",
                                    line->unsaved)

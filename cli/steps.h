@@ -22,6 +22,7 @@ extern const struct option_row option_live;
 extern const struct option_row option_attach_timeout;
 extern const struct option_row option_close_busy;
 extern const struct option_row option_publishers_stopped;
+extern const struct option_row option_hold_publishers;
 extern const struct option_row option_against;
 extern const struct option_row option_retire;
 extern const struct option_row option_owns_vhost;

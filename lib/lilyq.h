@@ -229,6 +229,12 @@ enum lilyq_option {
     /* 0 or 1: a refused dry run of lilyq_sync(), lilyq_migrate() or
      * lilyq_prune() plans once more, for LILYQ_INFO_PASSES_IF_IDLE */
     LILYQ_OPTION_TRY_IDLE,
+    /* text: a shell command that lilyq_sync() and lilyq_migrate() start to hold
+     * publishers while a queue or exchange is missing; see lilyq-hold(7) */
+    LILYQ_OPTION_HOLD_COMMAND,
+    /* 0 or 1: each change of state of a switch of LILYQ_OPTION_LIVE is a notice
+     */
+    LILYQ_OPTION_LOG_TRANSITIONS,
 };
 
 /*

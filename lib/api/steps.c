@@ -97,6 +97,10 @@ static enum lq_status read_request(struct lilyq *run, struct lq_steps_run *job,
         job->migrate->policies = run->migrate_policies;
         job->migrate->publishers_stopped =
             lq_option_number(run, LILYQ_OPTION_PUBLISHERS_STOPPED);
+        job->migrate->hold_command =
+            lq_option_text(run, LILYQ_OPTION_HOLD_COMMAND);
+        job->migrate->logs_transitions =
+            lq_option_number(run, LILYQ_OPTION_LOG_TRANSITIONS);
         job->migrate->dry_run = job->options->dry_run;
         status = lq_worse(
             status, lq_renames_read(lq_option_text(run, LILYQ_OPTION_RENAMES),

@@ -280,6 +280,8 @@ void lq_migration_check(const struct lq_migration_input *about,
                                      .after = &migration->future,
                                      .publishers_stopped =
                                          about->publishers_stopped,
+                                     .holds_publishers =
+                                         about->holds_publishers,
                                      .lacks_tag = about->lacks_tag,
                                      .tag_advice = about->tag_advice,
                                      .arena = diags->arena};

@@ -239,7 +239,7 @@ static void check_publishers(const struct exchange_checker *checker,
         lq_error(checker->session->diags, checker->change->planned->place,
                  "exchange '%s': %s; while it is replaced, what is "
                  "published to it%s can be lost: stop those publishers, "
-                 "and add '" LQ_PUBLISHERS_STOPPED "'",
+                 "and add '" LQ_PUBLISHERS_STOPPED "'" LQ_OR_HOLD_PUBLISHERS,
                  checker->name, checker->change->why, others);
     } else if (*others) {
         lq_warning(checker->session->diags, NULL,
@@ -321,7 +321,10 @@ enum lq_status lq_exchange_check(const struct lq_exchange_changes *changes,
                          "API does not show them to this user");
     }
     find_sources(&checker);
-    check_publishers(&checker, changes->input->publishers_stopped, policies);
+    check_publishers(&checker,
+                     changes->input->publishers_stopped ||
+                         changes->input->holds_publishers,
+                     policies);
     check_shovels(&checker);
     check_bindings(&checker, lq_whole(changes->input->plan));
     return check_topic_permissions(&checker);

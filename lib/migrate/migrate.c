@@ -315,7 +315,8 @@ enum lq_status lq_migrate_plan(struct lq_migrate_job *job)
         .live = &job->session->live,
         .no_lock = !job->holder,
         .is_preview = job->session->client->is_preview,
-        .publishers_stopped = request->publishers_stopped};
+        .publishers_stopped = request->publishers_stopped,
+        .holds_publishers = request->hold_command != NULL};
     job->exchanges = (struct lq_exchange_changes){
         .session = job->session,
         .input = &job->input,

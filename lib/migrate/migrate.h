@@ -11,6 +11,8 @@
 struct lq_migrate_request {
     const struct lq_policy_wants *policies; /* lilyq's own; NULL: none */
     bool publishers_stopped;
+    const char *hold_command; /* as in struct lq_hold */
+    bool logs_transitions;    /* as in struct lq_execution */
     uint64_t attach_millis; /* as in struct lq_execution; 0: not live */
     bool closes_busy;       /* the same */
     /*

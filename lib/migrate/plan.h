@@ -20,6 +20,7 @@ struct lq_migration_input {
     bool is_preview;         /* the deployment will check the shovels */
     bool no_lock;            /* no queues are declared as locks */
     bool publishers_stopped; /* those that send by name, says the user */
+    bool holds_publishers;   /* the run has a command for that */
     struct lq_map renames;   /* the name of a live queue, by its planned name */
     struct lq_map handovers; /* by name: struct lq_replaced that have one */
     /* Steps that set policies which existing objects get; or NULL. */

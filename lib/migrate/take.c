@@ -134,6 +134,8 @@ enum lq_status lq_migrate_prepare(struct lq_migrate_job *job,
     execution->attach_millis = job->request->attach_millis;
     execution->closes_busy = job->request->closes_busy;
     execution->publishers_stopped = job->request->publishers_stopped;
+    execution->hold.command = job->request->hold_command;
+    execution->logs_transitions = job->request->logs_transitions;
     return status == LQ_OK ? renew_replacements(job) : status;
 }
 

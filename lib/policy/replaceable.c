@@ -403,8 +403,11 @@ static void check_by_name(struct replacement *it, bool bound)
 {
     const struct lq_live_queue *const source =
         dead_letter_source(it->query, it->live->name);
+    /* the old name of a rename never comes back */
+    const bool can_hold = lq_str_equal(it->planned->name, it->live->name);
+    const bool is_held = can_hold && it->query->holds_publishers;
 
-    if (it->live->auto_delete == LQ_LIVE_YES) {
+    if (it->live->auto_delete == LQ_LIVE_YES && !is_held) {
         refuse(it, LQ_OBSTACLE_BY_NAME, "is auto-delete, so it must stay empty",
                "stop its publishers, and add '" LQ_PUBLISHERS_STOPPED "'");
     } else if (source) {
@@ -416,12 +419,15 @@ static void check_by_name(struct replacement *it, bool bound)
                       source->name),
             "stop the publishers and consumers of the queues that dead-letter "
             "to it, and add '" LQ_PUBLISHERS_STOPPED "'");
-    } else if (!bound && !is_group_declared(it)) {
+    } else if (!bound && !is_group_declared(it) && !is_held) {
         refuse(
             it, LQ_OBSTACLE_BY_NAME,
             "has no binding, so it gets its messages by name, which cannot be "
             "redirected",
-            "stop its publishers, and add '" LQ_PUBLISHERS_STOPPED "'");
+            lq_format(it->arena,
+                      "stop its publishers, and add '" LQ_PUBLISHERS_STOPPED
+                      "'%s",
+                      can_hold ? LQ_OR_HOLD_PUBLISHERS : ""));
     }
 }
 

@@ -24,6 +24,8 @@ enum lq_obstacle_kind {
 
 /* The option for LQ_OBSTACLE_BY_NAME. */
 #define LQ_PUBLISHERS_STOPPED "--publishers-stopped"
+/* The other way on, for publishers only, as the end of an advice. */
+#define LQ_OR_HOLD_PUBLISHERS ", or hold them with '--hold-publishers COMMAND'"
 
 /* The texts are printable, and read "queue 'NAME' REASON: ADVICE". */
 struct lq_obstacle {
@@ -42,6 +44,7 @@ struct lq_replace_query {
     bool lacks_tag; /* the user may not set the policies of policy/during.h */
     const char *tag_advice;  /* how to change that; NULL: not known */
     bool publishers_stopped; /* the user says so */
+    bool holds_publishers;   /* the run does, while the queue is missing */
     struct lq_arena *arena;
     /* Private and zero at first. */
     struct lq_map dead_letter_sources; /* who dead-letters to a queue by name */

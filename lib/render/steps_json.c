@@ -234,6 +234,9 @@ enum lq_status lq_steps_json_render(const struct lq_change_plan *about,
     lq_json_value(&json, "options",
                   json_is_object(about->options) ? json_incref(about->options)
                                                  : json_object());
+    if (about->holds_publishers) {
+        lq_json_value(&json, "holds_publishers", json_true());
+    }
     lq_json_lines_begin(&json, "changes");
     for (size_t i = 0; i < about->changes.items.count; ++i) {
         write_change(&json, lq_change_at(&about->changes, i), arena);

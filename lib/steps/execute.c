@@ -613,6 +613,8 @@ enum lq_status lq_execute(struct lq_execution *execution)
         }
     }
     lq_session_share_publisher(execution->session, false);
+    status =
+        lq_worse(status, lq_hold_end(&execution->hold, execution->session));
     for (size_t i = 0; i < execution->done && status == LQ_OK; ++i) {
         const struct lq_step *const step = lq_step_at(execution->steps, i);
 

@@ -6,6 +6,7 @@
 #define LQ_STEPS_EXECUTE_H
 
 #include "loss/loss.h"
+#include "steps/hold.h"
 #include "steps/seen.h"
 #include "steps/step.h"
 #include "transfer/inspect.h"
@@ -34,6 +35,8 @@ struct lq_execution {
     uint64_t attach_millis;
     bool closes_busy; /* consumers that do not get idle are closed anyway */
     bool publishers_stopped; /* those that send by name, says the user */
+    struct lq_hold hold;     /* of publishers; the caller sets its `command` */
+    bool logs_transitions;   /* of the switches of --live, as notices */
     /* A refused step stops no other queue, and buckets are not waited for. */
     bool rollback;
     /* A message in a queue that `may_retire` ends the steps without an error.

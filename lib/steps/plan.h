@@ -53,6 +53,7 @@ struct lq_change_plan {
     json_t *options; /* of LILYQ_OPTION_SAVED_OPTIONS, or NULL */
     const struct lq_earlier *against; /* or NULL */
     bool publishers_stopped;
+    bool holds_publishers; /* the command itself is never shown or saved */
     /* What it does. */
     struct lq_changes changes;
     struct lq_claims claims;

@@ -592,6 +592,7 @@ static void describe(struct lq_steps_run *run, size_t first_diag)
     lq_array_init(&plan->warnings, sizeof(const char *));
     lq_map_init(&plan->briefed, arena);
     plan->publishers_stopped = run->migrate && run->migrate->publishers_stopped;
+    plan->holds_publishers = run->migrate && run->migrate->hold_command;
     for (size_t i = first_diag; i < run->diags->items.count; ++i) {
         const struct lq_diag *const diag = lq_diags_at(run->diags, i);
         const char *const text = lq_in_vhost(arena, diag->vhost, diag->text);
@@ -644,6 +645,14 @@ static enum lq_status match_saved(const struct lq_steps_run *run)
     /* whether a retired queue needs a policy depends on its backlog */
     for (size_t i = 0; i < run->parts.count; ++i) {
         by_changes |= lq_part_first_steps(lq_part_at(run, i)).items.count > 0;
+    }
+    if (json_is_true(json_object_get(saved->document, "holds_publishers")) &&
+        !run->plan.holds_publishers) {
+        lq_error(run->diags, NULL,
+                 "'%s' was saved with '--hold-publishers', whose command is "
+                 "never saved: give that option again",
+                 saved->file);
+        status = lq_worse(status, LQ_REFUSED);
     }
     if (status != LQ_OK || (saved->has_changes && by_changes)) {
         return status;
