@@ -9,8 +9,8 @@
 #include "migrate/rollback.h"
 #include "steps/leader.h"
 #include "transfer/members.h"
+#include "transfer/poll.h"
 
-#define POLL_MILLIS 250
 /* For the waits of a replacement and its rollback, beyond the least time. */
 #define TOKEN_MARGIN_SECONDS 30
 
@@ -191,14 +191,16 @@ static enum lq_status find_undone(const struct lq_migrate_job *job,
 static enum lq_status read_result(const struct lq_migrate_job *job)
 {
     struct lq_session *const session = job->session;
-    const uint64_t until = lq_now_millis() + LQ_STEP_LAG_MILLIS;
+    struct lq_poll poll =
+        lq_poll_of(session, LQ_STEP_LAG_MILLIS, LQ_POLL_MILLIS);
     const struct lq_step *undone = NULL;
+    enum lq_status status = LQ_OK;
 
     session->figures = false;
-    enum lq_status status = find_undone(job, &undone);
-    while (status == LQ_OK && undone && lq_now_millis() < until) {
-        status = lq_session_sleep(session, POLL_MILLIS);
-        status = status == LQ_OK ? find_undone(job, &undone) : status;
+    poll.keeps_memory = true; /* each round adds to the session's survey */
+    while (lq_poll_next(&poll, &status)) {
+        status = find_undone(job, &undone);
+        poll.is_done = !undone;
     }
     return status == LQ_OK && undone
                ? lq_session_refuse(

@@ -15,8 +15,6 @@
 #include "transfer/inspect.h"
 #include "transfer/republish.h"
 
-#include <poll.h>
-
 /* Attempts in a row that move nothing, each with more headroom. */
 #define MAX_STALLS 4
 #define GROWTH_BITS 4
@@ -186,8 +184,10 @@ static enum lq_status await_room(struct move *move)
                 "queue '%s' is full, and would drop messages: start its "
                 "consumers, stop its publishers, or raise its limit",
                 move->step->to);
+        } else if (lq_session_is_cancelled(session)) {
+            return LQ_REFUSED;
         } else {
-            (void)poll(NULL, 0, ROOM_POLL_MILLIS);
+            lq_sleep(ROOM_POLL_MILLIS); /* its consumer is consuming */
         }
     }
     --move->room;

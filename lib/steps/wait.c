@@ -3,10 +3,10 @@
 #include "base/clock.h"
 #include "base/hooks.h"
 #include "base/text.h"
+#include "transfer/poll.h"
 
 #include <inttypes.h>
 
-#define POLL_MILLIS 250
 #define GUARD_MILLIS 5000    /* between two checks of the bindings */
 #define CONSUMER_MILLIS 3000 /* a consumer that has left is counted so long */
 #define SETTLE_MILLIS 20000  /* for a queue that should be empty to prove it */
@@ -217,7 +217,7 @@ static enum lq_status give_up(const struct drain_wait *wait,
 /* The pause before the next poll, which asks about every queue. */
 static uint64_t pause_millis(const struct drain_wait *wait)
 {
-    const uint64_t usual = POLL_MILLIS + wait->stage->count;
+    const uint64_t usual = LQ_POLL_MILLIS + wait->stage->count;
     uint64_t proven_at = 0;
 
     for (size_t i = 0; i < wait->stage->count; ++i) {
@@ -232,28 +232,25 @@ static uint64_t pause_millis(const struct drain_wait *wait)
 
 static enum lq_status run_wait(struct drain_wait *wait)
 {
+    struct lq_poll poll = lq_poll_of(wait->session, LQ_NEVER, 0);
     const struct lq_depth *busy = NULL;
-    enum lq_status status = poll_queues(wait, &busy);
+    enum lq_status status = LQ_OK;
 
-    while (status == LQ_OK &&
-           (busy || lq_now_millis() - wait->began < wait->watch_millis)) {
-        if (busy && lq_now_millis() > deadline(wait, busy)) {
-            /* a rollback deletes what it can, and the deletion names the rest
-             */
-            return wait->stage->execution->rollback ? LQ_OK
-                                                    : give_up(wait, busy);
-        }
-        status = lq_session_sleep(wait->session, pause_millis(wait));
-        if (status == LQ_OK &&
-            lq_now_millis() - wait->guarded >= GUARD_MILLIS) {
+    poll.keeps_memory = !wait->drains; /* see move_late() */
+    while (lq_poll_next(&poll, &status)) {
+        if (lq_now_millis() - wait->guarded >= GUARD_MILLIS) {
             wait->guarded = lq_now_millis();
             status = lq_guard_bindings(wait->stage);
         }
-        if (status == LQ_OK) {
-            status = poll_queues(wait, &busy);
-        }
+        status = status == LQ_OK ? poll_queues(wait, &busy) : status;
+        poll.until =
+            busy ? deadline(wait, busy) : wait->began + wait->watch_millis;
+        poll.pause_millis = pause_millis(wait);
     }
-    return status;
+    /* a rollback deletes what it can, and the deletion names the rest */
+    return status == LQ_OK && busy && !wait->stage->execution->rollback
+               ? give_up(wait, busy)
+               : status;
 }
 
 enum lq_status lq_wait_until_empty(const struct lq_stage *stage)
