@@ -219,6 +219,7 @@ static void roll_back(struct lq_migrate_job *job,
                                    .migration = &job->migration,
                                    .exchanges = &job->exchanges,
                                    .unverified = execution->unverified,
+                                   .hold_command = job->request->hold_command,
                                    .lock_holder = job->holder};
 
     /* a rename that has begun goes on, since its new queue may be in use */

@@ -4,13 +4,18 @@
 #include "base/clock.h"
 #include "live/cluster.h"
 #include "steps/exchange.h"
+#include "steps/hold_stage.h"
 #include "steps/leader.h"
 #include "steps/temporary.h"
+
+#include <string.h>
 
 /* Queues that are deleted on one reading of the bindings. */
 #define DELETIONS_PER_GUARD 64
 /* Fewer deletions are not worth a reading of their own. */
 #define LEAST_GROUP ((size_t)8)
+/* Queues that are replaced during one hold; more would make it long. */
+#define QUEUES_PER_HOLD 32
 
 struct lq_deletion lq_queue_deletion(const struct lq_execution *execution,
                                      const struct lq_step *step)
@@ -123,6 +128,89 @@ static enum lq_status delete_when_empty(const struct lq_stage *stage)
 }
 
 /*
+ * During a hold: moves the steps whose queues are proven empty to the front, and
+ * counts them in `*empty`. Refuses if a queue gets a message.
+ */
+static enum lq_status find_empty(struct lq_execution *execution,
+                                 struct lq_step *steps, size_t count,
+                                 size_t *empty)
+{
+    struct lq_session *const session = execution->session;
+    struct lq_depth before[QUEUES_PER_HOLD];
+    struct lq_depth depths[QUEUES_PER_HOLD];
+
+    for (size_t i = 0; i < count; ++i) {
+        before[i] = lq_queue_run_of(execution, steps[i].name)->depth;
+    }
+    enum lq_status status = lq_depth_read(session, before, count);
+    memcpy(depths, before, count * sizeof(*depths));
+    if (status == LQ_OK) {
+        status = lq_depth_wait(session, depths, count, LQ_DEPTH_DECIDED);
+    }
+    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
+        const struct lq_step step = steps[i];
+
+        lq_queue_run_of(execution, step.name)->depth = depths[i];
+        if (depths[i].ready > before[i].ready) {
+            status = lq_session_refuse(session, LQ_NOT_HELD_TEXT, step.name);
+        } else if (depths[i].empty) {
+            steps[i] = steps[*empty];
+            steps[(*empty)++] = step;
+        }
+    }
+    return status;
+}
+
+/*
+ * Replaces those of the queues that one hold finds empty; they are the first
+ * `*done` steps afterwards.
+ */
+static enum lq_status delete_during_hold(struct lq_execution *execution,
+                                         struct lq_step *steps, size_t count,
+                                         size_t *done)
+{
+    struct lq_session *const session = execution->session;
+    struct lq_stage stage = {execution, steps, count};
+    enum lq_status status = lq_check_leaders(&stage);
+
+    status = status == LQ_OK ? lq_wait_until_empty(&stage) : status;
+    status = status == LQ_OK ? lq_move_until_held(&stage) : status;
+    status = status == LQ_OK ? find_empty(execution, steps, count, done) : status;
+    /* if none is empty, the deletion of the first says what it holds */
+    stage.count = *done = *done > 0 ? *done : 1;
+    lq_hold_defer_stop(&execution->hold, session);
+    status = status == LQ_OK ? lq_hold_poll(&execution->hold, session) : status;
+    status = status == LQ_OK ? delete_guarded(&stage) : status;
+    /* a queue must survive a crash before it gets messages */
+    for (size_t i = 0; i < stage.count && status == LQ_OK; ++i) {
+        const uint64_t now = lq_now_millis();
+
+        status = lq_session_sleep(
+            session, lq_max(lq_run_at(&stage, i)->saved_at, now) - now);
+    }
+    return lq_worse(status, lq_hold_end(&execution->hold, session));
+}
+
+/* Replaces the queues of a stage, with as many holds as they need. */
+static enum lq_status delete_held(const struct lq_stage *stage)
+{
+    /* the order of the steps within a stage means nothing */
+    struct lq_step *const all = stage->execution->steps->items.items;
+    struct lq_step *const steps = all + (stage->steps - all);
+    enum lq_status status = LQ_OK;
+
+    for (size_t first = 0; first < stage->count && status == LQ_OK;) {
+        size_t done = 0;
+
+        status = delete_during_hold(
+            stage->execution, steps + first,
+            lq_min_size(stage->count - first, QUEUES_PER_HOLD), &done);
+        first += done;
+    }
+    return status;
+}
+
+/*
  * How many queues from `first` on to delete next: all that can be proven empty
  * by now. Their new queues are then saved while the other proofs go on.
  */
@@ -147,6 +235,9 @@ enum lq_status lq_delete_stage(const struct lq_stage *stage)
 {
     enum lq_status status = LQ_OK;
 
+    if (stage->execution->hold.command && stage->steps->replacement) {
+        return delete_held(stage);
+    }
     for (size_t first = 0; first < stage->count && status == LQ_OK;) {
         const struct lq_stage group = {stage->execution, stage->steps + first,
                                        next_group(stage, first)};

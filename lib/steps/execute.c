@@ -10,6 +10,7 @@
 #include "steps/backup.h"
 #include "steps/demand.h"
 #include "steps/exchange.h"
+#include "steps/hold_stage.h"
 #include "steps/leader.h"
 #include "steps/probe.h"
 #include "steps/stage.h"
@@ -213,11 +214,14 @@ static enum lq_status unbind_queues(const struct lq_stage *stage)
 
 static enum lq_status delete_exchanges(const struct lq_stage *stage)
 {
-    const enum lq_status status =
-        stage->steps->change
-            ? lq_exchange_guard(stage->execution->session, stage->steps)
-            : lq_guard_bindings(stage);
+    enum lq_status status = lq_hold_exchange(stage);
 
+    if (status == LQ_OK) {
+        status =
+            stage->steps->change
+                ? lq_exchange_guard(stage->execution->session, stage->steps)
+                : lq_guard_bindings(stage);
+    }
     return status == LQ_OK ? send_requests(stage) : status;
 }
 

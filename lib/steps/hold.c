@@ -83,6 +83,7 @@ enum lq_status lq_hold_start(struct lq_hold *hold, struct lq_session *session)
     const int error = errno;
     (void)close(ends[0]);
     hold->input = ends[1];
+    hold->is_alarm = false;
     if (hold->pid > 0) {
         enter(hold, LQ_HOLD_STARTING);
         return LQ_OK;
@@ -196,17 +197,45 @@ static int reap(struct lq_hold *hold)
     return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
+/* Updates `is_alarm`, unless that was done just now in this state. */
+static enum lq_status read_alarm(struct lq_hold *hold,
+                                 struct lq_session *session)
+{
+    if (hold->asked_at > hold->since &&
+        lq_now_millis() - hold->asked_at < ALARM_POLL_MILLIS) {
+        return LQ_OK;
+    }
+    hold->asked_at = lq_now_millis();
+    return lq_hold_is_alarm(session, &hold->is_alarm);
+}
+
+/* An alarm ends with its node, or when somebody else clears it. */
+static enum lq_status poll_hold(struct lq_hold *hold,
+                                struct lq_session *session)
+{
+    const bool was_alarm = hold->is_alarm;
+    const enum lq_status status = read_alarm(hold, session);
+
+    if (status != LQ_OK) {
+        return lq_worse(status, lq_hold_release(hold, session));
+    }
+    return was_alarm && !hold->is_alarm
+               ? fail(hold, session, "has lost its alarm during the hold",
+                      "let nothing else clear it, such as another run")
+               : LQ_OK;
+}
+
 static enum lq_status poll_release(struct lq_hold *hold,
                                    struct lq_session *session)
 {
-    bool is_held = true;
     enum lq_status status = LQ_OK;
 
-    if (!hold->pid && lq_now_millis() - hold->asked_at >= ALARM_POLL_MILLIS) {
-        hold->asked_at = lq_now_millis();
-        status = lq_hold_is_alarm(session, &is_held);
+    if (hold->pid) {
+        hold->is_alarm = true; /* until the broker is asked */
+    } else {
+        status = read_alarm(hold, session);
     }
-    if (!is_held) {
+    if (!hold->is_alarm) {
         close_files(hold);
         enter(hold, LQ_HOLD_OFF);
         lq_hooks_notice(session->hooks, "publishers are released");
@@ -252,10 +281,13 @@ enum lq_status lq_hold_poll(struct lq_hold *hold, struct lq_session *session)
                     "it must hold them, print a line, and run until its input "
                     "ends");
     }
-    if (hold->state == LQ_HOLD_STARTING && has_printed_line(hold)) {
+    if (hold->state == LQ_HOLD_ON) {
+        return poll_hold(hold, session);
+    }
+    if (has_printed_line(hold)) {
         enter(hold, LQ_HOLD_ON);
         lq_hooks_notice(session->hooks, "publishers are held");
-    } else if (hold->state == LQ_HOLD_STARTING && is_overdue(hold)) {
+    } else if (is_overdue(hold)) {
         return fail(hold, session,
                     lq_format(arena, "has printed no line within %d s",
                               TIMEOUT_SECONDS),

@@ -24,7 +24,7 @@ enum lq_hold_state {
     LQ_HOLD_RELEASING /* its input is closed */
 };
 
-/* Each function that refuses leaves the state LQ_HOLD_OFF. */
+/* A refusal that is about the command leaves the state LQ_HOLD_OFF. */
 struct lq_hold {
     /* Set by the caller, who zeroes the rest. NULL: there is none. */
     const char *command;
@@ -37,6 +37,7 @@ struct lq_hold {
     FILE *output;
     FILE *errors;
     uint64_t asked_at; /* when the broker was last asked about alarms */
+    bool is_alarm;     /* its answer, since the command has started */
     /* The session's hooks during lq_hold_defer_stop(), and before; or NULL. */
     struct lilyq_hooks unstoppable;
     const struct lilyq_hooks *hooks;
@@ -49,7 +50,8 @@ enum lq_status lq_hold_start(struct lq_hold *hold,
 /*
  * Advances the state without waiting: to LQ_HOLD_ON at the command's first
  * line, and to LQ_HOLD_OFF once it has ended and the broker has no alarm.
- * Refuses if the command fails, ends by itself, or takes too long for either.
+ * Refuses if the command fails or takes too long for either, and if the command
+ * or its alarm ends during the hold.
  */
 enum lq_status lq_hold_poll(struct lq_hold *hold,
                             struct lq_session *session) LQ_CHECK;

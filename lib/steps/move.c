@@ -8,6 +8,7 @@
 #include "letter/letter.h"
 #include "steps/exchange.h"
 #include "steps/headroom.h"
+#include "steps/hold_stage.h"
 #include "steps/private_copy.h"
 #include "steps/temporary.h"
 #include "transfer/copy_marks.h"
@@ -30,9 +31,13 @@
 /* Messages that expire within this time are noted together. */
 #define EXPIRY_MILLIS 100
 
+#define REORDERED_TEXT "the messages of queue '%s' may be in another order"
+
 struct move {
     struct lq_execution *execution;
     const struct lq_step *step;
+    const struct lq_follower *follower; /* or NULL */
+    bool is_held; /* publishers by name may run, as the run can hold them */
     struct lq_queue_run *source;
     struct lq_queue_run *target;
     struct lq_queue_stats source_before;
@@ -55,6 +60,7 @@ struct move {
     bool reordered;
     uint64_t moved;
     uint64_t arrived; /* published, and not moved to the source by lilyq */
+    uint64_t by_name; /* with `is_held`: moved, and so in no other queue */
     uint64_t dropped;
     uint64_t nacked;
     uint64_t doubtful;
@@ -232,6 +238,7 @@ static enum lq_status prepare(void *data, struct lq_message *message,
         status = copy_message(move, message, returns);
     }
     move->source->by_name += message->exchange.length == 0;
+    move->by_name += move->is_held && message->exchange.length == 0;
     move->target->has_exchange = true;
     message->exchange = lq_bytes_of(move->exchange.exchange.name);
     (void)lq_republish(&how, message, scratch);
@@ -262,8 +269,9 @@ static bool doubts_zero(const struct move *move)
 {
     const struct lq_step *const step = move->step;
 
-    return step->type == LQ_QUORUM && !step->overlaps &&
-           (step->messages > 0 || move->execution->rollback);
+    return move->follower ||
+           (step->type == LQ_QUORUM && !step->overlaps &&
+            (step->messages > 0 || move->execution->rollback));
 }
 
 static enum lq_status attempt(struct move *move, struct lq_drain *drain)
@@ -278,10 +286,12 @@ static enum lq_status attempt(struct move *move, struct lq_drain *drain)
         .prepare = prepare,
         .tick = poll_headroom,
         .data = move,
+        .follower = move->follower,
         .may_fill = true,
         .doubts_zero = doubts_zero(move),
         .window = move->headroom.count > 0 ? OVERFILL_WINDOW : move->paced,
-        .is_fed = move->step->is_fed};
+        .is_fed = move->step->is_fed ||
+                  (move->is_held && lq_is_temporary(move->step->to))};
     /* a message that was nacked comes again, and is no duplicate of itself */
     if (move->deduplicates) {
         status = lq_seen_begin(&move->execution->seen, session->diags->arena);
@@ -407,7 +417,7 @@ static uint64_t count_duplicates(const struct move *move)
     /* consumers may have taken what a renamed queue got twice */
     if (move->step->overlaps ||
         (move->step->both_bound && lq_step_renames(move->step))) {
-        return move->moved;
+        return move->moved - lq_min(move->moved, move->by_name);
     }
     if (move->step->both_bound) {
         return lq_min(move->moved, had + arrived);
@@ -442,7 +452,7 @@ static bool may_have_reordered(const struct move *move)
      */
     return move->reordered || move->doubtful > 0 ||
            (move->moved > 0 &&
-            (step->overlaps ||
+            ((step->overlaps && move->moved > move->by_name) ||
              ((move->moved_through || lq_step_renames(step)) &&
               move->target_before.ready > 0) ||
              (step->reorders && (!step->is_fed || step->both_bound ||
@@ -495,8 +505,7 @@ static void warn_of_changes(const struct move *move, bool was_over_limit,
     const char *const name = is_final ? step->to : step->name;
 
     if (may_have_reordered(move)) {
-        lq_warning(diags, NULL,
-                   "the messages of queue '%s' may be in another order", name);
+        lq_warning(diags, NULL, REORDERED_TEXT, name);
     }
     if (move->moved_through && status == LQ_OK && !step->overlaps &&
         move->moved + move->dropped < move->target->waiting) {
@@ -581,12 +590,16 @@ static enum lq_status check_result(const struct move *move)
     /*
      * An application may bind the new queue as soon as it exists, and what
      * arrives from then on is in both queues. An exact count rules that out.
-     * Consumers allow none, so a handover looks for the binding, unless an
-     * earlier run may have removed it.
+     * Consumers and publishers by name allow none, so the binding is looked
+     * for, unless an earlier run may have removed it.
      */
     bool doubled = move->target->has_others && !step->both_bound &&
                    !lq_is_temporary(step->to);
-    if (status == LQ_OK && doubled && step->replaced->is_live &&
+    if (doubled && move->is_held) {
+        lq_warning(execution->session->diags, NULL, REORDERED_TEXT, step->to);
+    }
+    if (status == LQ_OK && doubled &&
+        (step->replaced->is_live || move->is_held) &&
         (!move->inherits || execution->rollback)) {
         status = lq_may_be_bound(execution->session, step->to, &doubled);
     }
@@ -612,14 +625,32 @@ static enum lq_status check_result(const struct move *move)
                                           &move->backlog, execution->session);
 }
 
-enum lq_status lq_move_step(struct lq_execution *execution,
-                            const struct lq_step *step)
+/* An alarm that a hold has left on would turn a move into duplicates. */
+static enum lq_status check_alarm(const struct move *move)
+{
+    struct lq_session *const session = move->execution->session;
+    bool is_alarm = false;
+    const enum lq_status status = lq_hold_is_alarm(session, &is_alarm);
+
+    return is_alarm ? lq_session_refuse(session,
+                                        "cannot move the messages of queue "
+                                        "'%s' while the broker has an alarm",
+                                        move->step->name)
+                    : status;
+}
+
+static enum lq_status run_move(struct lq_execution *execution,
+                               const struct lq_step *step,
+                               const struct lq_follower *follower)
 {
     struct lq_session *const session = execution->session;
     const bool moves_back = lq_is_temporary(step->name);
     struct move move = {
         .execution = execution,
         .step = step,
+        .follower = follower,
+        .is_held = execution->hold.command && step->replaced &&
+                   !step->replaced->renames,
         .source = lq_queue_run_of(execution, step->name),
         .target = lq_queue_run_of(execution, step->to),
         .limits = step->replaced
@@ -646,6 +677,10 @@ enum lq_status lq_move_step(struct lq_execution *execution,
             session, "queue '%s' is auto-delete, so reading it deletes it",
             step->name);
     }
+    if (status == LQ_OK && move.is_held && execution->rollback &&
+        move.source_before.ready > 0) {
+        status = check_alarm(&move);
+    }
     if (status == LQ_OK &&
         (lq_stats_are_proven(&move.source_before) || doubts_zero(&move))) {
         move.deduplicates =
@@ -667,18 +702,34 @@ enum lq_status lq_move_step(struct lq_execution *execution,
                : status;
 }
 
-enum lq_status lq_move_late(struct lq_execution *execution,
+enum lq_status lq_move_step(struct lq_execution *execution,
                             const struct lq_step *step)
 {
+    return run_move(execution, step, NULL);
+}
+
+enum lq_status lq_move_rest(struct lq_execution *execution,
+                            const struct lq_step *step,
+                            const struct lq_follower *follower)
+{
     struct lq_queue_run *const run = lq_queue_run_of(execution, step->name);
-    const uint64_t by_name = run->by_name;
     const bool classic = run->depth.classic;
     struct lq_step move = *step;
 
     move.to = move.partner;
     move.overlaps = true;
-    const enum lq_status status = lq_move_step(execution, &move);
+    const enum lq_status status = run_move(execution, &move, follower);
     run->depth.classic = classic; /* so the broker still guards the deletion */
+    return status;
+}
+
+enum lq_status lq_move_late(struct lq_execution *execution,
+                            const struct lq_step *step)
+{
+    struct lq_queue_run *const run = lq_queue_run_of(execution, step->name);
+    const uint64_t by_name = run->by_name;
+    const enum lq_status status = lq_move_rest(execution, step, NULL);
+
     run->by_name = run->accepts_by_name ? by_name : run->by_name;
     return status == LQ_OK && run->by_name > by_name
                ? lq_session_busy(execution->session, LQ_BY_NAME_TEXT,

@@ -33,6 +33,14 @@ struct drain_wait {
     uint64_t guarded;
 };
 
+/* Whether a hold follows, before which the ready messages are moved. */
+static bool precedes_hold(const struct drain_wait *wait,
+                          const struct lq_step *step)
+{
+    return wait->stage->execution->hold.command && step->replacement &&
+           step->role != LQ_ROLE_RETRY;
+}
+
 static void begin(struct drain_wait *wait)
 {
     const struct lq_stage *const stage = wait->stage;
@@ -48,7 +56,8 @@ static void begin(struct drain_wait *wait)
         wait->delay_millis = lq_max(
             wait->delay_millis, lq_max(step->delay_millis, step->least_millis));
         messages += step->messages;
-        if ((step->replacement || lq_step_renames(step)) && run->by_name > 0) {
+        if ((step->replacement || lq_step_renames(step)) && run->by_name > 0 &&
+            !precedes_hold(wait, step)) {
             wait->watch_millis = BY_NAME_MILLIS;
         }
     }
@@ -148,7 +157,8 @@ static enum lq_status check_queue(struct drain_wait *wait, size_t index)
                          "queue '%s' has a consumer: stop it first", step->name)
                    : LQ_OK;
     }
-    return depth->ready > 0 && step->partner && step->role != LQ_ROLE_RETRY
+    return depth->ready > 0 && step->partner && step->role != LQ_ROLE_RETRY &&
+                   !precedes_hold(wait, step)
                ? move_late(wait, index)
                : LQ_OK;
 }
@@ -169,8 +179,12 @@ static enum lq_status poll_queues(struct drain_wait *wait,
         status = check_queue(wait, i);
         wait->progressed += lq_now_millis() - before; /* a move is no wait */
         messages += depth->total.value;
+        const bool is_settled =
+            precedes_hold(wait, &wait->stage->steps[i])
+                ? depth->fresh && depth->held.value + depth->unacked.value == 0
+                : depth->empty;
         if (!*busy &&
-            (!depth->empty || (!wait->drains && depth->consumers > 0))) {
+            (!is_settled || (!wait->drains && depth->consumers > 0))) {
             *busy = depth;
         }
     }

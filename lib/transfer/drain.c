@@ -10,6 +10,7 @@
 #include "transfer/rescue.h"
 
 #define SLICE_MILLIS 5     /* a wait for confirms while deliveries may arrive */
+#define FOLLOW_MILLIS 1    /* the same if each must be forwarded at once */
 #define IDLE_MILLIS 50     /* a wait for deliveries */
 #define CHECK_MILLIS 500   /* between two passive declares of the source */
 #define SETTLE_MILLIS 5000 /* for the source to apply the last settlements */
@@ -37,7 +38,9 @@ struct drain_round {
     uint64_t backlog;    /* ready messages at the last count */
     uint64_t goal;       /* `received` at which to count again */
     uint64_t checked_at; /* time of the last count */
+    uint64_t received_at; /* time of the last delivery */
     uint64_t busy_at;    /* when the mover last had work */
+    bool is_followed;    /* to the end: the follower is done */
     enum lq_status failure;
 };
 
@@ -95,6 +98,7 @@ static enum lq_status note_delivery(struct drain_round *round,
     enum lq_status status = LQ_OK;
 
     ++round->received;
+    round->received_at = lq_now_millis();
     if (lq_delivery_count(delivery) == 0 && !is_surveyed_quorum(round)) {
         return LQ_OK;
     }
@@ -204,6 +208,11 @@ static enum lq_status check_source(struct drain_round *round)
                                "somebody else has begun to consume queue '%s'",
                                drain->from);
     }
+    if (drain->follower) {
+        round->backlog = stats.ready;
+        round->goal = round->received + stats.ready;
+        return LQ_OK;
+    }
     if (round->received >= round->goal) {
         done = stats.ready == 0 ||
                (drain->is_fed && stats.ready >= round->backlog);
@@ -219,13 +228,14 @@ static enum lq_status check_progress(struct drain_round *round)
     const struct lq_mover *const mover = &round->mover;
     const uint64_t timeout = session->connection.answer_timeout_millis;
     const uint64_t now = lq_now_millis();
+    const bool follows = round->drain->follower != NULL;
 
-    if (mover->alarm) {
+    if (mover->alarm && !follows) {
         round->drain->end = LQ_DRAIN_BLOCKED;
         return lq_session_refuse(
             session, "the broker is blocked by an alarm (%s)", mover->alarm);
     }
-    if (!lq_mover_is_idle(mover)) {
+    if (!lq_mover_is_idle(mover) || (follows && round->backlog == 0)) {
         round->busy_at = now;
     }
     if (lq_publisher_in_flight(mover->publisher) > 0 &&
@@ -239,10 +249,36 @@ static enum lq_status check_progress(struct drain_round *round)
             session, "queue '%s' has messages that the broker does not deliver",
             round->drain->from);
     }
-    return round->received >= round->goal ||
+    return (round->received >= round->goal && !follows) ||
                    now - round->checked_at >= CHECK_MILLIS
                ? check_source(round)
                : LQ_OK;
+}
+
+/* Tells the follower how the drain stands, and ends the drain if it says so. */
+static void ask_follower(struct drain_round *round)
+{
+    const struct lq_follower *const follower = round->drain->follower;
+    struct lq_consumer *const consumer = round->session->consumer;
+    struct lq_mover *const mover = &round->mover;
+    const struct lq_drain_state state = {
+        .backlog = round->backlog,
+        .received_at = round->received_at,
+        .is_idle = lq_mover_is_idle(mover),
+        .is_blocked = mover->alarm && !lq_mover_is_idle(mover),
+        .is_cancelled = round->is_followed,
+        .is_stopping = mover->stop != LILYQ_DLQ_NO_STOP};
+    bool is_done = false;
+    enum lq_status status = follower->follow(follower->data, &state, &is_done);
+
+    if (status == LQ_OK && is_done && !round->is_followed) {
+        round->is_followed = true;
+        status = lq_consumer_cancel(consumer);
+    }
+    if (status != LQ_OK && round->failure == LQ_OK) {
+        round->failure = status;
+        lq_mover_stop(mover, LILYQ_DLQ_STOPPED, NULL);
+    }
 }
 
 /* After a failure of the source, the confirms in flight are still collected. */
@@ -269,6 +305,7 @@ static enum lq_status move(struct drain_round *round)
 {
     struct lq_consumer *const consumer = round->session->consumer;
     struct lq_mover *const mover = &round->mover;
+    const uint64_t slice = round->drain->follower ? FOLLOW_MILLIS : SLICE_MILLIS;
     enum lq_status status = lq_mover_start(mover);
 
     while (status == LQ_OK &&
@@ -276,6 +313,9 @@ static enum lq_status move(struct drain_round *round)
                                          lq_consumer_is_active(consumer)))) {
         const uint64_t received = round->received;
 
+        if (round->drain->follower) {
+            ask_follower(round);
+        }
         if (mover->stop == LILYQ_DLQ_NO_STOP) {
             feed(round);
         }
@@ -283,7 +323,7 @@ static enum lq_status move(struct drain_round *round)
         status = lq_mover_step(mover, round->received > received ||
                                               lq_mover_is_idle(mover)
                                           ? 0
-                                          : lq_now_millis() + SLICE_MILLIS);
+                                          : lq_now_millis() + slice);
     }
     return lq_mover_finish(mover, status);
 }

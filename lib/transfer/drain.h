@@ -19,6 +19,27 @@ enum lq_drain_end {
     LQ_DRAIN_FAILED      /* anything else */
 };
 
+/* What a drain tells its follower. */
+struct lq_drain_state {
+    uint64_t backlog;     /* ready in the source, counted twice a second */
+    uint64_t received_at; /* lq_now_millis() of the last delivery; 0: none */
+    bool is_idle;         /* all deliveries are confirmed and acknowledged */
+    bool is_blocked;      /* an alarm keeps one of them from being confirmed */
+    bool is_cancelled;    /* the consumer; only its last deliveries are moved */
+    bool is_stopping;     /* after a failure: only confirms are awaited */
+};
+
+/*
+ * Keeps a drain open on an empty queue and during an alarm. `follow` is called
+ * at least every 50 ms, under the rules of `prepare`, and ends the drain by
+ * setting `*is_done`.
+ */
+struct lq_follower {
+    enum lq_status (*follow)(void *data, const struct lq_drain_state *state,
+                             bool *is_done);
+    void *data;
+};
+
 struct lq_drain {
     /* Set by the caller, who zeroes the rest. */
     struct lq_session *session;
@@ -35,6 +56,8 @@ struct lq_drain {
     /* Called twice a second, under the same rules. May be NULL. */
     enum lq_status (*tick)(void *data);
     void *data;
+    /* NULL: none. It needs `is_fed` and `doubts_zero`. */
+    const struct lq_follower *follower;
     bool may_fill;    /* LQ_DRAIN_FULL is LQ_REFUSED without an error */
     bool is_fed;      /* messages keep arriving: end once the backlog stops
                          shrinking */
