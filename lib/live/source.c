@@ -1,10 +1,13 @@
 #include "live/source.h"
 
 #include "base/file.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "broker/check.h"
+#include "broker/url.h"
 #include "live/cluster.h"
 #include "live/read.h"
+#include "json/value.h"
 
 /* What lq_live_persist() calls again and again. */
 struct attempt {
@@ -37,13 +40,53 @@ struct vhost_request {
     struct lq_live *live;
 };
 
+/*
+ * Raises the queues' counts to their listed consumers. The list shows a new
+ * consumer up to one interval of the statistics before its queue counts it.
+ */
+static enum lq_status count_listed_consumers(struct lq_management *management,
+                                             const struct lq_live *live)
+{
+    struct lq_map counts = {.arena = live->arena};
+    json_t *list = NULL;
+    const enum lq_status status = lq_management_json(
+        management,
+        lq_format(live->arena,
+                  "consumers/%s?columns=queue.name,channel_details.name",
+                  lq_url_encode(live->arena, live->vhost)),
+        LQ_JSON_IF_ANY, &list);
+
+    for (size_t i = 0; i < json_array_size(list); ++i) {
+        const json_t *const item = json_array_get(list, i);
+        const char *const name =
+            lq_json_get_text(json_object_get(item, "queue"), "name", "");
+        struct lq_live_queue *const queue = lq_live_queue(live, name);
+        uint64_t *const count =
+            lq_map_keep(&counts, name, lq_alloc(live->arena, sizeof(*count)));
+
+        /* a consumer can stay in the list after its channel has gone */
+        if (queue && count &&
+            lq_json_get_text(json_object_get(item, "channel_details"), "name",
+                             NULL)) {
+            ++*count;
+            queue->consumers = lq_max(queue->consumers, *count);
+        }
+    }
+    return lq_arena_status(live->arena, status);
+}
+
 static enum lq_status ask(void *data)
 {
     const struct vhost_request *const request = data;
     const struct lq_client *const client = request->client;
+    const enum lq_status status =
+        lq_live_ask(client->management, client->vhost, request->wants,
+                    client->diags, request->live);
 
-    return lq_live_ask(client->management, client->vhost, request->wants,
-                       client->diags, request->live);
+    /* other runs count consumers over AMQP */
+    return status == LQ_OK && client->is_preview && request->wants->figures
+               ? count_listed_consumers(client->management, request->live)
+               : status;
 }
 
 enum lq_status lq_live_fetch(struct lq_client *client,

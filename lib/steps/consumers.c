@@ -46,7 +46,8 @@ enum lq_status lq_consumers_list(struct lq_session *session,
             json_is_true(json_object_get(item, "ack_required")),
             json_is_true(json_object_get(item, "exclusive")),
             json_object_get(item, "arguments"),
-            lq_count_in(item, "prefetch_count").value};
+            lq_count_in(item, "prefetch_count").value,
+            channel};
 
         /* the API may still list the watcher of by_name.c */
         if (lq_count_in(consumer.arguments, "x-priority").value == INT32_MAX &&
@@ -83,8 +84,12 @@ uint64_t lq_consumers_of(const struct lq_consumers *consumers,
     return count;
 }
 
-/* Adds a connection, and refuses if the user may not close it. */
+/*
+ * Adds a connection, and refuses if the user may not close it. The `details` of
+ * a consumer, or NULL, serve if the API does not show the connection itself.
+ */
 static enum lq_status add_closing(struct lq_session *session, const char *name,
+                                  const json_t *details,
                                   struct lq_replaced *item,
                                   struct lq_consumers *consumers)
 {
@@ -93,7 +98,8 @@ static enum lq_status add_closing(struct lq_session *session, const char *name,
     const char *lack = NULL;
     json_t *found = NULL;
     enum lq_status status = lq_ask_about(session, "connections", name, &found);
-    const char *const user = lq_json_get_text(found, "user", "?");
+    const json_t *const shown = found ? found : details;
+    const char *const user = lq_json_get_text(shown, "user", "?");
     const char *const label =
         lq_json_get_text(found, "user_provided_name", name);
 
@@ -104,9 +110,9 @@ static enum lq_status add_closing(struct lq_session *session, const char *name,
         .name = name,
         .text =
             lq_format(arena, "connection '%s' of user '%s' from %s:%lld", label,
-                      user, lq_json_get_text(found, "peer_host", "?"),
-                      json_integer_value(json_object_get(found, "peer_port"))),
-        .client = lq_client_of(found, arena),
+                      user, lq_json_get_text(shown, "peer_host", "?"),
+                      json_integer_value(json_object_get(shown, "peer_port"))),
+        .client = lq_client_of(shown, arena),
         .queues = "",
         .item = item,
         .label = label};
@@ -286,7 +292,8 @@ enum lq_status lq_closings_find(struct lq_session *session,
         struct lq_replaced *const item = lq_map_get(queues, all[i].queue);
 
         if (item && !lq_map_get(&consumers->by_name, all[i].connection)) {
-            status = add_closing(session, all[i].connection, item, consumers);
+            status = add_closing(session, all[i].connection, all[i].details,
+                                 item, consumers);
         }
     }
     for (size_t i = 0; i < count && status == LQ_OK; ++i) {
@@ -374,7 +381,7 @@ enum lq_status lq_closing_is_safe(struct lq_session *session,
 
     session->busy = &busy;
     status = status == LQ_OK
-                 ? add_closing(session, connection, NULL, &consumers)
+                 ? add_closing(session, connection, NULL, NULL, &consumers)
                  : status;
     status = status == LQ_OK ? check_dependents(session, &consumers) : status;
     session->busy = NULL;

@@ -19,7 +19,8 @@ struct lq_listed_consumer {
     bool acknowledges;
     bool exclusive;
     const json_t *arguments;
-    uint64_t prefetch; /* 0: no limit */
+    uint64_t prefetch;     /* 0: no limit */
+    const json_t *details; /* of its channel, with the user and the address */
 };
 
 /* Whether a connection publishes. Of its channels, the highest value counts. */

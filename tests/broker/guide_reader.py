@@ -237,8 +237,8 @@ def consuming(shop, queue):
     consumer = threading.Thread(target=consume)
     consumer.start()
     try:
-        broker.wait_until(lambda: broker.api("GET", f"consumers/{shop.vhost.name}"),
-                          "the API shows the consumer")
+        broker.wait_until(lambda: any(each["channel_details"] for each in broker.api(
+            "GET", f"consumers/{shop.vhost.name}")), "the API shows the consumer's connection")
         yield handled
     finally:
         done.set()

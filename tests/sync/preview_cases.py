@@ -33,11 +33,22 @@ def monitor(test):
         broker.api("DELETE", f"users/{user}")
 
 
-def preview(test, *arguments, has_amqp_login=True):
+class Lagging(writes.Http):
+    """Changes a part of the requests, so that the API answers as it can for a moment."""
+
+    def __init__(self, lines, change):
+        super().__init__(lines)
+        self.change = change
+
+    def forward(self, side, data):
+        super().forward(side, data.replace(*self.change) if side == relay.CLIENT else data)
+
+
+def preview(test, *arguments, has_amqp_login=True, change=(b"", b"")):
     """Run a preview, which may send only GET requests, and return its result."""
     written, password = [], broker.setting("PASSWORD")
     with monitor(test) as user, relay.Relay(broker.setting("PORT"), relay.Link) as amqp, \
-            relay.Relay(broker.setting("API_PORT"), writes.Http, written) as http:
+            relay.Relay(broker.setting("API_PORT"), Lagging, written, change) as http:
         login = f"{user}:{password}@" if has_amqp_login else "deployer@"
         urls = {"LILYQ_URL": f"amqp://{login}{broker.HOST}:{amqp.port}/{test.vhost.name}",
                 "LILYQ_MANAGEMENT_URL": f"http://{user}:{password}@{broker.HOST}:{http.port}"}
@@ -90,11 +101,27 @@ def shows_a_replacement_with_its_backlog(test):
 def names_the_connection_that_live_closes(test):
     deploy(test, typed("classic"))
     with listed(test, Worker(test)):
-        broker.wait_until(
-            lambda: broker.api("GET", f"queues/{test.vhost.name}/jobs").get("consumers"),
-            "the statistics count the consumer")
-        assert "closes connection 'shop-7'" in compare(test, typed("quorum"), "--live")
+        said = compare(test, typed("quorum"), "--live")
+        assert "closes connection 'shop-7'" in said, said
         assert "'--live'" in compare(test, typed("quorum"), status=4)
+
+
+def sees_a_consumer_that_its_queue_does_not_count_yet(test):
+    uncounted = b"message_bytes,consumers", b"message_bytes"
+    deploy(test, typed("classic"))
+    with listed(test, Worker(test)):
+        said = compare(test, typed("quorum"), "--live", change=uncounted)
+        assert "closes connection 'shop-7'" in said, said
+        compare(test, typed("quorum"), status=4, change=uncounted)
+
+
+def names_a_connection_that_the_api_does_not_show(test):
+    deploy(test, typed("classic"))
+    with listed(test, Worker(test)):
+        save(test, "d.json", typed("quorum"))
+        said = preview(test, "--live", "d.json", change=(b"/connections/", b"/connections/gone"))
+    assert f"closes connection '{broker.HOST}:" in " ".join(said.stdout.split()), said
+    assert "'?'" not in said.stdout + said.stderr, said
 
 
 def shows_a_policy_change_without_an_amqp_password(test):
@@ -143,6 +170,8 @@ def shows_changed_entries(test):
 CASES = [
     (shows_a_replacement_with_its_backlog,),
     (names_the_connection_that_live_closes,),
+    (sees_a_consumer_that_its_queue_does_not_count_yet,),
+    (names_a_connection_that_the_api_does_not_show,),
     (shows_a_policy_change_without_an_amqp_password,),
     (refuses_a_loss,),
     (shows_what_an_owner_removes,),
