@@ -161,7 +161,8 @@ static bool is_bucket_unbound(const struct lq_step *step)
 /* Only exchanges feed an entry's retry and dead-letter queues. */
 static bool may_get_messages_by_name(const struct lq_step *step)
 {
-    return !strstr(step->name, LQ_RETRY_EXCHANGE_SUFFIX ".") &&
+    return !step->only_routed &&
+           !strstr(step->name, LQ_RETRY_EXCHANGE_SUFFIX ".") &&
            !strstr(step->name, LQ_DEAD_LETTER_QUEUE_SUFFIX);
 }
 

@@ -70,6 +70,7 @@ struct lq_step {
     bool both_bound;     /* a move between queues that were found bound alike */
     bool reorders;       /* a move to a queue that may hold newer messages */
     bool amqp10;         /* a move of messages that may be AMQP 1.0's */
+    bool only_routed;    /* deletes a queue that gets no messages by name */
     bool is_unread;      /* a move of messages that no check has read */
     bool fewer_replicas; /* declares a queue on fewer nodes than its former */
     bool updates;        /* sets a record that exists */

@@ -11,7 +11,8 @@ import types
 from live_cases import Worker, listed, typed
 from migrate import DECLARE, binding, definitions, policy, queue, run, type_of
 from migrate_counts import Before
-from plan_cases import DIRECT, WHOLE, attempt, await_count, shovel, whole, writes_nothing
+from plan_cases import (DIRECT, WHOLE, attempt, await_count, await_published, shovel, whole,
+                        writes_nothing)
 from sync_cases import deploy, request, review, save
 
 import broker
@@ -151,6 +152,7 @@ def is_the_same_with_live_for_idle_queues(test):
                      for kind in ("classic", "quorum"))
     deploy(test, before)
     test.fill(range(20))
+    await_published(test, "shop", 20)
     with user(test, "policymaker,monitoring") as name, listed(test, Worker(test, queues=["mail"])):
         plain, live = (json.loads(run(test, after, "sync", "-n", "-o", "json", "--user", name,
                                       *more, status=3).stdout) for more in ((), ("--live",)))

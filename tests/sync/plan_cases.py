@@ -67,6 +67,13 @@ def await_count(test, name, count):
                                   for item in test.vhost.statistics()), f"{name} shows {count}")
 
 
+def await_published(test, exchange, count):
+    """Wait for the total of an exchange, by which a review judges the default exchange."""
+    path = f"exchanges/{test.vhost.name}/{exchange}"
+    broker.wait_until(lambda: broker.api("GET", path).get("message_stats", {}).get("publish_in")
+                      == count, f"{exchange} shows {count}")
+
+
 def lists_every_difference_of_a_queue(test):
     deploy(test, definitions(queue("jobs", max_length=111, message_ttl=7200000,
                                    dead_letter_exchange="amq.fanout")))

@@ -1,20 +1,22 @@
 """Previews by a user who may only monitor, against the deployer's dry runs. Prints TAP."""
 
 import contextlib
+import json
 import os
 import re
 import subprocess
 
 from live_cases import Worker, listed, typed
 from migrate import definitions, policy, queue, run
-from plan_cases import await_count
+from plan_cases import await_count, await_published, dry_runs
 from sync_cases import deploy, save
 
 import broker
 import relay
 import states
+import views
 import writes
-from fixture import entry
+from fixture import entry, publish
 
 CAVEAT = "Only the deployment can check permissions, shovels, messages and exact counts."
 
@@ -124,6 +126,63 @@ def names_a_connection_that_the_api_does_not_show(test):
     assert "'?'" not in said.stdout + said.stderr, said
 
 
+def says_whether_a_closed_connection_publishes(test, mode, words):
+    def prepare(channel):
+        second = channel.connection.channel()
+        if mode == "confirms":
+            second.confirm_delivery()
+        elif mode == "transactions":
+            second.tx_select()
+        if mode != "nothing":
+            second.basic_publish("amq.fanout", "", "")
+        if mode == "transactions":
+            second.tx_commit()
+
+    def is_shown():
+        return any(each.get("message_stats", {}).get("publish")
+                   and (each.get("confirm") or each.get("transactional") or mode == "plain")
+                   for each in broker.api("GET", f"vhosts/{test.vhost.name}/channels"))
+
+    deploy(test, typed("classic"))
+    with listed(test, Worker(test, prepare)):
+        broker.wait_until(lambda: mode == "nothing" or is_shown(), "the API shows the channel")
+        text, markdown, saved = dry_runs(test, typed("quorum"), "--live")
+        hidden = compare(test, typed("quorum"), "--live", change=(b"=rates_mode", b"=node"))
+    assert not list(views.unreadable(text)), text
+    for view in " ".join(text.split()), markdown, json.dumps(saved["warnings"]):
+        assert re.findall("publishes on connection 'shop-7'[^,]*, ([a-z ]*)", view) == words, view
+    assert "does not show whether a client also publishes" in hidden, hidden
+
+
+def leaves_out_an_unused_default_exchange(test):
+    def warns(**how):
+        return "default exchange" in compare(test, typed("quorum"), **how)
+
+    deploy(test, typed("classic"))
+    assert warns(), "no totals, as after a restart"
+    fill(test)
+    await_published(test, "shop", 30)
+    assert not warns()
+    assert warns(change=(b"message_stats.publish_in", b"type")), "no statistics"
+    test.vhost.channel.queue_declare("other", durable=True)
+    publish(test.vhost.channel, 0, "", "other")
+    await_published(test, "amq.default", 1)
+    assert warns()
+
+
+def distrusts_totals_that_are_below_the_backlog(test):
+    """The total of a deleted exchange is gone, like all totals after a restart."""
+    deploy(test, typed("classic"))
+    test.vhost.channel.exchange_declare("former")
+    test.vhost.channel.queue_bind("jobs", "former", "jobs")
+    test.fill(range(5), "former")
+    test.vhost.channel.exchange_delete("former")
+    test.fill([5])
+    await_count(test, "jobs", 6)
+    await_published(test, "shop", 1)
+    assert "default exchange" in compare(test, typed("quorum"))
+
+
 def shows_a_policy_change_without_an_amqp_password(test):
     deploy(test, capped(1000))
     assert "max-length: 1000 -> 2000" in compare(test, capped(2000), has_amqp_login=False)
@@ -172,6 +231,12 @@ CASES = [
     (names_the_connection_that_live_closes,),
     (sees_a_consumer_that_its_queue_does_not_count_yet,),
     (names_a_connection_that_the_api_does_not_show,),
+    (says_whether_a_closed_connection_publishes, "nothing", []),
+    (says_whether_a_closed_connection_publishes, "plain", ["without confirms"]),
+    (says_whether_a_closed_connection_publishes, "confirms", ["with confirms"]),
+    (says_whether_a_closed_connection_publishes, "transactions", ["with confirms"]),
+    (leaves_out_an_unused_default_exchange,),
+    (distrusts_totals_that_are_below_the_backlog,),
     (shows_a_policy_change_without_an_amqp_password,),
     (refuses_a_loss,),
     (shows_what_an_owner_removes,),
