@@ -6,12 +6,12 @@
 #include "live/status.h"
 #include "steps/publishers.h"
 #include "transfer/depth.h"
+#include "transfer/poll.h"
 
 #include <string.h>
 
 /* Readings in which a queue that goes with a connection must have a backlog. */
 #define BACKLOG_READINGS 10
-#define POLL_MILLIS 100
 
 enum lq_status lq_ask_about(struct lq_session *session, const char *list,
                             const char *name, json_t **out)
@@ -230,20 +230,20 @@ static enum lq_status check_dependent(struct lq_session *session,
             closing = lq_map_get(&consumers->by_name, all[i].connection);
         }
     }
-    for (unsigned i = 0; closing && i < BACKLOG_READINGS && status == LQ_OK;
-         ++i) {
+    struct lq_poll poll = lq_poll_of(session, LQ_NEVER, LQ_QUICK_POLL_MILLIS);
+    bool has_backlog = false;
+
+    while (closing && lq_poll_next(&poll, &status)) {
         struct lq_map totals;
 
         status = lq_totals_read(session->management, session->live.vhost,
                                 session->diags, &totals);
         const struct lq_count left = lq_totals_of(&totals, queue).messages;
-        if (status != LQ_OK ||
-            (left.known && left.value <= lq_consumers_of(consumers, queue))) {
-            return status;
-        }
-        status = lq_session_sleep(session, POLL_MILLIS);
+        has_backlog =
+            !left.known || left.value > lq_consumers_of(consumers, queue);
+        poll.is_done = !has_backlog || poll.rounds == BACKLOG_READINGS;
     }
-    if (closing) {
+    if (status == LQ_OK && has_backlog) {
         lq_session_busy(
             session,
             "closing %s would delete queue '%s', which is exclusive or "
