@@ -510,7 +510,8 @@ def judge(scenario, verbose):
               "connections closed": sum(each.times_closed > 0 for each in trial.consumers),
               "of them more than once": sum(each.times_closed > 1 for each in trial.consumers)}
     if trial.hold:
-        totals |= {"holds": len(trial.hold.lengths), "lost by name after a kill": len(trial.excused)}
+        totals |= {"holds": len(trial.hold.lengths),
+                   "lost by name after a kill": len(trial.excused)}
     outcome = {DONE: "completed", PARTLY: "rolled back"}.get(results[-1].status, "failed")
     errors = [f"{each.name} met: {dict(each.errors)}"
               for each in (*trial.publishers, *trial.consumers) if each.errors]
