@@ -106,11 +106,12 @@ VERSION_SCRIPTS := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/disc
 	definitions/migrate definitions/migrate-counts definitions/prune definitions/prune-routes \
 	definitions/records definitions/records-backlog definitions/oracle-whole \
 	cluster/members cluster/balancer cluster/mirrored broker/one-target sync/plan sync/review \
-	definitions/review sync/pipeline)
+	definitions/review sync/pipeline definitions/default-type)
 # 3.13 lies between versions that CI tests. It gets the table of behaviours, the reads
 # and moves of messages, and a cluster with Mnesia and with mirrored queues.
 VERSION_SCRIPTS_3_13 := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/discard release/live \
-	migrate/migrate definitions/migrate definitions/to-quorum cluster/members cluster/mirrored)
+	migrate/migrate definitions/migrate definitions/to-quorum cluster/members cluster/mirrored \
+	definitions/default-type)
 
 # The newest version changes what an import takes, what restarts a link, and what counts
 # towards a byte limit.

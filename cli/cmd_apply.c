@@ -60,6 +60,11 @@ const struct option_row option_update_passwords = {
     .sets = LILYQ_OPTION_UPDATE_PASSWORDS,
     .help = "with --whole-file, set the file's passwords where the broker has "
             "others"};
+const struct option_row option_force_default_type = {
+    .name = "force-default-type",
+    .sets = LILYQ_OPTION_FORCE_DEFAULT_TYPE,
+    .help = "change a vhost's default queue type although a delay queue may "
+            "then lose messages"};
 
 static const struct option_row *const options[] = {&format_option,
                                                    &option_input,
@@ -71,6 +76,7 @@ static const struct option_row *const options[] = {&format_option,
                                                    &option_create_vhost,
                                                    &update_option,
                                                    &option_update_passwords,
+                                                   &option_force_default_type,
                                                    NULL};
 static const struct option_row *const apply_options[] = {&dry_run_option,
                                                          &no_preflight_option,
@@ -468,7 +474,8 @@ static enum exit_code check_saved_plan(struct invocation *invocation)
 static bool is_consistent(const struct invocation *invocation)
 {
     static const struct option_row *const updates[] = {
-        &update_option, &option_update_passwords, NULL};
+        &update_option, &option_update_passwords, &option_force_default_type,
+        NULL};
 
     return (option_text(invocation, &option_whole_file) ||
             options_absent(invocation, updates, "needs '--whole-file'")) &&

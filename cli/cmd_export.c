@@ -5,6 +5,7 @@
 #include "input.h"
 #include "output.h"
 #include "owner.h"
+#include "steps.h"
 #include "watch.h"
 
 static const struct option_row whole_option = {
@@ -18,6 +19,12 @@ static const struct option_row quorum_option = {
             "suit them; "
             "from FILE, if one is named"};
 
+static const struct option_row default_type_option = {
+    .name = "default-type",
+    .sets = LILYQ_OPTION_DEFAULT_TYPE,
+    .help = "with --to-quorum, also make quorum the vhost's default queue "
+            "type, for clients that declare no type"};
+
 static const struct option_row passwords_option = {
     .name = "keep-passwords",
     .sets = LILYQ_OPTION_KEEP_PASSWORDS,
@@ -25,8 +32,10 @@ static const struct option_row passwords_option = {
             "FILE"};
 
 static const struct option_row *const options[] = {
-    &option_printed_owner, &quorum_option, &whole_option,
-    &passwords_option,     &option_env,    NULL};
+    &option_printed_owner, &quorum_option,
+    &default_type_option,  &option_force_default_type,
+    &whole_option,         &passwords_option,
+    &option_env,           NULL};
 
 static enum exit_code run_command(struct invocation *invocation)
 {
@@ -36,7 +45,13 @@ static enum exit_code run_command(struct invocation *invocation)
     const bool from_file = invocation->options.operand_count > 0;
     enum exit_code code = EXIT_DONE;
 
-    if (!owner_is_valid(invocation)) {
+    if (!owner_is_valid(invocation) ||
+        !(option_text(invocation, &quorum_option) ||
+          option_absent(invocation, &default_type_option,
+                        "needs '--to-quorum'")) ||
+        !(option_text(invocation, &default_type_option) ||
+          option_absent(invocation, &option_force_default_type,
+                        "needs '--default-type'"))) {
         return EXIT_INVALID;
     }
     if (from_file && !option_text(invocation, &quorum_option)) {

@@ -29,6 +29,7 @@ extern const struct option_row option_owns_vhost;
 extern const struct option_row option_no_owns_vhost;
 extern const struct option_row option_move_letters;
 extern const struct option_row option_update_passwords;
+extern const struct option_row option_force_default_type;
 
 /* An option of apply that migrate has too. */
 extern const struct option_row option_no_confirm;

@@ -235,6 +235,12 @@ enum lilyq_option {
     /* 0 or 1: each change of state of a switch of LILYQ_OPTION_LIVE is a notice
      */
     LILYQ_OPTION_LOG_TRANSITIONS,
+    /* 0 or 1: change the default queue type of a virtual host although a delay
+     * queue with an expiry may then lose its messages */
+    LILYQ_OPTION_FORCE_DEFAULT_TYPE,
+    /* 0 or 1: with LILYQ_OPTION_TO_QUORUM, lilyq_export() also writes quorum as
+     * the default queue type */
+    LILYQ_OPTION_DEFAULT_TYPE,
 };
 
 /*

@@ -51,6 +51,8 @@ struct lq_apply_request lq_session_apply_request(
         .records = {.owns_vhosts =
                         lq_option_number(run, LILYQ_OPTION_OWNS_VHOST),
                     .update = lq_option_number(run, LILYQ_OPTION_UPDATE),
+                    .forces_default_type =
+                        lq_option_number(run, LILYQ_OPTION_FORCE_DEFAULT_TYPE),
                     .update_passwords =
                         lq_option_number(run, LILYQ_OPTION_UPDATE_PASSWORDS)},
         .render_definitions = render_definitions};

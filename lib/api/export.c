@@ -8,6 +8,10 @@ enum lilyq_status lilyq_export(struct lilyq *run,
                                const struct lilyq_sink *sink)
 {
     const bool to_quorum = lq_option_number(run, LILYQ_OPTION_TO_QUORUM);
+    const struct lq_conversion conversion = {
+        .sets_default = lq_option_number(run, LILYQ_OPTION_DEFAULT_TYPE),
+        .forces_default =
+            lq_option_number(run, LILYQ_OPTION_FORCE_DEFAULT_TYPE)};
     const bool keep_passwords =
         lq_option_number(run, LILYQ_OPTION_KEEP_PASSWORDS);
     const struct lq_topology *const plan = lq_session_plan(run);
@@ -18,8 +22,8 @@ enum lilyq_status lilyq_export(struct lilyq *run,
     if (to_quorum && !connection) {
         status =
             plan && !lq_has_v2_part(plan)
-                ? lq_export_files(&run->wanted, keep_passwords, &run->diags,
-                                  sink)
+                ? lq_export_files(&run->wanted, conversion, keep_passwords,
+                                  &run->diags, sink)
                 : lq_error(
                       &run->diags, NULL,
                       "'--to-quorum' converts definitions files only; in a "
@@ -33,7 +37,8 @@ enum lilyq_status lilyq_export(struct lilyq *run,
         if (status == LQ_OK) {
             status = lq_export(
                 client, lq_option_number(run, LILYQ_OPTION_WHOLE_FILE),
-                to_quorum, lq_option_text(run, LILYQ_OPTION_OWNER), sink);
+                to_quorum ? &conversion : NULL,
+                lq_option_text(run, LILYQ_OPTION_OWNER), sink);
         }
     } else {
         status = lq_error(&run->diags, NULL,

@@ -12,6 +12,7 @@
 #include "compare/amqp.h"
 #include "compare/unfinished.h"
 #include "policy/options.h"
+#include "records/default_type.h"
 #include "vhosts/claims.h"
 #include "vhosts/list_store.h"
 
@@ -325,6 +326,10 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
         (exists || !lq_topology_is_empty(plan) ||
          lq_records_vhost(records->wanted, client->vhost))) {
         status = lq_records_check_vhost(records, plan, &job->live);
+    }
+    /* a sync warns once it knows which queues it deletes */
+    if (status == LQ_OK && records && !run->request->survey) {
+        lq_default_type_warn(records, plan, &job->live, NULL);
     }
     if (records && records->update && plan->default_queue_type) {
         job->live.default_queue_type = plan->default_queue_type;

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "compare/compare.h"
 #include "compare/defined.h"
+#include "compare/worker.h"
 #include "live/planned.h"
 #include "policy/during.h"
 
@@ -353,7 +354,8 @@ static const struct finding_row rows[] = {
         {"default-queue-type-different", NOTE,
          "the broker refuses an application that declares a queue of the "
          "file's default type without x-queue-type (406): set the default with "
-         "'rabbitmqctl update_vhost_metadata VHOST --default-queue-type TYPE'"},
+         "'rabbitmqctl update_vhost_metadata VHOST --default-queue-type TYPE'"
+         ", but " LQ_DEFAULT_TYPE_HAZARD},
     [LQ_OPERATOR_POLICY_IN_FORCE] =
         {"operator-policy-in-force", NOTE,
          "the file gives no value for this, so it is not counted as drift: "

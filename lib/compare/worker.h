@@ -7,6 +7,11 @@
 
 #include "live/live.h"
 
+/* Goes with any advice of quorum as the default: records/default_type.h. */
+#define LQ_DEFAULT_TYPE_HAZARD                                                 \
+    "a default of quorum loses the messages of delay queues that clients "     \
+    "declare with x-expires, as Symfony and Laravel do"
+
 /*
  * Whether a queue belongs to a connection or, as those of Celery and
  * MassTransit do, deletes itself in both ways, or in one with a random name.

@@ -5,7 +5,6 @@
 #include "compare/compare.h"
 #include "compare/worker.h"
 #include "export/owned.h"
-#include "export/quorum.h"
 #include "live/cluster.h"
 #include "live/defaults.h"
 #include "live/object.h"
@@ -384,23 +383,28 @@ static enum lq_status write_plan(const struct lq_topology *plan,
                                  struct lq_diags *diags,
                                  const struct lilyq_sink *sink)
 {
-    json_t *const lists = records ? lq_records_document(records, diags->arena)
-                                  : list_operator_policies(plan, diags->arena);
+    json_t *lists = records ? lq_records_document(records, diags->arena)
+                            : list_operator_policies(plan, diags->arena);
+    const size_t errors = diags->error_count;
 
+    lists = lists ? lists : lq_json_keep(json_object(), diags->arena);
     plan = source ? lq_convert_to_quorum(plan, source, lists, diags) : plan;
-    return diags->arena->failed ? LQ_NOMEM
-                                : lq_whole_definitions_render(
-                                      plan, plan->owner, lists, NULL, sink);
+    const enum lq_status status = lq_diags_status(diags, errors);
+
+    return status == LQ_OK ? lq_whole_definitions_render(plan, plan->owner,
+                                                         lists, NULL, sink)
+                           : status;
 }
 
 enum lq_status lq_export_files(const struct lq_wanted *wanted,
+                               struct lq_conversion conversion,
                                bool keep_passwords, struct lq_diags *diags,
                                const struct lilyq_sink *sink)
 {
     const struct lq_records_input input = {
         wanted->definitions.files, wanted->definitions.count,
         LQ_RECORDS_EARLIER, wanted->home_vhost};
-    struct lq_quorum_source source = {0};
+    struct lq_quorum_source source = {.conversion = conversion};
     struct lq_records *const records = &source.records;
 
     if (!wanted->records) {
@@ -428,7 +432,8 @@ enum lq_status lq_export_files(const struct lq_wanted *wanted,
     return write_plan(wanted->first.plan, records, &source, diags, sink);
 }
 
-enum lq_status lq_export(struct lq_client *client, bool whole, bool to_quorum,
+enum lq_status lq_export(struct lq_client *client, bool whole,
+                         const struct lq_conversion *to_quorum,
                          const char *owner, const struct lilyq_sink *sink)
 {
     static const struct lq_topology nothing;
@@ -439,6 +444,10 @@ enum lq_status lq_export(struct lq_client *client, bool whole, bool to_quorum,
                              .whole = whole,
                              .to_quorum = to_quorum,
                              .topology.listed = true};
+
+    if (to_quorum) {
+        job.source.conversion = *to_quorum;
+    }
     enum lq_status status = lq_live_persist(client, read_broker, &job);
 
     if (status == LQ_OK) {

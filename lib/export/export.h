@@ -2,6 +2,7 @@
 #ifndef LQ_EXPORT_EXPORT_H
 #define LQ_EXPORT_EXPORT_H
 
+#include "export/quorum.h"
 #include "vhosts/wanted.h"
 
 /*
@@ -11,16 +12,18 @@
  * export/owned.h finds. The client must have the management API. Returns as
  * lq_live_fetch(), or LQ_IO if the sink refuses.
  */
-enum lq_status lq_export(struct lq_client *client, bool whole, bool to_quorum,
+enum lq_status lq_export(struct lq_client *client, bool whole,
+                         const struct lq_conversion *to_quorum,
                          const char *owner,
                          const struct lilyq_sink *sink) LQ_CHECK;
 
 /*
  * Writes planned definitions files after lq_convert_to_quorum(), with their
  * owner and any records. Those keep their ${env:NAME} references, and with
- * `keep_passwords` all secrets. LQ_OK, LQ_IO or LQ_NOMEM.
+ * `keep_passwords` all secrets. LQ_OK, LQ_INVALID, LQ_IO or LQ_NOMEM.
  */
 enum lq_status lq_export_files(const struct lq_wanted *wanted,
+                               struct lq_conversion conversion,
                                bool keep_passwords, struct lq_diags *diags,
                                const struct lilyq_sink *sink) LQ_CHECK;
 

@@ -1,6 +1,8 @@
 #include "export/quorum.h"
 
 #include "base/text.h"
+#include "compare/worker.h"
+#include "export/default_type.h"
 #include "live/planned.h"
 #include "live/system.h"
 #include "loss/loss.h"
@@ -387,12 +389,24 @@ lq_convert_to_quorum(const struct lq_topology *first,
     const bool several = first->next;
     struct lq_topology *copy = NULL;
     size_t count = 0;
+    bool may_set_default = false;
 
     for (const struct lq_topology **link = &first;
          *link && (copy = lq_clone(diags->arena, *link, sizeof(*copy)));
          link = &copy->next) {
         diags->vhost = several ? copy->vhost : NULL;
-        count += convert_vhost(copy, source, diags);
+        const struct lq_topology original = *copy;
+        const size_t converted = convert_vhost(copy, source, diags);
+
+        count += converted;
+        /* the file keeps a default that an earlier conversion has written */
+        if (converted > 0 ||
+            (source->conversion.sets_default &&
+             (!several ||
+              lq_str_equal_or_null(copy->default_queue_type, "quorum")))) {
+            may_set_default |=
+                lq_convert_default_type(&original, copy, source, records, diags);
+        }
         *link = copy;
     }
     diags->vhost = NULL;
@@ -405,6 +419,16 @@ lq_convert_to_quorum(const struct lq_topology *first,
                    "after 20 redeliveries, unless a policy sets another "
                    "delivery-limit",
                    lq_counted(diags->arena, count, "queue"));
+    }
+    if (may_set_default) {
+        lq_warning(diags, NULL,
+                   source->conversion.sets_default
+                       ? "deploy the default type with 'lilyq sync --live "
+                         "--whole-file'; but %s"
+                       : "applications that declare no type can stay as they "
+                         "are if quorum becomes the default type, which "
+                         "'--default-type' writes; but %s",
+                   LQ_DEFAULT_TYPE_HAZARD);
     }
     return first;
 }

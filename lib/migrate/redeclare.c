@@ -2,6 +2,7 @@
 
 #include "base/hooks.h"
 #include "base/text.h"
+#include "compare/worker.h"
 #include "live/defaults.h"
 #include "live/planned.h"
 #include "model/arguments.h"
@@ -74,8 +75,9 @@ static const char *verdict_on(const struct lq_session *session,
     }
     return lq_format(session->diags->arena,
                      "is %srefused (406): start the new release first, or set "
-                     "default_queue_type with '--whole-file'",
-                     quorum ? NORMALLY : "");
+                     "default_queue_type with '--whole-file'%s",
+                     quorum ? NORMALLY : "",
+                     quorum ? "; but " LQ_DEFAULT_TYPE_HAZARD : "");
 }
 
 enum lq_status lq_redeclarations_review(const struct lq_migrate_job *job)
@@ -163,8 +165,10 @@ static enum lq_status probe(struct lq_session *session, const char *name)
     lq_hooks_notice(
         session->hooks,
         answer.kind == LQ_DONE
-            ? "a spare quorum queue accepts a declaration without a type"
-            : "a spare quorum queue refuses a declaration without a type");
+            ? "this broker's checks are relaxed: clients may still declare the "
+              "new quorum queues without x-queue-type"
+            : "clients that declare the new quorum queues without "
+              "x-queue-type will be refused (406)");
     return lq_demand_one(session, deletion);
 }
 

@@ -5,6 +5,7 @@
 #include "broker/url.h"
 #include "live/planned.h"
 #include "policy/pcre.h"
+#include "records/default_type.h"
 #include "json/dump.h"
 
 #include <string.h>
@@ -531,45 +532,6 @@ static void check_new_policy(struct lq_records_job *job,
     }
 }
 
-/* A declaration without a type then means another than the queue has. */
-static void warn_default_type(const struct lq_records_job *job,
-                              const struct lq_record_step *step,
-                              const struct lq_live *live)
-{
-    const char *const former = live->default_queue_type;
-    const char *const type =
-        lq_json_get_text(step->body, "default_queue_type", former);
-    struct lq_buffer names = {.arena = job->diags->arena};
-    struct lq_array queues = {.item_size = sizeof(const char *)};
-
-    for (size_t i = 0;
-         former && !strstr(type, former) && i < live->queues.count; ++i) {
-        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
-
-        if (queue->exclusive != LQ_LIVE_YES &&
-            queue->auto_delete != LQ_LIVE_YES && queue->durable != LQ_LIVE_NO &&
-            lq_target_of_type(queue->type) == lq_target_of_type(former)) {
-            lq_buffer_add(&names,
-                          lq_format(names.arena, "%s'%s'",
-                                    names.length > 0 ? ", " : "", queue->name));
-            lq_array_add(&queues, &queue->name, names.arena);
-        }
-    }
-    if (names.length > 0) {
-        lq_warning(job->diags, &step->record->place,
-                   "with the default type '%s', the broker refuses to declare "
-                   "an existing %s queue without 'x-queue-type': first give "
-                   "that argument to the applications that declare %s",
-                   type, former, lq_buffer_text(&names));
-    }
-    for (size_t i = 0; i < queues.count; ++i) {
-        lq_warning_about(job->diags, LQ_HARM_OTHER,
-                         "with the new default type, clients must declare ",
-                         lq_array_pointer(&queues, i),
-                         " with 'x-queue-type', or are refused (406)");
-    }
-}
-
 /*
  * A topic permission waits for its exchange. So does the user's permission,
  * without which the user would be unrestricted meanwhile.
@@ -626,7 +588,7 @@ enum lq_status lq_records_check_vhost(struct lq_records_job *job,
         const struct lq_record *const record = step->record;
 
         if (record->kind == LQ_RECORD_VHOST) {
-            warn_default_type(job, step, live);
+            lq_default_type_check(job, step, plan, live);
         } else if (record->kind == LQ_RECORD_TOPIC_PERMISSION) {
             await_exchange(job, step, plan, live);
         } else if (record->kind == LQ_RECORD_VHOST_LIMIT &&

@@ -160,6 +160,7 @@ struct lq_records_job {
     bool owns_vhosts;      /* all that is in the files' vhosts is theirs */
     bool update;           /* records that differ may be changed */
     bool update_passwords; /* so may passwords, and credentials in URIs */
+    bool forces_default_type; /* LILYQ_OPTION_FORCE_DEFAULT_TYPE */
     /* set by lq_records_compare() */
     struct lq_array findings; /* struct lq_record_finding */
     size_t counts[LILYQ_FINDING_COUNT];
@@ -190,9 +191,9 @@ enum lq_status lq_records_check(struct lq_records_job *job) LQ_CHECK;
 
 /*
  * Then for the topology of each vhost: reports a conflict if the vhost exists
- * nowhere, a new policy lacks its plugin, a topic permission its exchange, or
- * the run's user would lose access to its objects. Gives `live` the queue limit
- * of the files. LQ_OK or LQ_NOMEM.
+ * nowhere, a new policy lacks its plugin, a topic permission its exchange, a
+ * new default type would lose messages, or the run's user would lose access to
+ * its objects. Gives `live` the queue limit of the files. LQ_OK or LQ_NOMEM.
  */
 enum lq_status lq_records_check_vhost(struct lq_records_job *job,
                                       const struct lq_topology *plan,

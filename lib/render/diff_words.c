@@ -1,7 +1,9 @@
 #include "render/diff.h"
 
 #include "base/text.h"
+#include "compare/worker.h"
 #include "live/live.h"
+#include "model/arguments.h"
 #include "policy/meeting.h"
 #include "render/text.h"
 
@@ -345,10 +347,16 @@ const char *lq_record_way(const struct lq_diff_document *about,
                           bool names_command, struct lq_arena *arena)
 {
     const bool is_left = finding->kind == LILYQ_UNEXPECTED;
-    const char *const remark =
+    const char *remark =
         is_left ? "add to the file what is to stay; the rest is deleted" : "";
     const char *command = about->records_command;
 
+    if (lq_str_equal_or_null(finding->field, "default_queue_type") &&
+        lq_is_listed("quorum, rabbit_quorum_queue",
+                     lq_json_get_text(finding->record->fields, finding->field,
+                                      "classic"))) {
+        remark = LQ_DEFAULT_TYPE_HAZARD;
+    }
     if (finding->advice) {
         return finding->advice;
     }

@@ -1,6 +1,8 @@
 /* What apply is about to write, in the form of steps. */
 #include "sync/run.h"
 
+#include "records/default_type.h"
+
 /* The steps of one vhost while they are listed. */
 struct write_list {
     const char *vhost;
@@ -111,4 +113,26 @@ void lq_list_applied(const struct lq_steps_run *run, struct lq_steps *out)
         }
     }
     list_records(&all, &run->survey.records, LQ_RECORDS_LATE);
+}
+
+void lq_run_warn_default_types(struct lq_steps_run *run)
+{
+    for (const struct lq_vhost *at = &run->wanted.first;
+         at && run->apply && run->wanted.records; at = at->next) {
+        const struct lq_run_part *const deletions =
+            lq_run_part_in(run, at->name, false);
+        struct lq_map deleted = {.arena = run->diags->arena};
+
+        for (size_t i = 0; deletions && i < deletions->steps.items.count; ++i) {
+            const struct lq_step *const step = lq_step_at(&deletions->steps, i);
+
+            if (step->kind == LQ_STEP_DELETE_QUEUE) {
+                lq_map_keep(&deleted, step->name, step);
+            }
+        }
+        lq_survey_enter(&run->survey, at->name);
+        lq_default_type_warn(&run->survey.records, at->all,
+                             lq_run_reading(run, at), &deleted);
+    }
+    lq_survey_enter(&run->survey, NULL);
 }

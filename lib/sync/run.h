@@ -235,6 +235,9 @@ enum lq_status lq_run_delete_first_shovels(struct lq_steps_run *run) LQ_CHECK;
 /* applied.c: appends the writes that apply has left to do, as steps. */
 void lq_list_applied(const struct lq_steps_run *run, struct lq_steps *out);
 
+/* applied.c: warns of what each new default queue type does to clients. */
+void lq_run_warn_default_types(struct lq_steps_run *run);
+
 /*
  * left.c: the steps of a part that set the policies of retired queues. They
  * come before all other steps of the run, which may change those queues'

@@ -221,6 +221,11 @@ def extends_published_x_death():
     return len(until(lambda: channel.basic_get("dead")[1]).headers["x-death"]) > 1
 
 
+def adds_queue_type():
+    channel.queue_declare(NAME, durable=True)
+    return "x-queue-type" in until(lambda: api(QUEUE))["arguments"]
+
+
 def deprecates_transient_queues():
     return "transient_nonexcl_queues" in str(api("deprecated-features"))
 

@@ -1,0 +1,130 @@
+#include "export/default_type.h"
+
+#include "base/text.h"
+#include "compare/unfinished.h"
+#include "live/object.h"
+#include "live/planned.h"
+#include "records/default_type.h"
+
+/* The name of a classic delay queue with an expiry in `live`, or NULL. */
+static const char *find_delay_queue(const struct lq_live *live,
+                                    const struct lq_topology *plan,
+                                    struct lq_arena *arena)
+{
+    struct lq_policies policies;
+
+    lq_arena_note(arena, lq_policies_init(&policies, live, arena));
+    for (size_t i = 0; i < live->queues.count && !arena->failed; ++i) {
+        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
+
+        if (lq_target_of_type(queue->type) == LQ_TARGET_CLASSIC &&
+            lq_is_expiring_delay_queue(queue, &policies, false)) {
+            const struct lq_queue *const planned =
+                lq_queue_named(plan, queue->name);
+
+            if (!planned || planned->ownership == LQ_EXTERNAL ||
+                lq_is_expiring_delay_queue(queue, &policies, true)) {
+                return queue->name;
+            }
+        }
+    }
+    return NULL;
+}
+
+/* The member of that name; a missing one becomes `empty`, which is taken. */
+static json_t *member_of(json_t *object, const char *key, json_t *empty,
+                         struct lq_arena *arena)
+{
+    if (json_object_get(object, key)) {
+        json_decref(empty);
+    } else {
+        lq_set_member(object, key, empty, arena);
+    }
+    return json_object_get(object, key);
+}
+
+/* The element of "vhosts" that has a name, or NULL. */
+static json_t *find_vhost(const json_t *records, const char *name)
+{
+    const json_t *const vhosts = json_object_get(records, "vhosts");
+
+    for (size_t i = 0; name && i < json_array_size(vhosts); ++i) {
+        if (lq_json_text_is(json_array_get(vhosts, i), "name", name)) {
+            return json_array_get(vhosts, i);
+        }
+    }
+    return NULL;
+}
+
+static void write_default(json_t *records, const char *name,
+                          struct lq_arena *arena)
+{
+    if (!find_vhost(records, name) &&
+        json_array_append_new(member_of(records, "vhosts", json_array(), arena),
+                              json_pack("{ss}", "name", name)) != 0) {
+        lq_arena_note(arena, LQ_NOMEM);
+    }
+    lq_set_member(
+        member_of(find_vhost(records, name), "metadata", json_object(), arena),
+        "default_queue_type", json_string("quorum"), arena);
+}
+
+/* A file gives its default to each durable queue without a type. */
+static void name_classic_types(struct lq_topology *plan, struct lq_arena *arena)
+{
+    struct lq_queue *const queues =
+        lq_alloc_array(arena, plan->queue_count, sizeof(*queues));
+
+    for (size_t i = 0; queues && i < plan->queue_count; ++i) {
+        queues[i] = plan->queues[i];
+        if (queues[i].durable && !queues[i].auto_delete) {
+            (void)lq_planned_set_type(&queues[i], "classic", arena);
+        }
+    }
+    plan->queues = queues;
+}
+
+bool lq_convert_default_type(const struct lq_topology *original,
+                             struct lq_topology *converted,
+                             const struct lq_quorum_source *source,
+                             json_t *records, struct lq_diags *diags)
+{
+    struct lq_arena *const arena = diags->arena;
+    const struct lq_conversion conversion = source->conversion;
+    const struct lq_live *live =
+        original->vhost ? lq_map_get(&source->readings, original->vhost) : NULL;
+    const char *former =
+        lq_read_default_type(find_vhost(records, original->vhost), arena);
+    struct lq_live of_file;
+
+    if (conversion.sets_default && !original->vhost) {
+        lq_error(diags, NULL,
+                 "'--default-type' needs a vhost, and the file names none: "
+                 "give '--vhost'");
+        return false;
+    }
+    if (!former) {
+        former = live ? live->default_queue_type : original->default_queue_type;
+    }
+    if (!live) {
+        lq_arena_note(arena, lq_live_of(original, arena, &of_file));
+        live = &of_file;
+    }
+    const bool is_new = !lq_str_equal_or_null(former, "quorum");
+    const char *const delay_queue =
+        is_new && !conversion.forces_default && !arena->failed
+            ? find_delay_queue(live, original, arena)
+            : NULL;
+
+    if (conversion.sets_default && delay_queue) {
+        lq_warning(diags, NULL,
+                   "the default type stays as it is: '%s' seems to be a delay "
+                   "queue that expires, and as a quorum queue it would be "
+                   "deleted with its messages. " LQ_DEFAULT_TYPE_WAYS,
+                   delay_queue);
+    } else if (conversion.sets_default) {
+        write_default(records, original->vhost, arena);
+        name_classic_types(converted, arena);
+    }
+    return is_new && !delay_queue;
+}

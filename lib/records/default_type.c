@@ -1,0 +1,248 @@
+#include "records/default_type.h"
+
+#include "base/buffer.h"
+#include "base/text.h"
+#include "live/object.h"
+#include "live/system.h"
+#include "model/names.h"
+#include "policy/settings.h"
+
+#include <string.h>
+
+/* A change of one vhost's default. */
+struct default_change {
+    const char *former;
+    const char *type;      /* NULL: it stays */
+    bool shows_sent_types; /* only a client has given a queue x-queue-type */
+    struct lq_map planned; /* struct lq_queue, by name and by former name */
+    struct lq_policies policies;
+};
+
+/* "quorum" for "rabbit_quorum_queue" too. */
+static const char *short_type(const char *type)
+{
+    if (strstr(type, "quorum")) {
+        return "quorum";
+    }
+    return strstr(type, "stream") ? "stream" : "classic";
+}
+
+/* Other queues are classic whatever the default is. */
+static bool takes_default(const struct lq_live_queue *queue)
+{
+    return queue->exclusive != LQ_LIVE_YES &&
+           queue->auto_delete != LQ_LIVE_YES && queue->durable != LQ_LIVE_NO;
+}
+
+static bool is_set(const struct lq_queue_facts *facts, const char *argument)
+{
+    return lq_setting_of(facts, argument).source > LQ_SET_BY_DEFAULT;
+}
+
+bool lq_is_expiring_delay_queue(const struct lq_live_queue *queue,
+                                const struct lq_policies *policies,
+                                bool in_file)
+{
+    const struct lq_queue_facts facts = lq_facts_of_live(queue, policies);
+
+    if (!takes_default(queue) || !is_set(&facts, "x-expires") ||
+        lq_is_system_queue(policies->live, queue->name)) {
+        return false;
+    }
+    /* a policy may give an expiry to all queues, and a file to a work queue */
+    return (!in_file && lq_live_argument(&queue->arguments, "x-expires")) ||
+           (is_set(&facts, "x-dead-letter-exchange") &&
+            (!in_file || is_set(&facts, "x-message-ttl")));
+}
+
+static struct default_change change_of(const struct lq_record_step *step,
+                                       const struct lq_topology *plan,
+                                       const struct lq_live *live)
+{
+    struct default_change change = {.planned.arena = live->arena};
+
+    if (!step || !step->actual || !live->default_queue_type) {
+        return change;
+    }
+    change.former = short_type(live->default_queue_type);
+    const char *const type = short_type(
+        lq_json_get_text(step->body, "default_queue_type", change.former));
+    if (lq_str_equal(type, change.former)) {
+        return change;
+    }
+    change.type = type;
+    change.shows_sent_types =
+        !lq_read_default_type(step->actual->fields, live->arena) &&
+        live->version &&
+        !lq_broker_does(lq_version_of(live->version), LQ_DOES_ADDS_QUEUE_TYPE);
+    lq_arena_note(live->arena,
+                  lq_policies_init(&change.policies, live, live->arena));
+    plan = plan->whole ? plan->whole : plan;
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        const struct lq_queue *const queue = &plan->queues[i];
+
+        lq_map_keep(&change.planned, queue->name, queue);
+        if (queue->renamed_from) {
+            lq_map_keep(&change.planned, queue->renamed_from, queue);
+        }
+    }
+    return change;
+}
+
+/* Whether a client may have declared a queue, and left its type to the vhost.
+ */
+static bool may_be_untyped(const struct default_change *change,
+                           const struct lq_live_queue *queue)
+{
+    const struct lq_queue *const planned =
+        lq_map_get(&change->planned, queue->name);
+
+    if (!takes_default(queue) || lq_is_temporary(queue->name) ||
+        lq_target_of_type(queue->type) != lq_target_of_type(change->former)) {
+        return false;
+    }
+    /* an entry's clients send a type; another planned queue may have its type
+       from lilyq */
+    return planned ? !planned->logical
+                   : !(change->shows_sent_types &&
+                       lq_live_text(queue, "x-queue-type"));
+}
+
+/* Whether a queue will have another type than the new default after the run. */
+static bool will_differ(const struct default_change *change,
+                        const struct lq_live_queue *queue)
+{
+    const struct lq_queue *const planned =
+        lq_map_get(&change->planned, queue->name);
+
+    return !planned || (lq_str_equal(planned->name, queue->name) &&
+                        lq_queue_type_name(planned) &&
+                        !lq_str_equal(short_type(lq_queue_type_name(planned)),
+                                      change->type));
+}
+
+static bool harms_delay_queues(const struct default_change *change)
+{
+    return change->type && !lq_str_equal(change->type, "classic");
+}
+
+/* What becomes of a delay queue under a default that harms it. */
+static const char *harm_of(const struct default_change *change)
+{
+    return lq_str_equal(change->type, "quorum")
+               ? "is deleted with its messages, since declaring a quorum queue "
+                 "does not renew its expiry"
+               : "is refused (406), since a stream cannot expire";
+}
+
+/* Names the delay queues that the files have, or else lack: "'a' and 2 more".
+ */
+static const char *name_delay_queues(const struct default_change *change,
+                                     const struct lq_live *live, bool in_file)
+{
+    const char *first = NULL;
+    size_t more = 0;
+
+    for (size_t i = 0; i < live->queues.count && !live->arena->failed; ++i) {
+        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
+
+        if ((lq_map_get(&change->planned, queue->name) != NULL) == in_file &&
+            may_be_untyped(change, queue) &&
+            lq_is_expiring_delay_queue(queue, &change->policies, in_file)) {
+            more += first != NULL;
+            first = first ? first : lq_shown(live->arena, queue->name);
+        }
+    }
+    return first ? lq_format(live->arena, more ? "'%s' and %zu more" : "'%s'",
+                             first, more)
+                 : NULL;
+}
+
+void lq_default_type_check(struct lq_records_job *job,
+                           struct lq_record_step *step,
+                           const struct lq_topology *plan,
+                           const struct lq_live *live)
+{
+    const struct default_change change = change_of(step, plan, live);
+    const char *const queues =
+        harms_delay_queues(&change) && !job->forces_default_type
+            ? name_delay_queues(&change, live, false)
+            : NULL;
+
+    if (queues) {
+        const char *const reason = lq_format(
+            live->arena,
+            "the default type '%s' can lose messages: a delay queue that "
+            "expires, and that a client declares without a type, %s. That "
+            "seems to apply to %s, which the file lacks. " LQ_DEFAULT_TYPE_WAYS,
+            change.type, harm_of(&change), queues);
+
+        lq_error(job->diags, &step->record->place, "%s", reason);
+        lq_records_mark_conflict(job, step, reason);
+    }
+}
+
+/* Warns of delay queues even if none exists: they come and go. */
+static void warn_of_delay_queues(const struct lq_records_job *job,
+                                 const struct lq_record_step *step,
+                                 const struct default_change *change,
+                                 const struct lq_live *live)
+{
+    const char *const in_file = name_delay_queues(change, live, true);
+    const char *const text = lq_format(
+        live->arena,
+        "a delay queue that a client declares with x-expires and no type (%s) "
+        "%s, once the default type is '%s'",
+        in_file ? lq_format(live->arena, "check %s", in_file)
+                : "Symfony and Laravel declare them on demand",
+        harm_of(change), change->type);
+
+    lq_warning(job->diags, &step->record->place, "%s", text);
+    lq_warning_brief(job->diags, (struct lq_review_brief){LQ_HARM_LOSS, text,
+                                                          "", .object = ""});
+}
+
+void lq_default_type_warn(const struct lq_records_job *job,
+                          const struct lq_topology *plan,
+                          const struct lq_live *live,
+                          const struct lq_map *deleted)
+{
+    const struct lq_record *const record =
+        lq_records_vhost(job->wanted, live->vhost);
+    const struct lq_record_step *const step =
+        record && job->steps ? &job->steps[record->index] : NULL;
+    const struct default_change change = change_of(step, plan, live);
+    struct lq_buffer names = {.arena = live->arena};
+    struct lq_array queues = {.item_size = sizeof(const char *)};
+
+    if (!change.type || step->outcome.result == LQ_CONFLICT) {
+        return;
+    }
+    if (harms_delay_queues(&change)) {
+        warn_of_delay_queues(job, step, &change, live);
+    }
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
+
+        if (may_be_untyped(&change, queue) && will_differ(&change, queue) &&
+            !(deleted && lq_map_get(deleted, queue->name))) {
+            lq_buffer_add(&names,
+                          lq_format(names.arena, "%s'%s'",
+                                    names.length > 0 ? ", " : "", queue->name));
+            lq_array_add(&queues, &queue->name, names.arena);
+        }
+    }
+    if (names.length > 0) {
+        lq_warning(job->diags, &record->place,
+                   "with the default type '%s', the broker refuses to declare "
+                   "an existing %s queue without 'x-queue-type': first give "
+                   "that argument to the applications that declare %s",
+                   change.type, change.former, lq_buffer_text(&names));
+    }
+    for (size_t i = 0; i < queues.count; ++i) {
+        lq_warning_about(job->diags, LQ_HARM_OTHER,
+                         "with the new default type, clients must declare ",
+                         lq_array_pointer(&queues, i),
+                         " with 'x-queue-type', or are refused (406)");
+    }
+}

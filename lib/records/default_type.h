@@ -1,0 +1,50 @@
+/*
+ * What a new default queue type of a virtual host does to the clients that
+ * declare durable queues without a type.
+ *
+ * An existing queue of the former default refuses them (406). A delay queue
+ * that they declare on demand comes back with the new type, and relies on each
+ * declaration to renew its expiry. Only a classic queue does that: a quorum
+ * queue is deleted with its messages, and a stream cannot have x-expires.
+ */
+#ifndef LQ_RECORDS_DEFAULT_TYPE_H
+#define LQ_RECORDS_DEFAULT_TYPE_H
+
+#include "records/records.h"
+
+/* The ways on for such delay queues, up to the option that insists. */
+#define LQ_DEFAULT_TYPE_WAYS                                                   \
+    "Keep the default, and set 'x-queue-type' for the converted queues in "    \
+    "their clients. Or have the client declare its delay queues with "         \
+    "'x-queue-type: classic' (Symfony Messenger 7.1 and later: the option "    \
+    "delay[arguments]); once it does, or to accept the loss, give "            \
+    "'--force-default-type'"
+
+/*
+ * Whether a queue seems to be such a delay queue. Of one that is not `in_file`,
+ * x-expires is sign enough. `policies` are those of the queue's virtual host.
+ */
+bool lq_is_expiring_delay_queue(const struct lq_live_queue *queue,
+                                const struct lq_policies *policies,
+                                bool in_file);
+
+/*
+ * Makes a conflict of the step of a vhost if it changes the default while
+ * `live` has such a queue that `plan` lacks, unless the job forces that.
+ */
+void lq_default_type_check(struct lq_records_job *job,
+                           struct lq_record_step *step,
+                           const struct lq_topology *plan,
+                           const struct lq_live *live);
+
+/*
+ * After lq_records_check(): if the job changes the default of the vhost in
+ * `live`, warns of both effects. `deleted` is the set of the queues that the
+ * run deletes, or NULL.
+ */
+void lq_default_type_warn(const struct lq_records_job *job,
+                          const struct lq_topology *plan,
+                          const struct lq_live *live,
+                          const struct lq_map *deleted);
+
+#endif
