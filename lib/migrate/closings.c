@@ -61,11 +61,16 @@ static const struct lq_review_brief publishing[] = {
         ", without confirms: messages can be lost until it is back, so give it "
         "confirms or a second connection"}};
 
-static void warn_of_publishing(const struct lq_closing *closing,
+static void warn_of_publishing(const struct lq_closing *closing, bool holds,
                                struct lq_diags *diags)
 {
     struct lq_review_brief brief = publishing[closing->publishes];
 
+    /* the closing would drop what a blocked connection has sent */
+    if (holds && closing->publishes == LQ_PUBLISHES_UNCONFIRMED) {
+        brief.after = ", without confirms: the run stops if the hold is an "
+                      "alarm, so give it confirms or a second connection";
+    }
     if (brief.before) {
         brief.object =
             lq_format(diags->arena, "connection '%s'", closing->label);
@@ -76,7 +81,7 @@ static void warn_of_publishing(const struct lq_closing *closing,
 }
 
 /* The review has one item for all connections, and counts their queues. */
-static void warn_of_closings(const struct lq_consumers *consumers,
+static void warn_of_closings(const struct lq_consumers *consumers, bool holds,
                              struct lq_diags *diags)
 {
     const struct lq_listed_consumer *const all = consumers->listed.items;
@@ -107,7 +112,7 @@ static void warn_of_closings(const struct lq_consumers *consumers,
                          (struct lq_review_brief){
                              LQ_HARM_OTHER, before, "",
                              .object = short_text(closing, diags->arena)});
-        warn_of_publishing(closing, diags);
+        warn_of_publishing(closing, holds, diags);
     }
 }
 
@@ -122,8 +127,10 @@ enum lq_status lq_closings_review(const struct lq_migrate_job *job,
 
         switches |= item->handover && !item->handover->resumes;
     }
-    warn_of_closings(consumers, job->session->diags);
-    return switches && !job->input.publishers_stopped
+    warn_of_closings(consumers, job->input.holds_publishers,
+                     job->session->diags);
+    return switches && !job->input.publishers_stopped &&
+                   !job->input.holds_publishers
                ? warn_of_default_exchange(job)
                : LQ_OK;
 }

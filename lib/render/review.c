@@ -322,6 +322,18 @@ static const struct risk risks[] = {
                " stop or restart, and may duplicate what is in flight"}},
 };
 
+/* What becomes of a risk that `needs_publishers` with '--hold-publishers'. */
+#define UNLESS_HELD "unless the command of '--hold-publishers' holds them, "
+static const struct lq_review_brief held_publishers = {
+    .harm = LQ_HARM_LOSS,
+    "the hold must cover all who publish directly to ",
+    ", or their messages can be lost; an alarm does not hold an empty body"};
+
+static bool is_held(const struct risk *risk, const struct lq_change_plan *plan)
+{
+    return risk->needs_publishers && plan->holds_publishers;
+}
+
 /* The sentence on `count` objects; `names` lists all but the `last`. */
 static const char *risk_text(const struct risk *risk, size_t count,
                              struct lq_buffer *names, const char *last)
@@ -384,8 +396,11 @@ struct lq_array lq_plan_risks(const struct lq_change_plan *plan,
         if (count > 0) {
             lq_array_add(
                 &found,
-                &(struct lq_risk){risk->code,
-                                  .text = risk_text(risk, count, &names, last)},
+                &(struct lq_risk){
+                    risk->code,
+                    .text = lq_format(arena, "%s%s",
+                                      is_held(risk, plan) ? UNLESS_HELD : "",
+                                      risk_text(risk, count, &names, last))},
                 arena);
         }
     }
@@ -415,7 +430,8 @@ static void add_risks(struct lq_notes *notes, const struct lq_change_plan *plan,
     }
     for (const struct risk *risk = risks; risk < risks + LQ_COUNT_OF(risks);
          ++risk) {
-        struct lq_review_brief brief = risk->brief;
+        struct lq_review_brief brief =
+            is_held(risk, plan) ? held_publishers : risk->brief;
         const bool applies =
             brief.before && (all || risk->announced) &&
             !(risk->needs_publishers && plan->publishers_stopped);

@@ -170,6 +170,23 @@ def leaves_out_an_unused_default_exchange(test):
     assert warns()
 
 
+def says_what_a_hold_leaves_to_do(test):
+    def prepare(channel):
+        channel.connection.channel().basic_publish("", "nowhere", "")
+
+    deploy(test, typed("classic"))
+    with listed(test, Worker(test, prepare)):
+        await_published(test, "amq.default", 1)
+        text, _, saved = dry_runs(test, typed("quorum"), "--live", "--hold-publishers", "false")
+    assert not list(views.unreadable(text)), text
+    text = " ".join(text.split())
+    assert "hold must cover all who publish directly to 'jobs'" in text, text
+    assert "without confirms: the run stops if the hold is an alarm" in text, text
+    assert "default exchange" not in text + json.dumps(saved["warnings"]), (text, saved)
+    risks = {risk["code"]: risk["text"] for risk in saved["risks"]}
+    assert "--hold-publishers" in risks["direct-publish-lost"], risks
+
+
 def distrusts_totals_that_are_below_the_backlog(test):
     """The total of a deleted exchange is gone, like all totals after a restart."""
     deploy(test, typed("classic"))
@@ -237,6 +254,7 @@ CASES = [
     (says_whether_a_closed_connection_publishes, "transactions", ["with confirms"]),
     (leaves_out_an_unused_default_exchange,),
     (distrusts_totals_that_are_below_the_backlog,),
+    (says_what_a_hold_leaves_to_do,),
     (shows_a_policy_change_without_an_amqp_password,),
     (refuses_a_loss,),
     (shows_what_an_owner_removes,),
