@@ -1,6 +1,7 @@
 #include "migrate/application.h"
 
 #include "base/text.h"
+#include "steps/closing_keys.h"
 #include "steps/temporary.h"
 
 #include <string.h>
@@ -104,15 +105,43 @@ static void add_default_type(const struct lq_migrate_job *job)
                                      : NULL;
 
         former = recorded ? recorded : former;
-        owner = item->handover ? item : owner;
+        owner =
+            lq_switched_by(item) && (item->handover || !owner) ? item : owner;
     }
     if (!owner || !type || !former || lq_str_equal(type, former)) {
         return;
     }
-    owner->handover->default_type = type;
-    owner->handover->former_default_type = former;
+    lq_switched_by(owner)->default_type = type;
+    lq_switched_by(owner)->former_default_type = former;
     for (size_t i = 0; i < items->count; ++i) {
         (void)adopt(&job->migration, owner, lq_array_pointer(items, i));
+    }
+}
+
+/*
+ * Joins the handovers that an earlier run has switched together. Releases
+ * before 0.8.0 have not stored that, so all their queues on trial share one.
+ */
+static void join_resumed(const struct lq_migrate_job *job)
+{
+    const struct lq_migration *const migration = &job->migration;
+    const struct lq_map holders = lq_switch_keys_read(
+        &job->session->live, &migration->replaced, job->session->diags->arena);
+    struct lq_map firsts = {.arena = job->session->diags->arena};
+
+    for (size_t i = 0; i < migration->replaced.count; ++i) {
+        const struct lq_replaced *const item =
+            lq_array_pointer(&migration->replaced, i);
+        const char *const holder =
+            lq_map_get(&holders, item->planned[LQ_ORIGINAL]->name);
+        const struct lq_replaced *const first =
+            item->handover && (holder || item->handover->resumes)
+                ? lq_map_keep(&firsts, holder ? holder : "", item)
+                : NULL;
+
+        if (first) {
+            lq_handovers_join(migration, item->handover, first->handover);
+        }
     }
 }
 
@@ -121,6 +150,7 @@ void lq_applications_find(struct lq_migrate_job *job)
     const struct lq_migration *const migration = &job->migration;
     size_t needed = migration->needed_queues;
 
+    join_resumed(job);
     for (size_t i = 0; i < migration->replaced.count; ++i) {
         const struct lq_replaced *const item =
             lq_array_pointer(&migration->replaced, i);

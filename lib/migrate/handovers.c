@@ -1,19 +1,20 @@
 #include "migrate/handovers.h"
 
-#include "base/clock.h"
 #include "base/quantity.h"
 #include "migrate/application.h"
 #include "migrate/closings.h"
+#include "migrate/pollers.h"
 #include "migrate/preflight.h"
 #include "migrate/redeclare.h"
 #include "steps/amqp10.h"
+#include "steps/closing.h"
 #include "steps/closing_keys.h"
 #include "steps/consumers.h"
 #include "steps/temporary.h"
 #include "transfer/depth.h"
+#include "transfer/poll.h"
 
 #define LISTING_MILLIS 15000 /* for the API to show a new consumer */
-#define POLL_MILLIS 500
 
 /* Says why the API shows too few of the connections that consume a queue. */
 static enum lq_status refuse_unlisted(struct lq_session *session,
@@ -36,96 +37,116 @@ static enum lq_status refuse_unlisted(struct lq_session *session,
 }
 
 /*
- * Gives each queue with consumers a handover, and lists the consumers once the
- * API shows them all. The queues that are on trial share one.
+ * Gives a queue a handover if it has consumers or is on trial. `*consumers`
+ * gets the number of consumers that the API must list.
  */
+static enum lq_status hand_over(struct lq_session *session,
+                                struct lq_replaced *item,
+                                struct lq_arena *arena, uint64_t *consumers)
+{
+    const char *const queue = item->planned[LQ_ORIGINAL]->name;
+    struct lq_queue_stats stats;
+    const enum lq_status status = lq_queue_stats_read(session, queue, &stats);
+
+    if (item->why && lq_old_queue(item)) {
+        /* the run deletes a shovel first, or is refused for it */
+        stats.consumers -= lq_min(stats.consumers, lq_old_queue(item)->shovels);
+    }
+    const bool resumes = stats.consumers == 0 || !item->why;
+    const bool is_on_trial =
+        item->is_live && item->is_on_trial && !(item->why && stats.ready > 0);
+    const struct lq_handover handover = {
+        .name = queue,
+        .messages = resumes ? 0 : stats.ready,
+        .resumes = resumes,
+        .closed.text = resumes ? "its connections before" : "no connection"};
+
+    item->handover = (resumes ? is_on_trial : lq_may_hand_over(item))
+                         ? lq_clone(arena, &handover, sizeof(handover))
+                         : NULL;
+    item->is_polled =
+        item->handover && resumes &&
+        lq_live_text(item->live[LQ_TEMPORARY], LQ_POLLED_ARGUMENT);
+    *consumers = item->handover && !resumes ? stats.consumers : 0;
+    return status;
+}
+
+/* Does that for all queues, and lists the consumers once the API shows them
+ * all. */
 static enum lq_status list_all(const struct lq_migrate_job *job,
                                struct lq_consumers *listed)
 {
     struct lq_session *const session = job->session;
     struct lq_arena *const arena = session->diags->arena;
-    const uint64_t until = lq_now_millis() + LISTING_MILLIS;
-    struct lq_handover *const resumed = lq_clone(
-        arena,
-        &(struct lq_handover){
-            .name = "", .resumes = true, .closed = "its connections before"},
-        sizeof(*resumed));
-    enum lq_status status = lq_consumers_list(session, listed);
+    const struct lq_array *const items = &job->migration.replaced;
+    struct lq_poll poll =
+        lq_poll_of(session, LISTING_MILLIS, LQ_SLOW_POLL_MILLIS);
+    const char *unlisted = NULL;
+    enum lq_status status = LQ_OK;
+    size_t done = 0;
 
-    for (size_t i = 0; i < job->migration.replaced.count && status == LQ_OK;) {
-        struct lq_replaced *const item =
-            lq_array_pointer(&job->migration.replaced, i);
-        const char *const queue = item->planned[LQ_ORIGINAL]->name;
-        struct lq_queue_stats stats;
+    while (lq_poll_next(&poll, &status)) {
+        status = lq_consumers_list(session, listed);
+        unlisted = NULL;
+        while (done < items->count && status == LQ_OK && !unlisted) {
+            struct lq_replaced *const item = lq_array_pointer(items, done);
+            const char *const queue = item->planned[LQ_ORIGINAL]->name;
+            uint64_t consumers = 0;
 
-        status = lq_queue_stats_read(session, queue, &stats);
-        if (item->why && lq_old_queue(item)) {
-            /* the run deletes a shovel first, or is refused for it */
-            stats.consumers -=
-                lq_min(stats.consumers, lq_old_queue(item)->shovels);
+            status = hand_over(session, item, arena, &consumers);
+            unlisted =
+                lq_consumers_of(listed, queue) < consumers ? queue : NULL;
+            done += !unlisted;
         }
-        if (stats.consumers == 0 || !item->why) {
-            item->handover = item->is_live && item->is_on_trial &&
-                                     !(item->why && stats.ready > 0)
-                                 ? resumed
-                                 : NULL;
-        } else if (lq_may_hand_over(item)) {
-            item->handover =
-                lq_clone(arena,
-                         &(struct lq_handover){.name = queue,
-                                               .messages = stats.ready,
-                                               .closed = "no connection"},
-                         sizeof(*resumed));
-        }
-        if (!item->handover || !item->why ||
-            lq_consumers_of(listed, queue) >= stats.consumers) {
-            ++i;
-            continue;
-        }
-        status = lq_now_millis() > until
-                     ? refuse_unlisted(session, listed, queue)
-                     : lq_session_sleep(session, POLL_MILLIS);
-        status = status == LQ_OK ? lq_consumers_list(session, listed) : status;
+        poll.is_done = !unlisted;
     }
-    return lq_arena_status(arena, status);
+    return lq_arena_status(arena,
+                           status == LQ_OK && unlisted
+                               ? refuse_unlisted(session, listed, unlisted)
+                               : status);
 }
 
-/* Checks a queue whose handover has joined no other yet. */
+/*
+ * Checks a queue whose handover has joined no other yet. A queue whose workers
+ * poll loses its handover instead, since lilyq can move its backlog.
+ */
 static void check_queue(const struct lq_migrate_job *job,
-                        const struct lq_replaced *item)
+                        struct lq_replaced *item)
 {
     const struct lq_queue *const queue = item->planned[LQ_ORIGINAL];
+    const struct {
+        bool applies;
+        const char *text;
+    } rules[] = {
+        /* consumers that fall behind would never make room for what has waited
+         */
+        {item->former.drops_head &&
+             item->handover->messages > item->former.messages / 2,
+         "is more than half full, and drops messages at its limit: wait until "
+         "its consumers have caught up, or stop them"},
+        /* as many messages may arrive meanwhile, and all get the TTL at once */
+        {item->limits[LQ_ORIGINAL].ttl_millis <
+             lq_min(item->former.ttl_millis,
+                    item->handover->messages * LQ_WORK_MILLIS),
+         "has a backlog, and what arrives behind it could expire under the new "
+         "TTL: wait until its consumers have caught up"},
+        /* that policy lasts until all handovers have ended */
+        {lq_map_get(&job->migration.policy_of, queue->name) &&
+             (item->former.quorum == lq_queue_is_quorum(queue) ||
+              !lq_broker_does(job->session->version,
+                              LQ_DOES_POLICIES_BY_QUEUE_TYPE)),
+         "needs its former policy until it is replaced, and the new queue "
+         "would "
+         "get it too: change the arguments first and the policy in a second "
+         "run, or stop the consumers"}};
 
-    /* consumers that fall behind would never make room for what has waited */
-    if (item->former.drops_head &&
-        item->handover->messages > item->former.messages / 2) {
-        lq_session_refuse(
-            job->session,
-            "queue '%s' is more than half full, and drops messages at its "
-            "limit: wait until its consumers have caught up, or stop them",
-            queue->name);
-    }
-    /* as many messages may arrive meanwhile, and all get the TTL at once */
-    if (item->limits[LQ_ORIGINAL].ttl_millis <
-        lq_min(item->former.ttl_millis,
-               item->handover->messages * LQ_WORK_MILLIS)) {
-        lq_session_refuse(
-            job->session,
-            "queue '%s' has a backlog, and what arrives behind it could expire "
-            "under the new TTL: wait until its consumers have caught up",
-            queue->name);
-    }
-    /* that policy lasts until all handovers have ended */
-    if (lq_map_get(&job->migration.policy_of, queue->name) &&
-        (item->former.quorum == lq_queue_is_quorum(queue) ||
-         !lq_broker_does(job->session->version,
-                         LQ_DOES_POLICIES_BY_QUEUE_TYPE))) {
-        lq_session_refuse(
-            job->session,
-            "queue '%s' needs its former policy until it is replaced, and the "
-            "new queue would get it too: change the arguments first and the "
-            "policy in a second run, or stop the consumers",
-            queue->name);
+    for (size_t i = 0; i < LQ_COUNT_OF(rules); ++i) {
+        if (rules[i].applies && item->is_polled) {
+            item->handover = NULL;
+        } else if (rules[i].applies) {
+            lq_session_refuse(job->session, "queue '%s' %s", queue->name,
+                              rules[i].text);
+        }
     }
 }
 
@@ -137,12 +158,14 @@ static enum lq_status find_closings(const struct lq_migrate_job *job,
     struct lq_map queues = {.arena = job->session->diags->arena};
 
     for (size_t i = 0; i < job->migration.replaced.count; ++i) {
-        const struct lq_replaced *const item =
+        struct lq_replaced *const item =
             lq_array_pointer(&job->migration.replaced, i);
 
         if (item->handover && !item->handover->resumes) {
-            lq_map_keep(&queues, item->planned[LQ_ORIGINAL]->name, item);
             check_queue(job, item);
+        }
+        if (lq_has_trial(item) && !item->handover->resumes) {
+            lq_map_keep(&queues, item->planned[LQ_ORIGINAL]->name, item);
         }
     }
     const enum lq_status status =
@@ -166,6 +189,7 @@ enum lq_status lq_handovers_find(struct lq_migrate_job *job)
     struct lq_consumers consumers;
     enum lq_status status = list_all(job, &consumers);
 
+    status = status == LQ_OK ? lq_pollers_find(job) : status;
     status = status == LQ_OK ? find_closings(job, &consumers) : status;
     lq_applications_find(job);
     lq_map_init(&job->input.handovers, job->session->diags->arena);
@@ -190,6 +214,8 @@ enum lq_status lq_handovers_find(struct lq_migrate_job *job)
 enum lq_status lq_handovers_check_cancelled(const struct lq_migrate_job *job)
 {
     struct lq_array cancelled = {.item_size = sizeof(json_t *)};
+    struct lq_closed closed = {.clients.arena = job->session->diags->arena};
+    bool is_missing = false;
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < job->migration.replaced.count && status == LQ_OK &&
@@ -200,13 +226,19 @@ enum lq_status lq_handovers_check_cancelled(const struct lq_migrate_job *job)
 
         status = lq_cancelled_find(
             job->session, item->planned[LQ_TEMPORARY]->name, &cancelled);
+        lq_clients_read(&job->session->live, item->planned[LQ_TEMPORARY]->name,
+                        &closed);
+        is_missing |= item->is_live && !item->live[LQ_ORIGINAL];
+    }
+    if (status == LQ_OK && is_missing && cancelled.count == 0) {
+        status = lq_returned_find(job->session, &closed, &cancelled);
     }
     for (size_t i = 0; i < cancelled.count; ++i) {
         const json_t *const found = lq_array_pointer(&cancelled, i);
 
         lq_session_refuse(
             job->session,
-            "an earlier run may have cancelled the consumers of connection "
+            "an earlier run may have left no consumer on connection "
             "'%s': add '--live', which closes it, or stop its application",
             lq_json_get_text(found, "user_provided_name",
                              lq_json_get_text(found, "name", "")));

@@ -331,6 +331,7 @@ static void find_replaced(struct planner *planner, struct queue_state *state)
         .why = why,
         .handover = earlier.handover,
         .companion_of = earlier.companion_of,
+        .is_polled = earlier.is_polled,
         .restored = earlier.restored,
         .gets_rejects_by_name = earlier.gets_rejects_by_name,
         .is_live = earlier.handover || (lq_former_queue(NULL, left, arena) &&

@@ -211,6 +211,13 @@ static void await_consumer(const struct group *group, struct lq_replaced *item)
     lq_steps_add(group->steps, &step, group->arena);
 }
 
+static void hold_trial(const struct group *group, struct lq_replaced *item)
+{
+    if (lq_has_trial(item)) {
+        await_consumer(group, item);
+    }
+}
+
 /* Running consumers do not wait for the backlogs of other queues. */
 static void empty_by_moving(const struct group *group)
 {
@@ -319,7 +326,7 @@ static void hand_over(struct group group)
     for_each(&group, delete_source);
     group.from = consumed.from = LQ_TEMPORARY;
     for_each(&group, declare_target);
-    for_each(&consumed, await_consumer);
+    for_each(&consumed, hold_trial);
     switch_routes((struct group[]){emptied(group, BY_DELAY)});
     empty_by_moving(&consumed);
     group.steps = &group.handover->queues;

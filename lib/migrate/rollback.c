@@ -12,10 +12,10 @@
 #include "steps/leader.h"
 #include "steps/private_copy.h"
 #include "transfer/members.h"
+#include "transfer/poll.h"
 
 /* The broker notices a broken connection within three heartbeats of 10 s. */
 #define STALE_LOCK_MILLIS 35000
-#define LOCK_POLL_MILLIS 250
 #define LOCK_ANSWER_MILLIS 10000
 #define RETURN_MILLIS 10000 /* for closed consumers to attach again */
 #define RETURN_POLL_MILLIS 100
@@ -62,20 +62,21 @@ static bool is_orphaned(struct lq_session *session, const char *queue)
 static enum lq_status lock_again(struct lq_session *session, const char *queue,
                                  const char *holder, bool *orphaned)
 {
-    const uint64_t until = lq_now_millis() + STALE_LOCK_MILLIS;
+    struct lq_poll poll =
+        lq_poll_of(session, STALE_LOCK_MILLIS, LQ_POLL_MILLIS);
+    enum lq_status status = LQ_OK;
     bool busy = false;
 
     session->lock = NULL;
-    enum lq_status status = lq_session_try_lock(session, queue, holder, &busy);
-    if (busy && (*orphaned || is_orphaned(session, queue))) {
-        *orphaned = true;
-        return LQ_OK;
-    }
-    while (status == LQ_OK && busy && lq_now_millis() < until) {
-        status = lq_session_sleep(session, LOCK_POLL_MILLIS);
-        if (status == LQ_OK) {
-            status = lq_session_try_lock(session, queue, holder, &busy);
+    while (lq_poll_next(&poll, &status)) {
+        status = lq_session_try_lock(session, queue, holder, &busy);
+        if (busy && poll.rounds == 1) {
+            *orphaned = *orphaned || is_orphaned(session, queue);
         }
+        poll.is_done = !busy || *orphaned;
+    }
+    if (busy && *orphaned) {
+        return status;
     }
     return status == LQ_OK && !session->lock
                ? lq_session_lock(session, queue, holder)
@@ -243,7 +244,8 @@ static enum lq_status restore_default_type(const struct lq_rollback *rollback,
         const struct lq_replaced *const item = lq_array_pointer(items, i);
         const struct lq_handover *const handover = lq_switched_by(item);
 
-        if (handover && (handover->has_passed ||
+        if (handover && (handover->state == LQ_SWITCH_DONE ||
+                         handover->state == LQ_SWITCH_STOPPED ||
                          !is_old(back, item->planned[LQ_ORIGINAL]->name))) {
             return LQ_OK;
         }
@@ -277,14 +279,37 @@ static void close_cancelled(const struct lq_rollback *rollback,
         struct lq_handover *const handover = lq_switched_by(item);
 
         if (handover && !lq_map_get(&failed, handover->name)) {
-            handover->has_cancelled =
+            handover->closed.has_cancelled =
                 lq_close_cancelled(session,
                                    item->planned[LQ_TEMPORARY]->name) != LQ_OK;
-            if (handover->has_cancelled) {
+            if (handover->closed.has_cancelled) {
                 lq_map_keep(&failed, handover->name, handover);
             }
         }
     }
+}
+
+/* Waits from `began` on for a closed consumer to return to a queue. */
+static enum lq_status await_consumer(struct lq_session *session,
+                                     const char *queue,
+                                     struct lq_closed *closed, uint64_t began,
+                                     bool *is_back)
+{
+    struct lq_poll poll = lq_poll_of(session, 0, RETURN_POLL_MILLIS);
+    enum lq_status status = LQ_OK;
+
+    while (lq_poll_next(&poll, &status)) {
+        struct lq_queue_stats stats;
+
+        status = lq_queue_stats_read(session, queue, &stats);
+        poll.is_done = stats.consumers > 0;
+        if (status == LQ_OK && !poll.is_done) {
+            status = lq_close_early(session, closed);
+        }
+        poll.until = lq_max(began, closed->trial_began_at) + RETURN_MILLIS;
+    }
+    *is_back = poll.is_done;
+    return status;
 }
 
 /* Waits for the consumers that were closed, and names the queues that get none.
@@ -296,34 +321,29 @@ static enum lq_status await_return(struct lq_rollback *rollback,
     const uint64_t began = lq_now_millis();
     enum lq_status status = LQ_OK;
 
-    for (size_t i = 0; i < items->count && status == LQ_OK;) {
+    for (size_t i = 0; i < items->count && status == LQ_OK; ++i) {
         const struct lq_replaced *const item = lq_array_pointer(items, i);
         struct lq_handover *const handover = item->handover;
         const char *const queue = item->planned[LQ_ORIGINAL]->name;
-        struct lq_queue_stats stats;
+        bool is_back = true;
 
-        if (handover && handover->has_cancelled) {
+        if (!lq_has_trial(item)) {
+            continue;
+        }
+        if (handover->closed.has_cancelled) {
             lq_error(session->diags, NULL,
                      "queue '%s' may have lost consumers, whose connections "
                      "could not be closed",
                      queue);
             ++rollback->deserted;
-            ++i;
-        } else if (!handover ||
-                   (!handover->resumes && handover->clients.count == 0) ||
-                   (status = lq_queue_stats_read(session, queue, &stats)) !=
-                       LQ_OK ||
-                   stats.consumers > 0) {
-            ++i;
-        } else if (lq_now_millis() >
-                   lq_max(began, handover->began) + RETURN_MILLIS) {
+        } else if (handover->resumes || handover->closed.clients.count > 0) {
+            status = await_consumer(session, queue, &handover->closed, began,
+                                    &is_back);
+        }
+        if (status == LQ_OK && !is_back) {
             lq_error(session->diags, NULL,
                      "no consumer has returned to queue '%s'", queue);
             ++rollback->deserted;
-            ++i;
-        } else {
-            status = lq_worse(lq_close_early(session, handover),
-                              lq_session_sleep(session, RETURN_POLL_MILLIS));
         }
     }
     return status;

@@ -8,9 +8,15 @@
 
 #include "steps/consumers.h"
 
-/* Closes each struct lq_closing *, and notes it in the handover. */
+/* Whether a queue counts only its single active consumer; it may be NULL. */
+static inline bool lq_hides_standby(const struct lq_queue *queue)
+{
+    return queue && lq_queue_is_quorum(queue) && lq_is_single_active(queue);
+}
+
+/* Closes each struct lq_closing *, and notes it in `closed`. */
 enum lq_status lq_close_connections(struct lq_session *session,
-                                    struct lq_handover *handover,
+                                    struct lq_closed *closed,
                                     const struct lq_array *closings) LQ_CHECK;
 
 /*
@@ -26,13 +32,21 @@ enum lq_status lq_close_cancelled(struct lq_session *session,
  * closing, all are.
  */
 enum lq_status lq_note_connections(struct lq_session *session,
-                                   struct lq_handover *handover) LQ_CHECK;
+                                   struct lq_closed *closed) LQ_CHECK;
+
+/*
+ * Adds to `out` the API's json_t * of each connection that a client has opened
+ * since an earlier run closed it: see lq_clients_read().
+ */
+enum lq_status lq_returned_find(struct lq_session *session,
+                                struct lq_closed *closed,
+                                struct lq_array *out) LQ_CHECK;
 
 /*
  * To be called while consumers are missing. Closes each early connection of a
  * client that was closed before, once, and lets the trial begin again.
  */
 enum lq_status lq_close_early(struct lq_session *session,
-                              struct lq_handover *handover) LQ_CHECK;
+                              struct lq_closed *closed) LQ_CHECK;
 
 #endif

@@ -16,6 +16,7 @@
 #define CONNECTION_KEY "lilyq-closes "   /* NAME */
 #define CLIENT_KEY "lilyq-client "       /* UNIX_MILLIS HASH */
 #define CONSUMERS_KEY "lilyq-consumers " /* COUNT HASH, of a queue */
+#define SWITCH_KEY "lilyq-switch "       /* HASH, of each queue of the switch */
 
 static const char *queue_hash(const char *queue, struct lq_arena *arena)
 {
@@ -39,6 +40,7 @@ static struct lq_array list_keys(const struct lq_stage *stage,
     struct lq_arena *const arena = stage->execution->session->diags->arena;
     struct lq_array keys = {.item_size = sizeof(const char *)};
     struct lq_map clients = {.arena = arena};
+    const struct lq_steps *const queues = &stage->steps->handover->queues;
 
     for (size_t i = 0; i < closings->count; ++i) {
         const struct lq_closing *const closing = lq_array_pointer(closings, i);
@@ -54,6 +56,12 @@ static struct lq_array list_keys(const struct lq_stage *stage,
                               (uint64_t)lq_unix_millis(), closing->client),
                     arena);
         }
+    }
+    for (size_t i = 0; i < queues->items.count; ++i) {
+        add_key(&keys,
+                lq_format(arena, SWITCH_KEY "%s",
+                          queue_hash(lq_step_at(queues, i)->name, arena)),
+                arena);
     }
     /* the trial itself requires one consumer */
     for (size_t i = 0; i < stage->count; ++i) {
@@ -120,42 +128,83 @@ static void read_consumers(const struct lq_stage *all, const char *value)
     }
 }
 
-/* Takes "UNIX_MILLIS HASH" as a client that was closed. */
-static void read_client(struct lq_handover *handover, const char *value)
+void lq_clients_read(const struct lq_live *live, const char *temporary,
+                     struct lq_closed *closed)
 {
-    char *rest = NULL;
-    const uint64_t at = strtoull(value, &rest, 10);
+    for (const struct lq_live_binding *at =
+             lq_live_bindings_to(live, temporary);
+         at; at = at->next) {
+        const char *const value = value_of(at, CLIENT_KEY);
+        char *rest = NULL;
+        const uint64_t time = value ? strtoull(value, &rest, 10) : 0;
 
-    if (*rest == ' ') {
-        lq_map_keep(&handover->clients, rest + 1, value);
-        handover->closed_at =
-            handover->closed_at > 0 ? lq_min(handover->closed_at, at) : at;
+        if (value && *rest == ' ') {
+            lq_map_keep(&closed->clients, rest + 1, value);
+            closed->earlier_at = closed->earlier_at > 0
+                                     ? lq_min(closed->earlier_at, time)
+                                     : time;
+        }
     }
 }
 
 void lq_closing_keys_read(const struct lq_stage *all)
 {
     const struct lq_session *const session = all->execution->session;
+    struct lq_closed *const closed = &all->steps->handover->closed;
     bool was_missing = false;
 
     for (size_t i = 0; i < all->count; ++i) {
         was_missing |= !all->steps[i].replaced->live[LQ_ORIGINAL];
     }
-    all->steps->handover->clients.arena = session->diags->arena;
+    closed->clients.arena = session->diags->arena;
     for (size_t i = 0; i < all->count; ++i) {
+        if (was_missing) {
+            lq_clients_read(&session->live, all->steps[i].partner, closed);
+        }
         for (const struct lq_live_binding *at =
                  lq_live_bindings_to(&session->live, all->steps[i].partner);
              at; at = at->next) {
-            const char *const client = value_of(at, CLIENT_KEY);
             const char *const consumers = value_of(at, CONSUMERS_KEY);
 
-            if (client && was_missing) {
-                read_client(all->steps->handover, client);
-            } else if (consumers) {
+            if (consumers) {
                 read_consumers(all, consumers);
             }
         }
     }
+}
+
+struct lq_map lq_switch_keys_read(const struct lq_live *live,
+                                  const struct lq_array *replaced,
+                                  struct lq_arena *arena)
+{
+    struct lq_map by_hash = {.arena = arena};
+    struct lq_map by_name = {.arena = arena};
+
+    for (size_t i = 0; i < replaced->count; ++i) {
+        const struct lq_replaced *const item = lq_array_pointer(replaced, i);
+        const char *const temporary = item->planned[LQ_TEMPORARY]->name;
+
+        for (const struct lq_live_binding *at =
+                 lq_live_bindings_to(live, temporary);
+             at; at = at->next) {
+            const char *const hash = value_of(at, SWITCH_KEY);
+
+            if (hash) {
+                lq_map_keep(&by_hash, hash, temporary);
+            }
+        }
+    }
+    for (size_t i = 0; i < replaced->count && by_hash.count > 0; ++i) {
+        const struct lq_replaced *const item = lq_array_pointer(replaced, i);
+        const char *const queue = item->planned[LQ_ORIGINAL]->name;
+        const char *const holder =
+            lq_map_get(&by_hash, queue_hash(queue, arena));
+
+        if (holder) {
+            lq_map_keep(&by_name, queue, holder);
+        }
+    }
+    return by_name;
 }
 
 enum lq_status lq_cancelled_find(struct lq_session *session,

@@ -8,12 +8,14 @@
 
 #include "transfer/session.h"
 
+struct lq_closed;
 struct lq_stage;
 
 /*
- * Stores the client of each struct lq_closing *, and how many consumers each
- * queue of the stage has. If the deletion `cancels` the consumers before their
- * connections are closed, it stores the connections' names too.
+ * Stores the queues of the switch, the client of each struct lq_closing *, and
+ * how many consumers each queue of the stage has. If the deletion `cancels` the
+ * consumers before their connections are closed, it stores the connections'
+ * names too.
  */
 enum lq_status lq_closing_keys_write(const struct lq_stage *stage,
                                      const struct lq_array *closings,
@@ -25,6 +27,18 @@ enum lq_status lq_closing_keys_write(const struct lq_stage *stage,
  * connection of a client has then met the missing queue.
  */
 void lq_closing_keys_read(const struct lq_stage *all);
+
+/* Adds the clients that the keys of a temporary queue name to `closed`. */
+void lq_clients_read(const struct lq_live *live, const char *temporary,
+                     struct lq_closed *closed);
+
+/*
+ * Maps the name of each struct lq_replaced * that an earlier run has begun to
+ * switch to a text, which is the same for the queues of one switch.
+ */
+struct lq_map lq_switch_keys_read(const struct lq_live *live,
+                                  const struct lq_array *replaced,
+                                  struct lq_arena *arena);
 
 /*
  * Adds to `out` the API's json_t * of each connection that the keys of a

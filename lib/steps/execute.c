@@ -24,14 +24,6 @@
 /* Declared at once; the first are then saved while others are declared. */
 #define TEMPORARIES_TOGETHER 16
 
-/*
- * Handovers that overlap. With more, consumers would wait for the work on
- * others. So they would for the move that ends a handover with a long backlog.
- */
-#define MAX_HANDOVERS 4
-#define LONG_BACKLOG 5000
-#define HANDOVER_POLL_MILLIS 20
-
 static bool has_quorum_queue(const struct lq_stage *stage)
 {
     for (size_t i = 0; i < stage->count; ++i) {
@@ -293,15 +285,10 @@ static enum lq_status run_stage(const struct lq_stage *stage)
     case LQ_STEP_MOVE:
         return lq_move_step(stage->execution, stage->steps);
     case LQ_STEP_DRAIN:
-        if (stage->steps->handover) {
-            return lq_await_consumption(stage);
-        }
         return stage->execution->rollback ? LQ_OK : lq_wait_until_empty(stage);
-    case LQ_STEP_ATTACH:
-        return lq_await_consumers(stage);
     case LQ_STEP_DELETE_QUEUE:
-        return stage->steps->handover ? lq_hand_over(stage)
-                                      : lq_delete_stage(stage);
+        return lq_delete_stage(stage);
+    case LQ_STEP_ATTACH: /* only a switch has it */
     case LQ_STEP_SET_RECORD:
     case LQ_STEP_DELETE_RECORD:
         return LQ_INVALID;
@@ -326,7 +313,7 @@ static bool joins(const struct lq_execution *execution,
            (step->role == first->role && !execution->rollback);
 }
 
-static struct lq_stage stage_at(struct lq_execution *execution, size_t first)
+struct lq_stage lq_stage_at(struct lq_execution *execution, size_t first)
 {
     struct lq_stage stage = {execution, lq_step_at(execution->steps, first), 1};
 
@@ -417,124 +404,33 @@ static uint64_t ready_at(const struct lq_stage *stage)
     return at;
 }
 
+void lq_stage_done(const struct lq_stage *stage)
+{
+    stage->execution->done += stage->count;
+    report_progress(stage->execution);
+    if (!stage->execution->rollback) {
+        report_finished(stage);
+    }
+}
+
 /* Runs a stage after stages that ended with `status`; returns the worse. */
 static enum lq_status take_stage(const struct lq_stage *stage,
                                  enum lq_status status)
 {
-    const struct lq_handover *const handover = stage->steps->handover;
     const uint64_t now = lq_now_millis();
     const enum lq_status waited = lq_session_sleep(
         stage->execution->session, lq_max(ready_at(stage), now) - now);
 
     status = lq_worse(status, waited == LQ_OK ? run_stage(stage) : waited);
-    if (status == LQ_OK && !(handover && handover->due > 0)) {
-        stage->execution->done += stage->count;
-        report_progress(stage->execution);
-        if (!stage->execution->rollback) {
-            report_finished(stage);
-        }
+    if (status == LQ_OK) {
+        lq_stage_done(stage);
     }
     return status;
 }
 
-static void use_hooks(struct lq_session *session,
-                      const struct lilyq_hooks *hooks)
+enum lq_status lq_take_stage(const struct lq_stage *stage)
 {
-    session->hooks = hooks;
-    session->client->api.stop = session->connection.stop = hooks->stop;
-}
-
-/*
- * Runs a stage of a handover if its turn has come, and returns whether it has
- * to wait. After a refusal or a stop only the trials go on, so that no consumer
- * is left with a queue that it cannot use. For the same reason, a stop
- * interrupts no stage but a move.
- */
-static bool offer_stage(const struct lq_stage *stage, size_t index,
-                        enum lq_status *status)
-{
-    struct lq_session *const session = stage->execution->session;
-    const struct lilyq_hooks *const unstoppable = session->hooks;
-    struct lq_handover *const handover = stage->steps->handover;
-
-    if (*status == LQ_OK && lq_hooks_stop(session->client->hooks)) {
-        *status = LQ_REFUSED;
-    }
-    if (*status != LQ_OK) {
-        lq_watch_end(handover);
-    }
-    if (*status == LQ_OK ? index != handover->next
-                         : *status != LQ_REFUSED || index < handover->next ||
-                               stage->steps->kind != LQ_STEP_ATTACH) {
-        return false;
-    }
-    handover->due = lq_max(handover->due, ready_at(stage));
-    if (lq_now_millis() >= handover->due) {
-        handover->due = 0;
-        use_hooks(session,
-                  stage->steps->to ? session->client->hooks : unstoppable);
-        *status = take_stage(stage, *status);
-        use_hooks(session, unstoppable);
-    }
-    handover->next = index + (handover->due > 0 ? 0 : stage->count);
-    return handover->due > 0;
-}
-
-/*
- * Offers each stage of the handovers from `*next` on, and moves behind them.
- * Returns how many handovers wait.
- */
-static size_t offer_stages(struct lq_execution *execution, size_t *next,
-                           enum lq_status *status)
-{
-    size_t waiting = 0;
-
-    while (*next < execution->steps->items.count &&
-           lq_step_at(execution->steps, *next)->handover) {
-        const struct lq_stage stage = stage_at(execution, *next);
-        struct lq_handover *const handover = stage.steps->handover;
-
-        if (handover->began == 0) {
-            if (*status != LQ_OK ||
-                waiting >=
-                    (handover->messages > LONG_BACKLOG ? 1 : MAX_HANDOVERS)) {
-                break;
-            }
-            handover->next = *next;
-            handover->began = lq_now_millis();
-        }
-        waiting += offer_stage(&stage, *next, status);
-        *next += stage.count;
-    }
-    return waiting;
-}
-
-/* Runs the handovers from `*next` on side by side, and moves behind them. */
-static enum lq_status run_handovers(struct lq_execution *execution,
-                                    size_t *next)
-{
-    struct lq_session *const session = execution->session;
-    struct lilyq_hooks unstoppable = *session->hooks;
-    const size_t first = *next;
-    enum lq_status status = LQ_OK;
-    size_t waiting = 0;
-
-    unstoppable.stop = NULL;
-    use_hooks(session, &unstoppable);
-    do {
-        const bool has_failed = status != LQ_OK;
-
-        *next = first;
-        waiting = offer_stages(execution, next, &status);
-        if (waiting > 0) {
-            status = lq_worse(status,
-                              lq_session_sleep(session, HANDOVER_POLL_MILLIS));
-        }
-        /* one more round finds the trials that the failure has left */
-        waiting += status != LQ_OK && !has_failed;
-    } while (waiting > 0);
-    use_hooks(session, session->client->hooks);
-    return status;
+    return take_stage(stage, LQ_OK);
 }
 
 /* After a refusal, a rollback still restores other queues, but deletes none. */
@@ -600,7 +496,7 @@ enum lq_status lq_execute(struct lq_execution *execution)
     enum lq_status status = track_queues(execution);
     report_progress(execution);
     for (size_t next = 0; next < execution->steps->items.count;) {
-        const struct lq_stage stage = stage_at(execution, next);
+        const struct lq_stage stage = lq_stage_at(execution, next);
 
         if (!may_run(&stage, status)) {
             break;
@@ -610,7 +506,7 @@ enum lq_status lq_execute(struct lq_execution *execution)
             !stage.steps->handover &&
                 (stage.steps->kind == LQ_STEP_MOVE || stage.steps->binding));
         if (stage.steps->handover) {
-            status = run_handovers(execution, &next);
+            status = lq_run_switches(execution, &next);
         } else {
             status = take_stage(&stage, status);
             next += stage.count;

@@ -4,6 +4,7 @@
 
 #include "policy/settings.h"
 #include "steps/step.h"
+#include "steps/switch/state.h"
 
 /*
  * The queue with the planned name, or its temporary queue. A rename is the
@@ -33,17 +34,19 @@ static inline struct lq_binding lq_route_binding(const struct lq_inbound *route,
                                .argument_count = route->argument_count};
 }
 
-struct lq_consumer;
-
-/* How far the consumers of a handover have come with the old queues. */
-struct lq_consumption {
-    uint64_t began;       /* 0: they are not awaited */
-    uint64_t progressed;  /* when the backlog last shrank */
-    uint64_t reviewed;    /* when the progress was last reported */
-    uint64_t highest;     /* the backlog when the wait began */
-    uint64_t lowest;      /* and since */
-    uint64_t feeds_until; /* waiting messages go to the old queues; 0: no */
-    unsigned feedings;    /* such periods so far */
+/* The connections that a switch has closed, or may have to close. */
+struct lq_closed {
+    const char *text;          /* of those that were closed last */
+    struct lq_map clients;     /* set: lq_client_of() each closed connection */
+    struct lq_map connections; /* set of names: seen since the first attempt */
+    struct lq_array
+        early;          /* const char *: opened before the last attempt ended */
+    uint64_t early_due; /* lq_now_millis() when to look at those next */
+    uint64_t
+        earlier_at; /* lq_unix_millis() of an earlier run's closing; or 0 */
+    /* lq_now_millis() from which consumers are given time to attach. */
+    uint64_t trial_began_at;
+    bool has_cancelled; /* consumers whose connections it failed to close */
 };
 
 /*
@@ -60,28 +63,9 @@ struct lq_handover {
     /* Of the vhost, if that changes with the queues; else both are NULL. */
     const char *default_type;
     const char *former_default_type;
-    /* Private to the executor. Times are those of lq_now_millis(). */
-    size_t next;    /* the index of its next step */
-    uint64_t due;   /* when that step is to run again; 0: it does not wait */
-    uint64_t began; /* its trial, or before that itself; 0: it has not begun */
-    struct lq_consumption consumption;
-    struct lq_consumer *watcher; /* looks for messages by name; or NULL */
-    uint64_t watch_ends;         /* 0: that has not begun */
-    bool is_busy;    /* the next attempt closes consumers that hold messages */
-    bool was_busy;   /* an attempt has done so */
-    bool has_passed; /* its trial */
-    uint64_t failed_at;    /* of the first attempt that has failed; 0: none */
-    unsigned closings;     /* attempts that have come as far as closing */
-    bool has_read_keys;    /* of closing_keys.h */
-    bool has_cancelled;    /* consumers whose connections it failed to close */
-    uint64_t closed_at;    /* lq_unix_millis() of an earlier run's closing */
-    const char *closed;    /* the connections that were closed last */
-    struct lq_map clients; /* set: lq_client_of() each closed connection */
-    struct lq_map
-        connections; /* set of names: those seen since the first attempt */
-    struct lq_array
-        early;          /* const char *: opened before the last attempt ended */
-    uint64_t early_due; /* when to look at those next */
+    /* Results of its switch, for the rollback: see switch/decide.c. */
+    enum lq_switch_state state;
+    struct lq_closed closed;
 };
 
 /* A queue that is replaced, or whose replacement an earlier run began. */
@@ -100,6 +84,7 @@ struct lq_replaced {
     /* It is of an earlier run's handover, and the temporary queue has all
      * routes. */
     bool is_on_trial;
+    bool is_polled; /* it has workers that use basic.get, and no consumer */
     bool gets_rejects_by_name; /* a companion, from a queue with consumers */
     bool renames;  /* LQ_TEMPORARY is the queue under its old name */
     bool reverted; /* differs, but stays: a rollback */
@@ -127,6 +112,12 @@ lq_old_queue(const struct lq_replaced *item)
 static inline struct lq_handover *lq_switched_by(const struct lq_replaced *item)
 {
     return item->handover ? item->handover : item->companion_of;
+}
+
+/* Whether a consumer must attach to the new queue. Polling does not show. */
+static inline bool lq_has_trial(const struct lq_replaced *item)
+{
+    return item->handover && !item->is_polled;
 }
 
 /* Whether consumers can empty the old queue, and find the new one. */

@@ -13,9 +13,6 @@
     "somebody publishes to queue '%s' by name, through the default exchange, " \
     "which cannot be redirected: stop that publisher first"
 
-#define LQ_CLOSING_MILLIS 3000 /* for the broker to drop closed consumers */
-#define LQ_CLOSING_POLL_MILLIS 10
-
 /* Messages that were published one after another, and expire together. */
 struct lq_expiry {
     uint64_t at; /* lq_now_millis() at the earliest */
@@ -48,9 +45,10 @@ struct lq_queue_run {
     uint64_t by_name;    /* moved out; published to the default exchange */
     unsigned late_moves; /* of what arrived after it was unbound */
     /* Of a queue of a handover. */
-    bool is_awaited;      /* it is unbound, and its consumers are to empty it */
-    bool is_missing;      /* when its trial last looked */
-    bool is_unwatched;    /* only lq_watch_closing() sees messages by name */
+    /* When a count of 0 proves that its backlog is gone; 0: it is bound. */
+    uint64_t provable_at;
+    bool was_emptied;     /* such a count has come since it was last fed */
+    bool is_unwatched;    /* messages by name show only after the closing */
     bool was_fed;         /* with messages of its temporary queue */
     bool accepts_by_name; /* late messages by name prove no publisher */
     bool warned_of_expiry;
@@ -84,14 +82,6 @@ static inline struct lq_queue_run *lq_run_at(const struct lq_stage *stage,
     return lq_queue_run_of(stage->execution, stage->steps[index].name);
 }
 
-/* All queues of the handover that a stage is part of. */
-static inline struct lq_stage lq_handover_queues(const struct lq_stage *stage)
-{
-    const struct lq_array *const queues = &stage->steps->handover->queues.items;
-
-    return (struct lq_stage){stage->execution, queues->items, queues->count};
-}
-
 /* Discards the evidence so far that a queue is empty. */
 static inline void lq_observe_again(const struct lq_execution *execution,
                                     const char *queue)
@@ -101,6 +91,17 @@ static inline void lq_observe_again(const struct lq_execution *execution,
     run->depth = lq_depth_of(queue);
     run->depth.only_ready = run->only_ready;
     run->observed = true;
+}
+
+/* The same, but the broker still guards the deletion of a classic queue. */
+static inline void lq_forget_messages(const struct lq_execution *execution,
+                                      const char *queue)
+{
+    struct lq_depth *const depth = &lq_queue_run_of(execution, queue)->depth;
+    const bool classic = depth->classic;
+
+    lq_observe_again(execution, queue);
+    depth->classic = classic;
 }
 
 /*
@@ -136,44 +137,26 @@ struct lq_deletion lq_queue_deletion(const struct lq_execution *execution,
 void lq_note_deletions(struct lq_execution *execution,
                        const struct lq_deletion *deletions, size_t count);
 
+/* execute.c: the stage that begins with the step at index `first`. */
+struct lq_stage lq_stage_at(struct lq_execution *execution, size_t first);
+
+/* execute.c: runs a stage that waits for no application, and counts it. */
+enum lq_status lq_take_stage(const struct lq_stage *stage) LQ_CHECK;
+
+/* execute.c: counts a stage as done, and reports that. */
+void lq_stage_done(const struct lq_stage *stage);
+
 /*
- * The stages of a handover that wait for applications. Each sets the handover's
- * `due` if it must be run again. The first (consumption.c) ends once the queues
- * have no ready message or, for the stage that deletes, may be switched. The
- * second (handover.c) then closes the connections, and replaces the queues. The
- * third ends once each queue has a consumer again, or refuses after it has put
- * all former queues back.
+ * switch/run.c: takes the steps of the handovers from index `*next` on, side by
+ * side, and moves behind them.
  */
-enum lq_status lq_await_consumption(const struct lq_stage *stage) LQ_CHECK;
-enum lq_status lq_hand_over(const struct lq_stage *stage) LQ_CHECK;
-enum lq_status lq_await_consumers(const struct lq_stage *stage) LQ_CHECK;
+enum lq_status lq_run_switches(struct lq_execution *execution,
+                               size_t *next) LQ_CHECK;
 
-/* consumption.c: updates the depths of a handover's queues. */
-enum lq_status lq_read_depths(const struct lq_stage *stage) LQ_CHECK;
-
-/* consumption.c: updates `waiting` of one queue, and warns if that has fallen.
+/* switch/read.c: updates `waiting` of one queue, and warns if that has fallen.
  */
 enum lq_status lq_count_waiting(struct lq_execution *execution,
                                 const struct lq_step *step) LQ_CHECK;
-
-/*
- * by_name.c: refuses if the unbound queues of a stage get messages by name. It
- * begins a watch that ends by about `latest`, and must be called again for as
- * long as the handover has a `watcher`.
- */
-enum lq_status lq_watch_by_name(const struct lq_stage *stage,
-                                uint64_t latest) LQ_CHECK;
-
-/*
- * by_name.c: closes each struct lq_closing *. If a queue is unwatched, it then
- * looks for a moment, and refuses on a message by name, or if a consumer has
- * returned that could hide such a message.
- */
-enum lq_status lq_watch_closing(const struct lq_stage *stage,
-                                const struct lq_array *closings) LQ_CHECK;
-
-/* by_name.c: ends the watch, if any, and requeues what it has got. */
-void lq_watch_end(struct lq_handover *handover);
 
 /*
  * unbind.c: takes the routes from the queues of a handover once more, since a
@@ -189,7 +172,7 @@ enum lq_status lq_may_be_bound(struct lq_session *session, const char *queue,
  */
 void lq_warn_of_expiry(struct lq_execution *execution, const char *queue);
 
-/* handover.c: warns unless all consumers return to the queue of a trial. */
+/* closing.c: warns unless all consumers return to the queue of a trial. */
 enum lq_status lq_count_consumers(struct lq_execution *execution,
                                   const struct lq_step *step) LQ_CHECK;
 

@@ -111,7 +111,7 @@ const char *lq_step_text(const struct lq_step *step, struct lq_arena *arena)
                                         : "the messages of",
                          name, lq_shown(arena, step->to));
     }
-    if (step->replacement && step->replaced && step->replaced->handover) {
+    if (step->replacement && step->replaced && lq_has_trial(step->replaced)) {
         return lq_format(arena, "close the connections that consume queue '%s', and delete the queue", name);
     }
     if (!binding) {

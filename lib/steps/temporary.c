@@ -134,6 +134,9 @@ const struct lq_queue *lq_temporary_queue(const struct lq_queue *planned,
             item->handover ? LQ_FORMER_ARGUMENT : LQ_COMPANION_ARGUMENT,
             lq_json_print(lq_queue_json(item->restored), JSON_COMPACT, arena));
     }
+    if (item->handover && item->is_polled) {
+        arguments[count++] = text(LQ_POLLED_ARGUMENT, "poll");
+    }
     *queue = *planned;
     queue->name = lq_name_join(arena, planned->name, LQ_TEMPORARY_SUFFIX);
     queue->durable = true;

@@ -12,7 +12,9 @@
 #define LQ_FORMER_ARGUMENT "lilyq-former-queue"
 /* The same for a companion, whose trial expects no consumer. */
 #define LQ_COMPANION_ARGUMENT "lilyq-former-companion"
-/* The same for the vhost's default queue type, if the handover changes it. */
+/* Marks the temporary queue of a queue whose workers poll. */
+#define LQ_POLLED_ARGUMENT "lilyq-former-workers"
+/* Records the vhost's default queue type, if the handover changes it. */
 #define LQ_FORMER_TYPE_ARGUMENT "lilyq-former-default-type"
 
 struct lq_replaced;

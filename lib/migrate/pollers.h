@@ -1,0 +1,14 @@
+/* Applications that use a queue, although the broker counts no consumer. */
+#ifndef LQ_MIGRATE_POLLERS_H
+#define LQ_MIGRATE_POLLERS_H
+
+#include "migrate/migrate.h"
+
+/*
+ * Gives a handover to each replaced queue without one whose workers poll. A
+ * queue that only gets messages becomes the companion of a handover of its own,
+ * since its publishers may bind it at each request. Returns as lq_depth_read().
+ */
+enum lq_status lq_pollers_find(const struct lq_migrate_job *job) LQ_CHECK;
+
+#endif
