@@ -26,7 +26,8 @@ static enum lq_status warn_of_default_exchange(const struct lq_migrate_job *job)
                 (struct lq_review_brief){
                     LQ_HARM_LOSS,
                     "the default exchange is in use: a message by name to ",
-                    " stops the run, but a rare one can be lost",
+                    " stops the run, but a rare one can be lost; see "
+                    "'--hold-publishers'",
                     lq_format(session->diags->arena, "'%s'",
                               item->planned[LQ_ORIGINAL]->name),
                     "direct-publish-lost"});

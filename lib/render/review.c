@@ -282,7 +282,7 @@ static const struct risk risks[] = {
      "may refuse them",
      .brief = {.harm = LQ_HARM_OTHER,
                "only the run can check the sizes, headers and keys in ",
-               ""}},
+               ", and refuses if a message would not survive the move"}},
     {"exchange-replaced", replaces_exchange,
      "publishers must stay stopped until everything is done, since what they "
      "send meanwhile is lost",
