@@ -364,8 +364,10 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
     struct lq_migration back = {.policy_of.arena = arena};
     enum lq_status verified = LQ_OK;
     struct lq_steps steps = {.items.item_size = sizeof(struct lq_step)};
-    struct lq_execution execution = {
-        .session = session, .steps = &steps, .rollback = true};
+    struct lq_execution execution = {.session = session,
+                                     .steps = &steps,
+                                     .hold.command = rollback->hold_command,
+                                     .rollback = true};
     enum lq_status status = lq_private_copy_reconsider(session);
 
     if (session->surveyed) {
