@@ -7,38 +7,53 @@
 #define OBSERVE_MILLIS 1500
 #define SHORT_BACKLOG 100 /* messages that may come while a worker sleeps */
 
-#define RATES(counter)                                                         \
-    ",message_stats." counter "_details.rate,message_stats." counter           \
-    "_details.avg_rate"
-#define QUERY                                                                  \
-    "?msg_rates_age=30&msg_rates_incr=5&columns=name,message_stats.get_"       \
-    "empty" RATES("get") RATES("get_no_ack") RATES("get_empty")                \
-        RATES("publish")
+/* A replaced queue without consumers that was used at some time. */
+struct used_queue {
+    struct lq_replaced *item;
+    bool was_polled;      /* in the last 30 s, as is the next */
+    bool has_idle_poller; /* who has found it empty */
+};
 
-/* Whether a counter of a queue's statistics has grown in the last 30 s. */
-static bool is_recent(const json_t *queue, const char *details)
+static uint64_t total_of(const json_t *queue, const char *counter)
 {
-    double rate = 0;
+    return lq_count_in(json_object_get(queue, "message_stats"), counter).value;
+}
+
+/*
+ * Whether a counter has grown lately. The `history` ends up to 5 s before the
+ * `latest` totals, and the present rate is 0 whenever a channel reports late.
+ */
+static bool is_recent(const json_t *latest, const json_t *history,
+                      const char *counter, struct lq_arena *arena)
+{
     double average = 0;
 
-    /* the present rate is 0 whenever a channel reports late */
-    (void)json_unpack(json_object_get(queue, "message_stats"), "{s{sFs?F}}",
-                      details, "rate", &rate, "avg_rate", &average);
-    return rate > 0 || average > 0;
+    (void)json_unpack(json_object_get(history, "message_stats"), "{s{sF}}",
+                      lq_format(arena, "%s_details", counter), "avg_rate",
+                      &average);
+    return average > 0 ||
+           total_of(latest, counter) > total_of(history, counter);
 }
 
-static bool was_polled(const json_t *queue)
+static enum lq_status find_polling(struct lq_session *session,
+                                   const json_t *latest, struct used_queue *out)
 {
-    return is_recent(queue, "get_details") ||
-           is_recent(queue, "get_no_ack_details");
-}
+    struct lq_arena *const arena = session->diags->arena;
+    json_t *history = NULL;
+    const enum lq_status status = lq_management_json(
+        session->management,
+        lq_format(arena, "queues/%s/%s?msg_rates_age=30&msg_rates_incr=5",
+                  lq_url_encode(arena, session->live.vhost),
+                  lq_url_encode(arena, out->item->planned[LQ_ORIGINAL]->name)),
+        LQ_JSON_IF_ANY, &history);
 
-/* Whoever empties a queue by hand finds it empty once. */
-static bool has_idle_poller(const json_t *queue)
-{
-    return is_recent(queue, "get_empty_details") &&
-           lq_count_in(json_object_get(queue, "message_stats"), "get_empty")
-                   .value > 1;
+    /* whoever empties a queue by hand finds it empty once */
+    out->has_idle_poller = total_of(latest, "get_empty") > 1 &&
+                           is_recent(latest, history, "get_empty", arena);
+    out->was_polled = out->has_idle_poller ||
+                      is_recent(latest, history, "get", arena) ||
+                      is_recent(latest, history, "get_no_ack", arena);
+    return status;
 }
 
 static bool is_candidate(const struct lq_replaced *item)
@@ -46,51 +61,54 @@ static bool is_candidate(const struct lq_replaced *item)
     return item && !item->handover && lq_may_hand_over(item);
 }
 
-/* `*out` gets the statistics, json_t *, of each candidate that was in use. */
+/* `*out` gets a struct used_queue for each candidate that statistics show. */
 static enum lq_status list_used(const struct lq_migrate_job *job,
                                 struct lq_array *out)
 {
     struct lq_session *const session = job->session;
     struct lq_arena *const arena = session->diags->arena;
     json_t *list = NULL;
-    const enum lq_status status = lq_management_json(
+    enum lq_status status = lq_management_json(
         session->management,
         lq_format(
             arena,
-            "queues/"
-            "%s?msg_rates_age=30&msg_rates_incr=5&columns=name,message_stats",
+            "queues/%s?columns=name,message_stats.publish,message_stats.get,"
+            "message_stats.get_no_ack,message_stats.get_empty",
             lq_url_encode(arena, session->live.vhost)),
         LQ_JSON_IF_ANY, &list);
 
-    for (size_t i = 0; i < json_array_size(list); ++i) {
+    for (size_t i = 0; i < json_array_size(list) && status == LQ_OK; ++i) {
         const json_t *const queue = json_array_get(list, i);
+        const uint64_t gets = total_of(queue, "get") +
+                              total_of(queue, "get_no_ack") +
+                              total_of(queue, "get_empty");
+        struct used_queue used = {
+            .item = lq_map_get(&job->migration.replaced_index,
+                               lq_json_get_text(queue, "name", ""))};
 
-        if (is_candidate(lq_map_get(&job->migration.replaced_index,
-                                    lq_json_get_text(queue, "name", ""))) &&
-            (has_idle_poller(queue) || was_polled(queue) ||
-             is_recent(queue, "publish_details"))) {
-            lq_array_add(out, &queue, arena);
+        if (is_candidate(used.item) && gets + total_of(queue, "publish") > 0) {
+            status = gets > 0 ? find_polling(session, queue, &used) : LQ_OK;
+            lq_array_add(out, &used, arena);
         }
     }
     return status;
 }
 
-static void hand_over(struct lq_replaced *item, const json_t *statistics,
+static void hand_over(const struct used_queue *used,
                       const struct lq_depth *before, const struct lq_depth *now,
                       struct lq_arena *arena)
 {
-    const struct lq_handover handover = {.name =
-                                             item->planned[LQ_ORIGINAL]->name,
+    struct lq_replaced *const item = used->item;
+    const struct lq_handover handover = {.name = now->queue,
                                          .messages = now->ready,
                                          .closed.text = "no connection"};
 
     if (now->consumers > 0) { /* a shovel */
         return;
     }
-    item->is_polled =
-        (has_idle_poller(statistics) && now->ready <= SHORT_BACKLOG) ||
-        ((has_idle_poller(statistics) || was_polled(statistics)) &&
-         (now->ready != before->ready || now->unacked.value > 0));
+    item->is_polled = (used->has_idle_poller && now->ready <= SHORT_BACKLOG) ||
+                      (used->was_polled &&
+                       (now->ready != before->ready || now->unacked.value > 0));
     if (item->is_polled) {
         item->handover = lq_clone(arena, &handover, sizeof(handover));
     } else if (now->ready > before->ready && !item->is_live) {
@@ -103,7 +121,7 @@ enum lq_status lq_pollers_find(const struct lq_migrate_job *job)
     const struct lq_migration *const migration = &job->migration;
     struct lq_session *const session = job->session;
     struct lq_arena *const arena = session->diags->arena;
-    struct lq_array used = {.item_size = sizeof(json_t *)};
+    struct lq_array used = {.item_size = sizeof(struct used_queue)};
     bool has_candidate = false;
 
     for (size_t i = 0; i < migration->replaced.count; ++i) {
@@ -118,6 +136,7 @@ enum lq_status lq_pollers_find(const struct lq_migrate_job *job)
         return LQ_OK;
     }
     enum lq_status status = list_used(job, &used);
+    const struct used_queue *const all = used.items;
     struct lq_depth *const depths =
         lq_alloc_array(arena, 2 * used.count, sizeof(*depths));
 
@@ -125,8 +144,8 @@ enum lq_status lq_pollers_find(const struct lq_migrate_job *job)
         return lq_arena_status(arena, status);
     }
     for (size_t i = 0; i < used.count; ++i) {
-        depths[i] = depths[used.count + i] = lq_depth_of(
-            lq_json_get_text(lq_array_pointer(&used, i), "name", ""));
+        depths[i] = depths[used.count + i] =
+            lq_depth_of(all[i].item->planned[LQ_ORIGINAL]->name);
     }
     status = lq_depth_read(session, depths, used.count);
     status =
@@ -135,9 +154,7 @@ enum lq_status lq_pollers_find(const struct lq_migrate_job *job)
                  ? lq_depth_read(session, depths + used.count, used.count)
                  : status;
     for (size_t i = 0; i < used.count && status == LQ_OK; ++i) {
-        hand_over(lq_map_get(&migration->replaced_index, depths[i].queue),
-                  lq_array_pointer(&used, i), &depths[i],
-                  &depths[used.count + i], arena);
+        hand_over(&all[i], &depths[i], &depths[used.count + i], arena);
     }
     return lq_arena_status(arena, status);
 }
