@@ -488,11 +488,13 @@ def failure_of(case):
     return ""
 
 
-def main(cases, at_once=None):
-    print(f"1..{len(cases)}")
+def main(cases, at_once=None, alone=()):
+    """Run the cases side by side, and then those that must run alone."""
+    print(f"1..{len(cases) + len(alone)}")
     with concurrent.futures.ThreadPoolExecutor(at_once or len(cases)) as pool:
         failures = list(pool.map(failure_of, cases))
-    for number, (case, failure) in enumerate(zip(cases, failures), 1):
+    failures += map(failure_of, alone)
+    for number, (case, failure) in enumerate(zip([*cases, *alone], failures), 1):
         print("not ok" if failure else "ok", number, "-",
               case[0].__name__.replace("_", " "), *case[1:])
         for line in failure.splitlines():
