@@ -39,6 +39,7 @@ static const struct option_row *const options[] = {&steps_preview_option,
                                                    &option_publishers_stopped,
                                                    &option_hold_publishers,
                                                    &option_update_passwords,
+                                                   &option_force_default_type,
                                                    &option_expect_dropped,
                                                    &option_read_messages,
                                                    &option_policies,
@@ -134,8 +135,10 @@ static enum exit_code run_command(struct invocation *invocation)
     if (!acting_count(invocation, &max_deletions_option, 0, &most) ||
         !(option_text(invocation, &option_whole_file) ||
           steps_reviewed(invocation) ||
-          option_absent(invocation, &option_update_passwords,
-                        "needs '--whole-file'"))) {
+          (option_absent(invocation, &option_update_passwords,
+                         "needs '--whole-file'") &&
+           option_absent(invocation, &option_force_default_type,
+                         "needs '--whole-file'")))) {
         return EXIT_INVALID;
     }
     if (!option_text(invocation, &option_yes) && !steps_reviewed(invocation) &&
