@@ -13,6 +13,7 @@
 #include "render/steps.h"
 #include "steps/amqp10.h"
 #include "steps/deployed.h"
+#include "steps/publishers.h"
 #include "vhosts/choose.h"
 
 /* Narrows the plan of a single vhost to the names that the caller has chosen.
@@ -274,6 +275,8 @@ enum lq_status lq_plan_part(struct lq_steps_run *run, struct lq_run_part *part,
     }
     if (status == LQ_OK && session->address) {
         status = lq_amqp10_mark_moves(session, &part->steps);
+        status = status == LQ_OK ? lq_mark_only_routed(session, &part->steps)
+                                 : status;
     }
     for (size_t i = 0; i < part->steps.items.count; ++i) {
         struct lq_step *const step =
