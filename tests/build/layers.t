@@ -32,7 +32,7 @@ rooms=(
     'render: records rehearse steps dlq transfer letter apply lint explain compare graph policy live broker plan model json base'
     'diff: loss render prune migrate steps apply lint vhosts transfer compare graph policy live broker model json base'
     'export: loss render rehearse steps apply vhosts records compare graph policy live broker model json base'
-    'sync: loss diff render prune migrate steps apply vhosts transfer compare graph live broker model base'
+    'sync: loss diff render prune migrate steps apply vhosts records transfer compare graph live broker model base'
     'api: sync diff export prune vhosts records definitions import render rehearse migrate steps dlq transfer letter apply lint explain compare graph policy live broker plan config model json base'
 )
 

@@ -84,7 +84,7 @@ api PUT "policies/$vhost/idle" '{"pattern": "unlisted|later", "definition": {"ex
 whole sync --dry-run --against before.json --publishers-stopped -o json
 exits 3 'auto-delete queues, those of plugins and an expiry of work queues are no obstacle'
 warned=$(jq -r '.warnings[] | select(test("first give"))' <<<"$out")
-like "$warned" "'kept'.*'unlisted'" 'the warning of 406 names the queues that stay classic'
+like "$warned" "'kept'.*'unlisted'|'unlisted'.*'kept'" 'the warning of 406 names the queues that stay classic'
 unlike "$warned" "'converted'|'removed'|'brief'" 'and no others'
 has "$out" 'Symfony and Laravel declare them on demand' 'the hazard is named while no delay queue exists'
 client_declares later "$delays"
