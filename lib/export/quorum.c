@@ -404,8 +404,8 @@ lq_convert_to_quorum(const struct lq_topology *first,
             (source->conversion.sets_default &&
              (!several ||
               lq_str_equal_or_null(copy->default_queue_type, "quorum")))) {
-            may_set_default |=
-                lq_convert_default_type(&original, copy, source, records, diags);
+            may_set_default |= lq_convert_default_type(&original, copy, source,
+                                                       records, diags);
         }
         *link = copy;
     }
