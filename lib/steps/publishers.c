@@ -94,7 +94,7 @@ static enum lq_status count_published(struct lq_session *session, uint64_t *out)
 }
 
 enum lq_status lq_mark_only_routed(struct lq_session *session,
-                                    const struct lq_steps *steps)
+                                   const struct lq_steps *steps)
 {
     struct lq_step *const items = steps->items.items;
     enum lq_status status = LQ_OK;

@@ -19,6 +19,6 @@ lq_closings_find_publishers(struct lq_session *session,
  * as lq_management_get().
  */
 enum lq_status lq_mark_only_routed(struct lq_session *session,
-                                    const struct lq_steps *steps) LQ_CHECK;
+                                   const struct lq_steps *steps) LQ_CHECK;
 
 #endif
