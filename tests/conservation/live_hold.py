@@ -51,8 +51,8 @@ class Hold(socketserver.ThreadingTCPServer):
         with self._lock:
             self._commands -= 1
             if self._commands == 0:
-                self._end()
                 self.lengths.append(self._clock() - self._began)
+                self._end()
                 self.is_on = False
         with contextlib.suppress(OSError):
             request.sendall(b"released\n")

@@ -41,7 +41,8 @@ LONGEST_HOLD = 20  # seconds
 FAILING_TRIAL = 8  # seconds
 UNSEEN_HABITS = "next release", "polling"  # the broker lists no such consumer before the run
 EXPIRING = Shape(properties={"expiration": "20000"})
-UNPROTECTED = Shape()  # sent by name after a kill that left its queue missing
+BY_NAME, CONFIRMED_BY_NAME = Shape(), Shape()
+UNPROTECTED = Shape()  # reached the broker by name after a kill that left its queue missing
 IDLE_PATIENCE = 60  # seconds without a delivery after which no more are expected
 
 
@@ -161,6 +162,7 @@ class PublisherByName(live_apps.Publisher):
         self.name = "by name" + " without confirms" * (not confirms)
         self.trial = trial
         self.confirms = confirms
+        self.shape = CONFIRMED_BY_NAME if confirms else BY_NAME
         self.may_send = threading.Event()
         self.may_send.set()
         self.has_paused = threading.Event()
@@ -176,7 +178,7 @@ class PublisherByName(live_apps.Publisher):
 
     def publish(self, channel, queue, route):
         if self.may_send.is_set():
-            shape = UNPROTECTED if queue in self.trial.unprotected else ORDINARY
+            shape = UNPROTECTED if queue in self.trial.unprotected else self.shape
             self.ledger.publish(channel, route, queue, shape, mandatory=False)
         else:
             channel.basic_qos()  # a channel answers in order
@@ -294,9 +296,25 @@ class Trial:
             self.hold_problems.append(f"it ended without {sorted(missing)}")
         self.unprotected = missing if was_killed else missing & self.unprotected
         if self.scenario.hold == "alarm":
+            self._excuse_blocked()
             live_hold.clear_alarm()
         for each in self.by_name:
             each.may_send.set()
+
+    def _excuse_blocked(self):
+        """What an alarm has blocked reaches the broker only now.
+
+        The last confirm shows when the alarm began. Another connection may have been blocked
+        a moment earlier, so the confirm before it counts.
+        """
+        confirms = 0
+        for message in reversed(list(self.ledger.messages.values())):
+            confirms += message.shape is CONFIRMED_BY_NAME and message.confirmed
+            if confirms == 2:
+                break
+            is_by_name = message.shape is BY_NAME or message.shape is CONFIRMED_BY_NAME
+            if is_by_name and message.group in self.unprotected:
+                message.shape = UNPROTECTED
 
     def play(self):
         with contextlib.ExitStack() as running:
