@@ -126,7 +126,9 @@ bool lq_planned_set_type(struct lq_queue *queue, const char *type,
             : lq_alloc_array(arena, count + 1, sizeof(*arguments));
 
     if (arguments) {
-        memcpy(arguments, queue->arguments, count * sizeof(*arguments));
+        for (size_t i = 0; i < count; ++i) {
+            arguments[i] = queue->arguments[i];
+        }
         arguments[count] = (struct lq_argument){key, LQ_LONGSTR, type, 0};
         queue->arguments = arguments;
         queue->argument_count = count + 1;
