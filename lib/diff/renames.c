@@ -50,8 +50,7 @@ static void add_queue(struct groups *groups, const struct lq_live *live,
     }
     if (!group || !queue || ids.count == 0 ||
         lq_map_get(&groups->by_queue, name) ||
-        queue->auto_delete == LQ_LIVE_YES ||
-        lq_live_is_stream(queue)) {
+        queue->auto_delete == LQ_LIVE_YES || lq_live_is_stream(queue)) {
         return;
     }
     lq_token_sort(ids.items, ids.count, LQ_GRAIN_CHARACTERS);

@@ -202,8 +202,8 @@ static enum lq_status read_statistics(struct loss_count *count)
             const struct lq_live_queue *const figures =
                 lq_live_queue(live, gone.name);
 
-            status = take_statistics(count, figures ? figures : &gone,
-                                     is_last, &lacks);
+            status = take_statistics(count, figures ? figures : &gone, is_last,
+                                     &lacks);
         }
         poll.is_done = is_last || !lacks;
     }

@@ -124,8 +124,7 @@ static struct lq_review_brief retired_brief(const struct lq_run_part *part,
     const struct lq_live_queue *const queue =
         lq_live_queue(part->about.live, step->name);
 
-    if (step->role == LQ_ROLE_RETRY ||
-        lq_live_is_stream(queue)) {
+    if (step->role == LQ_ROLE_RETRY || lq_live_is_stream(queue)) {
         return (struct lq_review_brief){LQ_HARM_OTHER, "", "", .object = hint};
     }
     return (struct lq_review_brief){
