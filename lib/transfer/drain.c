@@ -15,6 +15,7 @@
 #define CHECK_MILLIS 500   /* between two passive declares of the source */
 #define SETTLE_MILLIS 5000 /* for the source to apply the last settlements */
 #define IN_FLIGHT_MILLIS 1000 /* of silence: no delivery is on its way */
+#define UNBLOCK_MILLIS 20000 /* more for a follower to end an alarm */
 #define FETCH_BYTES ((size_t)8 << 20) /* exceeded by one message at most */
 
 /* A delivery that the mover has been given. */
@@ -313,9 +314,6 @@ static enum lq_status move(struct drain_round *round)
                                          lq_consumer_is_active(consumer)))) {
         const uint64_t received = round->received;
 
-        if (round->drain->follower) {
-            ask_follower(round);
-        }
         if (mover->stop == LILYQ_DLQ_NO_STOP) {
             feed(round);
         }
@@ -324,6 +322,9 @@ static enum lq_status move(struct drain_round *round)
                                               lq_mover_is_idle(mover)
                                           ? 0
                                           : lq_now_millis() + slice);
+        if (status == LQ_OK && round->drain->follower) {
+            ask_follower(round);
+        }
     }
     return lq_mover_finish(mover, status);
 }
@@ -577,6 +578,7 @@ static enum lq_status run_round(struct lq_drain *drain, uint64_t ready,
                   .data = &round,
                   .hooks = &hooks,
                   .arena = session->diags->arena,
+                  .extra_grace_millis = drain->follower ? UNBLOCK_MILLIS : 0,
                   .pace = {.window = window,
                            .flight = window,
                            .until = LQ_NEVER}},

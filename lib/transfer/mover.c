@@ -480,7 +480,8 @@ static bool is_grace_over(const struct lq_mover *mover)
 {
     const uint64_t now = lq_now_millis();
 
-    return now - mover->state->stopped_at > GRACE_MILLIS &&
+    return now - mover->state->stopped_at >
+               GRACE_MILLIS + mover->extra_grace_millis &&
            (lq_hooks_stop(mover->hooks) ||
             now - lq_publisher_active_at(mover->publisher) > GRACE_MILLIS);
 }

@@ -158,8 +158,8 @@ def gives_up_on(test, command, words, kind):
         path(test, "over").touch()
 
 
-def signals_during_the_hold(test, number, command):
-    """Signal lilyq while the command holds, and return how the run ends."""
+def signal_during_the_hold(test, number, command):
+    """Signal lilyq's process group while the command holds, and return how the run ends."""
     run(test, unbound("classic"), "apply")
     test.fill(range(5), exchange="")
     path(test, "d.json").write_text(json.dumps(unbound("quorum")))
@@ -177,7 +177,7 @@ def signals_during_the_hold(test, number, command):
 
 def releases_after(test, number):
     # It ends well only if it can still write more than a pipe holds.
-    result = signals_during_the_hold(
+    result = signal_during_the_hold(
         test, number, "set -e; echo held; cat; seq 99999; seq 99999 >&2; echo >released")
     assert result.status == (-number if number == signal.SIGKILL else 5), result
     if number == signal.SIGKILL:
@@ -238,6 +238,25 @@ def holds_by_the_alarm_of_the_manual(test):
     assert disk_limit() == "12345678" and "duplicated" not in result.stderr, result
 
 
+def holds_again_if_the_alarm_catches_a_message(test):
+    def send():
+        broker.wait_until(path(test, "stopped").exists, "lilyq is stopped")
+        publish(test.vhost.connect(), 0, "")
+        path(test, "sent").touch()
+
+    run(test, unbound("classic"), "apply")
+    threading.Thread(target=send, daemon=True).start()
+    result = sync(test, unbound("quorum"), """
+        echo >>holds
+        [ -e sent ] && echo && exec cat
+        kill -STOP $PPID; touch stopped
+        until [ -e sent ]; do sleep 0.1; done
+        rabbitmqctl -q set_disk_free_limit 1000000GB; kill -CONT $PPID
+        echo; cat; rabbitmqctl -q set_disk_free_limit 1000000""")
+    assert_has(test, [0])
+    assert holds(test) == 2 and "duplicated" not in result.stderr, result
+
+
 def resumes_once_a_forgotten_alarm_is_cleared(test):
     run(test, unbound("classic"), "apply")
     test.fill(range(5), exchange="")
@@ -268,11 +287,12 @@ CASES = [
     (releases_after, signal.SIGINT),
     (releases_after, signal.SIGKILL),
     (inherits_nothing,),
-#    (switches_a_consumed_queue, "passed"),
-#    (switches_a_consumed_queue, "failed"),
+    (switches_a_consumed_queue, "passed"),
+    (switches_a_consumed_queue, "failed"),
 ]
 # An alarm blocks the publishers of all cases.
-ALONE = [(holds_by_the_alarm_of_the_manual,), (resumes_once_a_forgotten_alarm_is_cleared,)]
+ALONE = [(holds_by_the_alarm_of_the_manual,), (holds_again_if_the_alarm_catches_a_message,),
+         (resumes_once_a_forgotten_alarm_is_cleared,)]
 
 if __name__ == "__main__":
     raise SystemExit(states.main(CASES, alone=ALONE))
