@@ -238,6 +238,14 @@ def holds_by_the_alarm_of_the_manual(test):
     assert disk_limit() == "12345678" and "duplicated" not in result.stderr, result
 
 
+def restores_the_limit_when_its_output_is_closed(_test):
+    """As when the ssh client that has started the script is killed."""
+    pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
+    with broker.Process(["sh", "-c", script_of_the_manual()], **pipes) as script:
+        assert script.stdout.readline() == b"held\n"
+    assert broker.api("GET", "health/checks/alarms")["status"] == "ok"
+
+
 def holds_again_if_the_alarm_catches_a_message(test):
     def send():
         broker.wait_until(path(test, "stopped").exists, "lilyq is stopped")
@@ -291,8 +299,8 @@ CASES = [
     (switches_a_consumed_queue, "failed"),
 ]
 # An alarm blocks the publishers of all cases.
-ALONE = [(holds_by_the_alarm_of_the_manual,), (holds_again_if_the_alarm_catches_a_message,),
-         (resumes_once_a_forgotten_alarm_is_cleared,)]
+ALONE = [(holds_by_the_alarm_of_the_manual,), (restores_the_limit_when_its_output_is_closed,),
+         (holds_again_if_the_alarm_catches_a_message,), (resumes_once_a_forgotten_alarm_is_cleared,)]
 
 if __name__ == "__main__":
     raise SystemExit(states.main(CASES, alone=ALONE))
