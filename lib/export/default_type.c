@@ -103,6 +103,14 @@ bool lq_convert_default_type(const struct lq_topology *original,
                  "give '--vhost'");
         return false;
     }
+    if (live && lq_ignores_default_type(live)) {
+        if (conversion.sets_default) {
+            lq_warning(diags, NULL,
+                       "no default type is written: this RabbitMQ cannot "
+                       "change that of a vhost");
+        }
+        return false;
+    }
     if (!former) {
         former = live ? live->default_queue_type : original->default_queue_type;
     }

@@ -55,13 +55,20 @@ bool lq_is_expiring_delay_queue(const struct lq_live_queue *queue,
             (!in_file || is_set(&facts, "x-message-ttl")));
 }
 
+bool lq_ignores_default_type(const struct lq_live *live)
+{
+    return live->version && lq_broker_does(lq_version_of(live->version),
+                                           LQ_DOES_IGNORES_DEFAULT_TYPE);
+}
+
 static struct default_change change_of(const struct lq_record_step *step,
                                        const struct lq_topology *plan,
                                        const struct lq_live *live)
 {
     struct default_change change = {.planned.arena = live->arena};
 
-    if (!step || !step->actual || !live->default_queue_type) {
+    if (!step || !step->actual || !live->default_queue_type ||
+        lq_ignores_default_type(live)) {
         return change;
     }
     change.former = short_type(live->default_queue_type);

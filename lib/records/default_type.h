@@ -28,6 +28,9 @@ bool lq_is_expiring_delay_queue(const struct lq_live_queue *queue,
                                 const struct lq_policies *policies,
                                 bool in_file);
 
+/* Whether the broker is known to be too old to change a default. */
+bool lq_ignores_default_type(const struct lq_live *live);
+
 /*
  * Makes a conflict of the step of a vhost if it changes the default while
  * `live` has such a queue that `plan` lacks, unless the job forces that.

@@ -23,7 +23,7 @@ channel = connection.channel()
 channel.confirm_delivery()
 
 
-def api(path, body=None, login=LOGIN):
+def api(path, body=None, login=LOGIN, method=None):
     """Return the answer to a GET, or with a body a PUT; None if it is refused."""
     request = urllib.request.Request(
         f"http://127.0.0.1:{os.environ['BROKER_API_PORT']}/api/{path}",
@@ -32,7 +32,7 @@ def api(path, body=None, login=LOGIN):
             "content-type": "application/json",
             "authorization": "Basic " + base64.b64encode(login.encode()).decode(),
         },
-        method="PUT" if body else "GET",
+        method=method or ("PUT" if body else "GET"),
     )
     try:
         with urllib.request.urlopen(request, timeout=300) as response:
@@ -219,6 +219,15 @@ def extends_published_x_death():
     headers["x-death"][0]["queue"] = "earlier"
     publish(headers)
     return len(until(lambda: channel.basic_get("dead")[1]).headers["x-death"]) > 1
+
+
+def ignores_default_type():
+    path = f"vhosts/{VHOST}-typed"
+    assert api(path, {"description": "typed later"})
+    assert api(path, {"default_queue_type": "quorum", "defaultqueuetype": "quorum"})
+    found = api(path)
+    api(path, method="DELETE")
+    return found.get("default_queue_type") != "quorum"
 
 
 def adds_queue_type():

@@ -180,7 +180,11 @@ like "$err" "warning: user 'hashed': no password matches" 'an impossible hash ge
 
 write '.vhosts[1].metadata.default_queue_type = "quorum" | del(.queues)'
 whole apply --update --dry-run
-like "$err" "warning: .*existing classic queue .* declare .*'orders'" 'so does a new default type'
+if at_least 3.11; then
+    like "$err" "warning: .*existing classic queue .* declare .*'orders'" 'so does a new default type'
+else
+    hasnt "$err" 'default type' 'but not a default type that the broker ignores'
+fi
 
 url=$url/shop pika 'for _ in range(5): channel.basic_publish("", "orders", "m")'
 refused 4 "agree to drop up to 3 messages" '.parameters[1].value.definition["max-length"] = 2' --update
