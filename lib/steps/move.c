@@ -26,6 +26,8 @@
 /* For consumers to make room; the broker soon misses heartbeats after that. */
 #define ROOM_MILLIS 10000
 #define ROOM_POLL_MILLIS 20
+/* A pause requeues messages, so the source must allow so many deliveries. */
+#define PAUSE_DELIVERIES 100000
 #define USUAL_MESSAGE_BYTES 4096 /* assumed until a larger message comes */
 
 /* Messages that expire within this time are noted together. */
@@ -56,6 +58,12 @@ struct move {
     size_t paced;
     uint64_t room; /* messages that may then follow before the next count */
     bool narrowed; /* the drain was ended to go on with a smaller window */
+    uint64_t full_since; /* lq_now_millis() since when `room` is 0; or 0 */
+    /* As for lq_move_for(); 0: it does not pause. */
+    uint64_t slice_millis;
+    uint64_t slice_ends; /* lq_now_millis(); 0: no message has come yet */
+    bool is_paused;      /* the drain was ended for that */
+    bool was_over_limit; /* the target, before this move */
     bool deduplicates;
     bool reordered;
     uint64_t moved;
@@ -155,26 +163,20 @@ static void measure(struct move *move, const struct lq_message *message,
     }
 }
 
-/*
- * What has waited during a handover arrives at once, and a queue with drop-head
- * would drop it. So the next message waits until consumers have made room for
- * it, and for the messages in flight.
- */
-static enum lq_status await_room(struct move *move)
+/* How many messages the target of a paced move takes. */
+static uint64_t capacity_of(const struct move *move)
+{
+    return lq_min(move->limits->messages,
+                  move->limits->bytes /
+                      (move->target->got.largest_message + 1));
+}
+
+/* Waits until the move has `room`, but not beyond `latest`. */
+static enum lq_status find_room(struct move *move, uint64_t latest)
 {
     struct lq_session *const session = move->execution->session;
-    const uint64_t until = lq_now_millis() + ROOM_MILLIS;
-    const uint64_t most =
-        lq_min(move->limits->messages,
-               move->limits->bytes / (move->target->got.largest_message + 1));
 
-    /* a prefetch is fixed, so larger messages need a new consumer */
-    if (move->paced > 1 && 2 * move->paced > most) {
-        move->paced = (size_t)(most / 4 + 1);
-        move->narrowed = true;
-        return LQ_REFUSED;
-    }
-    while (move->room == 0) {
+    while (move->room == 0 && lq_now_millis() < latest) {
         struct lq_queue_stats stats;
         const enum lq_status status =
             lq_queue_stats_read(session, move->step->to, &stats);
@@ -182,9 +184,13 @@ static enum lq_status await_room(struct move *move)
         if (status != LQ_OK) {
             return status;
         }
-        if (stats.ready == 0 || stats.ready + 2 * move->paced <= most) {
+        move->full_since =
+            move->full_since > 0 ? move->full_since : lq_now_millis();
+        if (stats.ready == 0 ||
+            stats.ready + 2 * move->paced <= capacity_of(move)) {
             move->room = move->paced;
-        } else if (lq_now_millis() > until) {
+            move->full_since = 0;
+        } else if (lq_now_millis() > move->full_since + ROOM_MILLIS) {
             return lq_session_refuse(
                 session,
                 "queue '%s' is full, and would drop messages: start its "
@@ -196,8 +202,43 @@ static enum lq_status await_room(struct move *move)
             lq_sleep(ROOM_POLL_MILLIS); /* its consumer is consuming */
         }
     }
-    --move->room;
     return LQ_OK;
+}
+
+/*
+ * What has waited during a handover arrives at once, and a queue with drop-head
+ * would drop it. So the next message waits until consumers have made room for
+ * it, and for the messages in flight.
+ */
+static enum lq_status await_room(struct move *move)
+{
+    /* a prefetch is fixed, so larger messages need a new consumer */
+    if (move->paced > 1 && 2 * move->paced > capacity_of(move)) {
+        move->paced = (size_t)(capacity_of(move) / 4 + 1);
+        move->narrowed = true;
+        return LQ_REFUSED;
+    }
+    const enum lq_status status = find_room(move, LQ_NEVER);
+
+    move->room -= status == LQ_OK;
+    return status;
+}
+
+/* Ends the drain before its next message, once the slice of time is over. */
+static enum lq_status pause_if_due(struct move *move)
+{
+    /* consumers that make room would miss their heartbeats */
+    if (move->slice_millis == 0 || move->headroom.count > 0) {
+        return LQ_OK;
+    }
+    if (move->slice_ends == 0) {
+        move->slice_ends = lq_now_millis() + move->slice_millis;
+    }
+    const enum lq_status status =
+        move->paced > 0 ? find_room(move, move->slice_ends) : LQ_OK;
+
+    move->is_paused = status == LQ_OK && lq_now_millis() >= move->slice_ends;
+    return move->is_paused ? LQ_REFUSED : status;
 }
 
 /* The first window of a move that await_room() paces, or 0. */
@@ -232,8 +273,12 @@ static enum lq_status prepare(void *data, struct lq_message *message,
         move->moved_through &&
         lq_bytes_equal(message->exchange, lq_bytes_of(move->moved_through));
     const uint64_t largest = move->target->got.largest_message;
-    enum lq_status status = lq_headroom_poll(&move->headroom);
+    enum lq_status status = pause_if_due(move);
 
+    if (status != LQ_OK) {
+        return status;
+    }
+    status = lq_headroom_poll(&move->headroom);
     if (status == LQ_OK) {
         status = copy_message(move, message, returns);
     }
@@ -385,7 +430,7 @@ static enum lq_status move_all(struct move *move)
     struct lq_drain drain = {.end = LQ_DRAIN_FULL};
     /* a nack that can be foreseen is avoided, since it may change the order */
     const bool overflows =
-        may_overfill(move) &&
+        may_overfill(move) && move->moved == 0 &&
         overflow(move, &move->source_before, &move->target_before) > 0;
     enum lq_status status = overflows ? LQ_REFUSED : attempt(move, &drain);
     unsigned stalls = 0;
@@ -496,8 +541,7 @@ static void warn_of_stall(const struct move *move)
     }
 }
 
-static void warn_of_changes(const struct move *move, bool was_over_limit,
-                            enum lq_status status)
+static void warn_of_changes(const struct move *move, enum lq_status status)
 {
     const struct lq_step *const step = move->step;
     struct lq_diags *const diags = move->execution->session->diags;
@@ -517,7 +561,7 @@ static void warn_of_changes(const struct move *move, bool was_over_limit,
             "queue '%s' had messages published over AMQP 1.0: " LQ_AMQP10_LOSS,
             name);
     }
-    if (is_final && move->target->excess > 0 && !was_over_limit) {
+    if (is_final && move->target->excess > 0 && !move->was_over_limit) {
         lq_warning(diags, NULL,
                    "queue '%s' is over its limit, and rejects new messages "
                    "until some are consumed",
@@ -639,9 +683,47 @@ static enum lq_status check_alarm(const struct move *move)
                     : status;
 }
 
+/* Ends a move that has `begun` to count, or has not. */
+static enum lq_status finish(const struct move *move, bool begun,
+                             enum lq_status status)
+{
+    if (begun) {
+        account(move);
+        warn_of_changes(move, status);
+    }
+    lq_observe_again(move->execution, move->step->name);
+    status = close_copy(move, status);
+    return status == LQ_OK && move->step->replaced && !move->step->overlaps &&
+                   move->moved > 0
+               ? check_result(move)
+               : status;
+}
+
+/* Moves until the source is empty, or the move pauses. */
+static enum lq_status go_on(struct move *move)
+{
+    struct lq_diags *const diags = move->execution->session->diags;
+    const size_t errors = diags->error_count;
+
+    move->is_paused = false;
+    move->slice_ends = move->room = 0;
+    const enum lq_status status = move_all(move);
+
+    if (status != LQ_REFUSED || !move->is_paused ||
+        diags->error_count > errors) {
+        move->source->paused = NULL;
+        return finish(move, true, status);
+    }
+    if (!move->source->paused) {
+        move->source->paused = lq_clone(diags->arena, move, sizeof(*move));
+    }
+    return lq_arena_status(diags->arena, LQ_OK);
+}
+
 static enum lq_status run_move(struct lq_execution *execution,
                                const struct lq_step *step,
-                               const struct lq_follower *follower)
+                               const struct lq_follower *follower,
+                               uint64_t slice_millis)
 {
     struct lq_session *const session = execution->session;
     const bool moves_back = lq_is_temporary(step->name);
@@ -649,6 +731,8 @@ static enum lq_status run_move(struct lq_execution *execution,
         .execution = execution,
         .step = step,
         .follower = follower,
+        .slice_millis = slice_millis,
+        .was_over_limit = lq_queue_run_of(execution, step->to)->excess > 0,
         .is_held = execution->hold.command && step->replaced &&
                    !step->replaced->renames,
         .source = lq_queue_run_of(execution, step->name),
@@ -663,7 +747,6 @@ static enum lq_status run_move(struct lq_execution *execution,
         .resumes =
             step->partner &&
             lq_live_queue(&session->live, moves_back ? step->name : step->to)};
-    const bool was_over_limit = move.target->excess > 0;
     const struct lq_live_queue *const live =
         lq_live_queue(&session->live, step->name);
     enum lq_status status = open_copy(&move);
@@ -689,23 +772,39 @@ static enum lq_status run_move(struct lq_execution *execution,
         status = lq_queue_stats_read(session, step->to, &move.target_before);
         if (status == LQ_OK) {
             note_earlier(&move);
-            status = move_all(&move);
+            return go_on(&move);
         }
-        account(&move);
-        warn_of_changes(&move, was_over_limit, status);
     }
-    lq_observe_again(execution, step->name);
-    status = close_copy(&move, status);
-    return status == LQ_OK && step->replaced && !step->overlaps &&
-                   move.moved > 0
-               ? check_result(&move)
-               : status;
+    return finish(&move, false, status);
 }
 
 enum lq_status lq_move_step(struct lq_execution *execution,
                             const struct lq_step *step)
 {
-    return run_move(execution, step, NULL);
+    return run_move(execution, step, NULL, 0);
+}
+
+enum lq_status lq_move_for(struct lq_execution *execution,
+                           const struct lq_step *step, uint64_t millis)
+{
+    struct move *const paused = lq_queue_run_of(execution, step->name)->paused;
+
+    if (step->replaced->limits[LQ_TEMPORARY].deliveries < PAUSE_DELIVERIES) {
+        millis = 0;
+    }
+    if (!paused) {
+        return run_move(execution, step, NULL, millis);
+    }
+    paused->slice_millis = millis;
+    return go_on(paused);
+}
+
+void lq_move_abandon(struct lq_queue_run *source)
+{
+    if (source->paused) {
+        (void)finish(source->paused, true, LQ_REFUSED);
+        source->paused = NULL;
+    }
 }
 
 enum lq_status lq_move_rest(struct lq_execution *execution,
@@ -718,7 +817,7 @@ enum lq_status lq_move_rest(struct lq_execution *execution,
 
     move.to = move.partner;
     move.overlaps = true;
-    const enum lq_status status = run_move(execution, &move, follower);
+    const enum lq_status status = run_move(execution, &move, follower, 0);
     run->depth.classic = classic; /* so the broker still guards the deletion */
     return status;
 }

@@ -43,6 +43,7 @@ struct lq_queue_run {
     uint64_t duplicates; /* that this run may have put in it */
     uint64_t excess;     /* messages moved in after it was full */
     uint64_t by_name;    /* moved out; published to the default exchange */
+    void *paused;        /* the move from it that lq_move_for() has paused */
     unsigned late_moves; /* of what arrived after it was unbound */
     /* Of a queue of a handover. */
     /* When a count of 0 proves that its backlog is gone; 0: it is bound. */
@@ -179,6 +180,18 @@ enum lq_status lq_count_consumers(struct lq_execution *execution,
 /* move.c: runs a move, and counts its messages and duplicates. */
 enum lq_status lq_move_step(struct lq_execution *execution,
                             const struct lq_step *step) LQ_CHECK;
+
+/*
+ * move.c: the same from a temporary queue, but it may pause after `millis`
+ * (0: never), which sets `paused` of that queue. The next call goes on.
+ */
+enum lq_status lq_move_for(struct lq_execution *execution,
+                           const struct lq_step *step,
+                           uint64_t millis) LQ_CHECK;
+
+/* move.c: ends the paused move from a queue, if any, and counts its messages.
+ */
+void lq_move_abandon(struct lq_queue_run *source);
 
 /*
  * move.c: moves what has reached the unbound queue of a step to its partner,

@@ -1,6 +1,6 @@
 """Applications that declare their queues, hold messages or publish by name.
 
-Runs these cases beside those of live_cases.py, and prints TAP.
+Runs these cases beside those of live_cases.py and live_switches.py, and prints TAP.
 """
 
 import contextlib
@@ -9,6 +9,7 @@ import re
 import signal
 
 import live_cases
+import live_switches
 import pika
 from live_cases import (HASTY, LIVE, PATIENT, PORT, ROUTE, Watch, Worker, await_handling,
                         in_background, is_quorum, listed, traffic, typed, warnings_of)
@@ -254,7 +255,7 @@ def says_that_consumers_have_not_returned(test):
     with listed(test, Worker(test, delay=10 * broker.PATIENCE)):
         assert "'jobs' as before is normally refused" in warnings_of(test, typed("quorum"))
         said = run(test, typed("quorum"), *LIVE, *HASTY, status=5).stderr
-    assert "a spare quorum queue refuses" in said, said
+    assert "without x-queue-type will be refused" in said, said
     assert "have not returned" in said and "in service" not in said, said
 
 
@@ -517,4 +518,4 @@ if broker.version() >= (3, 13):
     CASES += [(switches_the_default_type, "kept"), (switches_the_default_type, "taken back")]
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(live_cases.CASES + CASES, at_once=16))
+    raise SystemExit(states.main(live_switches.CASES + live_cases.CASES + CASES, at_once=16))

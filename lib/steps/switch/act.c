@@ -21,6 +21,24 @@ static enum lq_status take_steps(struct lq_switch_run *run)
     return status;
 }
 
+/* A long move pauses, so that other switches go on. */
+static enum lq_status refill(struct lq_switch_run *run)
+{
+    const struct lq_stage stage = lq_switch_stage(run);
+
+    if (stage.steps->kind != LQ_STEP_MOVE) {
+        return take_steps(run);
+    }
+    const enum lq_status status =
+        lq_move_for(run->execution, stage.steps, run->extras.move_millis);
+
+    if (status == LQ_OK && !lq_run_at(&stage, 0)->paused) {
+        lq_stage_done(&stage);
+        ++run->next;
+    }
+    return status;
+}
+
 /* Says what is left, and how long that takes. */
 static void report_backlog(const struct lq_switch_run *run)
 {
@@ -213,7 +231,7 @@ enum lq_status lq_switch_act(struct lq_switch_run *run)
                 [LQ_SWITCH_REPLACING] = lq_attempt_replace,
                 [LQ_SWITCH_DECLARING] = take_steps,
                 [LQ_SWITCH_ON_TRIAL] = hold_trial,
-                [LQ_SWITCH_REFILLING] = take_steps,
+                [LQ_SWITCH_REFILLING] = refill,
                 [LQ_SWITCH_BACK_UNBINDING] = unbind_new_queues,
                 [LQ_SWITCH_BACK_HOLDING] = hold_for_way_back,
                 [LQ_SWITCH_BACK_CLOSING] = lq_attempt_close,

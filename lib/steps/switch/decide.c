@@ -61,6 +61,10 @@
 #define ATTEMPTS_MILLIS 30000
 #define MAX_CLOSINGS 6
 
+/* Refilling beside other switches. */
+#define MOVE_MILLIS 1000
+#define MOVE_PAUSE_MILLIS 250
+
 static void enter(struct lq_switch_decision *out,
                   const struct lq_switch_reading *in,
                   enum lq_switch_state state, const char *why);
@@ -108,7 +112,11 @@ static void taking_steps(struct lq_switch_decision *out,
     const enum lq_switch_state state = out->next.state;
     const bool is_saved = in->now >= in->saved_at;
 
+    if (in->has_paused_move && in->now < in->acted_at + MOVE_PAUSE_MILLIS) {
+        return;
+    }
     if (in->listed == state) {
+        out->extras.move_millis = in->has_neighbour ? MOVE_MILLIS : 0;
         out->acts = state == LQ_SWITCH_DECLARING || (is_saved && in->is_free);
         out->pause_millis = out->acts ? 0 : CLOSING_POLL_MILLIS;
     } else if (is_saved || in->held_at == 0) {

@@ -77,8 +77,9 @@ enum lq_switch_result {
 /* What one poll shows. A state reads only the members that it needs. */
 struct lq_switch_reading {
     uint64_t now;
-    bool stop;      /* there was a signal, or some switch has failed */
-    bool may_begin; /* few enough switches run */
+    bool stop;          /* there was a signal, or some switch has failed */
+    bool has_neighbour; /* another switch runs */
+    bool may_begin;     /* few enough switches run */
     /* No other switch holds publishers or is urgent, so messages may move. */
     bool is_free;
     enum lq_switch_result result; /* of the last action, or of this reading */
@@ -91,9 +92,10 @@ struct lq_switch_reading {
     struct lq_switch_backlog backlog;
     bool default_exchange_is_used;
     bool has_message_by_name;
-    bool has_lost_watcher;   /* the broker has ended its subscriptions */
-    bool has_unwatched;      /* queues, which only a closing lays open */
-    bool has_consumer;       /* a queue that is awaited to have none */
+    bool has_lost_watcher; /* the broker has ended its subscriptions */
+    bool has_unwatched;    /* queues, which only a closing lays open */
+    bool has_consumer;     /* a queue that is awaited to have none */
+    bool has_paused_move;
     bool has_put_back;       /* the last attempt has restored some queue */
     bool is_switched;        /* an old queue is gone, in this run or before */
     bool lacks_consumer;     /* a new queue */
@@ -112,10 +114,11 @@ enum lq_switch_failure {
 
 /* What an action does only now and then. */
 struct lq_switch_extras {
-    bool begins;       /* its state */
-    bool unbinds;      /* a client may have bound the old queues again */
-    bool reports;      /* the backlog to the user */
-    bool moves_polled; /* the backlog that workers who poll do not take */
+    bool begins;          /* its state */
+    bool unbinds;         /* a client may have bound the old queues again */
+    bool reports;         /* the backlog to the user */
+    bool moves_polled;    /* the backlog that workers who poll do not take */
+    uint64_t move_millis; /* after which a move pauses; 0: it does not */
 };
 
 struct lq_switch_decision {

@@ -316,10 +316,12 @@ static void recall(const struct lq_switch_run *run,
     out->trial_began_at = run->handover->closed.trial_began_at;
     for (size_t i = 0; i < all.count; ++i) {
         const struct lq_queue_run *const queue = lq_run_at(&all, i);
+        const struct lq_queue_run *const temporary =
+            lq_queue_run_of(run->execution, all.steps[i].partner);
 
-        out->saved_at = lq_max(
-            lq_max(out->saved_at, queue->saved_at),
-            lq_queue_run_of(run->execution, all.steps[i].partner)->saved_at);
+        out->has_paused_move |= temporary->paused != NULL;
+        out->saved_at =
+            lq_max(lq_max(out->saved_at, queue->saved_at), temporary->saved_at);
         out->is_switched |= lq_is_switched(&all.steps[i], queue);
         if (queue->idle_since > 0) {
             out->backlog.idle_since =

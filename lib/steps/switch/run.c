@@ -58,6 +58,7 @@ static struct lq_switch_reading look_around(const struct scheduler *scheduler,
         reading.is_free &=
             other == run || !lq_switch_is_urgent(&other->present, reading.now);
     }
+    reading.has_neighbour = running > 1;
     reading.may_begin &=
         running < (run->handover->messages > LONG_BACKLOG ? 1 : MAX_SWITCHES);
     return reading;
@@ -280,6 +281,17 @@ static void list_runs(struct scheduler *scheduler, size_t *next)
     *next = run.end;
 }
 
+/* Ends what a stop or a lost connection has left open. */
+static void end_run(struct lq_switch_run *run)
+{
+    const struct lq_stage all = lq_switch_queues(run);
+
+    lq_watch_end(run);
+    for (size_t i = 0; i < all.count; ++i) {
+        lq_move_abandon(lq_queue_run_of(run->execution, all.steps[i].partner));
+    }
+}
+
 enum lq_status lq_run_switches(struct lq_execution *execution, size_t *next)
 {
     struct lq_session *const session = execution->session;
@@ -298,7 +310,7 @@ enum lq_status lq_run_switches(struct lq_execution *execution, size_t *next)
                  session, lq_min(lq_millis_until(due), LONGEST_SLEEP_MILLIS)));
     }
     for (size_t i = 0; i < scheduler.runs.count; ++i) {
-        lq_watch_end(lq_array_at(&scheduler.runs, i));
+        end_run(lq_array_at(&scheduler.runs, i));
     }
     use_hooks(session, session->client->hooks);
     return lq_worse(scheduler.status, lq_hold_end(&execution->hold, session));

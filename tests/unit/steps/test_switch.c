@@ -37,7 +37,8 @@ enum fact {
     PUT_BACK = 1 << 18,
     SWITCHED = 1 << 19,
     DESERTED = 1 << 20,
-    FACT_END = 1 << 21
+    PAUSED = 1 << 21,
+    FACT_END = 1 << 22
 };
 
 /* What a switch may remember, and the user's options. */
@@ -113,6 +114,7 @@ static struct lq_switch_reading reading_of(const struct lq_switch *present,
         .has_lost_watcher = facts & LOST_WATCHER,
         .has_unwatched = facts & UNWATCHED,
         .has_consumer = facts & CONSUMER,
+        .has_paused_move = facts & PAUSED,
         .has_put_back = facts & PUT_BACK,
         .is_switched = facts & SWITCHED,
         .lacks_consumer = facts & DESERTED,
@@ -464,6 +466,22 @@ static void holds_once_for_a_task_that_does_not_end(void **state)
     assert_int_equal(present.holds, 1);
 }
 
+static void pauses_a_move_only_for_a_neighbour(void **state)
+{
+    const struct lq_switch present = switch_of(S(REFILLING), 0);
+    struct lq_switch_reading reading = reading_of(&present, PAUSED, 0);
+
+    (void)state;
+    assert_false(lq_switch_decide(&present, &reading).acts);
+    reading.now += 1000;
+    assert_true(lq_switch_decide(&present, &reading).acts);
+    assert_int_equal(lq_switch_decide(&present, &reading).extras.move_millis,
+                     0);
+    reading.has_neighbour = true;
+    assert_in_range(lq_switch_decide(&present, &reading).extras.move_millis, 1,
+                    1000);
+}
+
 /* What a kill leaves of a queue: 'b' old and bound, 'o' old, '-' none, 'n' new.
  */
 static enum lq_switch_state state_after_kill(const char *queues)
@@ -526,6 +544,7 @@ int main(void)
         cmocka_unit_test(has_just_the_listed_transitions),
         cmocka_unit_test(always_ends_and_holds_for_seconds),
         cmocka_unit_test(holds_once_for_a_task_that_does_not_end),
+        cmocka_unit_test(pauses_a_move_only_for_a_neighbour),
         cmocka_unit_test(resumes_after_a_kill_in_every_state)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);

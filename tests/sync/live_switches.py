@@ -1,0 +1,212 @@
+"""Switches side by side, after a kill, and of queues without consumers.
+
+live_applications.py runs these cases.
+"""
+
+import re
+import signal
+
+from live_cases import (HASTY, LIVE, PATIENT, PORT, ROUTE, Worker, await_handling, in_background,
+                        listed, traffic, typed)
+from migrate import DECLARE, DELETE, definitions, queue, run, type_of
+from sync_cases import deploy, request
+
+import broker
+import live_apps
+import relay
+from messages import Ledger
+from relay import Watch
+
+NEVER = 10 * broker.PATIENCE  # seconds until a client connects again
+
+
+def kinds(test):
+    return {name: arguments.get("x-queue-type")
+            for name, arguments in test.vhost.topology().queues.items()}
+
+
+def statistics(test, counter):
+    return broker.api("GET", f"queues/{test.vhost.name}/jobs").get(
+        "message_stats", {}).get(counter, 0)
+
+
+class Late(Worker):
+    """Connects again once `returns` is set, and keeps a connection that found no queue."""
+
+    returns, has_missed = None, False
+
+    def serve(self, channel):
+        if self.times_closed == 1:
+            broker.disconnect(channel)
+            broker.wait_until(lambda: self.returns, "the queue is missing")
+            channel = self.vhost.connect(1, self.name)
+            self.has_missed = True
+            self.listen(channel)
+        else:
+            super().serve(channel)
+
+
+class Poller(Worker):
+    def serve(self, channel):
+        while not self.stopping.wait(0.02):
+            method, properties, body = channel.basic_get("jobs")
+            if method:
+                self.handle("jobs", channel, method, properties, body)
+
+
+class BindingPublisher(live_apps.Publisher):
+    def publish(self, channel, name, route):
+        channel.queue_bind(name, *route)
+        super().publish(channel, name, route)
+
+
+def after_the_deletion(action):
+    """Return what a relay does to act before the new queue is declared."""
+    deleted = []
+
+    def watch(data):
+        if request(DELETE, "jobs") in data:
+            deleted.append(True)
+        elif deleted and request(DECLARE, "jobs") in data:
+            action()
+
+    return watch
+
+
+def logs_each_transition(test):
+    deploy(test, typed("classic"))
+    with traffic(test, Worker(test, delay=3)):
+        said = run(test, typed("quorum"), *LIVE, *PATIENT, "-v").stderr
+    steps = re.findall(r"switch of queue 'jobs': (.+) -> (.+?): ", said)
+    assert [step[0] for step in steps] == ["pending"] + [step[1] for step in steps[:-1]], said
+    assert [step[1] for step in steps[-4:]] == ["declaring", "on trial", "refilling", "done"], said
+
+
+def resumes_each_application_by_itself(test):
+    names = "jobs", "mail", "away"
+    deploy(test, typed("classic", *names))
+    healthy = Worker(test, delay=5)
+    with listed(test, healthy, Worker(test, queues=["mail", "away"], name="gone", delay=NEVER)):
+        in_background(lambda: all(kinds(test).get(name) == "quorum" for name in names),
+                      lambda: test.lilyq.process.kill())
+        run(test, typed("quorum", *names), *LIVE, *PATIENT, status=-signal.SIGKILL)
+        with Worker(test, queues=["mail"], name="tolerant"):
+            broker.wait_until(lambda: all(test.vhost.channel.queue_declare(
+                name, passive=True).method.consumer_count for name in names[:2]), "two are consumed")
+            closed = healthy.times_closed
+            run(test, typed("quorum", *names), *LIVE, *HASTY, status=5)
+        assert healthy.times_closed == closed
+    assert kinds(test) == {"jobs": "quorum", "mail": "classic", "away": "classic"}
+
+
+def refuses_a_plain_run_while_a_client_has_missed_its_queue(test):
+    def kill():
+        test.lilyq.process.kill()
+        raise ConnectionAbortedError
+
+    deploy(test, typed("classic"))
+    worker = Late(test)
+    with traffic(test, worker):
+        with relay.Relay(PORT, Watch, after_the_deletion(kill)) as proxy:
+            run(test, typed("quorum"), *LIVE, *PATIENT, port=proxy.port, status=-signal.SIGKILL)
+        run(test, typed("quorum"), "sync", "-n", status=3)  # nobody has returned yet
+        worker.returns = True
+        broker.wait_until(lambda: worker.has_missed and any(
+            each.get("user_provided_name") == worker.name
+            for each in broker.api("GET", f"vhosts/{test.vhost.name}/connections")), "it is shown")
+        said = run(test, typed("quorum"), "sync", "--yes", status=4).stderr
+        assert "connection 'shop-7': add '--live'" in said and "jobs" not in kinds(test), said
+        run(test, typed("quorum"), *LIVE, *PATIENT)
+
+
+def closes_a_standby_that_has_missed_its_quorum_queue(test):
+    def let_it_miss():
+        standby.returns = True
+        broker.wait_until(lambda: standby.has_missed, "the client has missed its queue")
+
+    deploy(test, typed("classic", single_active_consumer=True))
+    standby = Late(test, name="standby")
+    with (listed(test, Worker(test, delay=3), standby),
+          relay.Relay(PORT, Watch, after_the_deletion(let_it_miss)) as proxy):
+        run(test, typed("quorum", single_active_consumer=True), *LIVE, *PATIENT, port=proxy.port)
+        assert len(broker.api("GET", f"consumers/{test.vhost.name}")) == 2
+    assert standby.times_closed == 2
+
+
+def switches_a_queue_whose_publisher_keeps_binding(test, workers):
+    deploy(test, typed("classic"))
+    ledger, poller = Ledger(), Poller(test, delay=0.1)
+    publisher = BindingPublisher(test.vhost, ledger, {"jobs": ROUTE}, 0.2)
+    if workers == "polling":
+        poller.start()
+    try:
+        with publisher:
+            broker.wait_until(lambda: statistics(test, "publish") and (
+                statistics(test, "get_empty") > 1 or workers == "stopped"), "the API shows its use")
+            run(test, typed("quorum"), *LIVE, *PATIENT)
+        if workers == "stopped":
+            poller.start()
+        await_handling(poller, ledger)
+    finally:
+        poller.stopping.set()
+    assert kinds(test) == {"jobs": "quorum"}
+
+
+def resumes_a_polled_queue_without_a_trial(test):
+    def kill():
+        test.lilyq.process.kill()
+        raise ConnectionAbortedError
+
+    deploy(test, typed("classic"))
+    ledger = Ledger()
+    with (Poller(test, delay=0.1) as poller,
+          relay.Relay(PORT, Watch, after_the_deletion(kill)) as proxy):
+        broker.wait_until(lambda: statistics(test, "get_empty") > 1, "the API shows the worker")
+        run(test, typed("quorum"), *LIVE, port=proxy.port, status=-signal.SIGKILL)
+        ledger.fill(test.vhost.channel, ROUTE, "jobs", 200)
+        said = run(test, typed("quorum"), *LIVE, *HASTY).stderr
+        await_handling(poller, ledger)
+    assert type_of(test) == "quorum" and "rescue" not in said, said
+
+
+def switches_a_neighbour_while_a_queue_is_refilled(test, kind):
+    """Each application is slow until the other has come far enough."""
+    def document(limit):
+        return definitions(queue("jobs", queue_type=kind, max_length=limit),
+                           queue("mail", max_length=limit))
+
+    class Jobs(Worker):
+        def handle(self, name, channel, method, properties, body):
+            self.work = 0 if other.ids() and other.ids() <= mail.handled.keys() else 0.2
+            mail.work = 0
+            order.append(properties.message_id)
+            super().handle(name, channel, method, properties, body)
+
+    def send(data):
+        for name, target, count in ("jobs", ledger, 600), ("mail", other, 5):
+            if request(DELETE, name) in data and not target.ids():
+                target.fill(test.vhost.channel, ("shop", name), name, count)
+
+    deploy(test, document(40))
+    ledger, other, order = Ledger(), Ledger(), []
+    jobs, mail = Jobs(test, delay=5), Worker(test, queues=["mail"], name="mailer")
+    mail.work, mail.prefetch = 5, 1
+    test.fill(range(20), key="mail")
+    with listed(test, jobs, mail), relay.Relay(PORT, Watch, send) as proxy:
+        said = run(test, document(41), *LIVE, *PATIENT, port=proxy.port).stderr
+        await_handling(jobs, ledger)
+    assert re.findall(r"queue '(\w+)' is in service again", said) == ["mail", "jobs"], said
+    assert order == sorted(ledger.ids()) and "another order" not in said, said
+
+
+CASES = [
+    (logs_each_transition,),
+    (resumes_each_application_by_itself,),
+    (refuses_a_plain_run_while_a_client_has_missed_its_queue,),
+    (closes_a_standby_that_has_missed_its_quorum_queue,),
+    (switches_a_queue_whose_publisher_keeps_binding, "polling"),
+    (switches_a_queue_whose_publisher_keeps_binding, "stopped"),
+    (resumes_a_polled_queue_without_a_trial,),
+    (switches_a_neighbour_while_a_queue_is_refilled, "classic"),
+    (switches_a_neighbour_while_a_queue_is_refilled, "quorum"),
+]
