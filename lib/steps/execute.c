@@ -163,21 +163,37 @@ static enum lq_status bind_queues(const struct lq_stage *stage)
     return status;
 }
 
-/* What the newly bound buckets have got may have reached the old ones too. */
-static enum lq_status count_duplicate_retries(const struct lq_stage *stage)
+/* Whether an unbound queue keeps what it has got: no move counts that. */
+static bool empties_itself(const struct lq_step *step)
+{
+    return step->partner && (step->role == LQ_ROLE_RETRY ||
+                             (step->handover && !lq_is_temporary(step->name)));
+}
+
+/* What their newly bound partners have got may have reached such queues too. */
+static enum lq_status count_overlaps(const struct lq_stage *stage)
 {
     struct lq_execution *const execution = stage->execution;
-    enum lq_status status =
-        has_quorum_queue(stage)
-            ? lq_session_sleep(execution->session, COMMIT_MILLIS)
-            : LQ_OK;
+    const char *counted = NULL; /* the bindings of a queue are neighbours */
+    enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
+        const struct lq_step *const step = &stage->steps[i];
         struct lq_queue_stats stats = {.ready = 0};
 
-        status = lq_queue_stats_read(execution->session,
-                                     stage->steps[i].partner, &stats);
+        if (!empties_itself(step) ||
+            lq_str_equal_or_null(counted, step->name)) {
+            continue;
+        }
+        if (!counted && has_quorum_queue(stage)) {
+            status = lq_session_sleep(execution->session, COMMIT_MILLIS);
+        }
+        status = status == LQ_OK ? lq_queue_stats_read(execution->session,
+                                                       step->partner, &stats)
+                                 : status;
         execution->duplicates += stats.ready;
+        lq_run_at(stage, i)->checked = stats.ready;
+        counted = step->name;
     }
     return status;
 }
@@ -198,10 +214,7 @@ static enum lq_status unbind_queues(const struct lq_stage *stage)
     for (size_t i = 0; i < stage->count; ++i) {
         lq_observe_again(stage->execution, stage->steps[i].name);
     }
-    return status == LQ_OK && stage->steps->partner &&
-                   stage->steps->role == LQ_ROLE_RETRY
-               ? count_duplicate_retries(stage)
-               : status;
+    return status == LQ_OK ? count_overlaps(stage) : status;
 }
 
 static enum lq_status delete_exchanges(const struct lq_stage *stage)

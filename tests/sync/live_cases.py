@@ -124,6 +124,24 @@ def closes_a_shared_connection_once_and_no_other(test):
     assert not list(test.file.parent.glob("lilyq-rescue*"))
 
 
+def counts_the_duplicates_of_the_first_overlap_once(test):
+    def document(kind):
+        both = typed(kind)
+        both["bindings"].append({**both["bindings"][0], "routing_key": "more"})
+        return both
+
+    def send(data):
+        if request(UNBIND, "jobs", *ROUTE) in data and not ledger.ids():
+            ledger.fill(test.vhost.channel, ROUTE, "jobs", 20)
+
+    deploy(test, document("classic"))
+    ledger, worker = Ledger(), Worker(test)
+    with listed(test, worker), relay.Relay(PORT, Watch, send) as proxy:
+        said = run(test, document("quorum"), *LIVE, *PATIENT, port=proxy.port).stderr
+        assert "up to 20 messages may be duplicated" in said, said
+        broker.wait_until(lambda: sum(worker.handled.values()) >= 40, "each is handled twice")
+
+
 def takes_saved_steps_after_the_consumer_has_gone(test):
     deploy(test, typed("classic"))
     with listed(test, Worker(test)):
@@ -508,6 +526,7 @@ def keeps_the_queue_of_a_consumer_that_cannot_be_closed(test):
 
 CASES = [
     (closes_a_shared_connection_once_and_no_other,),
+    (counts_the_duplicates_of_the_first_overlap_once,),
     (takes_saved_steps_after_the_consumer_has_gone,),
     (replaces_the_main_queue_of_an_entry,),
     (does_not_flood_a_queue_that_drops_its_head,),
