@@ -108,7 +108,7 @@ static void hand_over(const struct used_queue *used,
     }
     item->is_polled = (used->has_idle_poller && now->ready <= SHORT_BACKLOG) ||
                       (used->was_polled &&
-                       (now->ready != before->ready || now->unacked.value > 0));
+                       (now->ready < before->ready || now->unacked.value > 0));
     if (item->is_polled) {
         item->handover = lq_clone(arena, &handover, sizeof(handover));
     } else if (now->ready > before->ready && !item->is_live) {

@@ -366,7 +366,7 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
     struct lq_steps steps = {.items.item_size = sizeof(struct lq_step)};
     struct lq_execution execution = {.session = session,
                                      .steps = &steps,
-                                     .hold.command = rollback->hold_command,
+                                     .hold = rollback->hold,
                                      .rollback = true};
     enum lq_status status = lq_private_copy_reconsider(session);
 
@@ -409,6 +409,7 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
             close_cancelled(rollback, session);
         }
         status = lq_worse(lq_execute(&execution), verified);
+        rollback->hold = execution.hold;
         if (declares) {
             close_cancelled(rollback, session);
         }

@@ -4,6 +4,7 @@
 
 #include "migrate/exchange_change.h"
 #include "migrate/plan.h"
+#include "steps/hold.h"
 #include "transfer/session.h"
 
 struct lq_rollback {
@@ -11,7 +12,8 @@ struct lq_rollback {
     struct lq_session *failed; /* the migration's; the rollback closes it */
     const struct lq_migration *migration;
     const struct lq_exchange_changes *exchanges;
-    const char *hold_command; /* of the failed run; it is not started */
+    /* Of the failed run. The rollback ends it once nothing is missing. */
+    struct lq_hold hold;
     const char *lock_holder;           /* NULL: take no locks */
     const struct lq_queue *unverified; /* of the failed lq_execution */
     struct lq_map renames; /* those that have begun, as in lq_migration_input */

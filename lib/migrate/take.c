@@ -211,6 +211,20 @@ static enum lq_status read_result(const struct lq_migrate_job *job)
                : status;
 }
 
+/* Ends a hold that has outlasted all attempts to declare what is missing. */
+static void end_hold(const struct lq_migrate_job *job, struct lq_hold hold)
+{
+    if (hold.state == LQ_HOLD_ON) {
+        lq_error(
+            job->session->diags, NULL,
+            "publishers are released although a replaced queue or exchange "
+            "may be missing: stop them until the next run has declared it");
+        hold.covers_gap = false;
+        lq_arena_note(job->session->diags->arena,
+                      lq_hold_end(&hold, job->session));
+    }
+}
+
 static void roll_back(struct lq_migrate_job *job,
                       const struct lq_execution *execution,
                       struct lq_change_plan *plan)
@@ -219,7 +233,7 @@ static void roll_back(struct lq_migrate_job *job,
                                    .migration = &job->migration,
                                    .exchanges = &job->exchanges,
                                    .unverified = execution->unverified,
-                                   .hold_command = job->request->hold_command,
+                                   .hold = execution->hold,
                                    .lock_holder = job->holder};
 
     /* a rename that has begun goes on, since its new queue may be in use */
@@ -241,6 +255,7 @@ static void roll_back(struct lq_migrate_job *job,
         }
     }
     lq_roll_back(&rollback);
+    end_hold(job, rollback.hold);
     if (!lq_exchanges_are_bound(&job->exchanges)) {
         lq_error(job->session->diags, NULL,
                  "a replaced exchange may be missing or lack bindings: "
@@ -266,6 +281,8 @@ enum lq_status lq_migrate_finish(struct lq_migrate_job *job,
     status = status == LQ_OK ? read_result(job) : status;
     if (status != LQ_OK && status != LQ_NOMEM) {
         roll_back(job, execution, plan);
+    } else {
+        end_hold(job, execution->hold);
     }
     return status == LQ_OK && lq_migrate_sets_policies_last(job)
                ? update_policies(job)

@@ -128,8 +128,8 @@ static enum lq_status delete_when_empty(const struct lq_stage *stage)
 }
 
 /*
- * During a hold: moves the steps whose queues are proven empty to the front, and
- * counts them in `*empty`. Refuses if a queue gets a message.
+ * During a hold: moves the steps whose queues are proven empty to the front,
+ * and counts them in `*empty`. Refuses if a queue gets a message.
  */
 static enum lq_status find_empty(struct lq_execution *execution,
                                  struct lq_step *steps, size_t count,
@@ -175,12 +175,17 @@ static enum lq_status delete_during_hold(struct lq_execution *execution,
 
     status = status == LQ_OK ? lq_wait_until_empty(&stage) : status;
     status = status == LQ_OK ? lq_move_until_held(&stage) : status;
-    status = status == LQ_OK ? find_empty(execution, steps, count, done) : status;
+    status =
+        status == LQ_OK ? find_empty(execution, steps, count, done) : status;
     /* if none is empty, the deletion of the first says what it holds */
     stage.count = *done = *done > 0 ? *done : 1;
     lq_hold_defer_stop(&execution->hold, session);
     status = status == LQ_OK ? lq_hold_poll(&execution->hold, session) : status;
-    status = status == LQ_OK ? delete_guarded(&stage) : status;
+    if (status == LQ_OK) {
+        execution->hold.covers_gap = true;
+        status = delete_guarded(&stage);
+        execution->hold.covers_gap = status != LQ_OK;
+    }
     /* a queue must survive a crash before it gets messages */
     for (size_t i = 0; i < stage.count && status == LQ_OK; ++i) {
         const uint64_t now = lq_now_millis();

@@ -498,6 +498,34 @@ static void choose_barrier(const struct lq_execution *execution)
     }
 }
 
+/*
+ * Ends the hold that a rollback has taken over, once the missing queues of the
+ * steps from `next` on exist.
+ */
+static enum lq_status end_hold(struct lq_execution *execution, size_t next)
+{
+    enum lq_status status = LQ_OK;
+    uint64_t saved_at = 0;
+
+    for (size_t i = 0; i < execution->steps->items.count && status != LQ_LOST;
+         ++i) {
+        const struct lq_stage one = {execution, lq_step_at(execution->steps, i),
+                                     1};
+
+        if (one.steps->kind == LQ_STEP_DECLARE_QUEUE) {
+            status = lq_worse(status, i < next ? LQ_OK : declare_queues(&one));
+            saved_at = lq_max(saved_at, lq_run_at(&one, 0)->saved_at);
+        }
+    }
+    if (status == LQ_LOST) {
+        return status;
+    }
+    status = lq_worse(status, lq_session_sleep(execution->session,
+                                               lq_millis_until(saved_at)));
+    execution->hold.covers_gap = false;
+    return lq_worse(status, lq_hold_end(&execution->hold, execution->session));
+}
+
 enum lq_status lq_execute(struct lq_execution *execution)
 {
 
@@ -511,6 +539,12 @@ enum lq_status lq_execute(struct lq_execution *execution)
     for (size_t next = 0; next < execution->steps->items.count;) {
         const struct lq_stage stage = lq_stage_at(execution, next);
 
+        if (execution->rollback && execution->hold.covers_gap &&
+            status != LQ_LOST &&
+            (stage.steps->to || stage.steps->kind == LQ_STEP_DRAIN ||
+             stage.steps->kind == LQ_STEP_DELETE_QUEUE)) {
+            status = lq_worse(status, end_hold(execution, next));
+        }
         if (!may_run(&stage, status)) {
             break;
         }
@@ -526,6 +560,7 @@ enum lq_status lq_execute(struct lq_execution *execution)
         }
     }
     lq_session_share_publisher(execution->session, false);
+    execution->hold.covers_gap &= !execution->rollback || status == LQ_LOST;
     status =
         lq_worse(status, lq_hold_end(&execution->hold, execution->session));
     for (size_t i = 0; i < execution->done && status == LQ_OK; ++i) {

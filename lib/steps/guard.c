@@ -179,7 +179,7 @@ static enum lq_status read_current(const struct guard *guard,
 
 enum lq_status lq_guard_bindings(const struct lq_stage *stage)
 {
-    struct lq_scratch scratch;
+    struct lq_scratch_arena scratch;
     struct guard guard = {.session = stage->execution->session,
                           .arena = &scratch.arena,
  .is_live = stage->steps->handover != NULL};

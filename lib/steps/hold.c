@@ -100,7 +100,8 @@ enum lq_status lq_hold_start(struct lq_hold *hold, struct lq_session *session)
 enum lq_status lq_hold_release(struct lq_hold *hold, struct lq_session *session)
 {
     (void)session;
-    if (hold->state == LQ_HOLD_STARTING || hold->state == LQ_HOLD_ON) {
+    if (hold->state == LQ_HOLD_STARTING ||
+        (hold->state == LQ_HOLD_ON && !hold->covers_gap)) {
         (void)close(hold->input);
         enter(hold, LQ_HOLD_RELEASING);
     }
@@ -167,6 +168,8 @@ static enum lq_status fail(struct lq_hold *hold, struct lq_session *session,
                            const char *what, const char *advice)
 {
     bool is_alarm = false;
+
+    hold->covers_gap = false;
     const enum lq_status status =
         lq_worse(lq_hold_release(hold, session),
                  hold->pid ? LQ_OK : lq_hold_is_alarm(session, &is_alarm));
@@ -346,17 +349,20 @@ enum lq_status lq_hold_end(struct lq_hold *hold, struct lq_session *session)
     lq_hold_defer_stop(hold, session);
     enum lq_status status = lq_hold_poll(hold, session);
     status = lq_worse(status, lq_hold_release(hold, session));
-    while (hold->state != LQ_HOLD_OFF) {
+    while (hold->state == LQ_HOLD_RELEASING) {
         pause_for(session, POLL_MILLIS);
         status = lq_worse(status, lq_hold_poll(hold, session));
     }
     /* a command that has printed no line in time may have raised an alarm */
-    while (hold->pid && is_alarm && !is_overdue(hold)) {
+    while (hold->state == LQ_HOLD_OFF && hold->pid && is_alarm &&
+           !is_overdue(hold)) {
         pause_for(session, ALARM_POLL_MILLIS);
         status = lq_worse(status, lq_hold_is_alarm(session, &is_alarm));
     }
-    (void)reap(hold);
-    hold->pid = 0;
+    if (hold->state == LQ_HOLD_OFF) {
+        (void)reap(hold);
+        hold->pid = 0;
+    }
     use_hooks(session, hold->hooks);
     hold->hooks = NULL;
     return status;

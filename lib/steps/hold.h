@@ -30,6 +30,11 @@ struct lq_hold {
     const char *command;
     enum lq_hold_state state;
     uint64_t since; /* lq_now_millis() when it entered that state */
+    /*
+     * Set by the caller from a deletion until the declaration. The hold is not
+     * released meanwhile: after a failure, the rollback takes it over.
+     */
+    bool covers_gap;
     /* Private. */
     pid_t pid; /* 0: it has ended, or is no longer waited for */
     int input;
@@ -64,7 +69,10 @@ enum lq_status lq_hold_release(struct lq_hold *hold,
 enum lq_status lq_hold_begin(struct lq_hold *hold,
                              struct lq_session *session) LQ_CHECK;
 
-/* Releases if need be, and waits for LQ_HOLD_OFF, even after a stop. */
+/*
+ * Releases if need be, and waits for LQ_HOLD_OFF, even after a stop. Neither
+ * function ends a hold that `covers_gap`.
+ */
 enum lq_status lq_hold_end(struct lq_hold *hold,
                            struct lq_session *session) LQ_CHECK;
 

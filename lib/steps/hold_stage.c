@@ -1,9 +1,10 @@
 /*
- * An alarm blocks lilyq's publishing too, and a message must not leave its queue
- * before another queue has confirmed it. So a queue can only be empty during an
- * alarm if it was empty when the alarm began. Each message is therefore
- * forwarded at once while the command starts. If the alarm catches one on its
- * way, the hold ends, the broker confirms the message, and a new hold begins.
+ * An alarm blocks lilyq's publishing too, and a message must not leave its
+ * queue before another queue has confirmed it. So a queue can only be empty
+ * during an alarm if it was empty when the alarm began. Each message is
+ * therefore forwarded at once while the command starts. If the alarm catches
+ * one on its way, the hold ends, the broker confirms the message, and a new
+ * hold begins.
  */
 #include "steps/hold_stage.h"
 
@@ -12,8 +13,9 @@
 #include "steps/backup.h"
 
 #define MAX_HOLDS 10
-#define QUIET_MILLIS 500  /* without a message: the hold has taken effect */
-#define EFFECT_MILLIS 2000 /* a later message is of a publisher that it misses */
+#define QUIET_MILLIS 500 /* without a message: the hold has taken effect */
+#define EFFECT_MILLIS                                                          \
+    2000                  /* a later message is of a publisher that it misses */
 #define PAUSE_MILLIS 1000 /* for publishers to catch up between two holds */
 #define STALL_MILLIS 10000 /* for the backlog to reach a new low */
 
@@ -80,14 +82,13 @@ static enum lq_status follow(void *data, const struct lq_drain_state *drain,
         return status;
     }
     if (hold->state == LQ_HOLD_ON &&
-        drain->received_at > hold->since + EFFECT_MILLIS) {
+        drain->by_name_at > hold->since + EFFECT_MILLIS) {
         it->is_missed = true;
         return lq_hold_release(hold, session);
     }
-    *is_done = hold->state == LQ_HOLD_ON && drain->is_idle &&
-               drain->backlog == 0 &&
-               lq_now_millis() >
-                   lq_max(hold->since, drain->received_at) + QUIET_MILLIS;
+    *is_done =
+        hold->state == LQ_HOLD_ON && drain->is_idle && drain->backlog == 0 &&
+        lq_now_millis() > lq_max(hold->since, drain->by_name_at) + QUIET_MILLIS;
     if (hold->state != LQ_HOLD_OFF || drain->is_cancelled) {
         return lq_hold_poll(hold, session);
     }
@@ -186,6 +187,7 @@ enum lq_status lq_hold_exchange(const struct lq_stage *stage)
         return LQ_OK;
     }
     if (!lq_str_equal(stage->steps->name, change->planned->name)) {
+        hold->covers_gap = false;
         return lq_hold_end(hold, session);
     }
     struct lq_depth *const sources = change->sources.items;
@@ -201,5 +203,7 @@ enum lq_status lq_hold_exchange(const struct lq_stage *stage)
                                LQ_DEPTH_DECIDED);
     }
     lq_hold_defer_stop(hold, session);
-    return status == LQ_OK ? lq_hold_poll(hold, session) : status;
+    status = status == LQ_OK ? lq_hold_poll(hold, session) : status;
+    hold->covers_gap = status == LQ_OK;
+    return status;
 }

@@ -35,7 +35,7 @@
 
 #define REORDERED_TEXT "the messages of queue '%s' may be in another order"
 
-struct move {
+struct lq_move {
     struct lq_execution *execution;
     const struct lq_step *step;
     const struct lq_follower *follower; /* or NULL */
@@ -93,7 +93,7 @@ static bool is_duplicate(struct lq_seen *seen, const struct lq_message *message,
 }
 
 /* Without its copy, only a rollback goes on: the queue must be in service. */
-static enum lq_status judge_copy(const struct move *move, bool complete)
+static enum lq_status judge_copy(const struct lq_move *move, bool complete)
 {
     return complete || move->execution->rollback
                ? LQ_OK
@@ -104,7 +104,7 @@ static enum lq_status judge_copy(const struct move *move, bool complete)
                      move->copy->file.queue);
 }
 
-static enum lq_status copy_message(const struct move *move,
+static enum lq_status copy_message(const struct lq_move *move,
                                    const struct lq_message *message,
                                    bool returns)
 {
@@ -117,7 +117,7 @@ static enum lq_status copy_message(const struct move *move,
 }
 
 /* Notes when a message may expire in the target. */
-static void note_expiry(const struct move *move,
+static void note_expiry(const struct lq_move *move,
                         const struct lq_message *message)
 {
     struct lq_array *const list = &move->target->expiries;
@@ -138,7 +138,7 @@ static void note_expiry(const struct move *move,
 }
 
 /* Sums up a message as it is published. */
-static void measure(struct move *move, const struct lq_message *message,
+static void measure(struct lq_move *move, const struct lq_message *message,
                     bool returns)
 {
     const struct lq_session *const session = move->execution->session;
@@ -164,7 +164,7 @@ static void measure(struct move *move, const struct lq_message *message,
 }
 
 /* How many messages the target of a paced move takes. */
-static uint64_t capacity_of(const struct move *move)
+static uint64_t capacity_of(const struct lq_move *move)
 {
     return lq_min(move->limits->messages,
                   move->limits->bytes /
@@ -172,7 +172,7 @@ static uint64_t capacity_of(const struct move *move)
 }
 
 /* Waits until the move has `room`, but not beyond `latest`. */
-static enum lq_status find_room(struct move *move, uint64_t latest)
+static enum lq_status find_room(struct lq_move *move, uint64_t latest)
 {
     struct lq_session *const session = move->execution->session;
 
@@ -210,7 +210,7 @@ static enum lq_status find_room(struct move *move, uint64_t latest)
  * would drop it. So the next message waits until consumers have made room for
  * it, and for the messages in flight.
  */
-static enum lq_status await_room(struct move *move)
+static enum lq_status await_room(struct lq_move *move)
 {
     /* a prefetch is fixed, so larger messages need a new consumer */
     if (move->paced > 1 && 2 * move->paced > capacity_of(move)) {
@@ -225,7 +225,7 @@ static enum lq_status await_room(struct move *move)
 }
 
 /* Ends the drain before its next message, once the slice of time is over. */
-static enum lq_status pause_if_due(struct move *move)
+static enum lq_status pause_if_due(struct lq_move *move)
 {
     /* consumers that make room would miss their heartbeats */
     if (move->slice_millis == 0 || move->headroom.count > 0) {
@@ -261,7 +261,7 @@ static size_t paced_window(const struct lq_step *step)
 static enum lq_status prepare(void *data, struct lq_message *message,
                               struct lq_arena *scratch, bool *drop)
 {
-    struct move *const move = data;
+    struct lq_move *const move = data;
     /* an entry keeps a dead letter until it is replayed or discarded */
     const struct lq_republish how = {
         .user = move->execution->session->connection.username,
@@ -304,13 +304,13 @@ static enum lq_status prepare(void *data, struct lq_message *message,
 
 static enum lq_status poll_headroom(void *data)
 {
-    struct move *const move = data;
+    struct lq_move *const move = data;
 
     return lq_headroom_poll(&move->headroom);
 }
 
 /* A backlog that was skipped during an election would be overtaken. */
-static bool doubts_zero(const struct move *move)
+static bool doubts_zero(const struct lq_move *move)
 {
     const struct lq_step *const step = move->step;
 
@@ -319,7 +319,7 @@ static bool doubts_zero(const struct move *move)
             (step->messages > 0 || move->execution->rollback));
 }
 
-static enum lq_status attempt(struct move *move, struct lq_drain *drain)
+static enum lq_status attempt(struct lq_move *move, struct lq_drain *drain)
 {
     struct lq_session *const session = move->execution->session;
     enum lq_status status = LQ_OK;
@@ -354,7 +354,7 @@ static enum lq_status attempt(struct move *move, struct lq_drain *drain)
 }
 
 /* Consuming an auto-delete queue would delete it; prune respects limits. */
-static bool may_overfill(const struct move *move)
+static bool may_overfill(const struct lq_move *move)
 {
     const struct lq_step *const step = move->step;
     const struct lq_live_queue *const live =
@@ -366,7 +366,7 @@ static bool may_overfill(const struct move *move)
 }
 
 /* How many messages would exceed the target's max-length, if that is known. */
-static uint64_t overflow(const struct move *move,
+static uint64_t overflow(const struct lq_move *move,
                          const struct lq_queue_stats *source,
                          const struct lq_queue_stats *target)
 {
@@ -379,7 +379,7 @@ static uint64_t overflow(const struct move *move,
 }
 
 /* Making room requeues messages, so those at the delivery limit need copies. */
-static enum lq_status bind_copy_route(struct move *move)
+static enum lq_status bind_copy_route(struct lq_move *move)
 {
     const struct lq_step *const step = move->step;
     struct lq_live_binding *const route = &move->headroom.copy_route;
@@ -393,7 +393,7 @@ static enum lq_status bind_copy_route(struct move *move)
     return lq_transfer_exchange_bind(&move->exchange, lq_bytes_of(step->to));
 }
 
-static enum lq_status make_room(struct move *move, unsigned stalls)
+static enum lq_status make_room(struct lq_move *move, unsigned stalls)
 {
     struct lq_session *const session = move->execution->session;
     struct lq_queue_stats source;
@@ -425,7 +425,7 @@ static enum lq_status make_room(struct move *move, unsigned stalls)
     return lq_headroom_add(&move->headroom, needed << (stalls * GROWTH_BITS));
 }
 
-static enum lq_status move_all(struct move *move)
+static enum lq_status move_all(struct lq_move *move)
 {
     struct lq_drain drain = {.end = LQ_DRAIN_FULL};
     /* a nack that can be foreseen is avoided, since it may change the order */
@@ -452,7 +452,7 @@ static enum lq_status move_all(struct move *move)
 }
 
 /* How many of the moved messages the target may have had already. */
-static uint64_t count_duplicates(const struct move *move)
+static uint64_t count_duplicates(const struct lq_move *move)
 {
     const struct lq_queue_stats *const target = &move->target_before;
     const uint64_t had = target->consumers > 0 ? move->moved : target->ready;
@@ -472,7 +472,7 @@ static uint64_t count_duplicates(const struct move *move)
                : 0;
 }
 
-static void account(const struct move *move)
+static void account(const struct lq_move *move)
 {
     struct lq_execution *const execution = move->execution;
     const uint64_t added = count_duplicates(move) + move->doubtful;
@@ -486,7 +486,7 @@ static void account(const struct move *move)
 }
 
 /* Whether messages may now be behind newer ones. */
-static bool may_have_reordered(const struct move *move)
+static bool may_have_reordered(const struct lq_move *move)
 {
     const struct lq_step *const step = move->step;
 
@@ -509,7 +509,7 @@ static bool may_have_reordered(const struct move *move)
  * its full temporary queue rejected, and 32 such letters block all others. Only
  * a confirm from a further queue releases them.
  */
-static void warn_of_stall(const struct move *move)
+static void warn_of_stall(const struct lq_move *move)
 {
     const struct lq_step *const step = move->step;
     struct lq_session *const session = move->execution->session;
@@ -541,7 +541,7 @@ static void warn_of_stall(const struct move *move)
     }
 }
 
-static void warn_of_changes(const struct move *move, enum lq_status status)
+static void warn_of_changes(const struct lq_move *move, enum lq_status status)
 {
     const struct lq_step *const step = move->step;
     struct lq_diags *const diags = move->execution->session->diags;
@@ -579,7 +579,7 @@ static void warn_of_changes(const struct move *move, enum lq_status status)
     }
 }
 
-static enum lq_status open_copy(struct move *move)
+static enum lq_status open_copy(struct lq_move *move)
 {
     struct lq_session *const session = move->execution->session;
     const struct lq_step *const step = move->step;
@@ -595,7 +595,7 @@ static enum lq_status open_copy(struct move *move)
     return lq_arena_status(session->diags->arena, status);
 }
 
-static enum lq_status close_copy(const struct move *move, enum lq_status status)
+static enum lq_status close_copy(const struct lq_move *move, enum lq_status status)
 {
     const bool complete = !move->copy || lq_queue_copy_close(move->copy);
 
@@ -603,7 +603,7 @@ static enum lq_status close_copy(const struct move *move, enum lq_status status)
 }
 
 /* Notes what a temporary queue holds when a resumed run first meets it. */
-static void note_earlier(struct move *move)
+static void note_earlier(struct lq_move *move)
 {
     struct lq_queue_run *const run =
         move->moved_through ? move->source : move->target;
@@ -620,7 +620,7 @@ static void note_earlier(struct move *move)
  * target, and goes on only if the new queue will take what the temporary queue
  * has got.
  */
-static enum lq_status check_result(const struct move *move)
+static enum lq_status check_result(const struct lq_move *move)
 {
     struct lq_execution *const execution = move->execution;
     const struct lq_step *const step = move->step;
@@ -670,7 +670,7 @@ static enum lq_status check_result(const struct move *move)
 }
 
 /* An alarm that a hold has left on would turn a move into duplicates. */
-static enum lq_status check_alarm(const struct move *move)
+static enum lq_status check_alarm(const struct lq_move *move)
 {
     struct lq_session *const session = move->execution->session;
     bool is_alarm = false;
@@ -684,7 +684,7 @@ static enum lq_status check_alarm(const struct move *move)
 }
 
 /* Ends a move that has `begun` to count, or has not. */
-static enum lq_status finish(const struct move *move, bool begun,
+static enum lq_status finish(const struct lq_move *move, bool begun,
                              enum lq_status status)
 {
     if (begun) {
@@ -700,7 +700,7 @@ static enum lq_status finish(const struct move *move, bool begun,
 }
 
 /* Moves until the source is empty, or the move pauses. */
-static enum lq_status go_on(struct move *move)
+static enum lq_status go_on(struct lq_move *move)
 {
     struct lq_diags *const diags = move->execution->session->diags;
     const size_t errors = diags->error_count;
@@ -727,7 +727,7 @@ static enum lq_status run_move(struct lq_execution *execution,
 {
     struct lq_session *const session = execution->session;
     const bool moves_back = lq_is_temporary(step->name);
-    struct move move = {
+    struct lq_move move = {
         .execution = execution,
         .step = step,
         .follower = follower,
@@ -787,7 +787,7 @@ enum lq_status lq_move_step(struct lq_execution *execution,
 enum lq_status lq_move_for(struct lq_execution *execution,
                            const struct lq_step *step, uint64_t millis)
 {
-    struct move *const paused = lq_queue_run_of(execution, step->name)->paused;
+    struct lq_move *const paused = lq_queue_run_of(execution, step->name)->paused;
 
     if (step->replaced->limits[LQ_TEMPORARY].deliveries < PAUSE_DELIVERIES) {
         millis = 0;
@@ -795,7 +795,10 @@ enum lq_status lq_move_for(struct lq_execution *execution,
     if (!paused) {
         return run_move(execution, step, NULL, millis);
     }
-    paused->slice_millis = millis;
+    /* only a drain that runs on sees that publishers keep it from ending */
+    paused->slice_millis =
+        step->is_fed && paused->moved >= paused->source_before.ready ? 0
+                                                                     : millis;
     return go_on(paused);
 }
 

@@ -43,7 +43,7 @@ struct lq_queue_run {
     uint64_t duplicates; /* that this run may have put in it */
     uint64_t excess;     /* messages moved in after it was full */
     uint64_t by_name;    /* moved out; published to the default exchange */
-    void *paused;        /* the move from it that lq_move_for() has paused */
+    struct lq_move *paused; /* the move from it that lq_move_for() has paused */
     unsigned late_moves; /* of what arrived after it was unbound */
     /* Of a queue of a handover. */
     /* When a count of 0 proves that its backlog is gone; 0: it is bound. */

@@ -278,7 +278,7 @@ enum lq_status lq_depth_read(struct lq_session *session,
 {
     const uint64_t began = lq_now_millis();
     struct lq_answer *answers = NULL;
-    struct lq_scratch scratch;
+    struct lq_scratch_arena scratch;
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; session->assumes_idle && i < count; ++i) {

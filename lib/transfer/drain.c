@@ -15,7 +15,7 @@
 #define CHECK_MILLIS 500   /* between two passive declares of the source */
 #define SETTLE_MILLIS 5000 /* for the source to apply the last settlements */
 #define IN_FLIGHT_MILLIS 1000 /* of silence: no delivery is on its way */
-#define UNBLOCK_MILLIS 20000 /* more for a follower to end an alarm */
+#define UNBLOCK_MILLIS 20000  /* more for a follower to end an alarm */
 #define FETCH_BYTES ((size_t)8 << 20) /* exceeded by one message at most */
 
 /* A delivery that the mover has been given. */
@@ -39,7 +39,7 @@ struct drain_round {
     uint64_t backlog;    /* ready messages at the last count */
     uint64_t goal;       /* `received` at which to count again */
     uint64_t checked_at; /* time of the last count */
-    uint64_t received_at; /* time of the last delivery */
+    uint64_t by_name_at; /* time of the last message by name */
     uint64_t busy_at;    /* when the mover last had work */
     bool is_followed;    /* to the end: the follower is done */
     enum lq_status failure;
@@ -99,7 +99,9 @@ static enum lq_status note_delivery(struct drain_round *round,
     enum lq_status status = LQ_OK;
 
     ++round->received;
-    round->received_at = lq_now_millis();
+    if (delivery->message.exchange.length == 0) {
+        round->by_name_at = lq_now_millis();
+    }
     if (lq_delivery_count(delivery) == 0 && !is_surveyed_quorum(round)) {
         return LQ_OK;
     }
@@ -264,7 +266,7 @@ static void ask_follower(struct drain_round *round)
     struct lq_mover *const mover = &round->mover;
     const struct lq_drain_state state = {
         .backlog = round->backlog,
-        .received_at = round->received_at,
+        .by_name_at = round->by_name_at,
         .is_idle = lq_mover_is_idle(mover),
         .is_blocked = mover->alarm && !lq_mover_is_idle(mover),
         .is_cancelled = round->is_followed,
@@ -306,7 +308,8 @@ static enum lq_status move(struct drain_round *round)
 {
     struct lq_consumer *const consumer = round->session->consumer;
     struct lq_mover *const mover = &round->mover;
-    const uint64_t slice = round->drain->follower ? FOLLOW_MILLIS : SLICE_MILLIS;
+    const uint64_t slice =
+        round->drain->follower ? FOLLOW_MILLIS : SLICE_MILLIS;
     enum lq_status status = lq_mover_start(mover);
 
     while (status == LQ_OK &&

@@ -21,12 +21,12 @@ enum lq_drain_end {
 
 /* What a drain tells its follower. */
 struct lq_drain_state {
-    uint64_t backlog;     /* ready in the source, counted twice a second */
-    uint64_t received_at; /* lq_now_millis() of the last delivery; 0: none */
-    bool is_idle;         /* all deliveries are confirmed and acknowledged */
-    bool is_blocked;      /* an alarm keeps one of them from being confirmed */
-    bool is_cancelled;    /* the consumer; only its last deliveries are moved */
-    bool is_stopping;     /* after a failure: only confirms are awaited */
+    uint64_t backlog;    /* ready in the source, counted twice a second */
+    uint64_t by_name_at; /* lq_now_millis() of the last message by name, or 0 */
+    bool is_idle;        /* all deliveries are confirmed and acknowledged */
+    bool is_blocked;     /* an alarm keeps one of them from being confirmed */
+    bool is_cancelled;   /* the consumer; only its last deliveries are moved */
+    bool is_stopping;    /* after a failure: only confirms are awaited */
 };
 
 /*

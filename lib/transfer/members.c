@@ -175,7 +175,7 @@ static enum lq_status await_members(struct lq_session *session,
 enum lq_status lq_members_require(struct lq_session *session,
                                   const struct lq_members_check *check)
 {
-    struct lq_scratch scratch; /* a run makes many checks */
+    struct lq_scratch_arena scratch; /* a run makes many checks */
     struct lq_cluster cluster;
 
     if (check->count == 0 && check->need == LQ_NEED_MEMBERS) {

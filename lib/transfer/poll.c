@@ -17,14 +17,14 @@ static enum lq_status leave(const struct lq_arena *scratch,
     return lq_arena_status(diags->arena, status);
 }
 
-void lq_scratch_enter(struct lq_scratch *scratch,
+void lq_scratch_enter(struct lq_scratch_arena *scratch,
                       const struct lq_session *session)
 {
     scratch->diags = session->diags;
     enter(&scratch->arena, scratch->diags);
 }
 
-enum lq_status lq_scratch_leave(struct lq_scratch *scratch,
+enum lq_status lq_scratch_leave(struct lq_scratch_arena *scratch,
                                 enum lq_status status)
 {
     lq_arena_free(&scratch->arena);

@@ -23,16 +23,16 @@
  * Nothing else does. So do not move messages or change the virtual host in a
  * scratch, and copy a result with lq_diags_keep().
  */
-struct lq_scratch {
+struct lq_scratch_arena {
     struct lq_arena arena;
     struct lq_diags *diags;
 };
 
-void lq_scratch_enter(struct lq_scratch *scratch,
+void lq_scratch_enter(struct lq_scratch_arena *scratch,
                       const struct lq_session *session);
 
 /* Returns `status`, or LQ_NOMEM if an allocation has failed. */
-enum lq_status lq_scratch_leave(struct lq_scratch *scratch,
+enum lq_status lq_scratch_leave(struct lq_scratch_arena *scratch,
                                 enum lq_status status) LQ_CHECK;
 
 /*

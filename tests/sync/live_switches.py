@@ -3,12 +3,15 @@
 live_applications.py runs these cases.
 """
 
+import contextlib
 import re
 import signal
 
+import hold_cases
 from live_cases import (HASTY, LIVE, PATIENT, PORT, ROUTE, Worker, await_handling, in_background,
                         listed, traffic, typed)
-from migrate import DECLARE, DELETE, definitions, queue, run, type_of
+from migrate import (DECLARE, DELETE, TEMPORARY, UNBIND, bindings_of, definitions, queue, run,
+                     type_of)
 from sync_cases import deploy, request
 
 import broker
@@ -28,6 +31,11 @@ def kinds(test):
 def statistics(test, counter):
     return broker.api("GET", f"queues/{test.vhost.name}/jobs").get(
         "message_stats", {}).get(counter, 0)
+
+
+def is_shown(test, worker):
+    return any(each.get("user_provided_name") == worker.name
+               for each in broker.api("GET", f"vhosts/{test.vhost.name}/connections"))
 
 
 class Late(Worker):
@@ -111,9 +119,7 @@ def refuses_a_plain_run_while_a_client_has_missed_its_queue(test):
             run(test, typed("quorum"), *LIVE, *PATIENT, port=proxy.port, status=-signal.SIGKILL)
         run(test, typed("quorum"), "sync", "-n", status=3)  # nobody has returned yet
         worker.returns = True
-        broker.wait_until(lambda: worker.has_missed and any(
-            each.get("user_provided_name") == worker.name
-            for each in broker.api("GET", f"vhosts/{test.vhost.name}/connections")), "it is shown")
+        broker.wait_until(lambda: worker.has_missed and is_shown(test, worker), "it is shown")
         said = run(test, typed("quorum"), "sync", "--yes", status=4).stderr
         assert "connection 'shop-7': add '--live'" in said and "jobs" not in kinds(test), said
         run(test, typed("quorum"), *LIVE, *PATIENT)
@@ -199,7 +205,137 @@ def switches_a_neighbour_while_a_queue_is_refilled(test, kind):
     assert order == sorted(ledger.ids()) and "another order" not in said, said
 
 
+def keeps_a_message_by_name_that_a_poller_holds(test):
+    class Holding(Poller):
+        held = False
+
+        def handle(self, *_):
+            self.held = True
+
+    def send(data):
+        if data.startswith(b"GET /api/consumers") and TEMPORARY in kinds(test) and (
+                not poller.held):
+            Ledger().fill(test.vhost.channel, ("", "jobs"), "jobs", 1)
+            broker.wait_until(lambda: poller.held, "the worker holds the message")
+
+    deploy(test, typed("classic"))
+    with Holding(test) as poller, relay.Relay(broker.setting("API_PORT"), Watch, send) as api:
+        broker.wait_until(lambda: statistics(test, "get_empty") > 1, "the API shows the worker")
+        test.lilyq.ports["API_PORT"] = api.port
+        run(test, typed("quorum"), *LIVE, "--drain-timeout", "2s", status=5)
+    assert poller.held and type_of(test) == "classic"
+
+
+def closes_no_consumer_that_came_after_the_review(test):
+    def attach(data):
+        if request(UNBIND, "jobs", *ROUTE) in data and not worker.is_alive():
+            stack.enter_context(listed(test, worker))
+
+    deploy(test, typed("classic"))
+    worker = Worker(test)
+    with (contextlib.ExitStack() as stack, relay.Relay(PORT, Watch, attach) as proxy,
+          live_apps.Publisher(test.vhost, Ledger(), {"jobs": ROUTE}, 0.1)):
+        broker.wait_until(lambda: statistics(test, "publish"), "the API shows its use")
+        said = run(test, typed("quorum"), *LIVE, port=proxy.port, status=5).stderr
+        assert "consumer" in said and worker.times_closed == 0, said
+
+
+def takes_one_look_at_a_message_for_no_worker(test):
+    deploy(test, typed("classic"))
+    test.fill(range(200))
+    with live_apps.Publisher(test.vhost, Ledger(), {"jobs": ROUTE}, 0.1):
+        test.vhost.channel.basic_reject(test.vhost.channel.basic_get("jobs")[0].delivery_tag)
+        broker.wait_until(lambda: statistics(test, "get"), "the API shows it")
+        run(test, typed("quorum", max_length=100), *LIVE, "-n", status=4)
+
+
+def ends_a_paused_refill_that_publishers_outrun(test):
+    """The neighbour stays on trial, and the publisher runs, until the new queue is bound."""
+    def document(limit):
+        return definitions(queue("jobs", max_length=limit), queue("mail", max_length=limit))
+
+    def relax():
+        publisher.stopping.set()
+        jobs.work = 0
+        stack.enter_context(Worker(test, queues=["mail"], name="next"))
+
+    deploy(test, document(40))
+    jobs, mail = Worker(test, delay=3), Worker(test, queues=["mail"], name="gone", delay=NEVER)
+    publisher = live_apps.Publisher(test.vhost, Ledger(), {"jobs": ROUTE}, 0.02)
+    with contextlib.ExitStack() as stack, listed(test, jobs, mail), publisher:
+        in_background(lambda: jobs.times_closed, lambda: setattr(jobs, "work", 0.06))
+        in_background(lambda: jobs.work and ROUTE + ("{}",) in bindings_of(test), relax)
+        run(test, document(41), *LIVE, *PATIENT)
+
+
+def goes_on_with_the_trial_if_a_closing_is_denied(test):
+    class Denying(relay.Link):
+        def forward(self, side, data):
+            if data.startswith(b"DELETE /api/connections") and worker.has_missed:
+                side, data = relay.SERVER, b"HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n"
+            super().forward(side, data)
+
+    def let_it_miss():
+        worker.returns = True
+        broker.wait_until(lambda: worker.has_missed and is_shown(test, worker), "it is shown")
+
+    deploy(test, typed("classic"))
+    worker = Late(test)
+    with (listed(test, worker), relay.Relay(PORT, Watch, after_the_deletion(let_it_miss)) as proxy,
+          relay.Relay(broker.setting("API_PORT"), Denying) as api):
+        test.lilyq.ports["API_PORT"] = api.port
+        said = run(test, typed("quorum"), *LIVE, "--attach-timeout", "5s", port=proxy.port,
+                   status=5).stderr
+    assert "(403)" in said and type_of(test) == "classic", said
+
+
+def holds_until_the_rollback_has_declared(test, kind):
+    """The connection breaks once the queue or the exchange is deleted."""
+    def cut(data):
+        if deletions == [True] and declaration in data:
+            deletions.append(False)
+            raise ConnectionAbortedError
+        if deletion in data and hold_cases.holds(test) and not deletions:
+            deletions.append(True)
+
+    deletions, after = [], typed("quorum")
+    deletion, declaration = request(DELETE, "jobs"), request(DECLARE, "jobs")
+    if kind == "exchange":
+        after = typed("classic")
+        after["exchanges"][0]["type"] = "direct"
+        deletion, declaration = (b"\0\x28\0%c\0\0\4shop" % method for method in (20, 10))
+    deploy(test, typed("classic"))
+    workers = [Worker(test, delay=8)] if kind == "consumed" else []
+    with (listed(test, *workers), relay.Relay(PORT, Watch, cut) as proxy,
+          hold_cases.publisher(test, exchange="shop" * (kind == "exchange")) as confirmed):
+        run(test, after, *LIVE, "--hold-publishers", hold_cases.PAUSE, port=proxy.port, status=5)
+    assert deletions == [True, False] and hold_cases.holds(test) == 1
+    handled = sum(sum(worker.handled.values()) for worker in workers)
+    assert handled + len(test.take()) >= len(confirmed)
+
+
+def stops_if_the_hold_misses_a_publisher_behind_a_single_consumer(test):
+    def document(kind):
+        return typed(kind, single_active_consumer=True)
+
+    deploy(test, document("classic"))
+    with traffic(test, Worker(test, delay=3), route=("", "jobs")):
+        broker.wait_until(lambda: broker.api(
+            "GET", f"exchanges/{test.vhost.name}/amq.default").get("message_stats", {}).get(
+                "publish_in_details", {}).get("rate"), "the API shows the publisher")
+        said = run(test, document("quorum"), *LIVE, "--hold-publishers", "echo; cat",
+                   status=5).stderr
+    assert "by name during the hold" in said and type_of(test) == "classic", said
+
+
 CASES = [
+    (keeps_a_message_by_name_that_a_poller_holds,),
+    (closes_no_consumer_that_came_after_the_review,),
+    (takes_one_look_at_a_message_for_no_worker,),
+    (ends_a_paused_refill_that_publishers_outrun,),
+    (goes_on_with_the_trial_if_a_closing_is_denied,),
+    *((holds_until_the_rollback_has_declared, kind) for kind in ("consumed", "idle", "exchange")),
+    (stops_if_the_hold_misses_a_publisher_behind_a_single_consumer,),
     (logs_each_transition,),
     (resumes_each_application_by_itself,),
     (refuses_a_plain_run_while_a_client_has_missed_its_queue,),

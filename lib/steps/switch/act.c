@@ -65,7 +65,7 @@ static enum lq_status drain(struct lq_switch_run *run)
     const struct lq_switch_extras *const extras = &run->extras;
     const struct lq_stage stage = lq_switch_stage(run);
     const struct lq_stage all = lq_switch_queues(run);
-    struct lq_scratch scratch;
+    struct lq_scratch_arena scratch;
 
     lq_scratch_enter(&scratch, run->execution->session);
     if (extras->reports) {
@@ -76,12 +76,16 @@ static enum lq_status drain(struct lq_switch_run *run)
 
     for (size_t i = 0; i < all.count && status == LQ_OK; ++i) {
         const struct lq_step *const step = &all.steps[i];
-        const struct lq_queue_run *const queue = lq_run_at(&all, i);
+        struct lq_queue_run *const queue = lq_run_at(&all, i);
 
+        /* a backlog may have come by name long ago */
+        queue->accepts_by_name |=
+            step->replaced->is_polled && !queue->was_emptied;
         if (queue->provable_at > 0 && !queue->is_replaced &&
             queue->depth.ready > 0 && queue->depth.consumers == 0 &&
             (step->replaced->companion_of ||
-             (step->replaced->is_polled && extras->moves_polled))) {
+             (step->replaced->is_polled && extras->moves_polled &&
+              queue->depth.unacked.value == 0))) {
             status =
                 lq_unbind_again(&(struct lq_stage){run->execution, step, 1});
             status = status == LQ_OK ? lq_vacate(run->execution, step) : status;
@@ -127,6 +131,7 @@ static enum lq_status start_hold(struct lq_switch_run *run)
         const struct lq_queue_run *const queue = lq_run_at(&stage, i);
 
         if (!queue->is_replaced && queue->depth.consumers == 0 &&
+            !stage.steps[i].replaced->is_polled &&
             (queue->by_name > 0 || run->present.holds > 1)) {
             return lq_move_until_held(&stage);
         }
@@ -157,10 +162,13 @@ static enum lq_status hold_trial(struct lq_switch_run *run)
 {
     struct lq_session *const session = run->execution->session;
     struct lq_handover *const handover = run->handover;
-    struct lq_scratch scratch;
+    struct lq_scratch_arena scratch;
 
     if (run->extras.begins) {
         return begin_trial(run);
+    }
+    if (run->is_trial_passive) {
+        return LQ_OK;
     }
     lq_scratch_enter(&scratch, session);
     /* a run that was killed while it put queues back has taken the type back */

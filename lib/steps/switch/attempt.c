@@ -9,12 +9,26 @@
 #include "steps/closing.h"
 #include "steps/closing_keys.h"
 #include "steps/default_type.h"
+#include "steps/demand.h"
 
 #define PUT_BACK_TRIES 10 /* in one attempt */
 
 static bool goes_back(const struct lq_switch_run *run)
 {
     return lq_switch_has(run->present.state, LQ_SWITCH_GOES_BACK);
+}
+
+/* Whether the review has announced a closing, and a trial follows it. */
+static bool expects_consumers(const struct lq_step *step)
+{
+    const struct lq_steps *const queues = &step->handover->queues;
+    bool has_trial = false;
+
+    for (size_t i = 0; i < queues->items.count; ++i) {
+        has_trial |= lq_has_trial(lq_step_at(queues, i)->replaced);
+    }
+    return step->kind == LQ_STEP_ATTACH ||
+           (has_trial && !step->replaced->is_polled);
 }
 
 /* Finds the connections that consume the queues, if the API shows all. */
@@ -34,7 +48,12 @@ static enum lq_status find_connections(const struct lq_stage *stage,
             continue;
         }
         lq_map_keep(&queues, step->name, step->replaced);
-        if (listed < queue->depth.consumers) {
+        if (!expects_consumers(step)) {
+            status = lq_session_busy(session,
+                                     "queue '%s' has got a consumer during the "
+                                     "run: repeat the command",
+                                     step->name);
+        } else if (listed < queue->depth.consumers) {
             status = lq_session_busy(session, LQ_UNLISTED_TEXT, step->name);
         } else {
             queue->consumers = lq_max(queue->consumers,
@@ -75,15 +94,19 @@ static enum lq_status check_alarm(const struct lq_switch_run *run)
     for (size_t i = 0; i < closings->count && blocked; ++i) {
         const struct lq_closing *const closing = lq_array_pointer(closings, i);
 
-        if (closing->publishes == LQ_PUBLISHES_UNCONFIRMED) {
+        if (closing->publishes == LQ_PUBLISHES_UNCONFIRMED ||
+            closing->publishes == LQ_PUBLISHES_UNKNOWN) {
             status = lq_session_refuse(
                 session,
-                "%s also publishes without confirms, and closing it would drop "
-                "what the alarm of '--hold-publishers' has kept waiting: let "
-                "it "
-                "use confirms or a second connection, or hold the publishers "
-                "without an alarm",
-                closing->text);
+                "%s %s without confirms, and closing it would drop what the "
+                "alarm of '--hold-publishers' has kept waiting: %s hold the "
+                "publishers without an alarm",
+                closing->text,
+                closing->publishes == LQ_PUBLISHES_UNKNOWN ? "may also publish"
+                                                           : "also publishes",
+                closing->publishes == LQ_PUBLISHES_UNKNOWN
+                    ? "let the broker collect message rates, or"
+                    : "let it use confirms or a second connection, or");
         }
     }
     return status;
@@ -191,6 +214,35 @@ static void list_deletions(struct lq_switch_run *run,
     }
 }
 
+/*
+ * Obstructed if a worker that polls holds a message, which may have come by
+ * name. What was ready at the last count is taken, or lq_vacate() moves it.
+ */
+static enum lq_status check_polled(const struct lq_stage *stage)
+{
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
+        const struct lq_step *const step = &stage->steps[i];
+        const struct lq_queue_run *const queue = lq_run_at(stage, i);
+
+        if (!step->replaced->is_polled || queue->is_replaced) {
+            continue;
+        }
+        status = lq_read_depths(&(struct lq_stage){stage->execution, step, 1});
+        if (status == LQ_OK &&
+            (!queue->was_emptied || !queue->depth.total.known ||
+             queue->depth.unacked.value + queue->depth.held.value > 0)) {
+            status = lq_session_busy(stage->execution->session,
+                                     "queue '%s' was not deleted: a worker "
+                                     "holds one of its messages",
+                                     step->name);
+        }
+        lq_forget_messages(stage->execution, step->name);
+    }
+    return status;
+}
+
 /* From now on, a client that declares one of the old queues may get 406. */
 static enum lq_status set_default_type(const struct lq_switch_run *run)
 {
@@ -224,6 +276,7 @@ static enum lq_status prepare(struct lq_switch_run *run,
     status = status == LQ_OK ? lq_unbind_again(stage) : status;
     if (status == LQ_OK && !goes_back(run)) {
         status = vacate_all(stage, false);
+        status = status == LQ_OK ? check_polled(stage) : status;
     }
     return status == LQ_OK ? set_default_type(run) : status;
 }
@@ -277,6 +330,33 @@ static enum lq_status check_vacated(const struct lq_stage *stage)
     return status;
 }
 
+/*
+ * Declares a queue as it was if the broker has denied its replacement, so that
+ * held publishers find a queue.
+ */
+static enum lq_status close_gaps(const struct lq_switch_run *run)
+{
+    struct lq_session *const session = run->execution->session;
+    const struct lq_stage stage = lq_switch_stage(run);
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < stage.count && status != LQ_LOST; ++i) {
+        const struct lq_step *const step = &stage.steps[i];
+        const struct lq_request request = {
+            LQ_DECLARE_QUEUE,
+            {.queue =
+                 goes_back(run) ? step->planned : step->replaced->restored}};
+        struct lq_queue_stats stats;
+        const enum lq_status read =
+            lq_queue_stats_read(session, step->name, &stats);
+
+        status = lq_worse(status, read == LQ_OK && !stats.exists
+                                      ? lq_demand_one(session, request)
+                                      : read);
+    }
+    return status;
+}
+
 /* Deletes and declares, unless the hold on which that relies has ended. */
 static enum lq_status take(struct lq_switch_run *run,
                            struct lq_deletion *deletions, size_t count)
@@ -287,6 +367,10 @@ static enum lq_status take(struct lq_switch_run *run,
     if (status == LQ_OK) {
         status = lq_deletions_take(execution->session, deletions, count, count);
         lq_note_deletions(execution, deletions, count);
+        if (status == LQ_REFUSED && execution->hold.command) {
+            status = lq_worse(status, close_gaps(run));
+        }
+        execution->hold.covers_gap = status == LQ_LOST;
     }
     for (size_t i = 0; i < count; ++i) {
         run->attempt.deleted += deletions[i].deleted;
@@ -364,16 +448,6 @@ static enum lq_status replace_all(struct lq_switch_run *run,
 
     if (status == LQ_OK && run->attempt.is_unproven) {
         status = check_vacated(stage);
-    }
-    /* what a worker has polled since its queue was empty is in the temporary
-     * queue too */
-    for (size_t i = 0;
-         i < stage->count && !run->execution->hold.command && !goes_back(run);
-         ++i) {
-        if (stage->steps[i].replaced->is_polled &&
-            lq_run_at(stage, i)->was_emptied) {
-            lq_forget_messages(run->execution, stage->steps[i].name);
-        }
     }
     return status == LQ_OK ? take(run, run->attempt.deletions.items,
                                   run->attempt.deletions.count)

@@ -23,8 +23,10 @@
 #define CLOSING_POLL_MILLIS 10   /* a closed client soon returns */
 
 /* Draining. */
-#define STALL_MILLIS 30000       /* in which a backlog must shrink */
-#define POLLED_STALL_MILLIS 5000 /* the same before lilyq moves it itself */
+#define STALL_MILLIS 30000        /* in which a backlog must shrink */
+#define POLLED_STALL_MILLIS 10000 /* the same before lilyq moves it itself */
+/* The broker retries a held dead letter after 3 to 6 minutes. */
+#define HELD_LETTER_MILLIS 420000
 #define REPORT_MILLIS 5000 /* between two reports, and two repeated unbinds */
 /* For which a consumer may be idle; proving a quorum queue empty takes 7 s. */
 #define IDLE_MILLIS 8000
@@ -51,6 +53,7 @@
 #define WATCH_MILLIS 4000 /* if the default exchange is in use */
 /* Otherwise, as statistics lag. Proving a queue empty takes longer. */
 #define SHORT_WATCH_MILLIS 800
+#define LONG_WATCH_MILLIS 10000 /* if a moved backlog had such a message */
 #define HELD_WATCH_MILLIS 2000
 #define CLOSED_WATCH_MILLIS 600 /* most clients stay away for longer */
 
@@ -171,20 +174,24 @@ static void note_progress(struct lq_switch_progress *progress, uint64_t left,
 static bool is_overdue(const struct lq_switch *present,
                        const struct lq_switch_reading *in)
 {
+    const struct lq_switch_backlog *const backlog = &in->backlog;
     const uint64_t timeout = present->options.drain_millis;
 
-    if (in->backlog.is_empty) {
+    if (backlog->is_empty) {
         return false;
     }
     /* the user's timeout is for consumers at work, and may be longer */
-    if (timeout > 0 &&
-        in->now > present->progress.began + timeout +
-                      (in->backlog.left > 0 ? 0 : STALL_MILLIS)) {
+    if (timeout > 0 && in->now > present->progress.began + timeout +
+                                     (backlog->left > 0 ? 0 : STALL_MILLIS)) {
         return true;
     }
-    return (timeout == 0 || !in->backlog.has_consumers) &&
-           (in->now > present->progress.shrank_at + STALL_MILLIS ||
-            present->feedings > MAX_FEEDINGS);
+    if (timeout > 0 && (backlog->has_consumers || backlog->has_held)) {
+        return false;
+    }
+    return in->now >
+               present->progress.shrank_at +
+                   (backlog->has_held ? HELD_LETTER_MILLIS : STALL_MILLIS) ||
+           present->feedings > MAX_FEEDINGS;
 }
 
 /* Whether consumers would empty the queues within a short hold. */
@@ -356,6 +363,7 @@ static void holding(struct lq_switch_decision *out,
         give_up_hold(out, in);
     } else {
         out->acts = true;
+        out->extras.unbinds = backlog->left > 0;
     }
 }
 
@@ -368,7 +376,10 @@ static void watching(struct lq_switch_decision *out,
     if (is_held) {
         until = in->acted_at + HELD_WATCH_MILLIS;
     } else if (in->default_exchange_is_used) {
-        until = lq_max(until, lq_min(in->acted_at + WATCH_MILLIS,
+        const uint64_t millis =
+            in->has_moved_by_name ? LONG_WATCH_MILLIS : WATCH_MILLIS;
+
+        until = lq_max(until, lq_min(in->acted_at + millis,
                                      in->backlog.idle_since + IDLE_MILLIS));
     }
     if (in->has_message_by_name) {
@@ -386,19 +397,21 @@ static void closing(struct lq_switch_decision *out,
                     const struct lq_switch_reading *in)
 {
     const bool is_watching = out->next.state == LQ_SWITCH_WATCHING_CLOSED;
+    const bool is_blind =
+        in->has_lost_watcher ||
+        (in->has_consumer &&
+         (is_watching || in->now > in->acted_at + DETACH_MILLIS));
 
     out->pause_millis = CLOSING_POLL_MILLIS;
     if (in->has_message_by_name) {
         fail(out, in, LQ_SWITCH_GETS_BY_NAME, "a message came by name");
-    } else if (in->has_lost_watcher ||
-               (in->has_consumer &&
-                (is_watching || in->now > in->acted_at + DETACH_MILLIS))) {
+    } else if (is_blind && !out->next.options.holds_publishers) {
         fail(out, in, LQ_SWITCH_RETURNED_TOO_SOON, "a consumer is back");
-    } else if (in->has_unwatched && !is_watching) {
+    } else if (!is_blind && in->has_unwatched && !is_watching) {
         if (!in->has_consumer) {
             enter(out, in, LQ_SWITCH_WATCHING_CLOSED, "the consumers are gone");
         }
-    } else if (!is_watching ||
+    } else if (is_blind || !is_watching ||
                in->now > out->next.entered_at + CLOSED_WATCH_MILLIS) {
         ++out->next.closings;
         enter(out, in,

@@ -60,6 +60,7 @@ struct lq_switch_backlog {
     uint64_t left;  /* messages in any state */
     bool has_ready; /* in a queue that was never fed */
     bool has_quorum;
+    bool has_held;      /* at-least-once dead letters, or delayed retries */
     bool has_consumers; /* the fullest queue */
     bool is_inherited;  /* messages have waited since an earlier run */
     bool could_drop;    /* the messages that a closing gives back */
@@ -91,6 +92,7 @@ struct lq_switch_reading {
     uint64_t held_at; /* when publishers were held; 0: they are not */
     struct lq_switch_backlog backlog;
     bool default_exchange_is_used;
+    bool has_moved_by_name; /* from a queue without consumers, in this run */
     bool has_message_by_name;
     bool has_lost_watcher; /* the broker has ended its subscriptions */
     bool has_unwatched;    /* queues, which only a closing lays open */

@@ -96,7 +96,7 @@ static bool drops_requeued(const struct lq_replaced *item,
  * Adds an unbound old queue to the backlog. A client that keeps binding it
  * would never let it stay empty. But once it was empty, it gets only what its
  * temporary queue gets too, or what comes by name. If it has no consumer,
- * lilyq moves that before the deletion, and sees which it is.
+ * lilyq moves the ready messages before the deletion, and sees which it is.
  */
 static void add_to_backlog(struct lq_switch_run *run,
                            const struct lq_step *step,
@@ -116,9 +116,9 @@ static void add_to_backlog(struct lq_switch_run *run,
     queue->was_emptied |=
         depth->empty || (depth->total.known && depth->total.value == 0 &&
                          out->now >= queue->provable_at);
-    if (depth->empty ||
-        (queue->was_emptied && depth->consumers == 0 && depth->total.known &&
-         depth->total.value > 0 && !run->present.options.holds_publishers)) {
+    if (depth->empty || (queue->was_emptied && depth->consumers == 0 &&
+                         depth->total.known && depth->total.value > 0 &&
+                         depth->unacked.value + depth->held.value == 0)) {
         return;
     }
     if (backlog->is_empty || depth->total.value >= backlog->left) {
@@ -128,6 +128,7 @@ static void add_to_backlog(struct lq_switch_run *run,
     backlog->is_empty = false;
     backlog->left += depth->total.value;
     backlog->has_ready |= depth->ready > 0 && !queue->was_fed;
+    backlog->has_held |= depth->fresh && depth->held.value > 0;
     backlog->has_quorum |= !depth->classic;
     backlog->is_inherited |= step->replaced->live[LQ_TEMPORARY] != NULL;
 }
@@ -210,6 +211,7 @@ void lq_forget_depths(const struct lq_switch_run *run)
 
     for (size_t i = 0; i < stage.count; ++i) {
         lq_observe_again(run->execution, stage.steps[i].name);
+        lq_await_again(run->execution, &stage.steps[i]);
     }
 }
 
@@ -319,6 +321,7 @@ static void recall(const struct lq_switch_run *run,
         const struct lq_queue_run *const temporary =
             lq_queue_run_of(run->execution, all.steps[i].partner);
 
+        out->has_moved_by_name |= queue->by_name > 0;
         out->has_paused_move |= temporary->paused != NULL;
         out->saved_at =
             lq_max(lq_max(out->saved_at, queue->saved_at), temporary->saved_at);
@@ -344,7 +347,7 @@ enum lq_status lq_switch_read(struct lq_switch_run *run,
         [LQ_SWITCH_BACK_HOLDING] = read_way_back,
         [LQ_SWITCH_BACK_DETACHING] = read_closed};
     const enum lq_switch_state state = run->present.state;
-    struct lq_scratch scratch;
+    struct lq_scratch_arena scratch;
 
     recall(run, out);
     /* nothing that the broker shows would change the decision */

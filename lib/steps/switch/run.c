@@ -160,6 +160,10 @@ static enum lq_status act(struct scheduler *scheduler,
     use_hooks(session, &scheduler->unstoppable);
     run->acted_at = lq_now_millis();
     run->obstacle = obstacle;
+    if (state == LQ_SWITCH_ON_TRIAL) { /* it must still end with a verdict */
+        run->is_trial_passive |= status != LQ_OK;
+        return status;
+    }
     if (status != LQ_REFUSED || !obstacle) {
         run->result = status == LQ_OK ? LQ_SWITCH_ACTED : LQ_SWITCH_FAILED;
         return status;

@@ -43,6 +43,7 @@ struct lq_switch_run {
     const char *deserted;          /* has no consumer in the trial */
     struct lq_consumer *watcher;   /* looks for messages by name; or NULL */
     bool default_exchange_is_used; /* when the watch began */
+    bool is_trial_passive; /* its action has failed, and is not repeated */
     struct lq_switch_attempt attempt;
     const char *closed_for_trial; /* the connections, as in struct lq_closed */
     struct lq_steps back; /* an LQ_STEP_ATTACH for each queue that goes back */

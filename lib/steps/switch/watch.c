@@ -9,12 +9,6 @@
 #include "base/text.h"
 #include "broker/redelivered.h"
 
-/* Whether the user has stopped the publishers by name, or has them held. */
-static bool trusts_user(const struct lq_execution *execution)
-{
-    return execution->publishers_stopped || execution->hold.command;
-}
-
 /*
  * For the queues of a stage, which take no watcher. A message by name can then
  * be seen only once the consumers are closed.
@@ -22,7 +16,7 @@ static bool trusts_user(const struct lq_execution *execution)
 static void note_unwatched(const struct lq_switch_run *run,
                            const struct lq_stage *stage)
 {
-    if (!run->default_exchange_is_used || trusts_user(run->execution)) {
+    if (!run->default_exchange_is_used || run->execution->publishers_stopped) {
         return;
     }
     for (size_t i = 0; i < stage->count; ++i) {
@@ -75,9 +69,10 @@ static enum lq_status take_deliveries(struct lq_switch_run *run,
                                       struct lq_switch_reading *out)
 {
     struct lq_session *const session = run->execution->session;
-    /* a busy queue may still hold what a stopped publisher has sent */
+    /* a busy queue may still hold what a stopped or held publisher has sent */
     const bool is_excused =
-        run->present.closes_busy && trusts_user(run->execution);
+        run->present.closes_busy &&
+        (run->execution->publishers_stopped || run->execution->hold.command);
     struct lq_delivery got = {.kind = LQ_NO_DELIVERY};
     enum lq_status status = LQ_OK;
 

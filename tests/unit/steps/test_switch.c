@@ -38,7 +38,9 @@ enum fact {
     SWITCHED = 1 << 19,
     DESERTED = 1 << 20,
     PAUSED = 1 << 21,
-    FACT_END = 1 << 22
+    HELD_LETTER = 1 << 22,
+    MOVED_BY_NAME = 1 << 23,
+    FACT_END = 1 << 24
 };
 
 /* What a switch may remember, and the user's options. */
@@ -105,11 +107,13 @@ static struct lq_switch_reading reading_of(const struct lq_switch *present,
                     .left = left,
                     .has_ready = facts & BACKLOG,
                     .has_quorum = facts & QUORUM,
+                    .has_held = facts & HELD_LETTER,
                     .has_consumers = true,
                     .could_drop = facts & COULD_DROP,
                     .idle_since = START + elapsed,
                     .is_starved = facts & STARVED},
         .default_exchange_is_used = facts & DEFAULT_EXCHANGE,
+        .has_moved_by_name = facts & MOVED_BY_NAME,
         .has_message_by_name = facts & BY_NAME,
         .has_lost_watcher = facts & LOST_WATCHER,
         .has_unwatched = facts & UNWATCHED,
@@ -144,6 +148,8 @@ static const struct example {
     ROW(UNBINDING, 0, UNSAVED, 0, UNBINDING),
     ROW(DRAINING, 0, BACKLOG, 29000, DRAINING),
     FAILS(DRAINING, 0, BACKLOG, 31000, GAVE_UP, NOT_DRAINED),
+    ROW(DRAINING, 0, UNACKED | HELD_LETTER, 400000, DRAINING),
+    FAILS(DRAINING, 0, UNACKED | HELD_LETTER, 421000, GAVE_UP, NOT_DRAINED),
     ROW(DRAINING, 0, BACKLOG | NOT_FREE, 31000, DRAINING),
     FAILS(DRAINING, TIMEOUT, BACKLOG, 2001, GAVE_UP, NOT_DRAINED),
     ROW(DRAINING, TIMEOUT | WATCHED, QUORUM, 7000, DRAINING), /* the proof */
@@ -182,6 +188,8 @@ static const struct example {
     ROW(WATCHING, 0, 0, 800, DRAINING),
     ROW(WATCHING, 0, DEFAULT_EXCHANGE, 3999, WATCHING),
     ROW(WATCHING, 0, DEFAULT_EXCHANGE, 4000, DRAINING),
+    ROW(WATCHING, 0, DEFAULT_EXCHANGE | MOVED_BY_NAME, 9999, WATCHING),
+    ROW(WATCHING, 0, DEFAULT_EXCHANGE | MOVED_BY_NAME, 10000, DRAINING),
     ROW(WATCHING, 0, LOST_WATCHER, 0, DRAINING),
     ROW(WATCHING, HOLDS, 0, 1999, WATCHING),
     ROW(WATCHING, HOLDS, 0, 2000, HOLDING),
@@ -198,6 +206,9 @@ static const struct example {
     FAILS(WATCHING_CLOSED, 0, UNWATCHED | CONSUMER, 0, GAVE_UP,
           RETURNED_TOO_SOON),
     FAILS(WATCHING_CLOSED, 0, UNWATCHED | BY_NAME, 601, GAVE_UP, GETS_BY_NAME),
+    ROW(WATCHING_CLOSED, HOLDS, UNWATCHED | CONSUMER, 0, DETACHING),
+    FAILS(WATCHING_CLOSED, HOLDS, UNWATCHED | BY_NAME, 0, GAVE_UP,
+          GETS_BY_NAME),
     ROW(DETACHING, 0, 0, 0, REPLACING),
     ROW(DETACHING, 0, CONSUMER, 3000, DETACHING),
     ROW(DETACHING, 0, CONSUMER, 3001, REPLACING),

@@ -75,8 +75,8 @@ static const char *perishable(struct fixture *f, const char *text)
 static void scratches_nest_and_free_their_own(void **state)
 {
     struct fixture *const f = *state;
-    struct lq_scratch outer;
-    struct lq_scratch inner;
+    struct lq_scratch_arena outer;
+    struct lq_scratch_arena inner;
 
     lq_scratch_enter(&outer, &f->session);
     hold(f);
@@ -92,8 +92,8 @@ static void scratches_nest_and_free_their_own(void **state)
 static void problems_outlast_a_scratch(void **state)
 {
     struct fixture *const f = *state;
-    struct lq_scratch outer;
-    struct lq_scratch inner;
+    struct lq_scratch_arena outer;
+    struct lq_scratch_arena inner;
 
     lq_scratch_enter(&outer, &f->session);
     lq_scratch_enter(&inner, &f->session);
@@ -124,7 +124,7 @@ static void problems_outlast_a_scratch(void **state)
 static void the_state_of_the_session_outlasts_a_scratch(void **state)
 {
     struct fixture *const f = *state;
-    struct lq_scratch scratch;
+    struct lq_scratch_arena scratch;
     const char *busy = NULL;
 
     f->session.busy = &busy;
@@ -141,7 +141,7 @@ static void the_state_of_the_session_outlasts_a_scratch(void **state)
 static void a_lack_of_memory_outlasts_a_scratch(void **state)
 {
     struct fixture *const f = *state;
-    struct lq_scratch scratch;
+    struct lq_scratch_arena scratch;
 
     f->arena.limit = 0;
     lq_scratch_enter(&scratch, &f->session);
