@@ -46,23 +46,22 @@ const struct option_row option_close_busy = {
     .help = "with --live, close consumers that do not get idle; the messages "
             "that they hold are delivered again"};
 
-static const struct option_row *const options[] = {
-    &option_only,
-    &option_live,
-    &option_attach_timeout,
-    &option_close_busy,
-    &option_rename,
-    &option_publishers_stopped,
-    &option_hold_publishers,
-    &option_expect_dropped,
-    &option_read_messages,
-    &steps_no_lock_option,
-    &confirm_option,
-    &option_no_confirm,
-    &option_yes,
-    &option_policies,
-    &option_no_policies,
-    NULL};
+static const struct option_row *const options[] = {&option_only,
+                                                   &option_live,
+                                                   &option_attach_timeout,
+                                                   &option_close_busy,
+                                                   &option_rename,
+                                                   &option_publishers_stopped,
+                                                   &option_hold_publishers,
+                                                   &option_expect_dropped,
+                                                   &option_read_messages,
+                                                   &steps_no_lock_option,
+                                                   &confirm_option,
+                                                   &option_no_confirm,
+                                                   &option_yes,
+                                                   &option_policies,
+                                                   &option_no_policies,
+                                                   NULL};
 
 static bool ask(struct invocation *invocation,
                 const struct lilyq_steps_report *found)

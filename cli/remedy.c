@@ -15,7 +15,7 @@
 struct command_line {
     struct lq_buffer text;
     bool lacks_password; /* that the user gave in a URL or through a pipe */
-    bool lacks_hold;     /* the command of that option, which may hold a secret */
+    bool lacks_hold;     /* its command, which may contain a secret */
     bool reads_stdin;
     const char *unsaved; /* the files that it names in place of pipes, or "" */
 };

@@ -10,7 +10,8 @@
 #include <string.h>
 
 /*
- * A file can give no other option: not the broker, not a command to run, and not
+ * A file can give no other option: not the broker, not a command to run, and
+ * not
  * '--publishers-stopped', which speaks of the present moment. The library saves
  * the file of '--against' by itself. The owner is saved apart, as the files may
  * name it too.

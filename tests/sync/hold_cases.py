@@ -300,7 +300,8 @@ CASES = [
 ]
 # An alarm blocks the publishers of all cases.
 ALONE = [(holds_by_the_alarm_of_the_manual,), (restores_the_limit_when_its_output_is_closed,),
-         (holds_again_if_the_alarm_catches_a_message,), (resumes_once_a_forgotten_alarm_is_cleared,)]
+         (holds_again_if_the_alarm_catches_a_message,),
+         (resumes_once_a_forgotten_alarm_is_cleared,)]
 
 if __name__ == "__main__":
     raise SystemExit(states.main(CASES, alone=ALONE))
