@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "steps/closing_keys.h"
+#include "steps/default_type.h"
 #include "steps/temporary.h"
 
 #include <string.h>
@@ -86,6 +87,28 @@ static bool follow_name(const struct lq_migration *migration,
     return false;
 }
 
+/* For a default in the metadata of a document, which no listed step sets. */
+static void review_default_type(const struct lq_migrate_job *job,
+                                const char *type)
+{
+    struct lq_session *const session = job->session;
+    const struct lq_topology *const plan = job->vhost->all;
+    struct lq_map planned = {.arena = session->diags->arena};
+
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        lq_map_keep(&planned, plan->queues[i].name, plan);
+    }
+    if (job->request->forces_default_type ||
+        lq_default_type_guard(session, type, &session->live, NULL, &planned) ==
+            LQ_OK) {
+        lq_warning(
+            session->diags, plan->default_place,
+            "the switch makes '%s' the default queue type, also of the delay "
+            "queues that clients declare on demand: see lilyq-whole-file(7)",
+            type);
+    }
+}
+
 /* If the file changes the default type, gives one handover that and all queues.
  */
 static void add_default_type(const struct lq_migrate_job *job)
@@ -111,6 +134,11 @@ static void add_default_type(const struct lq_migrate_job *job)
     if (!owner || !type || !former || lq_str_equal(type, former)) {
         return;
     }
+    if (job->vhost->name && !job->lists_default_type) {
+        review_default_type(job, type);
+    }
+    lq_switched_by(owner)->forces_default_type =
+        job->request->forces_default_type;
     lq_switched_by(owner)->default_type = type;
     lq_switched_by(owner)->former_default_type = former;
     for (size_t i = 0; i < items->count; ++i) {

@@ -13,15 +13,17 @@ struct lq_migrate_request {
     bool publishers_stopped;
     const char *hold_command; /* as in struct lq_hold */
     bool logs_transitions;    /* as in struct lq_execution */
-    uint64_t attach_millis; /* as in struct lq_execution; 0: not live */
-    bool closes_busy;       /* the same */
+    uint64_t attach_millis;   /* as in struct lq_execution; 0: not live */
+    bool closes_busy;         /* the same */
     /*
      * As part of a sync, it changes the policies of definitions. With
-     * `publishers_stopped` it also replaces an exchange for a further argument
-     * that is in nobody's way. For the command migrate, releases have not taken
-     * `publishers_stopped` to mean the publishers of such an exchange.
+     * `publishers_stopped` or a hold it also replaces an exchange for a further
+     * argument that is in nobody's way. For the command migrate, releases have
+     * not taken `publishers_stopped` to mean the publishers of such an
+     * exchange.
      */
     bool syncs;
+    bool forces_default_type; /* LILYQ_OPTION_FORCE_DEFAULT_TYPE */
     bool dry_run;
     /* Of lq_renames_read(); those that apply to the plan are carried out. */
     struct lq_array renames;
@@ -33,8 +35,9 @@ struct lq_migrate_job {
     const struct lq_migrate_request *request;
     struct lq_session *session; /* with figures in its `live` */
     const struct lq_vhost *vhost;
-    const char *holder;     /* of the locks; NULL: it takes none */
-    struct lq_steps *steps; /* an empty list, which gets the steps */
+    const char *holder;      /* of the locks; NULL: it takes none */
+    struct lq_steps *steps;  /* an empty list, which gets the steps */
+    bool lists_default_type; /* a record of the whole file has it */
     /* Set by lq_migrate_check(). */
     struct lq_disk_needs disk;
     size_t extras; /* as in struct lilyq_steps_report */

@@ -368,6 +368,14 @@ static void note_targets(struct lq_replace_query *query,
     for (const struct lq_live_binding *at =
              key ? NULL : lq_live_bindings_to(query->live, queue->name);
          at; at = at->next) {
+        const struct lq_live_exchange *const source =
+            lq_live_exchange(query->live, at->source);
+
+        /* only a direct exchange delivers nothing but the binding's key */
+        query->has_open_dead_letter_keys |=
+            *at->source && !lq_name_is_road(at->source) &&
+            !lq_str_equal_or_null(source ? source->type : NULL, "direct") &&
+            !lq_str_equal(at->source, "amq.direct");
         if (!lq_str_equal(at->routing_key, queue->name)) {
             lq_map_keep(&query->dead_letter_sources, at->routing_key, queue);
         }
@@ -398,13 +406,34 @@ static bool is_group_declared(const struct replacement *it)
            lq_live_queue(it->query->live, it->planned->locked);
 }
 
+/*
+ * Whether a shovel, or dead letters with their own keys, may reach a queue by
+ * name. Neither is a publisher that a hold covers.
+ */
+static bool has_unheld_source(const struct replacement *it)
+{
+    const struct lq_live *const live = it->query->live;
+
+    for (size_t i = 0; i < live->shovels.count; ++i) {
+        const struct lq_live_shovel *const end = lq_array_at(&live->shovels, i);
+
+        if (!end->is_source && lq_str_equal_or_null(end->exchange, "") &&
+            (!end->key || lq_str_equal(end->key, it->live->name))) {
+            return true;
+        }
+    }
+    (void)dead_letter_source(it->query, "");
+    return it->query->has_open_dead_letter_keys;
+}
+
 /* The default exchange cannot be redirected to the temporary queue. */
 static void check_by_name(struct replacement *it, bool bound)
 {
     const struct lq_live_queue *const source =
         dead_letter_source(it->query, it->live->name);
     /* the old name of a rename never comes back */
-    const bool can_hold = lq_str_equal(it->planned->name, it->live->name);
+    const bool can_hold = lq_str_equal(it->planned->name, it->live->name) &&
+                          !has_unheld_source(it);
     const bool is_held = can_hold && it->query->holds_publishers;
 
     if (it->live->auto_delete == LQ_LIVE_YES && !is_held) {

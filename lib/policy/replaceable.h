@@ -48,6 +48,7 @@ struct lq_replace_query {
     struct lq_arena *arena;
     /* Private and zero at first. */
     struct lq_map dead_letter_sources; /* who dead-letters to a queue by name */
+    bool has_open_dead_letter_keys;    /* some of them may have any key */
     struct lq_map catch_all_sources;   /* exchanges with a binding of "#" */
 };
 

@@ -184,7 +184,8 @@ static enum lq_status delete_during_hold(struct lq_execution *execution,
     if (status == LQ_OK) {
         execution->hold.covers_gap = true;
         status = delete_guarded(&stage);
-        execution->hold.covers_gap = status != LQ_OK;
+        status = lq_worse(status, lq_hold_poll(&execution->hold, session));
+        execution->hold.covers_gap &= status != LQ_OK;
     }
     /* a queue must survive a crash before it gets messages */
     for (size_t i = 0; i < stage.count && status == LQ_OK; ++i) {

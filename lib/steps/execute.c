@@ -499,11 +499,12 @@ static void choose_barrier(const struct lq_execution *execution)
 }
 
 /*
- * Ends the hold that a rollback has taken over, once the missing queues of the
- * steps from `next` on exist.
+ * Ends the hold that a rollback has taken over, once the missing queues
+ * exist.
  */
-static enum lq_status end_hold(struct lq_execution *execution, size_t next)
+static enum lq_status end_hold(struct lq_execution *execution)
 {
+    struct lq_session *const session = execution->session;
     enum lq_status status = LQ_OK;
     uint64_t saved_at = 0;
 
@@ -513,17 +514,25 @@ static enum lq_status end_hold(struct lq_execution *execution, size_t next)
                                      1};
 
         if (one.steps->kind == LQ_STEP_DECLARE_QUEUE) {
-            status = lq_worse(status, i < next ? LQ_OK : declare_queues(&one));
+            const enum lq_status declared =
+                i < execution->done ? LQ_OK : declare_queues(&one);
+
+            if (declared == LQ_REFUSED) {
+                lq_error(session->diags, NULL, LQ_MISSING_TEXT,
+                         one.steps->name);
+            }
+            status = lq_worse(status, declared);
             saved_at = lq_max(saved_at, lq_run_at(&one, 0)->saved_at);
         }
     }
     if (status == LQ_LOST) {
         return status;
     }
-    status = lq_worse(status, lq_session_sleep(execution->session,
-                                               lq_millis_until(saved_at)));
+    status =
+        lq_worse(status, lq_session_sleep(session, lq_millis_until(saved_at)));
+    status = lq_worse(status, lq_hold_poll(&execution->hold, session));
     execution->hold.covers_gap = false;
-    return lq_worse(status, lq_hold_end(&execution->hold, execution->session));
+    return lq_worse(status, lq_hold_end(&execution->hold, session));
 }
 
 enum lq_status lq_execute(struct lq_execution *execution)
@@ -543,7 +552,7 @@ enum lq_status lq_execute(struct lq_execution *execution)
             status != LQ_LOST &&
             (stage.steps->to || stage.steps->kind == LQ_STEP_DRAIN ||
              stage.steps->kind == LQ_STEP_DELETE_QUEUE)) {
-            status = lq_worse(status, end_hold(execution, next));
+            status = lq_worse(status, end_hold(execution));
         }
         if (!may_run(&stage, status)) {
             break;

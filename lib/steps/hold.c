@@ -169,6 +169,11 @@ static enum lq_status fail(struct lq_hold *hold, struct lq_session *session,
 {
     bool is_alarm = false;
 
+    if (hold->covers_gap) {
+        lq_error(session->diags, NULL,
+                 "the hold has ended while a queue or exchange was missing, so "
+                 "what was sent to it may be lost");
+    }
     hold->covers_gap = false;
     const enum lq_status status =
         lq_worse(lq_hold_release(hold, session),

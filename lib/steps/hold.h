@@ -17,6 +17,11 @@
     "queue '%s' got a message by name during the hold: make the command of "   \
     "'--hold-publishers' hold that publisher too, or stop it"
 
+/* The error for a queue that cannot be declared before the hold ends. */
+#define LQ_MISSING_TEXT                                                        \
+    "queue '%s' is missing, so what is sent to it by name is lost: stop its "  \
+    "publishers until it is declared"
+
 enum lq_hold_state {
     LQ_HOLD_OFF,
     LQ_HOLD_STARTING, /* the command has not printed its line yet */

@@ -187,8 +187,10 @@ enum lq_status lq_hold_exchange(const struct lq_stage *stage)
         return LQ_OK;
     }
     if (!lq_str_equal(stage->steps->name, change->planned->name)) {
+        const enum lq_status held = lq_hold_poll(hold, session);
+
         hold->covers_gap = false;
-        return lq_hold_end(hold, session);
+        return lq_worse(held, lq_hold_end(hold, session));
     }
     struct lq_depth *const sources = change->sources.items;
     enum lq_status status = lq_hold_begin(hold, session);

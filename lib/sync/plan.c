@@ -237,11 +237,14 @@ static enum lq_status plan_deletions(struct lq_steps_run *run,
 static enum lq_status plan_migration(struct lq_steps_run *run,
                                      struct lq_run_part *part)
 {
-    *part->migration = (struct lq_migrate_job){.request = run->migrate,
-                                               .session = &part->session,
-                                               .vhost = &part->vhost,
-                                               .holder = lq_run_holder(run),
-                                               .steps = &part->steps};
+    *part->migration = (struct lq_migrate_job){
+        .request = run->migrate,
+        .session = &part->session,
+        .vhost = &part->vhost,
+        .holder = lq_run_holder(run),
+        .steps = &part->steps,
+        .lists_default_type =
+            lq_wanted_lists_default_type(&run->wanted, part->vhost.name)};
     enum lq_status status = lq_run_hide_first_shovels(run, part);
 
     status = status == LQ_OK ? lq_migrate_plan(part->migration) : status;

@@ -3,10 +3,21 @@
 #include "base/text.h"
 #include "config/removals.h"
 #include "plan/plan.h"
+#include "records/records.h"
 
 bool lq_topology_is_empty(const struct lq_topology *plan)
 {
     return plan->exchange_count + plan->queue_count + plan->policy_count == 0;
+}
+
+bool lq_wanted_lists_default_type(const struct lq_wanted *wanted,
+                                  const char *vhost)
+{
+    const struct lq_record *const record =
+        wanted->records && vhost ? lq_records_vhost(wanted->records, vhost)
+                                 : NULL;
+
+    return record && json_object_get(record->fields, "default_queue_type");
 }
 
 const char *lq_wanted_file(const struct lq_wanted *wanted)

@@ -38,6 +38,11 @@ struct lq_wanted {
 enum lq_status lq_wanted_plan(struct lq_wanted *wanted,
                               struct lq_diags *diags) LQ_CHECK;
 
+/* Whether the record of a vhost, which may be NULL, has a default queue type.
+ */
+bool lq_wanted_lists_default_type(const struct lq_wanted *wanted,
+                                  const char *vhost);
+
 /* The name of the first definitions file, or NULL. */
 const char *lq_wanted_file(const struct lq_wanted *wanted);
 

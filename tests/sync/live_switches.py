@@ -9,9 +9,9 @@ import signal
 
 import hold_cases
 from live_cases import (HASTY, LIVE, PATIENT, PORT, ROUTE, Worker, await_handling, in_background,
-                        listed, traffic, typed)
-from migrate import (DECLARE, DELETE, TEMPORARY, UNBIND, bindings_of, definitions, queue, run,
-                     type_of)
+                        listed, traffic, typed, warnings_of)
+from migrate import (DECLARE, DELETE, TEMPORARY, UNBIND, binding, bindings_of, definitions, queue,
+                     run, type_of)
 from sync_cases import deploy, request
 
 import broker
@@ -328,7 +328,71 @@ def stops_if_the_hold_misses_a_publisher_behind_a_single_consumer(test):
     assert "by name during the hold" in said and type_of(test) == "classic", said
 
 
+def keeps_the_default_type_beside_a_delay_queue(test, where):
+    """The default is in the document's own metadata, or the queue comes during the run."""
+    def declare(data=None):
+        if data is None or request(UNBIND, "jobs", *ROUTE) in data:
+            test.vhost.channel.queue_declare("later", durable=True, arguments={"x-expires": 10**6})
+
+    name = test.vhost.name
+    deploy(test, typed("classic"))
+    after = {key: [{**item, "vhost": name} for item in items]
+             for key, items in typed("quorum").items()}
+    default = {"default_queue_type": "quorum"}
+    after["vhosts"] = [{"name": name, **(default if where == "late" else {})}]
+    with listed(test, Worker(test, delay=3)), relay.Relay(PORT, Watch, declare) as proxy:
+        if where == "metadata":
+            after["metadata"] = default
+            assert "default queue type" in warnings_of(test, after, "--whole-file")
+            declare()
+        said = run(test, after, *LIVE, "--whole-file", port=proxy.port,
+                   status=5 if where == "late" else 4).stderr
+        assert "'later'" in said and "'--force-default-type'" in said, said
+        assert broker.api("GET", f"vhosts/{name}").get("default_queue_type") != "quorum"
+        run(test, after, *LIVE, *PATIENT, "--whole-file", "--force-default-type")
+    assert broker.api("GET", f"vhosts/{name}")["default_queue_type"] == "quorum"
+
+
+def says_that_a_hold_has_ended_too_soon(test, how):
+    def spoil():
+        if how == "command":
+            test.file.with_name("quit").touch()
+            broker.wait_until(test.file.with_name("ended").exists, "the command ends")
+        else:
+            broker.api("PUT", f"vhost-limits/{test.vhost.name}/max-queues", {"value": 1})
+
+    command = ("echo; until [ -e quit ]; do sleep 0.1; done; (sleep 1; touch ended) >/dev/null &"
+               if how == "command" else "echo; cat")
+    deploy(test, typed("classic"))
+    with relay.Relay(PORT, Watch, after_the_deletion(spoil)) as proxy:
+        said = run(test, typed("quorum"), *LIVE, "--hold-publishers", command, port=proxy.port,
+                   status=5).stderr
+    assert ("may be lost" if how == "command" else "may be missing") in said, said
+
+
+def holds_no_dead_letters_with_any_key(test):
+    def document(kind):
+        return definitions(queue("jobs", queue_type=kind), queue("wait", dead_letter_exchange=""),
+                           bindings=[binding("amq.fanout", "wait")])
+
+    deploy(test, document("classic"))
+    said = run(test, document("quorum"), "sync", "-n", "--hold-publishers", "true", status=4).stderr
+    assert "'--publishers-stopped'" in said and "--hold" not in said, said
+
+
+def replaces_an_exchange_with_a_further_argument_during_a_hold(test):
+    document = typed("classic")
+    document["exchanges"][0]["arguments"] = {"x-note": "old"}
+    deploy(test, document)
+    run(test, typed("classic"), "sync", "--yes", "--hold-publishers", "echo; cat")
+    assert not broker.api("GET", f"exchanges/{test.vhost.name}/shop")["arguments"]
+
+
 CASES = [
+    (says_that_a_hold_has_ended_too_soon, "command"),
+    (says_that_a_hold_has_ended_too_soon, "limit"),
+    (holds_no_dead_letters_with_any_key,),
+    (replaces_an_exchange_with_a_further_argument_during_a_hold,),
     (keeps_a_message_by_name_that_a_poller_holds,),
     (closes_no_consumer_that_came_after_the_review,),
     (takes_one_look_at_a_message_for_no_worker,),
@@ -346,3 +410,5 @@ CASES = [
     (switches_a_neighbour_while_a_queue_is_refilled, "classic"),
     (switches_a_neighbour_while_a_queue_is_refilled, "quorum"),
 ]
+if broker.version() >= (3, 13):
+    CASES += [(keeps_the_default_type_beside_a_delay_queue, each) for each in ("metadata", "late")]

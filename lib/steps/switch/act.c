@@ -303,6 +303,13 @@ enum lq_status lq_switch_refuse(const struct lq_switch_run *run,
 enum lq_status lq_switch_refuse_trial(const struct lq_switch_run *run,
                                       bool is_back)
 {
+    if (!is_back && run->present.options.holds_publishers) {
+        lq_error(
+            run->execution->session->diags, NULL,
+            "queue '%s' was not put back, so its application cannot return: "
+            "sync the former file, with a hold that works",
+            run->deserted);
+    }
     return lq_session_refuse(
         run->execution->session,
         "no consumer has attached to the new queue '%s'%s%s; lilyq has "

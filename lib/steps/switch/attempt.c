@@ -258,11 +258,18 @@ static enum lq_status prepare(struct lq_switch_run *run,
 {
     struct lq_session *const session = run->execution->session;
     const struct lq_switch_attempt *const attempt = &run->attempt;
+    const struct lq_handover *const handover = run->handover;
     enum lq_status status = check_alarm(run);
 
     if (status == LQ_OK) {
         status = lq_closing_keys_write(stage, &attempt->consumers.closings,
                                        attempt->order == LQ_DELETE_THEN_CLOSE);
+    }
+    /* a client may have declared a delay queue while the consumers worked */
+    if (status == LQ_OK && !goes_back(run) && handover->default_type &&
+        !handover->forces_default_type) {
+        status = lq_default_type_guard_again(session, handover->default_type,
+                                             &run->execution->queues);
     }
     status = status == LQ_OK ? lq_check_leaders(stage) : status;
     status = status == LQ_OK ? lq_guard_bindings(stage) : status;
@@ -350,9 +357,14 @@ static enum lq_status close_gaps(const struct lq_switch_run *run)
         const enum lq_status read =
             lq_queue_stats_read(session, step->name, &stats);
 
-        status = lq_worse(status, read == LQ_OK && !stats.exists
-                                      ? lq_demand_one(session, request)
-                                      : read);
+        const enum lq_status declared = read == LQ_OK && !stats.exists
+                                            ? lq_demand_one(session, request)
+                                            : LQ_OK;
+
+        if (declared == LQ_REFUSED) {
+            lq_error(session->diags, NULL, LQ_MISSING_TEXT, step->name);
+        }
+        status = lq_worse(status, lq_worse(read, declared));
     }
     return status;
 }
@@ -365,12 +377,15 @@ static enum lq_status take(struct lq_switch_run *run,
     enum lq_status status = lq_hold_poll(&execution->hold, execution->session);
 
     if (status == LQ_OK) {
+        execution->hold.covers_gap = execution->hold.state == LQ_HOLD_ON;
         status = lq_deletions_take(execution->session, deletions, count, count);
         lq_note_deletions(execution, deletions, count);
         if (status == LQ_REFUSED && execution->hold.command) {
             status = lq_worse(status, close_gaps(run));
         }
-        execution->hold.covers_gap = status == LQ_LOST;
+        status = lq_worse(status,
+                          lq_hold_poll(&execution->hold, execution->session));
+        execution->hold.covers_gap &= status == LQ_LOST;
     }
     for (size_t i = 0; i < count; ++i) {
         run->attempt.deleted += deletions[i].deleted;

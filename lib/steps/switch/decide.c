@@ -483,7 +483,8 @@ static void on_trial(struct lq_switch_decision *out,
         out->ends_step = !in->stop && in->listed == LQ_SWITCH_ON_TRIAL;
         enter(out, in, in->stop ? LQ_SWITCH_STOPPED : LQ_SWITCH_REFILLING,
               "each consumed queue has a consumer");
-    } else if (in->now <= in->trial_began_at + next->options.attach_millis) {
+    } else if (!in->lacks_queue &&
+               in->now <= in->trial_began_at + next->options.attach_millis) {
         out->acts = true;
     } else if (in->is_free) {
         next->closings = 0;

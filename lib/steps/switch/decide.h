@@ -100,6 +100,7 @@ struct lq_switch_reading {
     bool has_paused_move;
     bool has_put_back;       /* the last attempt has restored some queue */
     bool is_switched;        /* an old queue is gone, in this run or before */
+    bool lacks_queue;        /* neither the old nor the new */
     bool lacks_consumer;     /* a new queue */
     uint64_t trial_began_at; /* again after each late closing */
 };

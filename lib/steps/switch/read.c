@@ -254,7 +254,9 @@ static enum lq_status read_trial(struct lq_switch_run *run,
             status == LQ_OK ? lq_count_waiting(run->execution, step) : status;
         out->is_switched |=
             !stats.exists || lq_is_switched(step, lq_run_at(&all, i));
-        if (lq_has_trial(step->replaced) && stats.consumers == 0) {
+        out->lacks_queue |= !stats.exists;
+        if (!stats.exists ||
+            (lq_has_trial(step->replaced) && stats.consumers == 0)) {
             out->lacks_consumer = true;
             run->deserted = step->name;
         }

@@ -40,7 +40,8 @@ enum fact {
     PAUSED = 1 << 21,
     HELD_LETTER = 1 << 22,
     MOVED_BY_NAME = 1 << 23,
-    FACT_END = 1 << 24
+    MISSING = 1 << 24,
+    FACT_END = 1 << 25
 };
 
 /* What a switch may remember, and the user's options. */
@@ -121,7 +122,8 @@ static struct lq_switch_reading reading_of(const struct lq_switch *present,
         .has_paused_move = facts & PAUSED,
         .has_put_back = facts & PUT_BACK,
         .is_switched = facts & SWITCHED,
-        .lacks_consumer = facts & DESERTED,
+        .lacks_queue = facts & MISSING,
+        .lacks_consumer = facts & (DESERTED | MISSING),
         .trial_began_at = START};
 }
 
@@ -225,6 +227,7 @@ static const struct example {
     ROW(ON_TRIAL, 0, STOP, 0, GAVE_UP),
     ROW(ON_TRIAL, 0, SWITCHED | DESERTED | STOP, ATTACH_MILLIS, ON_TRIAL),
     ROW(ON_TRIAL, 0, SWITCHED | DESERTED, ATTACH_MILLIS + 1, BACK_UNBINDING),
+    ROW(ON_TRIAL, 0, SWITCHED | MISSING, 0, BACK_UNBINDING),
     ROW(REFILLING, 0, STOP | SWITCHED, 0, STOPPED),
     ROW(BACK_UNBINDING, 0, STOP, 999, BACK_UNBINDING),
     ROW(BACK_UNBINDING, 0, STOP, 1000, BACK_CLOSING),
