@@ -213,10 +213,12 @@ check-brokers: plain-build ## run the broker tests on BROKERS="3.10 3.12 3.13 4.
 check-frameworks: ## test with real AMQP clients, frameworks and MCP clients
 	.mk/packages $(FRAMEWORK_PACKAGES)
 	npm install --prefix $(BUILD)/frameworks --ignore-scripts --no-audit --no-fund \
-		rascal@21.0.1 amqplib@0.10.9 amqp-connection-manager@4.1.14 \
+		rascal@21.0.1 amqplib@0.10.9 amqp-connection-manager@5.0.0 rabbitmq-client@5.0.8 \
+		@nestjs/common@11.2.14 @nestjs/core@11.2.14 @nestjs/microservices@11.2.12 \
+		@golevelup/nestjs-rabbitmq@9.3.0 reflect-metadata@0.2.2 rxjs@7.8.2 \
 		@modelcontextprotocol/sdk@1.32.3 @modelcontextprotocol/client@2.6.0
 	$(MAKE) -j$(JOBS) $(BUILD)/lilyq
-	tests/broker/versions $(BUILD) 3.10 newest -- $(wildcard tests/frameworks/*.t)
+	tests/broker/versions $(BUILD) 3.10 newest -- -t 3600 $(wildcard tests/frameworks/*.t)
 
 # A hundred scenarios take about two minutes on each version.
 SCENARIOS ?= 100

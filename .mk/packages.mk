@@ -29,6 +29,7 @@ BENCH_BROKER_PACKAGES := $(BENCH_PACKAGES) rabbitmq-server curl openssl \
 FRAMEWORK_PACKAGES = $(DEMO_PACKAGES) jq python3-celery python3-aio-pika \
 	default-jdk-headless librabbitmq-client-java libslf4j-java ruby-bunny \
 	php-cli php-amqp php-symfony-amqp-messenger php-symfony-event-dispatcher \
+	php-amqplib python3-oslo.messaging golang-go golang-github-rabbitmq-amqp091-go-dev \
 	$(if $(shell command -v npm),,npm)
 COVERAGE_PACKAGES := $(TEST_PACKAGES) gcovr
 VALGRIND_PACKAGES := $(TEST_PACKAGES) valgrind

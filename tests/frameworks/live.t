@@ -3,14 +3,21 @@
 # `sync --live` replaces a queue under real clients; see live/clients.py.
 # `make check-frameworks` installs them.
 #
-#     tests/frameworks/live.t [CLIENT...]
+#     tests/frameworks/live.t [-v] [PATTERN...]
+#
+# A PATTERN, such as a client, chooses the cases whose names match. -v shows what lilyq prints.
 
+# Both are RabbitMQ's defaults. oslo.messaging and php-amqplib log in with AMQPLAIN.
 # shellcheck disable=SC2034 # for node.sh
-node_settings='collect_statistics_interval = 5000'
+node_settings=$'collect_statistics_interval = 5000\nauth_mechanisms.3 = AMQPLAIN'
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 
-export BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
+export GO_APP=$tap_scratch/go-app
+GO111MODULE=off GOPATH=/usr/share/gocode GOCACHE=$build/frameworks/go-cache \
+    go build -o "$GO_APP" "$root/tests/frameworks/live/app.go" || bail_out 'app.go was not built'
+
+export BROKER_DIR BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
 export NODE_PATH=$build/frameworks/node_modules
 tap_done=true # clients.py prints the plan
 LILYQ=$lilyq BROKER_VERSION=$release PYTHONPATH=$root/tests/conservation:$root/tests/migrate \

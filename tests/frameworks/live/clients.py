@@ -1,17 +1,24 @@
-"""Changes a classic queue to a quorum queue with `sync --live` under each real client.
+"""Moves real applications to quorum queues with `export --to-quorum` and `sync --live`.
 
-A worker consumes the queue "orders" at $WORKER_URL, and prints the id of each message.
-It has its client's default settings, but for a durable queue and acknowledgements. With
-$WORKER_DECLARES, it declares the queue without a type, and binds it. Only the client's own
-recovery brings it back, except that Celery and Symfony workers, which exit, are started again.
-Start this program through live.t; arguments choose the clients.
+Each application is written as its client's quick start is, but for a durable queue "orders".
+It connects to $APP_URL. Its first argument is "work" or "publish", and the others are settings:
+
+    passive    it declares nothing
+    exchange   it publishes through the exchange "shop", although its default is by name
+
+A worker prints the id of each message that it has handled. If a file has the id as its name, the
+worker deletes the file and fails, and its client retries the message in its usual way.
+A publisher sends a message for each id that it reads, prints the id, and ends at an error.
+Start this program through live.t.
 """
 
 import collections
 import contextlib
+import itertools
 import os
 import pathlib
 import re
+import signal
 import subprocess
 import sys
 import threading
@@ -20,199 +27,286 @@ import traceback
 from concurrent.futures import ThreadPoolExecutor
 
 import broker
-import live_apps
+import live_hold
 from fixture import fixture
-from live_scenario import as_definitions, with_quorum_default
 from main import comment
-from messages import ORDINARY, Ledger, Message, Shape
 from program import DONE, PARTLY, REFUSED
 
 HERE = pathlib.Path(__file__).parent
 JARS = ":".join(f"/usr/share/java/{name}.jar" for name in ("amqp-client", "slf4j-api", "slf4j-nop"))
-CELERY = ["/usr/bin/python3", HERE / "celery_worker.py"]
+PYTHON = "/usr/bin/python3", "-B"
 COMMANDS = {
-    "java": ["java", "-cp", JARS, HERE / "Worker.java"],
-    "bunny": ["ruby", HERE / "bunny_worker.rb"],
-    "aio-pika": ["/usr/bin/python3", HERE / "aio_pika_worker.py"],
-    "amqp-connection-manager": ["node", HERE / "manager_worker.js"],
-    "rascal": ["node", HERE / "rascal_worker.js"],
-    "celery": CELERY,
-    "celery-by-name": [*CELERY, "no-prefetch"],
-    "celery-global-prefetch": [*CELERY, "routes"],
-    "celery-adjusted": [*CELERY, "no-prefetch", "routes"],
-    "symfony": ["php", HERE / "symfony_worker.php"],
+    "aio-pika": [*PYTHON, HERE / "aio_pika_app.py"],
+    "amqp-connection-manager": ["node", HERE / "manager_app.js"],
+    "amqp091-go": [os.environ["GO_APP"]],
+    "bunny": ["ruby", HERE / "bunny_app.rb"],
+    "celery": [*PYTHON, HERE / "celery_app.py"],
+    "golevelup": ["node", HERE / "golevelup_app.js"],
+    "java": ["java", "-cp", JARS, HERE / "App.java"],
+    "nestjs": ["node", HERE / "nest_app.js"],
+    "oslo.messaging": [*PYTHON, HERE / "oslo_app.py"],
+    "php-amqplib": ["php", HERE / "amqplib_app.php"],
+    "rabbitmq-client": ["node", HERE / "rabbitmq_client_app.js"],
+    "rascal": ["node", HERE / "rascal_app.js"],
+    "symfony": ["php", HERE / "symfony_app.php"],
 }
-SUPERVISED = ("celery", "symfony")
-# For --live. RabbitMQ 4.3 no longer takes a prefetch as global.
-UNFIT = ["celery", "celery-by-name"] + ["celery-global-prefetch"] * (broker.version() < (4, 3))
+# Their workers exit, and are started again. Only their own recovery brings the others back.
+SUPERVISED = "amqp091-go", "celery", "nestjs", "php-amqplib", "symfony"
+WORKERS = 2
 RECOVERY_PATIENCE = 90  # seconds
+FAILING = 10  # every so many messages, one fails once
+LATER = 60  # messages after the run; they take Symfony longer than its delay queue lasts unused
 
-PASSIVE = "declaring nothing"
-DECLARING = "declaring its queue"
-NEW_DEFAULT = "declaring its queue while the default type changes"
+# When messages fail.
+ALWAYS, AFTERWARDS, NEVER = "with retries", "with retries after the run", "without retries"
 
-# `statuses` are the allowed ones. Unless it `recovers`, the worker needs a restart afterwards.
-Case = collections.namedtuple("Case", "client way statuses recovers", defaults=[True])
-WORKING_WAYS = [PASSIVE] + [NEW_DEFAULT] * (broker.version() >= (3, 11))
+
+class Case(collections.namedtuple("Case", "client settings statuses holds sets_default recovers "
+                                  "fails", defaults=["", {DONE}, False, True, True, ALWAYS])):
+    """`statuses` are the allowed ones. Unless it `recovers`, the workers need a restart."""
+
+    def __str__(self):
+        return ", ".join([" ".join([self.client, *self.settings.split()]), self.fails,
+                          *["default type"] * self.sets_default, *["held"] * self.holds])
+
+
+def passive(client, settings="", **others):
+    return Case(client, f"passive {settings}", sets_default=False, **others)
+
+
+def locked_out(client, settings="", **others):
+    """It declares its queue without a type, and the default stays classic."""
+    return Case(client, settings, {PARTLY}, sets_default=False, **others)
+
+
+LIBRARIES = "aio-pika", "amqp-connection-manager", "bunny", "java"
+# Only older brokers show a global prefetch, and 4.3 no longer takes a prefetch as global.
+GLOBAL_PREFETCH = {REFUSED, PARTLY} if broker.version() < (4, 3) else {DONE}
 CASES = [
-    *(Case(client, way, {DONE}) for way in WORKING_WAYS for client in COMMANDS
-      if client not in UNFIT),
-    # Only older brokers show a global prefetch.
-    *(Case(client, WORKING_WAYS[-1], {REFUSED, PARTLY}) for client in UNFIT),
-    Case("java", DECLARING, {PARTLY}, recovers=False),
-    Case("bunny", DECLARING, {PARTLY}, recovers=False),
-    Case("aio-pika", DECLARING, {PARTLY}),
-    Case("amqp-connection-manager", DECLARING, {PARTLY}),
-    Case("rascal", DECLARING, {PARTLY}),
-    Case("celery-adjusted", DECLARING, {PARTLY}),
-    # It polls, so it is no consumer to the broker. Its messages wait for a corrected release.
-    Case("symfony", DECLARING, {DONE}, recovers=False),
+    # With their own publishers and nothing stopped.
+    *(Case(client) for client in ("golevelup", "rabbitmq-client", "rascal")),
+    *(Case(client, holds=True) for client in (*LIBRARIES, "amqp091-go", "php-amqplib")),
+    Case("celery", "no-prefetch", holds=True),
+    Case("nestjs", "acknowledge", holds=True),
+    Case("oslo.messaging", "durable"),
+    Case("rascal", "republish timeout", holds=True),
+    passive("symfony", fails=AFTERWARDS),
+    # Other ways.
+    Case("symfony", fails=NEVER),  # each request declares and binds
+    *(Case(client, "exchange") for client in LIBRARIES),
+    *(passive(client, "exchange") for client in LIBRARIES),
+    Case("celery", "exchange no-prefetch"),
+    passive("celery", "exchange no-prefetch"),
+    passive("rascal"),
+    # What does not work must lose nothing either.
+    Case("celery", "exchange", GLOBAL_PREFETCH),
+    Case("celery", "no-prefetch", {REFUSED, PARTLY}),
+    Case("nestjs", "", {REFUSED}, holds=True, fails=NEVER),
+    Case("php-amqplib", "", {REFUSED}),
+    Case("symfony", "", {REFUSED}),
+    passive("symfony", statuses={REFUSED}),
+    *(locked_out(client) for client in ("golevelup", "rabbitmq-client", "rascal")),
+    *(locked_out(client, "exchange", recovers=client != "bunny") for client in LIBRARIES),
+    *(locked_out(client, holds=True) for client in ("amqp091-go", "php-amqplib")),
+    locked_out("celery", "exchange no-prefetch"),
+    locked_out("nestjs", "acknowledge", holds=True),
+    locked_out("oslo.messaging", "durable"),
 ]
 
 
-class HeaderLedger(Ledger):
-    """Its messages also have their id in a header, for Symfony. Only one thread may publish."""
+class Application:
+    """The workers and the publisher of a case, and the ids that they have printed."""
 
-    def publish(self, channel, route, group, mandatory):
-        headers = {"id": f"msg-{len(self.messages):05}"}
-        return super().publish(channel, route, group, Shape(headers), mandatory)
-
-
-class CeleryLedger(Ledger):
-    """Publishes through Celery. It asks for no confirms, so every task that it sent counts."""
-
-    def __init__(self, process):
-        super().__init__()
-        self.process = process
-
-    def publish(self, _channel, _route, group, mandatory):
-        order = f"msg-{len(self.messages):05}"
-        print(order, file=self.process.stdin, flush=True)
-        assert self.process.stdout.readline().strip() == order, "Celery's publisher has ended"
-        self.messages[order] = Message(order, group, ORDINARY, b"", confirmed=1)
-
-
-@contextlib.contextmanager
-def ledger_for(worker):
-    if not worker.case.client.startswith("celery"):
-        yield HeaderLedger()
-        return
-    with broker.Process([*COMMANDS[worker.case.client], "publish"], env=worker.environment,
-                        text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                        stderr=worker.log) as process:
-        yield CeleryLedger(process)
-
-
-class Worker:
-    """A client's process, and the ids that it has printed."""
-
-    def __init__(self, case, vhost, log):
+    def __init__(self, case, test, log):
         login = f"{broker.setting('USER')}:{broker.setting('PASSWORD')}"
-        url = f"amqp://{login}@{broker.HOST}:{broker.setting('PORT')}/{vhost.name}"
+        self.url = f"amqp://{login}@{broker.HOST}:{broker.setting('PORT')}/{test.vhost.name}"
         self.case = case
-        self.environment = {**os.environ, "WORKER_URL": url,
-                            **({"WORKER_DECLARES": "yes"} if case.way != PASSIVE else {})}
+        self.directory = test.file.parent
         self.log = log
+        self.fails = case.fails == ALWAYS
+        self.sent = []
         self.handled = collections.Counter()
+        self.retried = 0
         self.longest_pause = 0
-        self.starts = 0
+        self.restarts = 0
         self._latest = None
-        self.start()
+        self._processes = []
+        self._lock = threading.Lock()
 
-    def start(self):
-        self.starts += 1
-        self.process = broker.Process(COMMANDS[self.case.client], env=self.environment, text=True,
-                                      stdout=subprocess.PIPE, stderr=self.log)
-        threading.Thread(target=self._read, args=[self.process], daemon=True).start()
+    def _start(self, role):
+        process = broker.Process(
+            [*COMMANDS[self.case.client], role, *self.case.settings.split()], cwd=self.directory,
+            env={**os.environ, "APP_URL": self.url}, text=True, start_new_session=True,
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self.log)
+        self._processes.append(process)
+        return process
+
+    def start_workers(self, count=WORKERS):
+        for _ in range(count):
+            threading.Thread(target=self._read, args=[self._start("work")], daemon=True).start()
 
     def close(self):
-        process, self.process = self.process, None
-        process.kill()
-        process.wait()
+        with self._lock:
+            processes, self._processes = self._processes, []
+        for process in processes:
+            os.killpg(process.pid, signal.SIGKILL)
+            process.wait()
 
     def _read(self, process):
         for line in process.stdout:
-            if re.fullmatch(r"msg-\d+\n", line):
+            if not re.fullmatch(r"msg-\d+\n", line):
+                print(line, end="", file=self.log, flush=True)
+                continue
+            with self._lock:
                 now = time.monotonic()
                 self.longest_pause = max(self.longest_pause, now - (self._latest or now))
                 self._latest = now
                 self.handled[line.strip()] += 1
         time.sleep(1)
-        if self.case.client.startswith(SUPERVISED) and self.process is process:
-            self.start()
+        with self._lock:
+            if self.case.client in SUPERVISED and process in self._processes:
+                self.restarts += 1
+                self.start_workers(1)
 
-    def handles(self, ids, patience):
-        """Return whether it has handled these messages after at most so many seconds."""
+    @contextlib.contextmanager
+    def publishing(self):
+        """Yield a function that waits until so many more messages are sent."""
+        process, stopping = self._start("publish"), threading.Event()
+
+        def publish():
+            for number in itertools.count(1):
+                order = f"msg-{number:05}"
+                if self.fails and number % FAILING == 0:
+                    self.retried += 1
+                    (self.directory / order).touch()
+                print(order, file=process.stdin, flush=True)
+                assert process.stdout.readline().strip() == order, "the publisher has failed"
+                self.sent.append(order)
+                if stopping.wait(0.3 if self.case.client == "symfony" else 0.05):
+                    return
+
+        def send(count):
+            enough = len(self.sent) + count
+            broker.wait_until(lambda: len(self.sent) >= enough or future.done(), "more are sent")
+
+        pool = ThreadPoolExecutor(1)
+        future = pool.submit(publish)
+        pool.shutdown(wait=False)
+        try:
+            yield send
+        finally:
+            stopping.set()
+        future.result(RECOVERY_PATIENCE)
+
+    def await_lost(self, patience):
+        """Return the messages that are not handled after at most so many seconds."""
         deadline = time.monotonic() + patience
-        while not all(self.handled[each] for each in ids):
-            if time.monotonic() > deadline:
-                return False
+        while (lost := set(self.sent) - set(self.handled)) and time.monotonic() < deadline:
             time.sleep(0.2)
-        return True
+        return sorted(lost)
 
 
-def play(case, test, log, notes):
+def prepare(case, channel):
+    """Declare what the application expects to find."""
+    channel.exchange_declare("shop", durable=True)
+    if "passive" in case.settings:
+        channel.exchange_declare("delays", durable=True)  # for Symfony
+        channel.queue_declare("orders", durable=True)
+        channel.queue_bind("orders", "shop", "orders")
+
+
+def count_consumers(vhost):
+    """Leave out those of Celery's own queues."""
+    return sum(bool(each["channel_details"]) and each["queue"]["name"].startswith("orders")
+               for each in broker.api("GET", f"consumers/{vhost.name}"))
+
+
+def move(case, test, hold, notes):
+    """Run the commands that lilyq-live(7) gives, and return the last exit status."""
+    exported = test.lilyq.run("export", "--to-quorum", *["--default-type"] * case.sets_default)
+    notes.append(exported)
+    if exported.status != DONE:
+        return exported.status
+    test.file.with_name("definitions.json").write_text(exported.stdout)
+    result = test.lilyq.run(
+        "sync", "-v", "--live", "--yes", *["--whole-file"] * case.sets_default,
+        "--attach-timeout", "2m" if DONE in case.statuses else "20s",
+        *["--hold-publishers", hold.command] * case.holds, "definitions.json")
+    notes.append(result.stderr)
+    return result.status
+
+
+def play(case, test, app, hold, notes):
     """Raise an AssertionError unless the case ends as it should."""
-    file = test.file.with_name("definitions.json")
-    file.write_text(as_definitions({"orders": {}}))
-    test.lilyq.require("apply", file.name)
-    text, options = as_definitions({"orders": {"x-queue-type": "quorum"}}), []
-    if case.way == NEW_DEFAULT:
-        text, options = with_quorum_default(text, test.vhost.name), ["--whole-file"]
-    file.write_text(text)
-    with contextlib.closing(Worker(case, test.vhost, log)) as worker, ledger_for(worker) as ledger:
-        with live_apps.Publisher(test.vhost, ledger, {"orders": ("shop", "orders")}, 0.05):
-            broker.wait_until(lambda: worker.handled, "the worker has handled a message")
-            live_apps.await_consumers(test.vhost, case.client != "symfony")
-            timeout = "2m" if DONE in case.statuses else "20s"
-            result = test.lilyq.run("sync", "--live", "--attach-timeout", timeout, "--yes",
-                                    *options, file.name)
-            notes.append(result)
-            enough = len(ledger.messages) + 10
-            broker.wait_until(lambda: len(ledger.messages) > enough, "more messages are sent")
-        recovered = worker.handles(ledger.ids(), RECOVERY_PATIENCE if case.recovers else 0)
-        if not recovered:
-            worker.close()
-            if result.status == DONE:
-                worker.environment.pop("WORKER_DECLARES", None)
-            worker.start()
-        assert worker.handles(ledger.ids(), RECOVERY_PATIENCE), "messages are lost"
-    notes.append(f"{case.client}: exit {result.status}, {len(ledger.ids())} messages, "
-                 f"{worker.handled.total() - len(worker.handled)} duplicates, "
-                 f"longest pause {worker.longest_pause:.1f} s, {worker.starts - 1} restarts")
-    assert result.status in case.statuses, "wrong exit status"
-    types = {name: arguments.get("x-queue-type", "classic")
+    prepare(case, test.vhost.channel)
+    app.start_workers()
+    broker.wait_until(lambda: case.client == "symfony" or count_consumers(test.vhost) == WORKERS,
+                      "the management API shows the consumers")
+    with app.publishing() as send:
+        send(2 * FAILING)
+        broker.wait_until(lambda: app.handled, "a worker has handled a message")
+        app.longest_pause = 0
+        status = move(case, test, hold, notes)
+        app.fails = case.fails != NEVER
+        send(LATER)
+    recovered = not app.await_lost(RECOVERY_PATIENCE if case.recovers else 30)
+    if not recovered:
+        app.close()
+        app.start_workers()
+    lost = app.await_lost(RECOVERY_PATIENCE)
+    holds = " and ".join(f"{each:.1f} s" for each in hold.lengths) or "none"
+    notes.append(f"exit {status}, {len(app.sent)} sent, {app.retried} retried, {len(lost)} lost, "
+                 f"{app.handled.total() - len(app.handled)} doubled, "
+                 f"pause {app.longest_pause:.1f} s, hold {holds}, {app.restarts} restarts"
+                 + ", and one by hand" * (not recovered))
+    assert not lost, f"lost: {lost}"
+    assert status in case.statuses, "wrong exit status"
+    assert not list(app.directory.glob("msg-*")), "a message did not fail"
+    types = [arguments.get("x-queue-type", "classic")
              for name, arguments in test.vhost.topology().queues.items()
-             if "celery" not in name}  # those of its remote control and events
-    assert types == {"orders": "quorum" if result.status == DONE else "classic"}, types
-    assert recovered or not case.recovers, "the worker needed a restart"
+             if name.startswith("orders")]
+    assert types == ["quorum" if status == DONE else "classic"], types
+    assert recovered or not case.recovers, "the workers needed a restart"
+    assert not hold.is_on, "the hold has not ended"
 
 
 def judge(case):
     """Return whether a case passes, and comments."""
     notes = []
-    with fixture() as test, test.file.with_name("log").open("a+") as log:
+    with (fixture() as test, test.file.with_name("log").open("a+") as log,
+          contextlib.closing(Application(case, test, log)) as app,
+          live_hold.Hold(live_hold.raise_alarm, live_hold.clear_alarm) as hold):
         try:
-            play(case, test, log, notes)
+            play(case, test, app, hold, notes)
         except Exception:  # fails this case, and lets the others finish
             log.seek(0)
             return False, [traceback.format_exc(-1), *notes, log.read()[-1500:]]
-    return True, notes[-1:]
+        finally:
+            live_hold.await_no_alarm()
+    return True, notes if "-v" in sys.argv else notes[-1:]
+
+
+def judge_all(cases):
+    """Yield each case with its result. An alarm blocks all publishers, so those run alone."""
+    others = [case for case in cases if not case.holds]
+    with ThreadPoolExecutor(3) as pool:
+        yield from zip(others, pool.map(judge, others))
+    yield from ((case, judge(case)) for case in cases if case.holds)
 
 
 def main():
-    cases = [case for case in CASES if case.client in (sys.argv[1:] or COMMANDS)]
+    patterns = [each for each in sys.argv[1:] if each != "-v"] or [""]
+    cases = [case for case in CASES if any(re.search(each, str(case)) for each in patterns)
+             and (broker.version() >= (3, 11) or not case.sets_default)]
     print(f"1..{len(cases)}", flush=True)
     failures = 0
-    with ThreadPoolExecutor(8) as pool:
-        for number, (case, (passed, notes)) in enumerate(zip(cases, pool.map(judge, cases)), 1):
-            failures += not passed
-            print(f"{'ok' if passed else 'not ok'} {number} - {case.client}"
-                  f", {case.way}, handles every message from "
-                  f"{'the new' if DONE in case.statuses else 'its former'} queue")
-            for note in notes:
-                comment(note)
-            sys.stdout.flush()
+    for number, (case, (passed, notes)) in enumerate(judge_all(cases), 1):
+        failures += not passed
+        print(f"{'ok' if passed else 'not ok'} {number} - {case}: every message is handled, from "
+              f"{'the new' if DONE in case.statuses else 'the former'} queue")
+        for note in notes:
+            comment(note)
+        sys.stdout.flush()
     return int(failures > 0)
 
 
