@@ -11,10 +11,9 @@
 
 /*
  * A file can give no other option: not the broker, not a command to run, and
- * not
- * '--publishers-stopped', which speaks of the present moment. The library saves
- * the file of '--against' by itself. The owner is saved apart, as the files may
- * name it too.
+ * not '--publishers-stopped', which speaks of the present moment. The library
+ * saves the file of '--against' by itself. The owner is saved apart, as the
+ * files may name it too.
  */
 static const char *const names[] = {"only",
                                     "owns-vhost",

@@ -49,7 +49,7 @@ enum lq_status lq_consumers_list(struct lq_session *session,
             lq_count_in(item, "prefetch_count").value,
             channel};
 
-        /* the API may still list the watcher of by_name.c */
+        /* the API may still list the watcher of switch/watch.c */
         if (lq_count_in(consumer.arguments, "x-priority").value == INT32_MAX &&
             lq_json_text_is(item, "consumer_tag", consumer.queue)) {
             continue;
