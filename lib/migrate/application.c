@@ -87,25 +87,36 @@ static bool follow_name(const struct lq_migration *migration,
     return false;
 }
 
-/* For a default in the metadata of a document, which no listed step sets. */
-static void review_default_type(const struct lq_migrate_job *job,
-                                const char *type)
+/* The set of the files' queues, also by former names; NULL when out of memory.
+ */
+static const struct lq_map *name_queues(const struct lq_topology *plan,
+                                        struct lq_arena *arena)
 {
-    struct lq_session *const session = job->session;
-    const struct lq_topology *const plan = job->vhost->all;
-    struct lq_map planned = {.arena = session->diags->arena};
+    struct lq_map names = {.arena = arena};
 
     for (size_t i = 0; i < plan->queue_count; ++i) {
-        lq_map_keep(&planned, plan->queues[i].name, plan);
+        lq_map_keep(&names, plan->queues[i].name, plan);
+        if (plan->queues[i].renamed_from) {
+            lq_map_keep(&names, plan->queues[i].renamed_from, plan);
+        }
     }
-    if (job->request->forces_default_type ||
-        lq_default_type_guard(session, type, &session->live, NULL, &planned) ==
-            LQ_OK) {
+    return lq_clone(arena, &names, sizeof(names));
+}
+
+/* For a default in the metadata of a document, which no listed step sets. */
+static void review_default_type(const struct lq_migrate_job *job,
+                                const struct lq_handover *handover)
+{
+    struct lq_session *const session = job->session;
+
+    if (!handover->file_queues ||
+        lq_default_type_guard(session, handover->default_type, &session->live,
+                              handover->file_queues) == LQ_OK) {
         lq_warning(
-            session->diags, plan->default_place,
+            session->diags, job->vhost->all->default_place,
             "the switch makes '%s' the default queue type, also of the delay "
             "queues that clients declare on demand: see lilyq-whole-file(7)",
-            type);
+            handover->default_type);
     }
 }
 
@@ -134,13 +145,17 @@ static void add_default_type(const struct lq_migrate_job *job)
     if (!owner || !type || !former || lq_str_equal(type, former)) {
         return;
     }
-    if (job->vhost->name && !job->lists_default_type) {
-        review_default_type(job, type);
+    struct lq_handover *const handover = lq_switched_by(owner);
+
+    handover->default_type = type;
+    handover->former_default_type = former;
+    if (!job->request->forces_default_type) {
+        handover->file_queues =
+            name_queues(job->vhost->all, job->session->diags->arena);
     }
-    lq_switched_by(owner)->forces_default_type =
-        job->request->forces_default_type;
-    lq_switched_by(owner)->default_type = type;
-    lq_switched_by(owner)->former_default_type = former;
+    if (job->vhost->name && !job->lists_default_type) {
+        review_default_type(job, handover);
+    }
     for (size_t i = 0; i < items->count; ++i) {
         (void)adopt(&job->migration, owner, lq_array_pointer(items, i));
     }

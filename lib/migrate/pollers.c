@@ -103,7 +103,8 @@ static void hand_over(const struct used_queue *used,
                                          .messages = now->ready,
                                          .closed.text = "no connection"};
 
-    if (now->consumers > 0) { /* a shovel */
+    /* a quorum queue also counts a worker that holds a polled message */
+    if (lq_old_queue(item)->shovels > 0) {
         return;
     }
     item->is_polled = (used->has_idle_poller && now->ready <= SHORT_BACKLOG) ||

@@ -349,6 +349,19 @@ static void check_shovels(struct replacement *it)
     }
 }
 
+/* Whether all messages that pass a binding have its routing key. */
+static bool admits_only_its_key(const struct lq_live_binding *binding,
+                                const struct lq_live_exchange *source)
+{
+    const char *const type = source ? source->type : NULL;
+
+    return lq_str_equal_or_null(type, "direct") ||
+           lq_str_equal(binding->source, "amq.direct") ||
+           ((lq_str_equal_or_null(type, "topic") ||
+             lq_str_equal(binding->source, "amq.topic")) &&
+            !strpbrk(binding->routing_key, "*#"));
+}
+
 /* Without a dead-letter routing key, a message keeps that of its binding. */
 static void note_targets(struct lq_replace_query *query,
                          struct lq_live_queue *queue)
@@ -371,11 +384,10 @@ static void note_targets(struct lq_replace_query *query,
         const struct lq_live_exchange *const source =
             lq_live_exchange(query->live, at->source);
 
-        /* only a direct exchange delivers nothing but the binding's key */
-        query->has_open_dead_letter_keys |=
-            *at->source && !lq_name_is_road(at->source) &&
-            !lq_str_equal_or_null(source ? source->type : NULL, "direct") &&
-            !lq_str_equal(at->source, "amq.direct");
+        if (*at->source && !lq_name_is_road(at->source) &&
+            !admits_only_its_key(at, source)) {
+            query->any_key_source = queue;
+        }
         if (!lq_str_equal(at->routing_key, queue->name)) {
             lq_map_keep(&query->dead_letter_sources, at->routing_key, queue);
         }
@@ -407,10 +419,10 @@ static bool is_group_declared(const struct replacement *it)
 }
 
 /*
- * Whether a shovel, or dead letters with their own keys, may reach a queue by
- * name. Neither is a publisher that a hold covers.
+ * Names a shovel, or dead letters with their own keys, that may reach a queue
+ * by name; or NULL. Neither is a publisher that a hold covers.
  */
-static bool has_unheld_source(const struct replacement *it)
+static const char *unheld_source(const struct replacement *it)
 {
     const struct lq_live *const live = it->query->live;
 
@@ -419,11 +431,14 @@ static bool has_unheld_source(const struct replacement *it)
 
         if (!end->is_source && lq_str_equal_or_null(end->exchange, "") &&
             (!end->key || lq_str_equal(end->key, it->live->name))) {
-            return true;
+            return lq_format(it->arena, "shovel '%s'", end->name);
         }
     }
     (void)dead_letter_source(it->query, "");
-    return it->query->has_open_dead_letter_keys;
+    return it->query->any_key_source
+               ? lq_format(it->arena, "the dead letters of queue '%s'",
+                           it->query->any_key_source->name)
+               : NULL;
 }
 
 /* The default exchange cannot be redirected to the temporary queue. */
@@ -431,9 +446,10 @@ static void check_by_name(struct replacement *it, bool bound)
 {
     const struct lq_live_queue *const source =
         dead_letter_source(it->query, it->live->name);
+    const char *const unheld = unheld_source(it);
     /* the old name of a rename never comes back */
-    const bool can_hold = lq_str_equal(it->planned->name, it->live->name) &&
-                          !has_unheld_source(it);
+    const bool can_hold =
+        lq_str_equal(it->planned->name, it->live->name) && !unheld;
     const bool is_held = can_hold && it->query->holds_publishers;
 
     if (it->live->auto_delete == LQ_LIVE_YES && !is_held) {
@@ -453,10 +469,13 @@ static void check_by_name(struct replacement *it, bool bound)
             it, LQ_OBSTACLE_BY_NAME,
             "has no binding, so it gets its messages by name, which cannot be "
             "redirected",
-            lq_format(it->arena,
-                      "stop its publishers, and add '" LQ_PUBLISHERS_STOPPED
-                      "'%s",
-                      can_hold ? LQ_OR_HOLD_PUBLISHERS : ""));
+            lq_format(
+                it->arena,
+                "stop its publishers, and add '" LQ_PUBLISHERS_STOPPED "'%s",
+                can_hold ? LQ_OR_HOLD_PUBLISHERS
+                : unheld && it->query->holds_publishers
+                    ? lq_format(it->arena, "; a hold does not cover %s", unheld)
+                    : ""));
     }
 }
 

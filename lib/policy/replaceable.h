@@ -48,8 +48,9 @@ struct lq_replace_query {
     struct lq_arena *arena;
     /* Private and zero at first. */
     struct lq_map dead_letter_sources; /* who dead-letters to a queue by name */
-    bool has_open_dead_letter_keys;    /* some of them may have any key */
-    struct lq_map catch_all_sources;   /* exchanges with a binding of "#" */
+    /* A queue whose dead letters by name may have any key; or NULL. */
+    const struct lq_live_queue *any_key_source;
+    struct lq_map catch_all_sources; /* exchanges with a binding of "#" */
 };
 
 /*

@@ -40,9 +40,11 @@ enum lq_status lq_default_type_set(struct lq_session *session, const char *type)
 enum lq_status lq_default_type_guard(struct lq_session *session,
                                      const char *type,
                                      const struct lq_live *live,
-                                     const struct lq_live *checked,
+
                                      const struct lq_map *planned)
 {
+    const bool shows_sent_types =
+        !lq_broker_does(session->version, LQ_DOES_ADDS_QUEUE_TYPE);
     struct lq_policies policies;
 
     if (lq_str_equal(type, "classic") || lq_ignores_default_type(live) ||
@@ -56,7 +58,7 @@ enum lq_status lq_default_type_guard(struct lq_session *session,
         const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
 
         if (!lq_map_get(planned, queue->name) &&
-            !(checked && lq_live_queue(checked, queue->name)) &&
+            !(shows_sent_types && lq_live_text(queue, "x-queue-type")) &&
             lq_target_of_type(queue->type) == LQ_TARGET_CLASSIC &&
             lq_is_expiring_delay_queue(queue, &policies, false)) {
             return lq_session_refuse(
@@ -83,9 +85,8 @@ enum lq_status lq_default_type_guard_again(struct lq_session *session,
     const enum lq_status status =
         lq_live_ask(session->management, session->connection.vhost, &wants,
                     session->diags, &live);
-    return lq_scratch_leave(&scratch,
-                            status == LQ_OK
-                                ? lq_default_type_guard(session, type, &live,
-                                                        &session->live, planned)
-                                : status);
+    return lq_scratch_leave(
+        &scratch, status == LQ_OK
+                      ? lq_default_type_guard(session, type, &live, planned)
+                      : status);
 }

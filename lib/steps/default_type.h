@@ -13,16 +13,15 @@ enum lq_status lq_default_type_set(struct lq_session *session,
 
 /*
  * Refuses if `live` has a delay queue that the default `type` would harm: see
- * records/default_type.h. The queues of `checked`, which may be NULL, and the
- * names in `planned` do not count.
+ * records/default_type.h. The names in `planned` do not count.
  */
 enum lq_status lq_default_type_guard(struct lq_session *session,
                                      const char *type,
                                      const struct lq_live *live,
-                                     const struct lq_live *checked,
+
                                      const struct lq_map *planned) LQ_CHECK;
 
-/* The same for the queues that have come since the session's survey. */
+/* The same for the queues that the broker has now. */
 enum lq_status
 lq_default_type_guard_again(struct lq_session *session, const char *type,
                             const struct lq_map *planned) LQ_CHECK;

@@ -222,7 +222,9 @@ static enum lq_status poll_hold(struct lq_hold *hold,
                                 struct lq_session *session)
 {
     const bool was_alarm = hold->is_alarm;
-    const enum lq_status status = read_alarm(hold, session);
+    /* a rollback without the API cannot tell */
+    const enum lq_status status =
+        session->management ? read_alarm(hold, session) : LQ_OK;
 
     if (status != LQ_OK) {
         return lq_worse(status, lq_hold_release(hold, session));

@@ -63,7 +63,8 @@ struct lq_handover {
     /* Of the vhost, if that changes with the queues; else both are NULL. */
     const char *default_type;
     const char *former_default_type;
-    bool forces_default_type; /* even if a delay queue would lose messages */
+    /* A set, to check that change for delay queues; NULL if it is forced. */
+    const struct lq_map *file_queues;
     /* Results of its switch, for the rollback: see switch/decide.c. */
     enum lq_switch_state state;
     struct lq_closed closed;

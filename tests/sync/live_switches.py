@@ -139,6 +139,16 @@ def closes_a_standby_that_has_missed_its_quorum_queue(test):
     assert standby.times_closed == 2
 
 
+def switches_a_quorum_queue_whose_poller_is_busy(test):
+    deploy(test, typed("quorum"))
+    test.fill(range(40))
+    with Poller(test, delay=0.1) as poller:
+        poller.work = 0.5
+        broker.wait_until(lambda: statistics(test, "get"), "the API shows the worker")
+        run(test, typed("classic"), *LIVE, *PATIENT)
+        broker.wait_until(lambda: sum(poller.handled.values()) == 40, "all are handled")
+
+
 def switches_a_queue_whose_publisher_keeps_binding(test, workers):
     deploy(test, typed("classic"))
     ledger, poller = Ledger(), Poller(test, delay=0.1)
@@ -238,6 +248,21 @@ def closes_no_consumer_that_came_after_the_review(test):
         broker.wait_until(lambda: statistics(test, "publish"), "the API shows its use")
         said = run(test, typed("quorum"), *LIVE, port=proxy.port, status=5).stderr
         assert "consumer" in said and worker.times_closed == 0, said
+
+
+def closes_no_consumer_that_came_to_a_companion(test):
+    def attach(data):
+        if request(UNBIND, "jobs", *ROUTE) in data and not late.is_alive():
+            stack.enter_context(late)
+            live_apps.await_consumers(test.vhost, 2)
+
+    deploy(test, typed("classic", "jobs", "jobs.dead"))
+    late = Worker(test, queues=["jobs.dead"], name="late")
+    with (listed(test, Worker(test)), contextlib.ExitStack() as stack,
+          relay.Relay(PORT, Watch, attach) as proxy):
+        said = run(test, typed("quorum", "jobs", "jobs.dead"), *LIVE, port=proxy.port,
+                   status=5).stderr
+        assert "'jobs.dead' has got a consumer" in said and late.times_closed == 0, said
 
 
 def takes_one_look_at_a_message_for_no_worker(test):
@@ -377,7 +402,11 @@ def holds_no_dead_letters_with_any_key(test):
 
     deploy(test, document("classic"))
     said = run(test, document("quorum"), "sync", "-n", "--hold-publishers", "true", status=4).stderr
-    assert "'--publishers-stopped'" in said and "--hold" not in said, said
+    assert "does not cover the dead letters of queue 'wait'" in said, said
+    test.vhost.channel.queue_unbind("wait", "amq.fanout", "")
+    literal = {**document("quorum"), "bindings": [binding("amq.topic", "wait", "mail")]}
+    test.vhost.channel.queue_bind("wait", "amq.topic", "mail")
+    run(test, literal, "sync", "-n", "--hold-publishers", "true", status=3)
 
 
 def replaces_an_exchange_with_a_further_argument_during_a_hold(test):
@@ -395,6 +424,8 @@ CASES = [
     (replaces_an_exchange_with_a_further_argument_during_a_hold,),
     (keeps_a_message_by_name_that_a_poller_holds,),
     (closes_no_consumer_that_came_after_the_review,),
+    (closes_no_consumer_that_came_to_a_companion,),
+    (switches_a_quorum_queue_whose_poller_is_busy,),
     (takes_one_look_at_a_message_for_no_worker,),
     (ends_a_paused_refill_that_publishers_outrun,),
     (goes_on_with_the_trial_if_a_closing_is_denied,),

@@ -303,11 +303,14 @@ enum lq_status lq_switch_refuse(const struct lq_switch_run *run,
 enum lq_status lq_switch_refuse_trial(const struct lq_switch_run *run,
                                       bool is_back)
 {
+    if (run->lacked_queue) { /* the broker's refusal is the cause */
+        return LQ_REFUSED;
+    }
     if (!is_back && run->present.options.holds_publishers) {
         lq_error(
             run->execution->session->diags, NULL,
-            "queue '%s' was not put back, so its application cannot return: "
-            "sync the former file, with a hold that works",
+            "the application of queue '%s' cannot return, since not all of its "
+            "former queues are back: fix the cause, and sync the former file",
             run->deserted);
     }
     return lq_session_refuse(

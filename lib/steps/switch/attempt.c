@@ -18,19 +18,6 @@ static bool goes_back(const struct lq_switch_run *run)
     return lq_switch_has(run->present.state, LQ_SWITCH_GOES_BACK);
 }
 
-/* Whether the review has announced a closing, and a trial follows it. */
-static bool expects_consumers(const struct lq_step *step)
-{
-    const struct lq_steps *const queues = &step->handover->queues;
-    bool has_trial = false;
-
-    for (size_t i = 0; i < queues->items.count; ++i) {
-        has_trial |= lq_has_trial(lq_step_at(queues, i)->replaced);
-    }
-    return step->kind == LQ_STEP_ATTACH ||
-           (has_trial && !step->replaced->is_polled);
-}
-
 /* Finds the connections that consume the queues, if the API shows all. */
 static enum lq_status find_connections(const struct lq_stage *stage,
                                        struct lq_consumers *out)
@@ -48,7 +35,9 @@ static enum lq_status find_connections(const struct lq_stage *stage,
             continue;
         }
         lq_map_keep(&queues, step->name, step->replaced);
-        if (!expects_consumers(step)) {
+        /* the review has not announced its closing, and no trial would follow
+         */
+        if (step->kind != LQ_STEP_ATTACH && !lq_has_trial(step->replaced)) {
             status = lq_session_busy(session,
                                      "queue '%s' has got a consumer during the "
                                      "run: repeat the command",
@@ -266,10 +255,9 @@ static enum lq_status prepare(struct lq_switch_run *run,
                                        attempt->order == LQ_DELETE_THEN_CLOSE);
     }
     /* a client may have declared a delay queue while the consumers worked */
-    if (status == LQ_OK && !goes_back(run) && handover->default_type &&
-        !handover->forces_default_type) {
+    if (status == LQ_OK && !goes_back(run) && handover->file_queues) {
         status = lq_default_type_guard_again(session, handover->default_type,
-                                             &run->execution->queues);
+                                             handover->file_queues);
     }
     status = status == LQ_OK ? lq_check_leaders(stage) : status;
     status = status == LQ_OK ? lq_guard_bindings(stage) : status;

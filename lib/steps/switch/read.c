@@ -255,6 +255,7 @@ static enum lq_status read_trial(struct lq_switch_run *run,
         out->is_switched |=
             !stats.exists || lq_is_switched(step, lq_run_at(&all, i));
         out->lacks_queue |= !stats.exists;
+        run->lacked_queue = out->lacks_queue && out->stop;
         if (!stats.exists ||
             (lq_has_trial(step->replaced) && stats.consumers == 0)) {
             out->lacks_consumer = true;

@@ -43,6 +43,8 @@ struct lq_switch_run {
     const char *deserted;          /* has no consumer in the trial */
     struct lq_consumer *watcher;   /* looks for messages by name; or NULL */
     bool default_exchange_is_used; /* when the watch began */
+    bool lacked_queue; /* a declaration was denied, so the trial could not pass
+                        */
     bool is_trial_passive; /* its action has failed, and is not repeated */
     struct lq_switch_attempt attempt;
     const char *closed_for_trial; /* the connections, as in struct lq_closed */
