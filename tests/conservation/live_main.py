@@ -28,10 +28,10 @@ from main import Verdict, comment, counts, parse_arguments, report, seed_range, 
 from messages import ORDINARY, Ledger, Shape
 from program import DONE, PARTLY
 
-# Clients that return in 0.1 s or poll, a rolling deployment, a default type, and holds of
+# Clients that return at once or poll, a rolling deployment, a default type, and holds of
 # publishers with a passed trial and with a rollback.
 # A long task makes consumers wait 8 s, which is too near the limit for a busy machine.
-DEFAULT_SEEDS = "1 2 5 11 26"
+DEFAULT_SEEDS = "2 5 11 26 43"
 BACKLOG = 60  # messages in each queue
 ARCHIVE_BACKLOG = 2000
 LONG_TASK = b"long task"  # the body of a message that takes seconds
