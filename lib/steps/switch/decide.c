@@ -46,7 +46,9 @@
 #define HOLD_DRAIN_MILLIS 5000
 #define QUORUM_LAG_MILLIS 6000 /* until its totals show that it is empty */
 #define LONGEST_HOLD_MILLIS 20000
-#define HOLD_PAUSE_MILLIS 3000 /* for blocked connections to catch up */
+/* Between two holds, for publishers to catch up and for queues to be refilled.
+ */
+#define HOLD_PAUSE_MILLIS 3000
 #define MAX_HOLDS 4
 
 /* Watching for messages by name. */
@@ -218,7 +220,8 @@ static enum lq_switch_state after_draining(const struct lq_switch *present,
         return present->state;
     }
     if (present->options.holds_publishers) {
-        return is_forced || is_ready_to_hold(present, in)
+        return in->now >= in->released_at + HOLD_PAUSE_MILLIS &&
+                       (is_forced || is_ready_to_hold(present, in))
                    ? LQ_SWITCH_STARTING_HOLD
                    : present->state;
     }
@@ -304,7 +307,7 @@ static void draining(struct lq_switch_decision *out,
         enter(out, in, then,
               next->closes_busy ? "the consumers do not get idle"
                                 : "the consumers have taken the backlog");
-    } else if (overdue) {
+    } else if (overdue && !next->closes_busy) {
         fail(out, in, LQ_SWITCH_NOT_DRAINED, "the backlog stays");
     } else {
         keep_draining(out, in);
@@ -323,7 +326,6 @@ static void give_up_hold(struct lq_switch_decision *out,
         fail(out, in, LQ_SWITCH_NOT_DRAINED_IN_HOLD, why);
     } else {
         enter(out, in, LQ_SWITCH_DRAINING, why);
-        out->pause_millis = HOLD_PAUSE_MILLIS;
     }
 }
 

@@ -89,7 +89,8 @@ struct lq_switch_reading {
     enum lq_switch_state listed;  /* that takes the next listed step */
     /* From when new quorum queues may get messages: see lq_leader_settle(). */
     uint64_t saved_at;
-    uint64_t held_at; /* when publishers were held; 0: they are not */
+    uint64_t held_at;     /* when publishers were held; 0: they are not */
+    uint64_t released_at; /* from the last hold of any switch; 0: none */
     struct lq_switch_backlog backlog;
     bool default_exchange_is_used;
     bool has_moved_by_name; /* from a queue without consumers, in this run */

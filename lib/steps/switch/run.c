@@ -42,6 +42,7 @@ static struct lq_switch_reading look_around(const struct scheduler *scheduler,
         .now = lq_now_millis(),
         .stop = scheduler->status != LQ_OK,
         .may_begin = true,
+        .released_at = hold->state == LQ_HOLD_OFF ? hold->since : 0,
         .is_free = holds || hold->state == LQ_HOLD_OFF,
         .held_at = holds && hold->state == LQ_HOLD_ON ? hold->since : 0};
     size_t running = 0;

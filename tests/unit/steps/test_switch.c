@@ -41,7 +41,8 @@ enum fact {
     HELD_LETTER = 1 << 22,
     MOVED_BY_NAME = 1 << 23,
     MISSING = 1 << 24,
-    FACT_END = 1 << 25
+    JUST_RELEASED = 1 << 25,
+    FACT_END = 1 << 26
 };
 
 /* What a switch may remember, and the user's options. */
@@ -103,6 +104,7 @@ static struct lq_switch_reading reading_of(const struct lq_switch *present,
         .acted_at = START,
         .listed = usual_step(present->state),
         .saved_at = facts & UNSAVED ? START + elapsed + 1 : 0,
+        .released_at = facts & JUST_RELEASED ? START : 0,
         .held_at = is_held ? START : 0,
         .backlog = {.is_empty = facts & EMPTY && left == 0,
                     .left = left,
@@ -166,6 +168,11 @@ static const struct example {
     FAILS(DRAINING, CLOSE_BUSY, UNACKED | COULD_DROP, 31000, GAVE_UP,
           NOT_DRAINED),
     ROW(DRAINING, HOLDS, 0, 0, STARTING_HOLD),
+    ROW(DRAINING, HOLDS, JUST_RELEASED, 2999, DRAINING),
+    ROW(DRAINING, HOLDS | FORCED | TIMEOUT, JUST_RELEASED | UNACKED, 2001,
+        DRAINING),
+    ROW(DRAINING, HOLDS, JUST_RELEASED, 3000, STARTING_HOLD),
+    ROW(DRAINING, HOLDS, JUST_RELEASED | UNACKED | STARVED, 0, FEEDING),
     ROW(DRAINING, HOLDS, BACKLOG, 20000, DRAINING),
     ROW(DRAINING, HOLDS, UNACKED, 1000, DRAINING),
     ROW(DRAINING, HOLDS, UNACKED, 1500, STARTING_HOLD),
