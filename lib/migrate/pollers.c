@@ -112,7 +112,7 @@ static void hand_over(const struct used_queue *used,
                        (now->ready < before->ready || now->unacked.value > 0));
     if (item->is_polled) {
         item->handover = lq_clone(arena, &handover, sizeof(handover));
-    } else if (now->ready > before->ready && !item->is_live) {
+    } else if (now->ready > before->ready) {
         item->companion_of = lq_clone(arena, &handover, sizeof(handover));
     }
 }

@@ -168,6 +168,36 @@ def switches_a_queue_whose_publisher_keeps_binding(test, workers):
     assert kinds(test) == {"jobs": "quorum"}
 
 
+def resumes_without_a_consumer_beside_a_publisher_that_binds(test):
+    """The run is killed after the closing, and the client can use only the new queue."""
+    def kill(data):
+        if request(DELETE, "jobs") in data:
+            test.lilyq.process.kill()
+            raise ConnectionAbortedError
+
+    def declare(channel):
+        if worker.times_closed:
+            channel.queue_declare("jobs", durable=True, arguments={"x-queue-type": "quorum"})
+
+    def start(data):
+        """The lock follows the plan, which must find the queue empty."""
+        if request(DECLARE, "lilyq.lock.jobs") in data and not publisher.is_alive():
+            stack.enter_context(publisher)
+
+    deploy(test, typed("classic"))
+    ledger, worker = Ledger(), Worker(test, declare)
+    publisher = BindingPublisher(test.vhost, ledger, {"jobs": ROUTE}, 0.2)
+    with listed(test, worker), contextlib.ExitStack() as stack:
+        with relay.Relay(PORT, Watch, kill) as proxy:
+            run(test, typed("quorum"), *LIVE, port=proxy.port, status=-signal.SIGKILL)
+        test.vhost.await_no_locks()
+        with relay.Relay(PORT, Watch, start) as proxy:
+            run(test, typed("quorum"), *LIVE, *PATIENT, port=proxy.port)
+        stack.close()
+        await_handling(worker, ledger)
+    assert ledger.ids() and type_of(test) == "quorum"
+
+
 def resumes_a_polled_queue_without_a_trial(test):
     def kill():
         test.lilyq.process.kill()
@@ -426,6 +456,7 @@ CASES = [
     (closes_no_consumer_that_came_after_the_review,),
     (closes_no_consumer_that_came_to_a_companion,),
     (switches_a_quorum_queue_whose_poller_is_busy,),
+    (resumes_without_a_consumer_beside_a_publisher_that_binds,),
     (takes_one_look_at_a_message_for_no_worker,),
     (ends_a_paused_refill_that_publishers_outrun,),
     (goes_on_with_the_trial_if_a_closing_is_denied,),

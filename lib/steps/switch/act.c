@@ -59,6 +59,23 @@ static void report_backlog(const struct lq_switch_run *run)
                 : ""));
 }
 
+/* Whether lilyq must take the ready messages of an unbound old queue itself. */
+static bool is_unconsumed(const struct lq_switch_run *run,
+                          const struct lq_replaced *item,
+                          const struct lq_queue_run *queue)
+{
+    if (queue->provable_at == 0 || queue->is_replaced ||
+        queue->depth.ready == 0 || queue->depth.consumers > 0) {
+        return false;
+    }
+    if (item->is_polled) {
+        return run->extras.moves_polled && queue->depth.unacked.value == 0;
+    }
+    /* a client that an earlier run has closed may be unable to return to it */
+    return item->companion_of ||
+           (item->is_on_trial && queue->depth.ready <= queue->waiting);
+}
+
 /* Also moves what reaches the queues that nobody consumes. */
 static enum lq_status drain(struct lq_switch_run *run)
 {
@@ -81,11 +98,7 @@ static enum lq_status drain(struct lq_switch_run *run)
         /* a backlog may have come by name long ago */
         queue->accepts_by_name |=
             step->replaced->is_polled && !queue->was_emptied;
-        if (queue->provable_at > 0 && !queue->is_replaced &&
-            queue->depth.ready > 0 && queue->depth.consumers == 0 &&
-            (step->replaced->companion_of ||
-             (step->replaced->is_polled && extras->moves_polled &&
-              queue->depth.unacked.value == 0))) {
+        if (is_unconsumed(run, step->replaced, queue)) {
             status =
                 lq_unbind_again(&(struct lq_stage){run->execution, step, 1});
             status = status == LQ_OK ? lq_vacate(run->execution, step) : status;

@@ -45,7 +45,7 @@
           */
 #define HOLD_DRAIN_MILLIS 5000
 #define QUORUM_LAG_MILLIS 6000 /* until its totals show that it is empty */
-#define LONGEST_HOLD_MILLIS 20000
+#define LONGEST_HOLD_MILLIS 15000
 /* Between two holds, for publishers to catch up and for queues to be refilled.
  */
 #define HOLD_PAUSE_MILLIS 3000

@@ -72,12 +72,12 @@ static void log_transition(const struct lq_switch_run *run,
     struct lq_arena scratch;
 
     lq_arena_init(&scratch);
-    lq_hooks_notice(
-        session->hooks,
-        lq_format(&scratch, "switch of queue '%s': %s -> %s: %s",
-                  lq_shown(&scratch, lq_switch_queues(run).steps->name),
-                  lq_switch_state_name(run->present.state),
-                  lq_switch_state_name(decision->next.state), decision->why));
+    lq_hooks_notice(session->hooks,
+                    lq_format(&scratch, "switch of queue '%s': %s -> %s: %s",
+                              lq_shown(&scratch, run->handover->name),
+                              lq_switch_state_name(run->present.state),
+                              lq_switch_state_name(decision->next.state),
+                              decision->why));
     lq_arena_free(&scratch);
 }
 

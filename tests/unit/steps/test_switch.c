@@ -190,7 +190,7 @@ static const struct example {
     ROW(HOLDING, HOLDS, UNACKED, 5001, DRAINING),
     ROW(HOLDING, HOLDS, UNACKED | QUORUM, 5001, HOLDING),
     ROW(HOLDING, HOLDS, UNACKED | OBSTRUCTED, 1000, DRAINING),
-    ROW(HOLDING, HOLDS | WATCHED, 0, 20001, DRAINING),
+    ROW(HOLDING, HOLDS | WATCHED, 0, 15001, DRAINING),
     FAILS(HOLDING, HOLDS | LAST_TRY, UNACKED, 5001, GAVE_UP,
           NOT_DRAINED_IN_HOLD),
     ROW(WATCHING, 0, 0, 799, WATCHING),
@@ -474,7 +474,7 @@ static void always_ends_and_holds_for_seconds(void **state)
             &present, facts & EMPTY ? facts | SWITCHED : facts);
 
         assert_int_equal(present.state, runs[i / 2].end);
-        assert_in_range(held, 0, facts == EMPTY ? 4000 : 21000);
+        assert_in_range(held, 0, facts == EMPTY ? 4000 : 16000);
     }
 }
 
