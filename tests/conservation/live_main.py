@@ -36,7 +36,7 @@ BACKLOG = 60  # messages in each queue
 ARCHIVE_BACKLOG = 2000
 LONG_TASK = b"long task"  # the body of a message that takes seconds
 COUNTDOWN = b"countdown"  # the body of a message that no consumer acknowledges
-LONGEST_WAIT = 10  # seconds for an idle consumer outside a trial
+LONGEST_WAIT = 10  # seconds for an idle consumer outside a trial and a hold
 LONGEST_HOLD = 20  # seconds
 FAILING_TRIAL = 8  # seconds
 UNSEEN_HABITS = "next release", "polling"  # the broker lists no such consumer before the run
@@ -109,6 +109,7 @@ class Poller(Consumer):
 
     def serve(self, channel):
         queue, = self.queues
+        self.trial.waits.end(queue)
         self.is_idle = True
         try:
             while not self.stopping.is_set():
@@ -134,8 +135,8 @@ class Publisher(live_apps.Publisher):
         expires = queue in self.trial.scenario.expiring and self.sent[queue] % 2
         if self.ledger.publish(channel, route, queue, EXPIRING if expires else ORDINARY,
                                mandatory=False):
-            self.trial.waits.confirm(queue, {name for each in self.trial.consumers
-                                             if each.is_idle for name in each.queues})
+            idle = {name for each in self.trial.consumers if each.is_idle for name in each.queues}
+            self.trial.waits.confirm(queue, idle, bool(self.trial.hold and self.trial.hold.is_on))
 
 
 class Requests(live_apps.Application):

@@ -175,7 +175,9 @@ class Scenario:
         """Return the queues that a consumer never lets become empty."""
         names = [name for name in self.changes if "stuck" in self.habits(name)]
         first = self.clients[0]
-        return names + first.queues[:1] * (first.habit == "countdown" and not self.closes_busy)
+        # An alarm keeps lilyq from moving what a closed consumer gives back.
+        is_closed = self.closes_busy and self.hold != "alarm"
+        return names + first.queues[:1] * (first.habit == "countdown" and not is_closed)
 
     def text(self, is_new, vhost):
         """Return the file before or after the change."""

@@ -16,14 +16,17 @@ class Waits:
         self._latest = time.monotonic()
         self._lock = threading.Lock()
 
-    def confirm(self, queue, idle_queues):
-        """Note a message for a queue, given the queues that now have an idle consumer."""
+    def confirm(self, queue, idle_queues, is_held=False):
+        """Note a message for a queue, given the queues that now have an idle consumer.
+
+        A hold has a limit of its own, so its time counts for no wait.
+        """
         with self._lock:
             now = time.monotonic()
             step, self._latest = min(now - self._latest, LONGEST_STEP), now
             self.elapsed += step
-            self._running = {name: seconds + step for name, seconds in self._running.items()
-                             if name in idle_queues}
+            self._running = {name: seconds + step * (not is_held)
+                             for name, seconds in self._running.items() if name in idle_queues}
             for name, seconds in self._running.items():
                 self.longest[name] = max(self.longest.get(name, 0), seconds)
             self._running.setdefault(queue, 0)
