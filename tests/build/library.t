@@ -29,8 +29,10 @@ is "$(readlink -f "$shared")" "$build/liblilyq.so.$version" \
     'the shared library is named after the version'
 
 like "$(needs 'malloc|calloc|realloc')" alloc 'the archive can be read'
-is "$(needs '_?_?exit|_Exit|quick_exit|abort|__assert_fail|raise|kill')" '' \
+is "$(needs 'exit|__exit|_Exit|quick_exit|abort|__assert_fail|raise|kill')" '' \
     'the library never ends the process'
+is "$(nm -APu "$archive" | sed -En 's/.*\[(.*)\]: (_exit|fork) .*/\1 \2/p' | sort | xargs)" \
+    'hold.o _exit hold.o fork' 'only the child that cannot run a hold command ends itself'
 is "$(needs '(secure_)?getenv|setenv|putenv|environ|setlocale')" '' \
     'the library neither reads the environment nor changes the locale'
 is "$(needs 'stdout|stderr|stdin|(__)?v?printf(_chk)?|puts|putchar|perror|v?syslog')" \
