@@ -35,10 +35,10 @@ enum lilyq_status lilyq_export(struct lilyq *run,
     } else if (connection && lq_has_management(connection)) {
         status = lq_client_open(connection, hooks, &run->diags, &client);
         if (status == LQ_OK) {
-            status = lq_export(
-                client, lq_option_number(run, LILYQ_OPTION_WHOLE_FILE),
-                to_quorum ? &conversion : NULL,
-                lq_option_text(run, LILYQ_OPTION_OWNER), sink);
+            status = lq_export(client,
+                               lq_option_number(run, LILYQ_OPTION_WHOLE_FILE),
+                               to_quorum ? &conversion : NULL,
+                               lq_option_text(run, LILYQ_OPTION_OWNER), sink);
         }
     } else {
         status = lq_error(&run->diags, NULL,

@@ -186,7 +186,7 @@ static enum lq_status find_closings(const struct lq_migrate_job *job,
 
 enum lq_status lq_handovers_find(struct lq_migrate_job *job)
 {
-    struct lq_consumers consumers;
+    struct lq_consumers consumers = {.listed.count = 0};
     enum lq_status status = list_all(job, &consumers);
 
     status = status == LQ_OK ? lq_pollers_find(job) : status;

@@ -157,9 +157,9 @@ struct lq_records_job {
     const struct lq_broker_lists *lists; /* of that broker's owners; or NULL */
     /* Of lq_records_plan_vhosts(), which the run creates first; or NULL. */
     const struct lq_records *new_vhosts;
-    bool owns_vhosts;      /* all that is in the files' vhosts is theirs */
-    bool update;           /* records that differ may be changed */
-    bool update_passwords; /* so may passwords, and credentials in URIs */
+    bool owns_vhosts;         /* all that is in the files' vhosts is theirs */
+    bool update;              /* records that differ may be changed */
+    bool update_passwords;    /* so may passwords, and credentials in URIs */
     bool forces_default_type; /* LILYQ_OPTION_FORCE_DEFAULT_TYPE */
     /* set by lq_records_compare() */
     struct lq_array findings; /* struct lq_record_finding */

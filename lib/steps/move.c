@@ -595,7 +595,8 @@ static enum lq_status open_copy(struct lq_move *move)
     return lq_arena_status(session->diags->arena, status);
 }
 
-static enum lq_status close_copy(const struct lq_move *move, enum lq_status status)
+static enum lq_status close_copy(const struct lq_move *move,
+                                 enum lq_status status)
 {
     const bool complete = !move->copy || lq_queue_copy_close(move->copy);
 
@@ -787,7 +788,8 @@ enum lq_status lq_move_step(struct lq_execution *execution,
 enum lq_status lq_move_for(struct lq_execution *execution,
                            const struct lq_step *step, uint64_t millis)
 {
-    struct lq_move *const paused = lq_queue_run_of(execution, step->name)->paused;
+    struct lq_move *const paused =
+        lq_queue_run_of(execution, step->name)->paused;
 
     if (step->replaced->limits[LQ_TEMPORARY].deliveries < PAUSE_DELIVERIES) {
         millis = 0;

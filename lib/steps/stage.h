@@ -44,7 +44,7 @@ struct lq_queue_run {
     uint64_t excess;     /* messages moved in after it was full */
     uint64_t by_name;    /* moved out; published to the default exchange */
     struct lq_move *paused; /* the move from it that lq_move_for() has paused */
-    unsigned late_moves; /* of what arrived after it was unbound */
+    unsigned late_moves;    /* of what arrived after it was unbound */
     /* Of a queue of a handover. */
     /* When a count of 0 proves that its backlog is gone; 0: it is bound. */
     uint64_t provable_at;

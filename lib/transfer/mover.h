@@ -58,7 +58,7 @@ struct lq_mover {
     struct lq_arena *arena;
     size_t count; /* messages; may be raised until lq_mover_finish() */
     struct lq_pace pace;
-    bool keep_going; /* a nack or a return does not stop the run */
+    bool keep_going;             /* a nack or a return does not stop the run */
     uint64_t extra_grace_millis; /* for outstanding confirms after a stop */
     /* Results, valid whatever the status. */
     enum lilyq_dlq_stop stop; /* why it ended early */
