@@ -75,9 +75,8 @@ static const char *verdict_on(const struct lq_session *session,
     }
     return lq_format(session->diags->arena,
                      "is %srefused (406): start the new release first, or set "
-                     "default_queue_type with '--whole-file'%s",
-                     quorum ? NORMALLY : "",
-                     quorum ? "; but " LQ_DEFAULT_TYPE_HAZARD : "");
+                     "default_queue_type with '--whole-file'",
+                     quorum ? NORMALLY : "");
 }
 
 enum lq_status lq_redeclarations_review(const struct lq_migrate_job *job)
@@ -85,6 +84,7 @@ enum lq_status lq_redeclarations_review(const struct lq_migrate_job *job)
     struct lq_session *const session = job->session;
     struct lq_arena *const arena = session->diags->arena;
     const char *verdict = NULL;
+    bool advises_default = false;
     size_t briefed = 0; /* replaced queues before those of `verdict` */
     struct lq_buffer queues = {.arena = arena};
     const enum lq_status status =
@@ -125,11 +125,19 @@ enum lq_status lq_redeclarations_review(const struct lq_migrate_job *job)
             }
         }
         verdict = next;
+        advises_default |= lq_has_prefix(verdict, "is " NORMALLY);
         if (item) {
             lq_buffer_add(&queues, lq_format(arena, "%s'%s'",
                                              queues.length > 0 ? ", " : "",
                                              item->restored->name));
         }
+    }
+    if (advises_default) {
+        lq_warning(session->diags, NULL, "%s", LQ_DEFAULT_TYPE_HAZARD);
+        lq_warning_about(
+            session->diags, LQ_HARM_OTHER, "a ", "default_queue_type",
+            " of quorum loses the messages of delay queues that "
+            "clients declare with x-expires, as Symfony and Laravel do");
     }
     return lq_arena_status(arena, status);
 }

@@ -24,8 +24,8 @@ sync_output() {
         uniq | tr -s ' \n' ' '
 }
 is "$(sync_output "$out_file")" "$(sync_output "$root/README.md")" 'the README shows its output whole'
-is "$(sed '/takes about/q' "$out_file" | grep -cE '^  ! |warning: ')" 2 \
-    'whose review has two risks, and no warning'
+is "$(sed '/takes about/q' "$out_file" | grep -cE '^  ! |warning: ')" 3 \
+    'whose review has three risks, and no warning'
 ok 'in two screens' test "$(wc -l <"$out_file")" -le 54
 is "$(ls -A scratch)" '' 'it leaves no file'
 port=$(grep -m 1 -oE '127\.0\.0\.1:[0-9]+' "$out_file" | head -n 1)
