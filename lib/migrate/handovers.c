@@ -15,6 +15,7 @@
 #include "transfer/poll.h"
 
 #define LISTING_MILLIS 15000 /* for the API to show a new consumer */
+#define STATISTICS_ROUNDS 12 /* of that wait, in which statistics come */
 
 /* Says why the API shows too few of the connections that consume a queue. */
 static enum lq_status refuse_unlisted(struct lq_session *session,
@@ -38,19 +39,27 @@ static enum lq_status refuse_unlisted(struct lq_session *session,
 
 /*
  * Gives a queue a handover if it has consumers or is on trial. `*consumers`
- * gets the number of consumers that the API must list.
+ * gets the number of consumers that the API must list. With
+ * `has_none_listed`, it has had time to list one, and has not.
  */
 static enum lq_status hand_over(struct lq_session *session,
                                 struct lq_replaced *item,
-                                struct lq_arena *arena, uint64_t *consumers)
+                                struct lq_arena *arena, bool has_none_listed,
+                                uint64_t *consumers)
 {
     const char *const queue = item->planned[LQ_ORIGINAL]->name;
     struct lq_queue_stats stats;
-    const enum lq_status status = lq_queue_stats_read(session, queue, &stats);
+    enum lq_status status = lq_queue_stats_read(session, queue, &stats);
+    bool is_polled = false;
 
     if (item->why && lq_old_queue(item)) {
         /* the run deletes a shovel first, or is refused for it */
         stats.consumers -= lq_min(stats.consumers, lq_old_queue(item)->shovels);
+    }
+    if (status == LQ_OK && item->former.quorum && stats.consumers > 0 &&
+        has_none_listed) {
+        status = lq_queue_was_polled(session, queue, &is_polled);
+        stats.consumers = is_polled ? 0 : stats.consumers;
     }
     const bool resumes = stats.consumers == 0 || !item->why;
     const bool is_on_trial =
@@ -93,7 +102,10 @@ static enum lq_status list_all(const struct lq_migrate_job *job,
             const char *const queue = item->planned[LQ_ORIGINAL]->name;
             uint64_t consumers = 0;
 
-            status = hand_over(session, item, arena, &consumers);
+            status = hand_over(session, item, arena,
+                               poll.rounds > STATISTICS_ROUNDS &&
+                                   lq_consumers_of(listed, queue) == 0,
+                               &consumers);
             unlisted =
                 lq_consumers_of(listed, queue) < consumers ? queue : NULL;
             done += !unlisted;

@@ -1,6 +1,7 @@
 #include "migrate/pollers.h"
 
 #include "broker/url.h"
+#include "live/status.h"
 #include "transfer/depth.h"
 
 /* In which the count of a queue must change to show that it is in use now. */
@@ -53,6 +54,17 @@ static enum lq_status find_polling(struct lq_session *session,
     out->was_polled = out->has_idle_poller ||
                       is_recent(latest, history, "get", arena) ||
                       is_recent(latest, history, "get_no_ack", arena);
+    return status;
+}
+
+enum lq_status lq_queue_was_polled(struct lq_session *session,
+                                   const char *queue, bool *out)
+{
+    const json_t *report = NULL;
+    const enum lq_status status =
+        lq_live_ask_report(session->management, &session->live, queue, &report);
+
+    *out = total_of(report, "get") > 0;
     return status;
 }
 

@@ -11,4 +11,11 @@
  */
 enum lq_status lq_pollers_find(const struct lq_migrate_job *job) LQ_CHECK;
 
+/*
+ * Whether the statistics show that workers have polled a queue. A quorum queue
+ * counts such a worker as a consumer for as long as it holds a message.
+ */
+enum lq_status lq_queue_was_polled(struct lq_session *session,
+                                   const char *queue, bool *out) LQ_CHECK;
+
 #endif
