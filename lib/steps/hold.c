@@ -260,7 +260,6 @@ static enum lq_status poll_release(struct lq_hold *hold,
                            "release them by hand; the command must end when "
                            "its input ends, and still runs as process %ld",
                            (long)hold->pid));
-        hold->pid = 0;
     }
     return status;
 }
@@ -360,7 +359,7 @@ enum lq_status lq_hold_end(struct lq_hold *hold, struct lq_session *session)
         pause_for(session, POLL_MILLIS);
         status = lq_worse(status, lq_hold_poll(hold, session));
     }
-    /* a command that has printed no line in time may have raised an alarm */
+    /* the alarm of a command that is only slow would make the rollback fail */
     while (hold->state == LQ_HOLD_OFF && hold->pid && is_alarm &&
            !is_overdue(hold)) {
         pause_for(session, ALARM_POLL_MILLIS);
