@@ -176,7 +176,7 @@ enum lq_status lq_members_require(struct lq_session *session,
                                   const struct lq_members_check *check)
 {
     struct lq_scratch_arena scratch; /* a run makes many checks */
-    struct lq_cluster cluster;
+    struct lq_cluster cluster = {.nodes = 0};
 
     if (check->count == 0 && check->need == LQ_NEED_MEMBERS) {
         return LQ_OK;

@@ -347,11 +347,14 @@ static void holding(struct lq_switch_decision *out,
     const struct lq_switch *const next = &out->next;
     const struct lq_switch_backlog *const backlog = &in->backlog;
     const uint64_t held_for = in->now - in->held_at;
+    const uint64_t drained_by = next->entered_at + HOLD_DRAIN_MILLIS +
+                                (backlog->has_quorum ? QUORUM_LAG_MILLIS : 0U);
 
     if (held_for < IN_FLIGHT_MILLIS) {
         return;
     }
-    if (in->result == LQ_SWITCH_OBSTRUCTED || held_for > LONGEST_HOLD_MILLIS) {
+    if (in->result == LQ_SWITCH_OBSTRUCTED || held_for > LONGEST_HOLD_MILLIS ||
+        (backlog->left > 0 && !next->closes_busy && in->now > drained_by)) {
         give_up_hold(out, in);
     } else if (!next->has_watched &&
                (next->closes_busy || backlog->left == 0)) {
@@ -359,10 +362,6 @@ static void holding(struct lq_switch_decision *out,
               "what came before the hold is taken");
     } else if (next->has_watched && (next->closes_busy || backlog->is_empty)) {
         enter(out, in, LQ_SWITCH_CLOSING, "no message comes during the hold");
-    } else if (backlog->left > 0 &&
-               in->now > next->entered_at + HOLD_DRAIN_MILLIS +
-                             (backlog->has_quorum ? QUORUM_LAG_MILLIS : 0U)) {
-        give_up_hold(out, in);
     } else {
         out->acts = true;
         out->extras.unbinds = backlog->left > 0;

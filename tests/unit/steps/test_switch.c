@@ -474,7 +474,8 @@ static void always_ends_and_holds_for_seconds(void **state)
             &present, facts & EMPTY ? facts | SWITCHED : facts);
 
         assert_int_equal(present.state, runs[i / 2].end);
-        assert_in_range(held, 0, facts == EMPTY ? 4000 : 16000);
+        /* 15 s, and an attempt that has begun by then */
+        assert_in_range(held, 0, facts == EMPTY ? 4000 : 19000);
     }
 }
 
