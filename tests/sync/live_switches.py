@@ -100,7 +100,7 @@ def resumes_each_application_by_itself(test):
         run(test, typed("quorum", *names), *LIVE, *PATIENT, status=-signal.SIGKILL)
         with Worker(test, queues=["mail"], name="tolerant"):
             broker.wait_until(lambda: all(test.vhost.channel.queue_declare(
-                name, passive=True).method.consumer_count for name in names[:2]), "two are consumed")
+                name, passive=True).method.consumer_count for name in names[:2]), "both have one")
             closed = healthy.times_closed
             run(test, typed("quorum", *names), *LIVE, *HASTY, status=5)
         assert healthy.times_closed == closed
