@@ -182,7 +182,7 @@ static enum lq_status find_closings(const struct lq_migrate_job *job,
     }
     const enum lq_status status =
         lq_closings_find(job->session, &queues, consumers);
-    for (size_t i = 0; i < consumers->listed.count; ++i) {
+    for (size_t i = 0; all && i < consumers->listed.count; ++i) {
         const struct lq_replaced *const item =
             lq_map_get(&queues, all[i].queue);
         const struct lq_closing *const closing =

@@ -79,12 +79,35 @@ static const char *verdict_on(const struct lq_session *session,
                      quorum ? NORMALLY : "");
 }
 
+/* Names the hazard of a default of quorum, if a verdict advises that default.
+ */
+static void warn_of_advised_default(const struct lq_migrate_job *job)
+{
+    struct lq_session *const session = job->session;
+    bool advises_default = false;
+
+    for (size_t i = 0; i < job->migration.replaced.count; ++i) {
+        const struct lq_replaced *const item =
+            lq_array_pointer(&job->migration.replaced, i);
+
+        advises_default |=
+            item->restored &&
+            lq_has_prefix(verdict_on(session, item), "is " NORMALLY);
+    }
+    if (advises_default) {
+        lq_warning(session->diags, NULL, "%s", LQ_DEFAULT_TYPE_HAZARD);
+        lq_warning_about(
+            session->diags, LQ_HARM_OTHER, "a ", "default_queue_type",
+            " of quorum loses the messages of delay queues that "
+            "clients declare with x-expires, as Symfony and Laravel do");
+    }
+}
+
 enum lq_status lq_redeclarations_review(const struct lq_migrate_job *job)
 {
     struct lq_session *const session = job->session;
     struct lq_arena *const arena = session->diags->arena;
     const char *verdict = NULL;
-    bool advises_default = false;
     size_t briefed = 0; /* replaced queues before those of `verdict` */
     struct lq_buffer queues = {.arena = arena};
     const enum lq_status status =
@@ -125,20 +148,13 @@ enum lq_status lq_redeclarations_review(const struct lq_migrate_job *job)
             }
         }
         verdict = next;
-        advises_default |= lq_has_prefix(verdict, "is " NORMALLY);
         if (item) {
             lq_buffer_add(&queues, lq_format(arena, "%s'%s'",
                                              queues.length > 0 ? ", " : "",
                                              item->restored->name));
         }
     }
-    if (advises_default) {
-        lq_warning(session->diags, NULL, "%s", LQ_DEFAULT_TYPE_HAZARD);
-        lq_warning_about(
-            session->diags, LQ_HARM_OTHER, "a ", "default_queue_type",
-            " of quorum loses the messages of delay queues that "
-            "clients declare with x-expires, as Symfony and Laravel do");
-    }
+    warn_of_advised_default(job);
     return lq_arena_status(arena, status);
 }
 
