@@ -180,9 +180,10 @@ def resumes_without_a_consumer_beside_a_publisher_that_binds(test):
             channel.queue_declare("jobs", durable=True, arguments={"x-queue-type": "quorum"})
 
     def start(data):
-        """The lock follows the plan, which must find the queue empty."""
-        if request(DECLARE, "lilyq.lock.jobs") in data and not publisher.is_alive():
+        """The watch begins after the last plan, which must find the queue empty."""
+        if b"/amq.default?msg_rates_age" in data and not publisher.is_alive():
             stack.enter_context(publisher)
+            broker.wait_until(ledger.ids, "the old queue has a message")
 
     deploy(test, typed("classic"))
     ledger, worker = Ledger(), Worker(test, declare)
@@ -191,8 +192,9 @@ def resumes_without_a_consumer_beside_a_publisher_that_binds(test):
         with relay.Relay(PORT, Watch, kill) as proxy:
             run(test, typed("quorum"), *LIVE, port=proxy.port, status=-signal.SIGKILL)
         test.vhost.await_no_locks()
-        with relay.Relay(PORT, Watch, start) as proxy:
-            run(test, typed("quorum"), *LIVE, *PATIENT, port=proxy.port)
+        with relay.Relay(broker.setting("API_PORT"), Watch, start) as api:
+            test.lilyq.ports["API_PORT"] = api.port
+            run(test, typed("quorum"), *LIVE, *PATIENT)
         stack.close()
         await_handling(worker, ledger)
     assert ledger.ids() and type_of(test) == "quorum"
