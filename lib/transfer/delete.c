@@ -1,6 +1,7 @@
 #include "transfer/delete.h"
 
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "broker/url.h"
 #include "compare/answer.h"
@@ -9,6 +10,13 @@
 
 /* Followers stop after delete-ok; a new member cannot start until they have. */
 #define FOLLOWER_STOP_MILLIS 100
+/*
+ * A channel whose quorum queue is deleted tries to subscribe again, every 30 ms
+ * until it finds no queue. If it finds the replacement instead, its consumer is
+ * counted there, and may never get a message (RabbitMQ 3.10). So the queue
+ * stays missing for this long.
+ */
+#define CANCEL_MILLIS 150
 /* For a member that starts or is busy; too short for a node to restart. */
 #define BUSY_MEMBER_MILLIS 1500
 /* Replacements that are declared at once; more would be missing for longer. */
@@ -132,9 +140,13 @@ static enum lq_status replace(struct lq_session *session,
                               struct lq_deletion *last)
 {
     enum lq_status status = LQ_OK;
+    uint64_t pause = last->unverified ? FOLLOWER_STOP_MILLIS : 0;
 
-    if (last->unverified) {
-        lq_sleep(FOLLOWER_STOP_MILLIS);
+    for (const struct lq_deletion *at = first; at <= last; ++at) {
+        pause = at->may_have_cancelled ? lq_max(pause, CANCEL_MILLIS) : pause;
+    }
+    if (pause > 0) {
+        lq_sleep(pause);
     }
     for (struct lq_deletion *at = first; at <= last; ++at) {
         if (at->deleted && at->replacement) {
@@ -177,6 +189,8 @@ static enum lq_status run_deletion(struct lq_session *session,
         return status;
     }
     deletion->deleted = true;
+    deletion->may_have_cancelled =
+        deletion->expects_consumer && !deletion->depth->classic;
     if (deletion->depth->classic) {
         status = lq_session_catch_up(session);
     }

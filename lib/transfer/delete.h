@@ -17,8 +17,9 @@ struct lq_deletion {
     /* That is to lead a replacement which is a quorum queue; NULL: any. */
     const char *node;
     uint64_t consumers; /* that it may have, since they are closed afterwards */
-    bool deleted;       /* result; also true for a queue that was missing */
-    uint64_t replaced_at; /* result: lq_now_millis(); 0: it was not replaced */
+    bool expects_consumer; /* a closed client may subscribe at any moment */
+    bool deleted;          /* result; also true for a queue that was missing */
+    uint64_t replaced_at;  /* result: lq_now_millis(); 0: it was not replaced */
     /*
      * Result: a member may have missed the deletion, as not all were seen
      * afterwards. The replacement must get no messages: see members.h.
@@ -26,6 +27,7 @@ struct lq_deletion {
     bool unverified;
     /* Private. */
     bool replicated;
+    bool may_have_cancelled; /* a consumer that came after the last count */
     struct lq_answer answer; /* to the declaration of the replacement */
 };
 

@@ -7,12 +7,14 @@ import contextlib
 import itertools
 import re
 import signal
+import threading
 
 import live_cases
 import live_switches
 import pika
-from live_cases import (HASTY, LIVE, PATIENT, PORT, ROUTE, Watch, Worker, await_handling,
-                        in_background, is_quorum, listed, traffic, typed, warnings_of)
+from live_cases import (HASTY, LIVE, PATIENT, PORT, ROUTE, Watch, Worker, await_a_consumer,
+                        await_handling, in_background, is_quorum, listed, traffic, typed,
+                        warnings_of)
 from migrate import DECLARE, DELETE, UNBIND, binding, definitions, queue, run, type_of
 from sync_cases import deploy, request
 
@@ -161,6 +163,22 @@ def closes_a_client_again_that_found_no_queue(test):
     with traffic(test, worker), relay.Relay(PORT, Watch, delay_the_declaration) as proxy:
         worker.prepare = subscribe_once
         run(test, typed("quorum"), *LIVE, *PATIENT, port=proxy.port)
+    assert worker.times_closed == 2
+
+
+def closes_a_client_again_that_came_just_before_the_deletion(test, kind):
+    """No condition guards the deletion of a quorum queue."""
+    def let_it_return(data):
+        if request(DELETE, "jobs") in data and not may_return.is_set():
+            may_return.set()
+            await_a_consumer(test)
+
+    deploy(test, typed("quorum"))
+    may_return = threading.Event()
+    worker = Worker(test, delay=0)
+    with traffic(test, worker), relay.Relay(PORT, Watch, let_it_return) as proxy:
+        worker.prepare = lambda _channel: may_return.wait(broker.PATIENCE)
+        run(test, typed(kind, max_length=9000), *LIVE, *PATIENT, port=proxy.port)
     assert worker.times_closed == 2
 
 
@@ -502,6 +520,8 @@ CASES = [
     (puts_back_a_queue_whose_consumer_has_returned,),
     (switches_a_queue_that_gets_rejects_by_name,),
     (closes_a_client_again_that_found_no_queue,),
+    (closes_a_client_again_that_came_just_before_the_deletion, "classic"),
+    (closes_a_client_again_that_came_just_before_the_deletion, "quorum"),
     (closes_a_consumer_that_a_killed_run_has_cancelled,),
     (says_that_consumers_have_not_returned,),
     (feeds_consumers_beside_a_long_task,),

@@ -235,12 +235,18 @@ def switches_a_neighbour_while_a_queue_is_refilled(test, kind):
             if request(DELETE, name) in data and not target.ids():
                 target.fill(test.vhost.channel, ("shop", name), name, count)
 
+    def await_the_new_queue(_channel):
+        broker.wait_until(
+            lambda: test.vhost.topology().queues.get("jobs", {}).get("x-max-length") == 41,
+            "the queue is replaced")
+
     deploy(test, document(40))
     ledger, other, order = Ledger(), Ledger(), []
     jobs, mail = Jobs(test, delay=5), Worker(test, queues=["mail"], name="mailer")
     mail.work, mail.prefetch = 5, 1
     test.fill(range(20), key="mail")
     with listed(test, jobs, mail), relay.Relay(PORT, Watch, send) as proxy:
+        jobs.prepare = await_the_new_queue
         said = run(test, document(41), *LIVE, *PATIENT, port=proxy.port).stderr
         await_handling(jobs, ledger)
     assert re.findall(r"queue '(\w+)' is in service again", said) == ["mail", "jobs"], said

@@ -191,6 +191,7 @@ static void list_deletions(struct lq_switch_run *run,
             attempt->is_unproven || !back; /* see lq_vacate() */
         deletion.consumers =
             attempt->order == LQ_DELETE_THEN_CLOSE ? queue->depth.consumers : 0;
+        deletion.expects_consumer = lq_has_trial(item);
         queue->only_ready = queue->depth.only_ready =
             attempt->is_unproven &&
             lq_holds_nothing(back ? &item->limits[LQ_ORIGINAL] : &item->former);
