@@ -162,8 +162,8 @@ static void add_default_type(const struct lq_migrate_job *job)
 }
 
 /*
- * Joins the handovers that an earlier run has switched together. Releases
- * before 0.8.0 have not stored that, so all their queues on trial share one.
+ * Joins the handovers that an earlier run has switched together. Releases up
+ * to 0.7.0 have not stored that, so all their queues on trial share one.
  */
 static void join_resumed(const struct lq_migrate_job *job)
 {

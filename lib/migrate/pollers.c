@@ -15,11 +15,6 @@ struct used_queue {
     bool has_idle_poller; /* who has found it empty */
 };
 
-static uint64_t total_of(const json_t *queue, const char *counter)
-{
-    return lq_count_in(json_object_get(queue, "message_stats"), counter).value;
-}
-
 /*
  * Whether a counter has grown lately. The `history` ends up to 5 s before the
  * `latest` totals, and the present rate is 0 whenever a channel reports late.
@@ -32,8 +27,8 @@ static bool is_recent(const json_t *latest, const json_t *history,
     (void)json_unpack(json_object_get(history, "message_stats"), "{s{sF}}",
                       lq_format(arena, "%s_details", counter), "avg_rate",
                       &average);
-    return average > 0 ||
-           total_of(latest, counter) > total_of(history, counter);
+    return average > 0 || lq_message_total(latest, counter) >
+                              lq_message_total(history, counter);
 }
 
 static enum lq_status find_polling(struct lq_session *session,
@@ -49,7 +44,7 @@ static enum lq_status find_polling(struct lq_session *session,
         LQ_JSON_IF_ANY, &history);
 
     /* whoever empties a queue by hand finds it empty once */
-    out->has_idle_poller = total_of(latest, "get_empty") > 1 &&
+    out->has_idle_poller = lq_message_total(latest, "get_empty") > 1 &&
                            is_recent(latest, history, "get_empty", arena);
     out->was_polled = out->has_idle_poller ||
                       is_recent(latest, history, "get", arena) ||
@@ -64,7 +59,7 @@ enum lq_status lq_queue_was_polled(struct lq_session *session,
     const enum lq_status status =
         lq_live_ask_report(session->management, &session->live, queue, &report);
 
-    *out = total_of(report, "get") > 0;
+    *out = lq_message_total(report, "get") > 0;
     return status;
 }
 
@@ -91,14 +86,15 @@ static enum lq_status list_used(const struct lq_migrate_job *job,
 
     for (size_t i = 0; i < json_array_size(list) && status == LQ_OK; ++i) {
         const json_t *const queue = json_array_get(list, i);
-        const uint64_t gets = total_of(queue, "get") +
-                              total_of(queue, "get_no_ack") +
-                              total_of(queue, "get_empty");
+        const uint64_t gets = lq_message_total(queue, "get") +
+                              lq_message_total(queue, "get_no_ack") +
+                              lq_message_total(queue, "get_empty");
         struct used_queue used = {
             .item = lq_map_get(&job->migration.replaced_index,
                                lq_json_get_text(queue, "name", ""))};
 
-        if (is_candidate(used.item) && gets + total_of(queue, "publish") > 0) {
+        if (is_candidate(used.item) &&
+            gets + lq_message_total(queue, "publish") > 0) {
             status = gets > 0 ? find_polling(session, queue, &used) : LQ_OK;
             lq_array_add(out, &used, arena);
         }

@@ -8,6 +8,7 @@
 #include "live/status.h"
 #include "steps/demand.h"
 #include "steps/exchange.h"
+#include "steps/hold.h"
 #include "steps/probe.h"
 #include "steps/temporary.h"
 #include "policy/settings.h"
@@ -17,7 +18,6 @@
 #include <string.h>
 
 #define ACCESS_REFUSED 403
-#define HTTP_UNAVAILABLE 503
 
 #define CONSUMER_MILLIS 3000 /* a consumer that has left is counted so long */
 
@@ -236,7 +236,7 @@ static enum lq_status refuse_transient(struct lq_session *session,
 enum lq_status lq_preflight_broker(struct lq_session *session,
                                    const struct lq_migration *migration)
 {
-    struct lq_response alarms = {.status = 0};
+    bool is_alarm = false;
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < migration->steps.items.count; ++i) {
@@ -260,9 +260,8 @@ enum lq_status lq_preflight_broker(struct lq_session *session,
         return LQ_OK;
     }
     /* an alarm shows over AMQP only once something is published */
-    status =
-        lq_management_get(session->management, "health/checks/alarms", &alarms);
-    if (status == LQ_OK && alarms.status == HTTP_UNAVAILABLE) {
+    status = lq_hold_is_alarm(session, &is_alarm);
+    if (is_alarm) {
         (void)lq_session_refuse(
             session, "the broker takes no messages while an "
                      "alarm is on, such as for memory or disk "

@@ -97,15 +97,13 @@ enum lq_status lq_hold_start(struct lq_hold *hold, struct lq_session *session)
                              strerror(error));
 }
 
-enum lq_status lq_hold_release(struct lq_hold *hold, struct lq_session *session)
+void lq_hold_release(struct lq_hold *hold)
 {
-    (void)session;
     if (hold->state == LQ_HOLD_STARTING ||
         (hold->state == LQ_HOLD_ON && !hold->covers_gap)) {
         (void)close(hold->input);
         enter(hold, LQ_HOLD_RELEASING);
     }
-    return LQ_OK;
 }
 
 enum lq_status lq_hold_is_alarm(struct lq_session *session, bool *out)
@@ -175,9 +173,9 @@ static enum lq_status fail(struct lq_hold *hold, struct lq_session *session,
                  "what was sent to it may be lost");
     }
     hold->covers_gap = false;
+    lq_hold_release(hold);
     const enum lq_status status =
-        lq_worse(lq_hold_release(hold, session),
-                 hold->pid ? LQ_OK : lq_hold_is_alarm(session, &is_alarm));
+        hold->pid ? LQ_OK : lq_hold_is_alarm(session, &is_alarm);
 
     (void)lq_session_refuse(
         session, "the command of '--hold-publishers' %s%s: %s", what,
@@ -227,7 +225,8 @@ static enum lq_status poll_hold(struct lq_hold *hold,
         session->management ? read_alarm(hold, session) : LQ_OK;
 
     if (status != LQ_OK) {
-        return lq_worse(status, lq_hold_release(hold, session));
+        lq_hold_release(hold);
+        return status;
     }
     return was_alarm && !hold->is_alarm
                ? fail(hold, session, "has lost its alarm during the hold",
@@ -321,20 +320,13 @@ enum lq_status lq_hold_begin(struct lq_hold *hold, struct lq_session *session)
     return status;
 }
 
-static void use_hooks(struct lq_session *session,
-                      const struct lilyq_hooks *hooks)
-{
-    session->hooks = hooks;
-    session->client->api.stop = session->connection.stop = hooks->stop;
-}
-
 void lq_hold_defer_stop(struct lq_hold *hold, struct lq_session *session)
 {
     if (!hold->hooks) {
         hold->hooks = session->hooks;
         hold->unstoppable = *session->hooks;
         hold->unstoppable.stop = NULL;
-        use_hooks(session, &hold->unstoppable);
+        lq_session_use_hooks(session, &hold->unstoppable);
     }
 }
 
@@ -354,7 +346,7 @@ enum lq_status lq_hold_end(struct lq_hold *hold, struct lq_session *session)
     }
     lq_hold_defer_stop(hold, session);
     enum lq_status status = lq_hold_poll(hold, session);
-    status = lq_worse(status, lq_hold_release(hold, session));
+    lq_hold_release(hold);
     while (hold->state == LQ_HOLD_RELEASING) {
         pause_for(session, POLL_MILLIS);
         status = lq_worse(status, lq_hold_poll(hold, session));
@@ -369,7 +361,7 @@ enum lq_status lq_hold_end(struct lq_hold *hold, struct lq_session *session)
         (void)reap(hold);
         hold->pid = 0;
     }
-    use_hooks(session, hold->hooks);
+    lq_session_use_hooks(session, hold->hooks);
     hold->hooks = NULL;
     return status;
 }

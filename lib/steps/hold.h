@@ -67,8 +67,7 @@ enum lq_status lq_hold_poll(struct lq_hold *hold,
                             struct lq_session *session) LQ_CHECK;
 
 /* Closes the input of a command that starts or holds, and does not wait. */
-enum lq_status lq_hold_release(struct lq_hold *hold,
-                               struct lq_session *session) LQ_CHECK;
+void lq_hold_release(struct lq_hold *hold);
 
 /* Starts the command unless it runs, and waits until it holds. */
 enum lq_status lq_hold_begin(struct lq_hold *hold,

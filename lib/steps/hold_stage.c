@@ -73,18 +73,19 @@ static enum lq_status follow(void *data, const struct lq_drain_state *drain,
     struct forwarding *const it = data;
     struct lq_session *const session = it->execution->session;
     struct lq_hold *const hold = &it->execution->hold;
-    /* a confirm that never came would make its message a duplicate */
-    const enum lq_status status = drain->is_stopping || drain->is_blocked
-                                      ? lq_hold_release(hold, session)
-                                      : LQ_OK;
 
-    if (drain->is_stopping || status != LQ_OK) {
-        return status;
+    /* a confirm that never came would make its message a duplicate */
+    if (drain->is_stopping || drain->is_blocked) {
+        lq_hold_release(hold);
+    }
+    if (drain->is_stopping) {
+        return LQ_OK;
     }
     if (hold->state == LQ_HOLD_ON &&
         drain->by_name_at > hold->since + EFFECT_MILLIS) {
         it->is_missed = true;
-        return lq_hold_release(hold, session);
+        lq_hold_release(hold);
+        return LQ_OK;
     }
     *is_done =
         hold->state == LQ_HOLD_ON && drain->is_idle && drain->backlog == 0 &&

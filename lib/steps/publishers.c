@@ -6,20 +6,15 @@
 #include "transfer/depth.h"
 
 /* A total of an object's statistics. The API leaves out one that is 0. */
-static uint64_t total_of(const json_t *object, const char *key)
-{
-    return lq_count_in(json_object_get(object, "message_stats"), key).value;
-}
-
 static enum lq_publishes publishes_on(const json_t *channel)
 {
-    if (total_of(channel, "publish") == 0) {
+    if (lq_message_total(channel, "publish") == 0) {
         return LQ_PUBLISHES_NOT;
     }
     /* a new channel shows its totals before its mode */
     return json_is_true(json_object_get(channel, "confirm")) ||
                    json_is_true(json_object_get(channel, "transactional")) ||
-                   total_of(channel, "confirm") > 0
+                   lq_message_total(channel, "confirm") > 0
                ? LQ_PUBLISHES_CONFIRMED
                : LQ_PUBLISHES_UNCONFIRMED;
 }
@@ -80,7 +75,7 @@ static enum lq_status count_published(struct lq_session *session, uint64_t *out)
     for (size_t i = 0; i < json_array_size(exchanges); ++i) {
         const json_t *const exchange = json_array_get(exchanges, i);
         const char *const name = lq_json_get_text(exchange, "name", "");
-        const uint64_t total = total_of(exchange, "publish_in");
+        const uint64_t total = lq_message_total(exchange, "publish_in");
 
         by_name |= !*name && total > 0;
         *out += lq_name_is_road(name) ? 0 : total;

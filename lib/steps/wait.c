@@ -4,14 +4,13 @@
 #include "base/hooks.h"
 #include "base/text.h"
 #include "transfer/poll.h"
+#include "transfer/quorum_timing.h"
 
 #include <inttypes.h>
 
 #define GUARD_MILLIS 5000    /* between two checks of the bindings */
 #define CONSUMER_MILLIS 3000 /* a consumer that has left is counted so long */
 #define SETTLE_MILLIS 20000  /* for a queue that should be empty to prove it */
-/* The broker retries a held dead letter after 3 to 6 minutes. */
-#define HELD_MILLIS 420000
 /* How long to watch a queue that had messages from the default exchange. */
 #define BY_NAME_MILLIS 10000
 /* For a delay queue to return its last message, once that has expired. */
@@ -209,7 +208,7 @@ static uint64_t deadline(const struct drain_wait *wait,
         return wait->began + timeout +
                (busy->ready + busy->held.value > 0 ? 0 : SETTLE_MILLIS);
     }
-    return wait->progressed + wait->delay_millis + HELD_MILLIS;
+    return wait->progressed + wait->delay_millis + LQ_HELD_LETTER_MILLIS;
 }
 
 static enum lq_status give_up(const struct drain_wait *wait,

@@ -6,12 +6,12 @@
 #include "broker/url.h"
 #include "transfer/count.h"
 #include "transfer/poll.h"
+#include "transfer/quorum_timing.h"
 #include "json/value.h"
 
 #include <inttypes.h>
 
 #define NOT_FOUND 404
-#define QUORUM_LAG_MILLIS 6000 /* its tick, and a margin */
 /* For messages that were routed just before, and for a new leader's totals. */
 #define SETTLE_MILLIS 1000
 
@@ -93,6 +93,11 @@ struct lq_count lq_count_in(const json_t *object, const char *key)
     const bool known = lq_json_as_count(json_object_get(object, key), &value);
 
     return (struct lq_count){known, known ? value : 0};
+}
+
+uint64_t lq_message_total(const json_t *object, const char *counter)
+{
+    return lq_count_in(json_object_get(object, "message_stats"), counter).value;
 }
 
 /* A queue that is not available reports zeros, or its last counts. */
@@ -182,7 +187,8 @@ struct lq_depth lq_depth_of(const char *queue)
 
 uint64_t lq_depth_empty_at(const struct lq_depth *depth, bool classic)
 {
-    const uint64_t lag = classic || depth->only_ready ? 0 : QUORUM_LAG_MILLIS;
+    const uint64_t lag =
+        classic || depth->only_ready ? 0 : LQ_QUORUM_LAG_MILLIS;
 
     return lq_max(depth->active_at + lag, depth->occupied_at) + SETTLE_MILLIS;
 }
@@ -197,7 +203,7 @@ static uint64_t sample_time(const struct lq_depth *depth,
 
     return totals->classic || depth->only_ready
                ? now
-               : lq_max(excess(now, QUORUM_LAG_MILLIS),
+               : lq_max(excess(now, LQ_QUORUM_LAG_MILLIS),
                         changed ? depth->read_at : depth->sampled_at);
 }
 

@@ -22,6 +22,12 @@ struct lq_count {
 /* A member of an answer of the management API; unknown if it is absent. */
 struct lq_count lq_count_in(const json_t *object, const char *key);
 
+/*
+ * A counter in the "message_stats" of such an answer, such as "publish". The
+ * API leaves out a counter that is 0.
+ */
+uint64_t lq_message_total(const json_t *object, const char *counter);
+
 /* The answer to a passive declare. It never proves that a queue is empty. */
 struct lq_queue_stats {
     bool exists;

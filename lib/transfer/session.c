@@ -165,6 +165,13 @@ void lq_session_use(struct lq_session *session, struct lq_client *client)
     session->assumes_idle = client->assumes_idle;
 }
 
+void lq_session_use_hooks(struct lq_session *session,
+                          const struct lilyq_hooks *hooks)
+{
+    session->hooks = hooks;
+    session->client->api.stop = session->connection.stop = hooks->stop;
+}
+
 enum lq_status lq_session_connect(struct lq_session *session)
 {
     struct lq_client *const client = session->client;

@@ -73,6 +73,13 @@ struct lq_session {
 void lq_session_use(struct lq_session *session, struct lq_client *client);
 
 /*
+ * Gives the session other hooks, which it borrows: for example without `stop`,
+ * for work that must not be interrupted. The client keeps the caller's hooks.
+ */
+void lq_session_use_hooks(struct lq_session *session,
+                          const struct lilyq_hooks *hooks);
+
+/*
  * Connects over AMQP, but for a preview, whose `control` stays NULL. The caller
  * closes the session whatever the result.
  */

@@ -15,6 +15,7 @@
 #include "steps/switch/decide.h"
 
 #include "base/quantity.h"
+#include "transfer/quorum_timing.h"
 
 #include <stddef.h>
 
@@ -25,8 +26,6 @@
 /* Draining. */
 #define STALL_MILLIS 30000        /* in which a backlog must shrink */
 #define POLLED_STALL_MILLIS 10000 /* the same before lilyq moves it itself */
-/* The broker retries a held dead letter after 3 to 6 minutes. */
-#define HELD_LETTER_MILLIS 420000
 #define REPORT_MILLIS 5000 /* between two reports, and two repeated unbinds */
 /* For which a consumer may be idle; proving a quorum queue empty takes 7 s. */
 #define IDLE_MILLIS 8000
@@ -40,11 +39,9 @@
 /* Holding publishers, who keep a backlog from ever being empty before. */
 #define SHORT_BACKLOG 100  /* messages, which consumers take in moments */
 #define STEADY_MILLIS 1500 /* in which such a backlog has not shrunk */
-#define IN_FLIGHT_MILLIS                                                       \
-    1000 /* for what was sent before the hold to arrive                        \
-          */
+/* For what was sent before the hold to arrive. */
+#define IN_FLIGHT_MILLIS 1000
 #define HOLD_DRAIN_MILLIS 5000
-#define QUORUM_LAG_MILLIS 6000 /* until its totals show that it is empty */
 #define LONGEST_HOLD_MILLIS 15000
 /* Between two holds, for publishers to catch up and for queues to be refilled.
  */
@@ -192,7 +189,7 @@ static bool is_overdue(const struct lq_switch *present,
     }
     return in->now >
                present->progress.shrank_at +
-                   (backlog->has_held ? HELD_LETTER_MILLIS : STALL_MILLIS) ||
+                   (backlog->has_held ? LQ_HELD_LETTER_MILLIS : STALL_MILLIS) ||
            present->feedings > MAX_FEEDINGS;
 }
 
@@ -347,8 +344,9 @@ static void holding(struct lq_switch_decision *out,
     const struct lq_switch *const next = &out->next;
     const struct lq_switch_backlog *const backlog = &in->backlog;
     const uint64_t held_for = in->now - in->held_at;
-    const uint64_t drained_by = next->entered_at + HOLD_DRAIN_MILLIS +
-                                (backlog->has_quorum ? QUORUM_LAG_MILLIS : 0U);
+    const uint64_t drained_by =
+        next->entered_at + HOLD_DRAIN_MILLIS +
+        (backlog->has_quorum ? LQ_QUORUM_LAG_MILLIS : 0U);
 
     if (held_for < IN_FLIGHT_MILLIS) {
         return;

@@ -14,8 +14,8 @@
  */
 #define MAX_SWITCHES 4
 #define LONG_BACKLOG 5000
-#define LONGEST_SLEEP_MILLIS                                                   \
-    20 /* between two looks at the stop hook and the hold */
+/* Between two looks at the stop hook and the hold. */
+#define LONGEST_SLEEP_MILLIS 20
 
 struct scheduler {
     struct lq_execution *execution;
@@ -24,13 +24,6 @@ struct scheduler {
     struct lilyq_hooks unstoppable;
     enum lq_status status;
 };
-
-static void use_hooks(struct lq_session *session,
-                      const struct lilyq_hooks *hooks)
-{
-    session->hooks = hooks;
-    session->client->api.stop = session->connection.stop = hooks->stop;
-}
 
 /* What a switch must know of the others. */
 static struct lq_switch_reading look_around(const struct scheduler *scheduler,
@@ -113,11 +106,10 @@ static enum lq_status enter(struct scheduler *scheduler,
     } else if (scheduler->holder == run &&
                !lq_switch_has(to, LQ_SWITCH_HOLDS)) {
         scheduler->holder = NULL;
-        status = lq_hold_release(&execution->hold, execution->session);
+        lq_hold_release(&execution->hold);
     }
     if (to == LQ_SWITCH_GAVE_UP && lq_switch_has(from, LQ_SWITCH_GOES_BACK)) {
-        status = lq_worse(status, lq_switch_refuse_trial(
-                                      run, from == LQ_SWITCH_BACK_DECLARING));
+        status = lq_switch_refuse_trial(run, from == LQ_SWITCH_BACK_DECLARING);
     }
     return lq_switch_has(to, LQ_SWITCH_ENDS) && to != LQ_SWITCH_DONE
                ? lq_worse(status, LQ_REFUSED)
@@ -150,7 +142,7 @@ static enum lq_status act(struct scheduler *scheduler,
     const char *obstacle = NULL;
 
     if (state == LQ_SWITCH_REFILLING && lq_switch_stage(run).steps->to) {
-        use_hooks(session, session->client->hooks);
+        lq_session_use_hooks(session, session->client->hooks);
     }
     if (lq_switch_has(state, LQ_SWITCH_ATTEMPTS) ||
         state == LQ_SWITCH_STARTING_HOLD || state == LQ_SWITCH_HOLDING) {
@@ -158,7 +150,7 @@ static enum lq_status act(struct scheduler *scheduler,
     }
     const enum lq_status status = lq_switch_act(run);
     session->busy = NULL;
-    use_hooks(session, &scheduler->unstoppable);
+    lq_session_use_hooks(session, &scheduler->unstoppable);
     run->acted_at = lq_now_millis();
     run->obstacle = obstacle;
     if (state == LQ_SWITCH_ON_TRIAL) { /* it must still end with a verdict */
@@ -216,8 +208,9 @@ static void advance(struct scheduler *scheduler, struct lq_switch_run *run)
     }
     if (decision.why) {
         note(scheduler, enter(scheduler, run, &decision));
+    } else {
+        run->present = decision.next;
     }
-    run->present = decision.next;
     run->extras = decision.extras;
     run->result = LQ_SWITCH_ACTED;
     if (decision.acts && can_go_on(scheduler)) {
@@ -308,7 +301,7 @@ enum lq_status lq_run_switches(struct lq_execution *execution, size_t *next)
     list_runs(&scheduler, next);
     scheduler.status = lq_arena_status(session->diags->arena, LQ_OK);
     scheduler.unstoppable.stop = NULL;
-    use_hooks(session, &scheduler.unstoppable);
+    lq_session_use_hooks(session, &scheduler.unstoppable);
     for (uint64_t due = 0; (due = advance_all(&scheduler)) > 0;) {
         note(&scheduler,
              lq_session_sleep(
@@ -317,6 +310,6 @@ enum lq_status lq_run_switches(struct lq_execution *execution, size_t *next)
     for (size_t i = 0; i < scheduler.runs.count; ++i) {
         end_run(lq_array_at(&scheduler.runs, i));
     }
-    use_hooks(session, session->client->hooks);
+    lq_session_use_hooks(session, session->client->hooks);
     return lq_worse(scheduler.status, lq_hold_end(&execution->hold, session));
 }

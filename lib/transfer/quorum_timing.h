@@ -1,0 +1,11 @@
+/* How long a quorum queue takes by itself, in milliseconds. */
+#ifndef LQ_TRANSFER_QUORUM_TIMING_H
+#define LQ_TRANSFER_QUORUM_TIMING_H
+
+/* Until its totals show a change: its tick of 5 s, and a margin. */
+#define LQ_QUORUM_LAG_MILLIS 6000
+
+/* Until it has retried a held dead letter, which takes 3 to 6 minutes. */
+#define LQ_HELD_LETTER_MILLIS 420000
+
+#endif
