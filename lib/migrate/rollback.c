@@ -254,14 +254,37 @@ static enum lq_status restore_default_type(const struct lq_rollback *rollback,
     return lq_default_type_set(session, former);
 }
 
-static bool declares_a_queue(const struct lq_steps *steps)
+/* Whether the steps declare the queue with that name; any queue for NULL. */
+static bool declares_a_queue(const struct lq_steps *steps, const char *name)
 {
     for (size_t i = 0; i < steps->items.count; ++i) {
-        if (lq_step_at(steps, i)->kind == LQ_STEP_DECLARE_QUEUE) {
+        const struct lq_step *const step = lq_step_at(steps, i);
+
+        if (step->kind == LQ_STEP_DECLARE_QUEUE &&
+            (!name || lq_str_equal(step->name, name))) {
             return true;
         }
     }
     return false;
+}
+
+/* Leaves out the queue whose members could not be verified, and says so. */
+static void leave_out_unverified(const struct lq_rollback *rollback,
+                                 struct lq_session *session,
+                                 struct lq_migration *back)
+{
+    const char *const queue = rollback->unverified->name;
+
+    lq_session_refuse(session,
+                      "a member may have missed the deletion of queue '%s', so "
+                      "its messages stay in '%s" LQ_TEMPORARY_SUFFIX
+                      "' until all nodes run",
+                      queue, queue);
+    /* the hold ends although the queue is not declared */
+    if (rollback->hold.command && declares_a_queue(&back->steps, queue)) {
+        lq_error(session->diags, NULL, LQ_MISSING_TEXT, queue);
+    }
+    leave_out(rollback->unverified, back, session->diags->arena);
 }
 
 /*
@@ -386,13 +409,7 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
                        ? verify(session, &back, rollback->unverified)
                        : LQ_REFUSED;
         if (verified != LQ_OK) {
-            leave_out(rollback->unverified, &back, arena);
-            lq_session_refuse(
-                session,
-                "a member may have missed the deletion of queue '%s', so its "
-                "messages "
-                "stay in '%s" LQ_TEMPORARY_SUFFIX "' until all nodes run",
-                rollback->unverified->name, rollback->unverified->name);
+            leave_out_unverified(rollback, session, &back);
         } else {
             rollback->unverified = NULL;
         }
@@ -404,7 +421,7 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
             lq_worse(verified, restore_default_type(rollback, session, &back));
         lq_steps_add_all(&steps, &back.steps, arena);
         /* a client must find its queue when it returns */
-        const bool declares = declares_a_queue(&steps);
+        const bool declares = declares_a_queue(&steps, NULL);
         if (!declares) {
             close_cancelled(rollback, session);
         }
