@@ -1,34 +1,20 @@
 #include "export/default_type.h"
 
 #include "base/text.h"
-#include "compare/unfinished.h"
 #include "live/object.h"
 #include "live/planned.h"
 #include "records/default_type.h"
 
-/* The name of a classic delay queue with an expiry in `live`, or NULL. */
-static const char *find_delay_queue(const struct lq_live *live,
-                                    const struct lq_topology *plan,
-                                    struct lq_arena *arena)
+/* Names the delay queues with an expiry in `live`; NULL if there is none. */
+static const char *name_delay_queues(const struct lq_live *live,
+                                     const struct lq_topology *plan,
+                                     const char *former)
 {
-    struct lq_policies policies;
+    const struct lq_delay_search search =
+        lq_delay_search_of(plan, live, former ? former : "classic", NULL);
+    const char *const unplanned = lq_name_delay_queues(&search, live, false);
 
-    lq_arena_note(arena, lq_policies_init(&policies, live, arena));
-    for (size_t i = 0; i < live->queues.count && !arena->failed; ++i) {
-        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
-
-        if (lq_target_of_type(queue->type) == LQ_TARGET_CLASSIC &&
-            lq_is_expiring_delay_queue(queue, &policies, false)) {
-            const struct lq_queue *const planned =
-                lq_queue_named(plan, queue->name);
-
-            if (!planned || planned->ownership == LQ_EXTERNAL ||
-                lq_is_expiring_delay_queue(queue, &policies, true)) {
-                return queue->name;
-            }
-        }
-    }
-    return NULL;
+    return unplanned ? unplanned : lq_name_delay_queues(&search, live, true);
 }
 
 /* The member of that name; a missing one becomes `empty`, which is taken. */
@@ -119,20 +105,21 @@ bool lq_convert_default_type(const struct lq_topology *original,
         live = &of_file;
     }
     const bool is_new = !lq_str_equal_or_null(former, "quorum");
-    const char *const delay_queue =
+    const char *const delay_queues =
         is_new && !conversion.forces_default && !arena->failed
-            ? find_delay_queue(live, original, arena)
+            ? name_delay_queues(live, original, former)
             : NULL;
 
-    if (conversion.sets_default && delay_queue) {
-        lq_warning(diags, NULL,
-                   "the default type stays as it is: '%s' seems to be a delay "
-                   "queue that expires, and as a quorum queue it would be "
-                   "deleted with its messages. " LQ_DEFAULT_TYPE_WAYS,
-                   delay_queue);
+    if (conversion.sets_default && delay_queues) {
+        lq_warning(
+            diags, NULL,
+            "the default type stays as it is: as a quorum queue, a delay "
+            "queue that expires is deleted with its messages. That "
+            "seems to apply to %s. " LQ_DEFAULT_TYPE_WAYS,
+            delay_queues);
     } else if (conversion.sets_default) {
         write_default(records, original->vhost, arena);
         name_classic_types(converted, arena);
     }
-    return is_new && !delay_queue;
+    return is_new && !delay_queues;
 }

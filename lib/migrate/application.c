@@ -87,31 +87,15 @@ static bool follow_name(const struct lq_migration *migration,
     return false;
 }
 
-/* The set of the files' queues, also by former names; NULL when out of memory.
- */
-static const struct lq_map *name_queues(const struct lq_topology *plan,
-                                        struct lq_arena *arena)
-{
-    struct lq_map names = {.arena = arena};
-
-    for (size_t i = 0; i < plan->queue_count; ++i) {
-        lq_map_keep(&names, plan->queues[i].name, plan);
-        if (plan->queues[i].renamed_from) {
-            lq_map_keep(&names, plan->queues[i].renamed_from, plan);
-        }
-    }
-    return lq_clone(arena, &names, sizeof(names));
-}
-
 /* For a default in the metadata of a document, which no listed step sets. */
 static void review_default_type(const struct lq_migrate_job *job,
                                 const struct lq_handover *handover)
 {
     struct lq_session *const session = job->session;
 
-    if (!handover->file_queues ||
+    if (!handover->delay_search ||
         lq_default_type_guard(session, handover->default_type, &session->live,
-                              handover->file_queues) == LQ_OK) {
+                              handover->delay_search) == LQ_OK) {
         lq_warning(
             session->diags, job->vhost->all->default_place,
             "the switch makes '%s' the default queue type, also of the delay "
@@ -122,7 +106,7 @@ static void review_default_type(const struct lq_migrate_job *job,
 
 /* If the file changes the default type, gives one handover that and all queues.
  */
-static void add_default_type(const struct lq_migrate_job *job)
+static enum lq_status add_default_type(const struct lq_migrate_job *job)
 {
     const struct lq_array *const items = &job->migration.replaced;
     const char *const type = job->vhost->plan->default_queue_type;
@@ -143,22 +127,25 @@ static void add_default_type(const struct lq_migrate_job *job)
             lq_switched_by(item) && (item->handover || !owner) ? item : owner;
     }
     if (!owner || !type || !former || lq_str_equal(type, former)) {
-        return;
+        return LQ_OK;
     }
     struct lq_handover *const handover = lq_switched_by(owner);
 
     handover->default_type = type;
     handover->former_default_type = former;
-    if (!job->request->forces_default_type) {
-        handover->file_queues =
-            name_queues(job->vhost->all, job->session->diags->arena);
-    }
-    if (job->vhost->name && !job->lists_default_type) {
+    const enum lq_status status =
+        job->request->forces_default_type
+            ? LQ_OK
+            : lq_delay_search_ask(job->session, job->vhost->all, former,
+                                  &handover->delay_search);
+
+    if (status == LQ_OK && job->vhost->name && !job->lists_default_type) {
         review_default_type(job, handover);
     }
     for (size_t i = 0; i < items->count; ++i) {
         (void)adopt(&job->migration, owner, lq_array_pointer(items, i));
     }
+    return status;
 }
 
 /*
@@ -188,7 +175,7 @@ static void join_resumed(const struct lq_migrate_job *job)
     }
 }
 
-void lq_applications_find(struct lq_migrate_job *job)
+enum lq_status lq_applications_find(struct lq_migrate_job *job)
 {
     const struct lq_migration *const migration = &job->migration;
     size_t needed = migration->needed_queues;
@@ -206,9 +193,10 @@ void lq_applications_find(struct lq_migrate_job *job)
                    "an application's queues are not switched together, so it "
                    "must not declare them, unless you raise max-queues by %zu",
                    needed - job->input.free_queues);
-        return;
+        return LQ_OK;
     }
-    add_default_type(job);
+    const enum lq_status status = add_default_type(job);
+
     for (bool grown = true; grown;) {
         grown = false;
         for (size_t i = 0; i < migration->replaced.count; ++i) {
@@ -220,4 +208,5 @@ void lq_applications_find(struct lq_migrate_job *job)
             grown |= follow_name(migration, item, job->session->diags->arena);
         }
     }
+    return status;
 }

@@ -12,8 +12,9 @@ void lq_handovers_join(const struct lq_migration *migration,
  * Adds to each handover the replaced queues of its entries, its retry and
  * dead-letter queues, and those named after its queues. Handovers that share
  * one are joined. If the vhost's default type changes, one handover gets that
- * and all queues. Does nothing if max-queues leaves too little room.
+ * and all queues. Does nothing if max-queues leaves too little room. Returns as
+ * lq_management_get().
  */
-void lq_applications_find(struct lq_migrate_job *job);
+enum lq_status lq_applications_find(struct lq_migrate_job *job) LQ_CHECK;
 
 #endif

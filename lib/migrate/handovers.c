@@ -203,7 +203,7 @@ enum lq_status lq_handovers_find(struct lq_migrate_job *job)
 
     status = status == LQ_OK ? lq_pollers_find(job) : status;
     status = status == LQ_OK ? find_closings(job, &consumers) : status;
-    lq_applications_find(job);
+    status = lq_worse(status, lq_applications_find(job));
     lq_map_init(&job->input.handovers, job->session->diags->arena);
     for (size_t i = 0; i < job->migration.replaced.count; ++i) {
         struct lq_replaced *const item =

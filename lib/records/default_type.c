@@ -11,11 +11,8 @@
 
 /* A change of one vhost's default. */
 struct default_change {
-    const char *former;
-    const char *type;      /* NULL: it stays */
-    bool shows_sent_types; /* only a client has given a queue x-queue-type */
-    struct lq_map planned; /* struct lq_queue, by name and by former name */
-    struct lq_policies policies;
+    const char *type; /* NULL: it stays */
+    struct lq_delay_search search;
 };
 
 /* "quorum" for "rabbit_quorum_queue" too. */
@@ -39,9 +36,10 @@ static bool is_set(const struct lq_queue_facts *facts, const char *argument)
     return lq_setting_of(facts, argument).source > LQ_SET_BY_DEFAULT;
 }
 
-bool lq_is_expiring_delay_queue(const struct lq_live_queue *queue,
-                                const struct lq_policies *policies,
-                                bool in_file)
+/* Of a queue that is not `in_file`, x-expires is sign enough. */
+static bool is_expiring_delay_queue(const struct lq_live_queue *queue,
+                                    const struct lq_policies *policies,
+                                    bool in_file)
 {
     const struct lq_queue_facts facts = lq_facts_of_live(queue, policies);
 
@@ -61,57 +59,67 @@ bool lq_ignores_default_type(const struct lq_live *live)
                                            LQ_DOES_IGNORES_DEFAULT_TYPE);
 }
 
+struct lq_delay_search lq_delay_search_of(const struct lq_topology *plan,
+                                          const struct lq_live *live,
+                                          const char *former,
+                                          const json_t *vhost)
+{
+    struct lq_delay_search search = {.former = short_type(former),
+                                     .planned.arena = live->arena};
+
+    /* a vhost with a default, even classic, writes it into the arguments */
+    search.shows_sent_types =
+        vhost && !lq_read_default_type(vhost, live->arena) && live->version &&
+        !lq_broker_does(lq_version_of(live->version), LQ_DOES_ADDS_QUEUE_TYPE);
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        const struct lq_queue *const queue = &plan->queues[i];
+
+        if (queue->ownership != LQ_EXTERNAL) {
+            lq_map_keep(&search.planned, queue->name, queue);
+        }
+        if (queue->renamed_from) {
+            lq_map_keep(&search.planned, queue->renamed_from, queue);
+        }
+    }
+    return search;
+}
+
 static struct default_change change_of(const struct lq_record_step *step,
                                        const struct lq_topology *plan,
                                        const struct lq_live *live)
 {
-    struct default_change change = {.planned.arena = live->arena};
-
     if (!step || !step->actual || !live->default_queue_type ||
         lq_ignores_default_type(live)) {
-        return change;
+        return (struct default_change){.type = NULL};
     }
-    change.former = short_type(live->default_queue_type);
-    const char *const type = short_type(
-        lq_json_get_text(step->body, "default_queue_type", change.former));
-    if (lq_str_equal(type, change.former)) {
-        return change;
-    }
-    change.type = type;
-    change.shows_sent_types =
-        !lq_read_default_type(step->actual->fields, live->arena) &&
-        live->version &&
-        !lq_broker_does(lq_version_of(live->version), LQ_DOES_ADDS_QUEUE_TYPE);
-    lq_arena_note(live->arena,
-                  lq_policies_init(&change.policies, live, live->arena));
-    plan = plan->whole ? plan->whole : plan;
-    for (size_t i = 0; i < plan->queue_count; ++i) {
-        const struct lq_queue *const queue = &plan->queues[i];
+    const char *const former = short_type(live->default_queue_type);
+    const char *const type =
+        short_type(lq_json_get_text(step->body, "default_queue_type", former));
 
-        lq_map_keep(&change.planned, queue->name, queue);
-        if (queue->renamed_from) {
-            lq_map_keep(&change.planned, queue->renamed_from, queue);
-        }
+    if (lq_str_equal(type, former)) {
+        return (struct default_change){.type = NULL};
     }
-    return change;
+    return (struct default_change){
+        type, lq_delay_search_of(plan->whole ? plan->whole : plan, live, former,
+                                 step->actual->fields)};
 }
 
 /* Whether a client may have declared a queue, and left its type to the vhost.
  */
-static bool may_be_untyped(const struct default_change *change,
+static bool may_be_untyped(const struct lq_delay_search *search,
                            const struct lq_live_queue *queue)
 {
     const struct lq_queue *const planned =
-        lq_map_get(&change->planned, queue->name);
+        lq_map_get(&search->planned, queue->name);
 
     if (!takes_default(queue) || lq_is_temporary(queue->name) ||
-        lq_target_of_type(queue->type) != lq_target_of_type(change->former)) {
+        lq_target_of_type(queue->type) != lq_target_of_type(search->former)) {
         return false;
     }
     /* an entry's clients send a type; another planned queue may have its type
        from lilyq */
     return planned ? !planned->logical
-                   : !(change->shows_sent_types &&
+                   : !(search->shows_sent_types &&
                        lq_live_text(queue, "x-queue-type"));
 }
 
@@ -120,7 +128,7 @@ static bool will_differ(const struct default_change *change,
                         const struct lq_live_queue *queue)
 {
     const struct lq_queue *const planned =
-        lq_map_get(&change->planned, queue->name);
+        lq_map_get(&change->search.planned, queue->name);
 
     return !planned || (lq_str_equal(planned->name, queue->name) &&
                         lq_queue_type_name(planned) &&
@@ -128,34 +136,34 @@ static bool will_differ(const struct default_change *change,
                                       change->type));
 }
 
-static bool harms_delay_queues(const struct default_change *change)
+static bool harms_delay_queues(const char *type)
 {
-    return change->type && !lq_str_equal(change->type, "classic");
+    return !lq_str_equal(short_type(type), "classic");
 }
 
 /* What becomes of a delay queue under a default that harms it. */
-static const char *harm_of(const struct default_change *change)
+static const char *harm_of(const char *type)
 {
-    return lq_str_equal(change->type, "quorum")
+    return lq_str_equal(short_type(type), "quorum")
                ? "is deleted with its messages, since declaring a quorum queue "
                  "does not renew its expiry"
                : "is refused (406), since a stream cannot expire";
 }
 
-/* Names the delay queues that the files have, or else lack: "'a' and 2 more".
- */
-static const char *name_delay_queues(const struct default_change *change,
-                                     const struct lq_live *live, bool in_file)
+const char *lq_name_delay_queues(const struct lq_delay_search *search,
+                                 const struct lq_live *live, bool in_file)
 {
+    struct lq_policies policies;
     const char *first = NULL;
     size_t more = 0;
 
+    lq_arena_note(live->arena, lq_policies_init(&policies, live, live->arena));
     for (size_t i = 0; i < live->queues.count && !live->arena->failed; ++i) {
         const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
 
-        if ((lq_map_get(&change->planned, queue->name) != NULL) == in_file &&
-            may_be_untyped(change, queue) &&
-            lq_is_expiring_delay_queue(queue, &change->policies, in_file)) {
+        if ((lq_map_get(&search->planned, queue->name) != NULL) == in_file &&
+            may_be_untyped(search, queue) &&
+            is_expiring_delay_queue(queue, &policies, in_file)) {
             more += first != NULL;
             first = first ? first : lq_shown(live->arena, queue->name);
         }
@@ -165,25 +173,38 @@ static const char *name_delay_queues(const struct default_change *change,
                  : NULL;
 }
 
+const char *lq_default_type_obstacle(const struct lq_delay_search *search,
+                                     const struct lq_live *live,
+                                     const char *type)
+{
+    const char *const queues =
+        harms_delay_queues(type) && !lq_ignores_default_type(live)
+            ? lq_name_delay_queues(search, live, false)
+            : NULL;
+
+    return queues ? lq_format(live->arena,
+                              "the default type '%s' can lose messages: a "
+                              "delay queue that "
+                              "expires, and that a client declares without a "
+                              "type, %s. That "
+                              "seems to apply to %s, which the file "
+                              "lacks. " LQ_DEFAULT_TYPE_WAYS,
+                              type, harm_of(type), queues)
+                  : NULL;
+}
+
 void lq_default_type_check(struct lq_records_job *job,
                            struct lq_record_step *step,
                            const struct lq_topology *plan,
                            const struct lq_live *live)
 {
     const struct default_change change = change_of(step, plan, live);
-    const char *const queues =
-        harms_delay_queues(&change) && !job->forces_default_type
-            ? name_delay_queues(&change, live, false)
+    const char *const reason =
+        change.type && !job->forces_default_type
+            ? lq_default_type_obstacle(&change.search, live, change.type)
             : NULL;
 
-    if (queues) {
-        const char *const reason = lq_format(
-            live->arena,
-            "the default type '%s' can lose messages: a delay queue that "
-            "expires, and that a client declares without a type, %s. That "
-            "seems to apply to %s, which the file lacks. " LQ_DEFAULT_TYPE_WAYS,
-            change.type, harm_of(&change), queues);
-
+    if (reason) {
         lq_error(job->diags, &step->record->place, "%s", reason);
         lq_records_mark_conflict(job, step, reason);
     }
@@ -195,14 +216,15 @@ static void warn_of_delay_queues(const struct lq_records_job *job,
                                  const struct default_change *change,
                                  const struct lq_live *live)
 {
-    const char *const in_file = name_delay_queues(change, live, true);
+    const char *const in_file =
+        lq_name_delay_queues(&change->search, live, true);
     const char *const text = lq_format(
         live->arena,
         "a delay queue that a client declares with x-expires and no type (%s) "
         "%s, once the default type is '%s'",
         in_file ? lq_format(live->arena, "check %s", in_file)
                 : "Symfony and Laravel declare them on demand",
-        harm_of(change), change->type);
+        harm_of(change->type), change->type);
 
     lq_warning(job->diags, &step->record->place, "%s", text);
     lq_warning_brief(job->diags, (struct lq_review_brief){LQ_HARM_LOSS, text,
@@ -225,13 +247,14 @@ void lq_default_type_warn(const struct lq_records_job *job,
     if (!change.type || step->outcome.result == LQ_CONFLICT) {
         return;
     }
-    if (harms_delay_queues(&change)) {
+    if (harms_delay_queues(change.type)) {
         warn_of_delay_queues(job, step, &change, live);
     }
     for (size_t i = 0; i < live->queues.count; ++i) {
         const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
 
-        if (may_be_untyped(&change, queue) && will_differ(&change, queue) &&
+        if (may_be_untyped(&change.search, queue) &&
+            will_differ(&change, queue) &&
             !(deleted && lq_map_get(deleted, queue->name))) {
             lq_buffer_add(&names,
                           lq_format(names.arena, "%s'%s'",
@@ -244,7 +267,7 @@ void lq_default_type_warn(const struct lq_records_job *job,
                    "with the default type '%s', the broker refuses to declare "
                    "an existing %s queue without 'x-queue-type': first give "
                    "that argument to the applications that declare %s",
-                   change.type, change.former, lq_buffer_text(&names));
+                   change.type, change.search.former, lq_buffer_text(&names));
     }
     for (size_t i = 0; i < queues.count; ++i) {
         lq_warning_about(job->diags, LQ_HARM_OTHER,

@@ -20,13 +20,37 @@
     "delay[arguments]); once it does, or to accept the loss, give "            \
     "'--force-default-type'"
 
+/* What tells such delay queues from the other queues of a virtual host. */
+struct lq_delay_search {
+    const char *former;    /* the default type so far */
+    bool shows_sent_types; /* only a client has given a queue x-queue-type */
+    struct lq_map planned; /* struct lq_queue, by name and by former name */
+};
+
 /*
- * Whether a queue seems to be such a delay queue. Of one that is not `in_file`,
- * x-expires is sign enough. `policies` are those of the queue's virtual host.
+ * For the queues of `plan`, and the broker that `live` shows. `vhost` is the
+ * API's object for the virtual host; if it is NULL, no x-queue-type is taken to
+ * be a client's. The result lives in the arena of `live`.
  */
-bool lq_is_expiring_delay_queue(const struct lq_live_queue *queue,
-                                const struct lq_policies *policies,
-                                bool in_file);
+struct lq_delay_search lq_delay_search_of(const struct lq_topology *plan,
+                                          const struct lq_live *live,
+                                          const char *former,
+                                          const json_t *vhost);
+
+/*
+ * Names the delay queues of `live` that the plan has, or else those that it
+ * lacks: "'a' and 2 more", in the arena of `live`. NULL if there is none.
+ */
+const char *lq_name_delay_queues(const struct lq_delay_search *search,
+                                 const struct lq_live *live, bool in_file);
+
+/*
+ * Why `type` must not become the default, with the ways on: it would harm a
+ * delay queue of `live` that the plan lacks. NULL if there is no such reason.
+ */
+const char *lq_default_type_obstacle(const struct lq_delay_search *search,
+                                     const struct lq_live *live,
+                                     const char *type);
 
 /* Whether the broker is known to be too old to change a default. */
 bool lq_ignores_default_type(const struct lq_live *live);

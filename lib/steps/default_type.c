@@ -8,11 +8,18 @@
 #include "transfer/poll.h"
 #include "json/dump.h"
 
+static const char *path_of_vhost(const struct lq_session *session)
+{
+    struct lq_arena *const arena = session->diags->arena;
+
+    return lq_format(arena, "vhosts/%s",
+                     lq_url_encode(arena, session->client->vhost));
+}
+
 enum lq_status lq_default_type_set(struct lq_session *session, const char *type)
 {
     struct lq_arena *const arena = session->diags->arena;
-    const char *const path = lq_format(
-        arena, "vhosts/%s", lq_url_encode(arena, session->connection.vhost));
+    const char *const path = path_of_vhost(session);
     struct lq_response response;
     json_t *vhost = NULL;
     enum lq_status status = type ? lq_management_json(session->management, path,
@@ -37,45 +44,39 @@ enum lq_status lq_default_type_set(struct lq_session *session, const char *type)
                : status;
 }
 
+enum lq_status lq_delay_search_ask(struct lq_session *session,
+                                   const struct lq_topology *plan,
+                                   const char *former,
+                                   const struct lq_delay_search **out)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    json_t *vhost = NULL;
+    const enum lq_status status = lq_management_json(
+        session->management, path_of_vhost(session), LQ_JSON_IF_OK, &vhost);
+    const struct lq_delay_search search =
+        lq_delay_search_of(plan, &session->live, former, vhost);
+
+    *out = lq_clone(arena, &search, sizeof(search));
+    return lq_arena_status(arena, status);
+}
+
 enum lq_status lq_default_type_guard(struct lq_session *session,
                                      const char *type,
                                      const struct lq_live *live,
-
-                                     const struct lq_map *planned)
+                                     const struct lq_delay_search *search)
 {
-    const bool shows_sent_types =
-        !lq_broker_does(session->version, LQ_DOES_ADDS_QUEUE_TYPE);
-    struct lq_policies policies;
+    const char *const reason =
+        lq_str_equal_or_null(session->live.default_queue_type, type)
+            ? NULL
+            : lq_default_type_obstacle(search, live, type);
 
-    if (lq_str_equal(type, "classic") || lq_ignores_default_type(live) ||
-        lq_str_equal_or_null(session->live.default_queue_type, type)) {
-        return LQ_OK;
-    }
-    const enum lq_status status =
-        lq_policies_init(&policies, live, session->diags->arena);
-
-    for (size_t i = 0; i < live->queues.count && status == LQ_OK; ++i) {
-        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
-
-        if (!lq_map_get(planned, queue->name) &&
-            !(shows_sent_types && lq_live_text(queue, "x-queue-type")) &&
-            lq_target_of_type(queue->type) == LQ_TARGET_CLASSIC &&
-            lq_is_expiring_delay_queue(queue, &policies, false)) {
-            return lq_session_refuse(
-                session,
-                "the default type '%s' can lose messages: '%s' seems to be a "
-                "delay queue that relies on each declaration to renew its "
-                "expiry, which only a classic queue "
-                "does. " LQ_DEFAULT_TYPE_WAYS,
-                type, queue->name);
-        }
-    }
-    return status;
+    return lq_arena_status(
+        live->arena, reason ? lq_session_refuse(session, "%s", reason) : LQ_OK);
 }
 
 enum lq_status lq_default_type_guard_again(struct lq_session *session,
                                            const char *type,
-                                           const struct lq_map *planned)
+                                           const struct lq_delay_search *search)
 {
     static const struct lq_live_wants wants = {.policies = true};
     struct lq_scratch_arena scratch;
@@ -87,6 +88,6 @@ enum lq_status lq_default_type_guard_again(struct lq_session *session,
                     session->diags, &live);
     return lq_scratch_leave(
         &scratch, status == LQ_OK
-                      ? lq_default_type_guard(session, type, &live, planned)
+                      ? lq_default_type_guard(session, type, &live, search)
                       : status);
 }

@@ -63,8 +63,8 @@ struct lq_handover {
     /* Of the vhost, if that changes with the queues; else both are NULL. */
     const char *default_type;
     const char *former_default_type;
-    /* A set, to check that change for delay queues; NULL if it is forced. */
-    const struct lq_map *file_queues;
+    /* To check that change for delay queues; NULL if it is forced. */
+    const struct lq_delay_search *delay_search;
     /* Results of its switch, for the rollback: see switch/decide.c. */
     enum lq_switch_state state;
     struct lq_closed closed;

@@ -107,7 +107,7 @@ fi
 on_broker export --to-quorum
 hasnt "$err" --default-type 'export does not recommend the default beside a delay queue'
 on_broker export --to-quorum --default-type
-like "$(jq .vhosts <<<"$out") $err" "^null .*stays as it is: 'later'" 'nor write it'
+like "$(jq .vhosts <<<"$out") $err" "^null .*stays as it is: .*'later'" 'nor write it'
 on_broker export --to-quorum --default-type --force-default-type
 has "$out" '"default_queue_type": "quorum"' 'unless it is forced'
 

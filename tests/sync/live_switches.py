@@ -391,13 +391,18 @@ def stops_if_the_hold_misses_a_publisher_behind_a_single_consumer(test):
     assert "by name during the hold" in said and type_of(test) == "classic", said
 
 
-def keeps_the_default_type_beside_a_delay_queue(test, where):
-    """The default is in the document's own metadata, or the queue comes during the run."""
+def keeps_the_default_type_beside_a_delay_queue(test, where, former=None):
+    """The default is in the document's own metadata, or the queue comes during the run.
+
+    With a `former` default, the broker gives the queue an x-queue-type that no client has sent.
+    """
     def declare(data=None):
         if data is None or request(UNBIND, "jobs", *ROUTE) in data:
             test.vhost.channel.queue_declare("later", durable=True, arguments={"x-expires": 10**6})
 
     name = test.vhost.name
+    if former:
+        broker.api("PUT", f"vhosts/{name}", {"default_queue_type": former})
     deploy(test, typed("classic"))
     after = {key: [{**item, "vhost": name} for item in items]
              for key, items in typed("quorum").items()}
@@ -481,4 +486,5 @@ CASES = [
     (switches_a_neighbour_while_a_queue_is_refilled, "quorum"),
 ]
 if broker.version() >= (3, 13):
-    CASES += [(keeps_the_default_type_beside_a_delay_queue, each) for each in ("metadata", "late")]
+    CASES += [(keeps_the_default_type_beside_a_delay_queue, where, former)
+              for where in ("metadata", "late") for former in (None, "classic")]

@@ -256,9 +256,9 @@ static enum lq_status prepare(struct lq_switch_run *run,
                                        attempt->order == LQ_DELETE_THEN_CLOSE);
     }
     /* a client may have declared a delay queue while the consumers worked */
-    if (status == LQ_OK && !goes_back(run) && handover->file_queues) {
+    if (status == LQ_OK && !goes_back(run) && handover->delay_search) {
         status = lq_default_type_guard_again(session, handover->default_type,
-                                             handover->file_queues);
+                                             handover->delay_search);
     }
     status = status == LQ_OK ? lq_check_leaders(stage) : status;
     status = status == LQ_OK ? lq_guard_bindings(stage) : status;
