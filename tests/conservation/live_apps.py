@@ -106,3 +106,12 @@ def await_consumers(vhost, count):
         return sum(bool(each["channel_details"]) for each in consumers) >= count
 
     broker.wait_until(are_shown, "the management API shows the consumers")
+
+
+def await_polling(vhost, queue):
+    """Wait until the management API, which lags, shows a worker that finds its queue empty."""
+    def is_shown():
+        found = broker.api("GET", f"queues/{vhost.name}/{queue}")
+        return found.get("message_stats", {}).get("get_empty", 0) > 1
+
+    broker.wait_until(is_shown, "the management API shows the worker")

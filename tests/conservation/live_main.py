@@ -330,6 +330,9 @@ class Trial:
                 running.enter_context(consumer)
             live_apps.await_consumers(self.vhost, sum(len(each.queues) for each in self.consumers
                                                       if each.habit not in UNSEEN_HABITS))
+            for each in self.consumers:
+                if each.habit == "polling":
+                    live_apps.await_polling(self.vhost, *each.queues)
             with contextlib.ExitStack() as publishing:
                 for publisher in self.publishers:
                     publishing.enter_context(publisher)
