@@ -171,8 +171,15 @@ static enum lq_status verify(struct lq_session *session,
     if (is_old(back, queue->name)) {
         return LQ_OK;
     }
-    const enum lq_status status = lq_members_require(session, &check);
-    return status == LQ_OK ? lq_leader_renew(session, &queue, 1) : status;
+    enum lq_status status = lq_members_require(session, &check);
+    uint64_t saved_at = 0;
+
+    if (status == LQ_OK) {
+        status = lq_leader_renew(session, &queue, 1, &saved_at);
+    }
+    return status == LQ_OK
+               ? lq_session_sleep(session, lq_millis_until(saved_at))
+               : status;
 }
 
 /*

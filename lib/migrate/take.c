@@ -62,9 +62,22 @@ static enum lq_status renew_replacements(const struct lq_migrate_job *job)
             lq_array_add(&queues, &queue, arena);
         }
     }
-    return arena->failed
-               ? LQ_NOMEM
-               : lq_leader_renew(job->session, queues.items, queues.count);
+    uint64_t *const saved_at =
+        lq_alloc_array(arena, queues.count + 1, sizeof(*saved_at));
+    const enum lq_status status =
+        arena->failed ? LQ_NOMEM
+                      : lq_leader_renew(job->session, queues.items,
+                                        queues.count, saved_at);
+
+    /* the consumers of other queues need not wait for the new queues */
+    for (size_t i = 0; i < queues.count && status == LQ_OK; ++i) {
+        const struct lq_queue *const queue = lq_array_pointer(&queues, i);
+        struct lq_replaced *const item =
+            lq_map_get(&job->migration.replaced_index, queue->name);
+
+        item->saved_at = saved_at[i];
+    }
+    return status;
 }
 
 /* Once an access token has expired, not even a rollback can log in. */
@@ -252,6 +265,15 @@ static void roll_back(struct lq_migrate_job *job,
                        "queue '%s' takes over from queue '%s', which the "
                        "rollback does not delete: repeat the command to finish",
                        step->planned->name, old_name);
+        }
+    }
+    /* the rollback plans anew, and would not know of a renewed queue */
+    for (size_t i = 0; i < job->migration.replaced.count; ++i) {
+        const struct lq_replaced *const item =
+            lq_array_pointer(&job->migration.replaced, i);
+
+        while (lq_now_millis() < item->saved_at) {
+            lq_sleep(lq_millis_until(item->saved_at));
         }
     }
     lq_roll_back(&rollback);

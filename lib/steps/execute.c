@@ -363,6 +363,15 @@ static enum lq_status track_queues(struct lq_execution *execution)
         track_queue(execution, step->name);
         track_queue(execution, step->to);
         track_queue(execution, step->partner);
+        struct lq_queue_run *const original =
+            step->replaced
+                ? lq_queue_run_of(execution,
+                                  step->replaced->planned[LQ_ORIGINAL]->name)
+                : NULL;
+
+        if (original) {
+            original->saved_at = step->replaced->saved_at;
+        }
     }
     return lq_arena_status(arena, LQ_OK);
 }

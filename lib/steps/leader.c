@@ -204,7 +204,7 @@ static enum lq_status replace_unless_used(struct lq_session *session,
 
 enum lq_status lq_leader_renew(struct lq_session *session,
                                const struct lq_queue *const *queues,
-                               size_t count)
+                               size_t count, uint64_t *saved_at)
 {
     struct lq_arena *const arena = session->diags->arena;
     struct lq_depth *const depths =
@@ -217,13 +217,16 @@ enum lq_status lq_leader_renew(struct lq_session *session,
     for (size_t i = 0; i < count && status == LQ_OK; ++i) {
         const char *const name = queues[i]->name;
 
+        saved_at[i] = 0;
         depths[i] = lq_depth_of(name);
         if (lq_live_queue(&session->live, name) && !is_led_to(session, name)) {
             status = lq_depth_read(session, &depths[i], 1);
         }
         if (depths[i].exists &&
             depths[i].total.value + depths[i].consumers == 0) {
+            /* it has had no binding since the survey, so the proof began then */
             depths[i] = lq_depth_of(name);
+            depths[i].since = depths[i].active_at = session->surveyed_at;
             deletions[renewed++] = (struct lq_deletion){
                 .depth = &depths[i], .replacement = queues[i]};
         }
@@ -232,5 +235,11 @@ enum lq_status lq_leader_renew(struct lq_session *session,
         return status;
     }
     status = replace_unless_used(session, deletions, renewed);
-    return status == LQ_OK ? lq_leader_settle(session) : status;
+    for (size_t i = 0; i < renewed; ++i) {
+        if (deletions[i].replaced_at > 0) {
+            saved_at[deletions[i].depth - depths] =
+                deletions[i].replaced_at + LQ_QUORUM_SAVE_MILLIS;
+        }
+    }
+    return status;
 }

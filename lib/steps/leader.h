@@ -36,10 +36,11 @@ enum lq_status lq_leader_restore(struct lq_session *session,
 /*
  * Deletes and declares again those of the replacement queues that were never
  * used. That ends a member of the former queue which missed its deletion, and
- * whose log is too short to show that.
+ * whose log is too short to show that. `saved_at` gets an lq_now_millis() for
+ * each queue, before which it must get no message; 0 for a queue that stays.
  */
 enum lq_status lq_leader_renew(struct lq_session *session,
                                const struct lq_queue *const *queues,
-                               size_t count) LQ_CHECK;
+                               size_t count, uint64_t *saved_at) LQ_CHECK;
 
 #endif

@@ -94,6 +94,9 @@ struct lq_replaced {
     bool outgrows_old;  /* once moved, its messages may not fit the old queue */
     bool drops_expired; /* the new queue has a TTL, and no dead-letter exchange
                          */
+    /* Before this lq_now_millis(), it must get no message: lq_leader_renew().
+     */
+    uint64_t saved_at;
     struct lq_queue_limits former; /* of the old queue, before the run */
     /* of each holder, when messages move to it */
     struct lq_queue_limits limits[LQ_HOLDER_COUNT];

@@ -137,6 +137,7 @@ enum lq_status lq_session_survey(struct lq_session *session)
         lq_live_fetch(session->client, &wants, &session->live);
     session->diags->arena = arena;
     session->surveyed = status == LQ_OK;
+    session->surveyed_at = lq_now_millis();
     for (size_t i = 0; session->surveyed && session->assumes_idle &&
                        i < session->live.queues.count;
          ++i) {

@@ -47,6 +47,7 @@ struct lq_session {
     struct lq_connection connection; /* to open consumers and publishers */
     const char *address;             /* "host:5672", printable */
     bool surveyed;                   /* `live` shows the virtual host */
+    uint64_t surveyed_at;            /* lq_now_millis() when that was read */
     struct lq_live live;
     struct lq_broker *control; /* for declarations */
     struct lq_stages stages; /* on `control`, with room for a request or more */
