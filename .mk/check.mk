@@ -122,7 +122,7 @@ VERSION_SCRIPTS_NEWEST := $(patsubst %,tests/%.t,conservation/records definition
 
 .PHONY: check check-brokers check-conservation check-debian13 check-faults check-frameworks \
 	check-hazards check-more check-san check-slow check-valgrind check-versions coverage \
-	plain-build san-build units
+	packages-for-ci plain-build san-build units
 
 units: $(UNIT_BINARIES) $(DRIVERS) $(UNGUARDED) ## build the unit tests, and the programs that test scripts run
 
@@ -158,6 +158,9 @@ plain-build: ## install what tests need, and build with -Werror
 	.mk/packages $(TEST_PACKAGES)
 	$(MAKE) -j$(JOBS) STRICT=-Werror all $(DRIVERS) $(UNGUARDED) $(PLAIN_UNITS) \
 		$(BUILD)/fail_alloc.so $(BENCH_PROGRAMS)
+
+packages-for-ci: ## install what `lint-new`, `bench-instructions` and `dist` need
+	.mk/packages $(LINT_NEW_PACKAGES) $(BENCH_PACKAGES) $(DIST_PACKAGES)
 
 san-build: ## build the program, unit tests and fuzzers with sanitizers
 	+$(SAN_MAKE) -j$(JOBS) STRICT=-Werror units fuzzers
