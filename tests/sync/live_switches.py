@@ -41,11 +41,12 @@ def is_shown(test, worker):
 class Late(Worker):
     """Connects again once `returns` is set, and keeps a connection that found no queue."""
 
-    returns, has_missed = None, False
+    returns, is_away, has_missed = None, False, False
 
     def serve(self, channel):
         if self.times_closed == 1:
             broker.disconnect(channel)
+            self.is_away = True
             broker.wait_until(lambda: self.returns, "the queue is missing")
             channel = self.vhost.connect(1, self.name)
             self.has_missed = True
@@ -98,6 +99,7 @@ def resumes_each_application_by_itself(test):
         in_background(lambda: all(kinds(test).get(name) == "quorum" for name in names),
                       lambda: test.lilyq.process.kill())
         run(test, typed("quorum", *names), *LIVE, *PATIENT, status=-signal.SIGKILL)
+        test.vhost.await_no_locks()
         with Worker(test, queues=["mail"], name="tolerant"):
             broker.wait_until(lambda: all(test.vhost.channel.queue_declare(
                 name, passive=True).method.consumer_count for name in names[:2]), "both have one")
@@ -117,6 +119,8 @@ def refuses_a_plain_run_while_a_client_has_missed_its_queue(test):
     with traffic(test, worker):
         with relay.Relay(PORT, Watch, after_the_deletion(kill)) as proxy:
             run(test, typed("quorum"), *LIVE, *PATIENT, port=proxy.port, status=-signal.SIGKILL)
+        test.vhost.await_no_locks()
+        broker.wait_until(lambda: worker.is_away, "the client is away")
         run(test, typed("quorum"), "sync", "-n", status=3)  # nobody has returned yet
         worker.returns = True
         broker.wait_until(lambda: worker.has_missed and is_shown(test, worker), "it is shown")
@@ -211,6 +215,7 @@ def resumes_a_polled_queue_without_a_trial(test):
           relay.Relay(PORT, Watch, after_the_deletion(kill)) as proxy):
         broker.wait_until(lambda: statistics(test, "get_empty") > 1, "the API shows the worker")
         run(test, typed("quorum"), *LIVE, port=proxy.port, status=-signal.SIGKILL)
+        test.vhost.await_no_locks()
         ledger.fill(test.vhost.channel, ROUTE, "jobs", 200)
         said = run(test, typed("quorum"), *LIVE, *HASTY).stderr
         await_handling(poller, ledger)
