@@ -240,9 +240,9 @@ def switches_a_neighbour_while_a_queue_is_refilled(test, kind):
             if request(DELETE, name) in data and not target.ids():
                 target.fill(test.vhost.channel, ("shop", name), name, count)
 
-    def await_the_new_queue(_channel):
+    def await_the_new_queue(name):
         broker.wait_until(
-            lambda: test.vhost.topology().queues.get("jobs", {}).get("x-max-length") == 41,
+            lambda: test.vhost.topology().queues.get(name, {}).get("x-max-length") == 41,
             "the queue is replaced")
 
     deploy(test, document(40))
@@ -251,7 +251,8 @@ def switches_a_neighbour_while_a_queue_is_refilled(test, kind):
     mail.work, mail.prefetch = 5, 1
     test.fill(range(20), key="mail")
     with listed(test, jobs, mail), relay.Relay(PORT, Watch, send) as proxy:
-        jobs.prepare = await_the_new_queue
+        jobs.prepare = lambda _channel: await_the_new_queue("jobs")
+        mail.prepare = lambda _channel: await_the_new_queue("mail")
         said = run(test, document(41), *LIVE, *PATIENT, port=proxy.port).stderr
         await_handling(jobs, ledger)
     assert re.findall(r"queue '(\w+)' is in service again", said) == ["mail", "jobs"], said
