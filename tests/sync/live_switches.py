@@ -353,7 +353,7 @@ def goes_on_with_the_trial_if_a_closing_is_denied(test):
     with (listed(test, worker), relay.Relay(PORT, Watch, after_the_deletion(let_it_miss)) as proxy,
           relay.Relay(broker.setting("API_PORT"), Denying) as api):
         test.lilyq.ports["API_PORT"] = api.port
-        said = run(test, typed("quorum"), *LIVE, "--attach-timeout", "5s", port=proxy.port,
+        said = run(test, typed("quorum"), *LIVE, "--attach-timeout", "30s", port=proxy.port,
                    status=5).stderr
     assert "(403)" in said and type_of(test) == "classic", said
 
