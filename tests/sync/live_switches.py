@@ -387,8 +387,25 @@ def stops_if_the_hold_misses_a_publisher_behind_a_single_consumer(test):
     def document(kind):
         return typed(kind, single_active_consumer=True)
 
+    class Sending(relay.Link):
+        """The watch after the closing is short, and a stalled publisher would miss it."""
+
+        closes = False
+
+        def forward(self, side, data):
+            if side == relay.CLIENT:
+                self.closes |= data.startswith(b"DELETE /api/connections")
+            elif self.closes:
+                self.closes = False
+                broker.wait_until(lambda: worker.times_closed, "the worker is closed")
+                test.fill([0], exchange="")
+            super().forward(side, data)
+
     deploy(test, document("classic"))
-    with traffic(test, Worker(test, delay=3), route=("", "jobs")):
+    worker = Worker(test, delay=3)
+    with (traffic(test, worker, route=("", "jobs")),
+          relay.Relay(broker.setting("API_PORT"), Sending) as api):
+        test.lilyq.ports["API_PORT"] = api.port
         broker.wait_until(lambda: broker.api(
             "GET", f"exchanges/{test.vhost.name}/amq.default").get("message_stats", {}).get(
                 "publish_in_details", {}).get("rate"), "the API shows the publisher")
