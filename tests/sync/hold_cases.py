@@ -15,6 +15,7 @@ from live_cases import HASTY, PATIENT, Worker, declaring, listed
 from migrate import TEMPORARY, definitions, queue, run, type_of
 
 import broker
+import relay
 import states
 from fixture import publish
 
@@ -140,13 +141,31 @@ def still_refuses_dead_letters_by_name_and_a_rename(test):
         assert "--hold-publishers" not in result.stderr, result
 
 
-def rolls_back(test, command, words, kind="classic"):
+def rolls_back(test, command, words, kind="classic", publishing=publisher):
     run(test, unbound("classic"), "apply")
-    with publisher(test) as confirmed:
+    with publishing(test) as confirmed:
         result = sync(test, unbound("quorum"), command, status=5)
     assert words in result.stderr and "every queue is in service" in result.last_line, result
     assert "s3cret" not in result.stderr, result
     assert_has(test, confirmed, kind=kind)
+
+
+def rolls_back_for_a_publisher_that_is_not_held(test):
+    """A stalled publisher would seem held, so each count during the hold waits for a message."""
+    @contextlib.contextmanager
+    def publishing(_test):
+        def await_a_message(data):
+            if b"enable_queue_totals" in data and path(test, "held").exists():
+                sent = len(confirmed) + 1  # one may be on its way
+                broker.wait_until(lambda: len(confirmed) > sent, "a further message is sent")
+
+        with (publisher(test) as confirmed,
+              relay.Relay(broker.setting("API_PORT"), relay.Watch, await_a_message) as api):
+            test.lilyq.ports["API_PORT"] = api.port
+            yield confirmed
+
+    rolls_back(test, "touch held; echo held; cat; rm held", "got a message by name during the hold",
+               publishing=publishing)
 
 
 def gives_up_on(test, command, words, kind):
@@ -290,7 +309,7 @@ CASES = [
     (rolls_back, "KEY=s3cret; echo no node >&2; exit 3", "status 3 before it printed a line (it "
      "said: no node)"),
     (rolls_back, "echo held", "while it was to hold"),
-    (rolls_back, "echo held; cat", "got a message by name during the hold"),
+    (rolls_back_for_a_publisher_that_is_not_held,),
     (rolls_back, PAUSE + "; exit 1", "when it was to release", "quorum"),
     (releases_after, signal.SIGINT),
     (releases_after, signal.SIGKILL),
