@@ -88,6 +88,13 @@ def fill(test, name="jobs"):
     await_count(test, name, 30)
 
 
+def await_connection(test):
+    """Wait for the name of the worker's connection, which the API may show after its consumer."""
+    broker.wait_until(lambda: any(
+        each.get("user_provided_name") == "shop-7"
+        for each in broker.api("GET", f"vhosts/{test.vhost.name}/connections")), "it is shown")
+
+
 def capped(limit):
     return definitions(queue("jobs"), policies=[policy("cap", "^jobs$", max_length=limit)])
 
@@ -103,6 +110,7 @@ def shows_a_replacement_with_its_backlog(test):
 def names_the_connection_that_live_closes(test):
     deploy(test, typed("classic"))
     with listed(test, Worker(test)):
+        await_connection(test)
         said = compare(test, typed("quorum"), "--live")
         assert "closes connection 'shop-7'" in said, said
         assert "'--live'" in compare(test, typed("quorum"), status=4)
@@ -112,6 +120,7 @@ def sees_a_consumer_that_its_queue_does_not_count_yet(test):
     uncounted = b"message_bytes,consumers", b"message_bytes"
     deploy(test, typed("classic"))
     with listed(test, Worker(test)):
+        await_connection(test)
         said = compare(test, typed("quorum"), "--live", change=uncounted)
         assert "closes connection 'shop-7'" in said, said
         compare(test, typed("quorum"), status=4, change=uncounted)
@@ -145,6 +154,7 @@ def says_whether_a_closed_connection_publishes(test, mode, words):
 
     deploy(test, typed("classic"))
     with listed(test, Worker(test, prepare)):
+        await_connection(test)
         broker.wait_until(lambda: mode == "nothing" or is_shown(), "the API shows the channel")
         text, markdown, saved = dry_runs(test, typed("quorum"), "--live")
         hidden = compare(test, typed("quorum"), "--live", change=(b"=rates_mode", b"=node"))
