@@ -188,7 +188,7 @@ const char *lq_default_type_obstacle(const struct lq_delay_search *search,
                               "expires, and that a client declares without a "
                               "type, %s. That "
                               "seems to apply to %s, which the file "
-                              "lacks. " LQ_DEFAULT_TYPE_WAYS,
+                              "does not declare. " LQ_DEFAULT_TYPE_WAYS,
                               type, harm_of(type), queues)
                   : NULL;
 }
