@@ -11,6 +11,7 @@
 #include "steps/execute.h"
 #include "steps/leader.h"
 #include "steps/private_copy.h"
+#include "steps/stage.h"
 #include "transfer/members.h"
 #include "transfer/poll.h"
 
@@ -156,7 +157,7 @@ static bool is_old(const struct lq_migration *back, const char *queue)
 /* Makes sure that no member of the deleted queue is left in its replacement. */
 static enum lq_status verify(struct lq_session *session,
                              const struct lq_migration *back,
-                             const struct lq_queue *queue)
+                             const struct lq_queue *queue, struct lq_hold *hold)
 {
     /* if the queue is missing, its temporary queue tells about the nodes */
     const char *const names[] = {
@@ -175,11 +176,30 @@ static enum lq_status verify(struct lq_session *session,
     uint64_t saved_at = 0;
 
     if (status == LQ_OK) {
-        status = lq_leader_renew(session, &queue, 1, &saved_at);
+        status = lq_leader_renew(session,
+                                 &(struct lq_renewal){.queues = &queue,
+                                                      .count = 1,
+                                                      .hold = hold,
+                                                      .is_polled = true,
+                                                      .saved_at = &saved_at});
     }
     return status == LQ_OK
                ? lq_session_sleep(session, lq_millis_until(saved_at))
                : status;
+}
+
+/* Whether the steps declare the queue with that name; any queue for NULL. */
+static bool declares_a_queue(const struct lq_steps *steps, const char *name)
+{
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(steps, i);
+
+        if (step->kind == LQ_STEP_DECLARE_QUEUE &&
+            (!name || lq_str_equal(step->name, name))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /*
@@ -187,17 +207,22 @@ static enum lq_status verify(struct lq_session *session,
  * and so does a policy that its temporary queue needs. False if it has no
  * steps.
  */
-static bool leave_out(const struct lq_queue *queue, struct lq_migration *back,
-                      struct lq_arena *arena)
+static bool leave_out(const struct lq_rollback *rollback,
+                      const struct lq_queue *queue, struct lq_migration *back)
 {
+    struct lq_diags *const diags = rollback->failed->diags;
     struct lq_steps *const steps = &back->steps;
     const struct lq_policy_use *const use =
-        lq_map_get(&back->policy_of,
-                   lq_name_join(arena, queue->name, LQ_TEMPORARY_SUFFIX));
+        lq_map_get(&back->policy_of, lq_name_join(diags->arena, queue->name,
+                                                  LQ_TEMPORARY_SUFFIX));
     struct lq_step *const items = steps->items.items;
     const size_t count = steps->items.count;
     size_t kept = 0;
 
+    /* the hold ends although the queue is not declared */
+    if (rollback->hold.command && declares_a_queue(steps, queue->name)) {
+        lq_error(diags, NULL, LQ_MISSING_TEXT, queue->name);
+    }
     for (size_t i = 0; i < count; ++i) {
         if (items[i].planned
                 ? !lq_str_equal(items[i].planned->name, queue->name)
@@ -226,8 +251,7 @@ static enum lq_status leave_out_outgrown(const struct lq_rollback *rollback,
 
         if (items[i]->outgrows_old &&
             (!session->surveyed || is_old(back, queue)) &&
-            leave_out(items[i]->planned[LQ_ORIGINAL], back,
-                      session->diags->arena)) {
+            leave_out(rollback, items[i]->planned[LQ_ORIGINAL], back)) {
             status = lq_session_refuse(
                 session,
                 "queue '%s' could lose messages at its former "
@@ -261,39 +285,6 @@ static enum lq_status restore_default_type(const struct lq_rollback *rollback,
     return lq_default_type_set(session, former);
 }
 
-/* Whether the steps declare the queue with that name; any queue for NULL. */
-static bool declares_a_queue(const struct lq_steps *steps, const char *name)
-{
-    for (size_t i = 0; i < steps->items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(steps, i);
-
-        if (step->kind == LQ_STEP_DECLARE_QUEUE &&
-            (!name || lq_str_equal(step->name, name))) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Leaves out the queue whose members could not be verified, and says so. */
-static void leave_out_unverified(const struct lq_rollback *rollback,
-                                 struct lq_session *session,
-                                 struct lq_migration *back)
-{
-    const char *const queue = rollback->unverified->name;
-
-    lq_session_refuse(session,
-                      "a member may have missed the deletion of queue '%s', so "
-                      "its messages stay in '%s" LQ_TEMPORARY_SUFFIX
-                      "' until all nodes run",
-                      queue, queue);
-    /* the hold ends although the queue is not declared */
-    if (rollback->hold.command && declares_a_queue(&back->steps, queue)) {
-        lq_error(session->diags, NULL, LQ_MISSING_TEXT, queue);
-    }
-    leave_out(rollback->unverified, back, session->diags->arena);
-}
-
 /*
  * Closes the connections whose consumers a deletion has cancelled, as the
  * session's survey names them. A failure does not end the rollback.
@@ -319,11 +310,15 @@ static void close_cancelled(const struct lq_rollback *rollback,
     }
 }
 
-/* Waits from `began` on for a closed consumer to return to a queue. */
+/*
+ * Waits from `began` on for a closed consumer to return to a queue. While a
+ * client that was back too early may lack its consumer, it waits for as many as
+ * there were `before`.
+ */
 static enum lq_status await_consumer(struct lq_session *session,
                                      const char *queue,
                                      struct lq_closed *closed, uint64_t began,
-                                     bool *is_back)
+                                     uint64_t before, bool *is_back)
 {
     struct lq_poll poll = lq_poll_of(session, 0, RETURN_POLL_MILLIS);
     enum lq_status status = LQ_OK;
@@ -332,13 +327,14 @@ static enum lq_status await_consumer(struct lq_session *session,
         struct lq_queue_stats stats;
 
         status = lq_queue_stats_read(session, queue, &stats);
-        poll.is_done = stats.consumers > 0;
+        *is_back = stats.consumers > 0;
+        poll.is_done =
+            *is_back && (stats.consumers >= before || closed->early.count == 0);
         if (status == LQ_OK && !poll.is_done) {
             status = lq_close_early(session, closed);
         }
         poll.until = lq_max(began, closed->trial_began_at) + RETURN_MILLIS;
     }
-    *is_back = poll.is_done;
     return status;
 }
 
@@ -367,8 +363,13 @@ static enum lq_status await_return(struct lq_rollback *rollback,
                      queue);
             ++rollback->deserted;
         } else if (handover->resumes || handover->closed.clients.count > 0) {
+            const struct lq_queue_run *const run =
+                lq_queue_run_of(rollback->execution, queue);
+            const uint64_t before =
+                run && !lq_hides_standby(item->restored) ? run->consumers : 0;
+
             status = await_consumer(session, queue, &handover->closed, began,
-                                    &is_back);
+                                    before, &is_back);
         }
         if (status == LQ_OK && !is_back) {
             lq_error(session->diags, NULL,
@@ -412,11 +413,18 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
     *unchecked =
         status == LQ_OK && !session->surveyed && back.steps.items.count == 0;
     if (status == LQ_OK && rollback->unverified) {
-        verified = session->surveyed
-                       ? verify(session, &back, rollback->unverified)
-                       : LQ_REFUSED;
+        verified =
+            session->surveyed
+                ? verify(session, &back, rollback->unverified, &execution.hold)
+                : LQ_REFUSED;
         if (verified != LQ_OK) {
-            leave_out_unverified(rollback, session, &back);
+            lq_session_refuse(
+                session,
+                "a member may have missed the deletion of queue '%s', so its "
+                "messages stay in '%s" LQ_TEMPORARY_SUFFIX
+                "' until all nodes run",
+                rollback->unverified->name, rollback->unverified->name);
+            leave_out(rollback, rollback->unverified, &back);
         } else {
             rollback->unverified = NULL;
         }

@@ -4,12 +4,14 @@
 
 #include "migrate/exchange_change.h"
 #include "migrate/plan.h"
+#include "steps/execute.h"
 #include "steps/hold.h"
 #include "transfer/session.h"
 
 struct lq_rollback {
     /* Set by the caller, who zeroes the rest. */
     struct lq_session *failed; /* the migration's; the rollback closes it */
+    const struct lq_execution *execution; /* that has failed */
     const struct lq_migration *migration;
     const struct lq_exchange_changes *exchanges;
     /* Of the failed run. The rollback ends it once nothing is missing. */

@@ -46,12 +46,28 @@ static enum lq_status restore(struct lq_session *session,
     return status == LQ_OK && renewed ? lq_leader_settle(session) : status;
 }
 
+/* Ends a hold that has outlasted all attempts to declare what is missing. */
+static void end_hold(const struct lq_migrate_job *job, struct lq_hold hold)
+{
+    if (hold.state == LQ_HOLD_ON) {
+        lq_error(
+            job->session->diags, NULL,
+            "publishers are released although a replaced queue or exchange "
+            "may be missing: stop them until the next run has declared it");
+        hold.covers_gap = false;
+        lq_arena_note(job->session->diags->arena,
+                      lq_hold_end(&hold, job->session));
+    }
+}
+
 /* An earlier run may have ended before it saw a replacement's members. */
-static enum lq_status renew_replacements(const struct lq_migrate_job *job)
+static enum lq_status renew_replacements(const struct lq_migrate_job *job,
+                                         struct lq_hold *hold)
 {
     struct lq_replaced *const *const items = job->migration.replaced.items;
     struct lq_arena *const arena = job->session->diags->arena;
     struct lq_array queues;
+    bool is_polled = false;
 
     lq_array_init(&queues, sizeof(const struct lq_queue *));
     for (size_t i = 0; i < job->migration.replaced.count; ++i) {
@@ -60,15 +76,17 @@ static enum lq_status renew_replacements(const struct lq_migrate_job *job)
         if (!items[i]->why && !items[i]->renames &&
             lq_cluster_members(&job->cluster, queue->name).quorum) {
             lq_array_add(&queues, &queue, arena);
+            is_polled |= items[i]->is_polled;
         }
     }
     uint64_t *const saved_at =
         lq_alloc_array(arena, queues.count + 1, sizeof(*saved_at));
+    const struct lq_renewal renewal = {queues.items, queues.count, hold,
+                                       is_polled, saved_at};
     const enum lq_status status =
-        arena->failed ? LQ_NOMEM
-                      : lq_leader_renew(job->session, queues.items,
-                                        queues.count, saved_at);
+        arena->failed ? LQ_NOMEM : lq_leader_renew(job->session, &renewal);
 
+    end_hold(job, *hold); /* no rollback follows a failure here */
     /* the consumers of other queues need not wait for the new queues */
     for (size_t i = 0; i < queues.count && status == LQ_OK; ++i) {
         const struct lq_queue *const queue = lq_array_pointer(&queues, i);
@@ -149,7 +167,7 @@ enum lq_status lq_migrate_prepare(struct lq_migrate_job *job,
     execution->publishers_stopped = job->request->publishers_stopped;
     execution->hold.command = job->request->hold_command;
     execution->logs_transitions = job->request->logs_transitions;
-    return status == LQ_OK ? renew_replacements(job) : status;
+    return status == LQ_OK ? renew_replacements(job, &execution->hold) : status;
 }
 
 /* A quorum queue that became classic has kept its policy until now. */
@@ -224,20 +242,6 @@ static enum lq_status read_result(const struct lq_migrate_job *job)
                : status;
 }
 
-/* Ends a hold that has outlasted all attempts to declare what is missing. */
-static void end_hold(const struct lq_migrate_job *job, struct lq_hold hold)
-{
-    if (hold.state == LQ_HOLD_ON) {
-        lq_error(
-            job->session->diags, NULL,
-            "publishers are released although a replaced queue or exchange "
-            "may be missing: stop them until the next run has declared it");
-        hold.covers_gap = false;
-        lq_arena_note(job->session->diags->arena,
-                      lq_hold_end(&hold, job->session));
-    }
-}
-
 static void roll_back(struct lq_migrate_job *job,
                       const struct lq_execution *execution,
                       struct lq_change_plan *plan)
@@ -245,6 +249,7 @@ static void roll_back(struct lq_migrate_job *job,
     struct lq_rollback rollback = {.failed = job->session,
                                    .migration = &job->migration,
                                    .exchanges = &job->exchanges,
+                                   .execution = execution,
                                    .unverified = execution->unverified,
                                    .hold = execution->hold,
                                    .lock_holder = job->holder};

@@ -1,12 +1,15 @@
 #include "steps/leader.h"
 
+#include "base/clock.h"
 #include "base/hooks.h"
 #include "base/text.h"
 #include "broker/redelivered.h"
 #include "live/cluster.h"
+#include "steps/hold.h"
 #include "transfer/delete.h"
 #include "transfer/poll.h"
 
+#define IN_FLIGHT_MILLIS 1000 /* for what was sent before a hold to arrive */
 #define ANSWER_MILLIS 10000 /* more than an election takes */
 /* A queue that the broker has not forgotten has a leader by then, even on a
    busy machine whose broker has just started again. */
@@ -180,8 +183,47 @@ enum lq_status lq_leader_restore(struct lq_session *session,
     return status;
 }
 
+/* Whether a queue was deleted, and its replacement is not known to exist. */
+static bool is_any_missing(const struct lq_deletion *deletions, size_t count)
+{
+    bool is_missing = false;
+
+    for (size_t i = 0; i < count; ++i) {
+        is_missing |= deletions[i].deleted && deletions[i].replaced_at == 0;
+    }
+    return is_missing;
+}
+
+/* As lq_delete_queues(). If a queue stays missing, the hold stays on. */
+static enum lq_status replace_during_hold(struct lq_session *session,
+                                          struct lq_hold *hold,
+                                          struct lq_deletion *deletions,
+                                          size_t count)
+{
+    const bool covers_other_gap = hold->covers_gap;
+    enum lq_status status = lq_deletions_prepare(session, deletions, count);
+
+    status = status == LQ_OK ? lq_hold_begin(hold, session) : status;
+    status =
+        status == LQ_OK ? lq_session_sleep(session, IN_FLIGHT_MILLIS) : status;
+    lq_hold_defer_stop(hold, session);
+    status = status == LQ_OK ? lq_hold_poll(hold, session) : status;
+    if (status == LQ_OK) {
+        hold->covers_gap = true;
+        status = lq_deletions_take(session, deletions, count, count);
+        status = lq_worse(status, lq_hold_poll(hold, session));
+        hold->covers_gap &= covers_other_gap || status == LQ_LOST ||
+                            is_any_missing(deletions, count);
+        /* a queue must survive a crash before it gets messages by name */
+        status = status == LQ_LOST ? status
+                                   : lq_worse(status, lq_leader_settle(session));
+    }
+    return lq_worse(status, lq_hold_end(hold, session));
+}
+
 /* A queue that a client begins to use meanwhile stays, and that is LQ_OK. */
 static enum lq_status replace_unless_used(struct lq_session *session,
+                                          struct lq_hold *hold,
                                           struct lq_deletion *deletions,
                                           size_t count)
 {
@@ -189,23 +231,32 @@ static enum lq_status replace_unless_used(struct lq_session *session,
     const char *busy = NULL;
 
     session->busy = &busy;
-    const enum lq_status status = lq_delete_queues(session, deletions, count);
+    const enum lq_status status =
+        hold->command ? replace_during_hold(session, hold, deletions, count)
+                      : lq_delete_queues(session, deletions, count);
     session->busy = NULL;
     if (status != LQ_REFUSED || !busy) {
         return status;
     }
-    bool has_failed = session->diags->error_count > errors ||
-                      lq_session_is_cancelled(session);
-    for (size_t i = 0; i < count; ++i) {
-        has_failed |= deletions[i].deleted && deletions[i].replaced_at == 0;
-    }
+    const bool has_failed = session->diags->error_count > errors ||
+                            lq_session_is_cancelled(session) ||
+                            is_any_missing(deletions, count);
+
     return has_failed ? lq_session_refuse(session, "%s", busy) : LQ_OK;
 }
 
 enum lq_status lq_leader_renew(struct lq_session *session,
-                               const struct lq_queue *const *queues,
-                               size_t count, uint64_t *saved_at)
+                               const struct lq_renewal *renewal)
 {
+    const struct lq_queue *const *const queues = renewal->queues;
+    const size_t count = renewal->count;
+    /*
+     * The queues have had no binding since the survey, so the proof may count
+     * from then. Only a full watch shows messages by name that workers poll.
+     */
+    const uint64_t since = renewal->is_polled && !renewal->hold->command
+                               ? lq_now_millis()
+                               : session->surveyed_at;
     struct lq_arena *const arena = session->diags->arena;
     struct lq_depth *const depths =
         lq_alloc_array(arena, count + 1, sizeof(*depths));
@@ -217,27 +268,26 @@ enum lq_status lq_leader_renew(struct lq_session *session,
     for (size_t i = 0; i < count && status == LQ_OK; ++i) {
         const char *const name = queues[i]->name;
 
-        saved_at[i] = 0;
+        renewal->saved_at[i] = 0;
         depths[i] = lq_depth_of(name);
         if (lq_live_queue(&session->live, name) && !is_led_to(session, name)) {
             status = lq_depth_read(session, &depths[i], 1);
         }
         if (depths[i].exists &&
             depths[i].total.value + depths[i].consumers == 0) {
-            /* it has had no binding since the survey, so the proof began then */
             depths[i] = lq_depth_of(name);
-            depths[i].since = depths[i].active_at = session->surveyed_at;
+            depths[i].since = depths[i].active_at = since;
             deletions[renewed++] = (struct lq_deletion){
-                .depth = &depths[i], .replacement = queues[i]};
+                .depth = &depths[i], .replacement = queues[i], .expects_consumer = true};
         }
     }
     if (status != LQ_OK || renewed == 0) {
         return status;
     }
-    status = replace_unless_used(session, deletions, renewed);
+    status = replace_unless_used(session, renewal->hold, deletions, renewed);
     for (size_t i = 0; i < renewed; ++i) {
         if (deletions[i].replaced_at > 0) {
-            saved_at[deletions[i].depth - depths] =
+            renewal->saved_at[deletions[i].depth - depths] =
                 deletions[i].replaced_at + LQ_QUORUM_SAVE_MILLIS;
         }
     }

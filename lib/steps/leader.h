@@ -33,14 +33,27 @@ enum lq_status lq_leader_restore(struct lq_session *session,
                                  const struct lq_queue *queue,
                                  bool *renewed) LQ_CHECK;
 
+struct lq_hold;
+
+/* Replacement queues that an earlier run may not have verified. */
+struct lq_renewal {
+    const struct lq_queue *const *queues;
+    size_t count;
+    struct lq_hold *hold; /* if it has a command, it covers the deletions */
+    bool is_polled;       /* workers may take messages without a consumer */
+    /*
+     * Result: an lq_now_millis() for each queue, before which it must get no
+     * message; 0 for a queue that stays.
+     */
+    uint64_t *saved_at;
+};
+
 /*
- * Deletes and declares again those of the replacement queues that were never
- * used. That ends a member of the former queue which missed its deletion, and
- * whose log is too short to show that. `saved_at` gets an lq_now_millis() for
- * each queue, before which it must get no message; 0 for a queue that stays.
+ * Deletes and declares again those of the queues that were never used. That
+ * ends a member of the former queue which missed its deletion, and whose log is
+ * too short to show that.
  */
 enum lq_status lq_leader_renew(struct lq_session *session,
-                               const struct lq_queue *const *queues,
-                               size_t count, uint64_t *saved_at) LQ_CHECK;
+                               const struct lq_renewal *renewal) LQ_CHECK;
 
 #endif

@@ -248,8 +248,8 @@ def replaces_a_new_member_that_does_not_run(test):
     assert_migrated(test)
 
 
-def resumes_although_the_new_queue_comes_into_use(test):
-    """The resumed run would renew that queue, once it has proven it empty."""
+def leave_a_new_queue(test, numbers):
+    """Kill a run whose new queue is still empty. The next run renews that queue."""
     def kill_once_it_is_replaced(data):
         if DELETE_JOBS in data:
             deleted.append(True)
@@ -258,14 +258,28 @@ def resumes_although_the_new_queue_comes_into_use(test):
             raise ConnectionAbortedError
 
     test.run(QUORUM, "apply")
-    test.fill(NUMBERS[1:])
+    test.fill(numbers)
     deleted = []
     with relay.Relay(broker.setting("PORT"), relay.Watch, kill_once_it_is_replaced) as link:
         test.run(RAISED, "migrate", status=-signal.SIGKILL, port=link.port)
+
+
+def resumes_although_the_new_queue_comes_into_use(test):
+    leave_a_new_queue(test, NUMBERS[1:])
     polls = [lambda: None] * 12
     with before(COUNT_JOBS, *polls, lambda: test.fill([0], exchange="")) as link:
         test.run(RAISED, "migrate", port=link.port)
     assert sorted(set(test.take())) == NUMBERS
+
+
+def holds_publishers_while_it_renews_the_new_queue(test):
+    leave_a_new_queue(test, NUMBERS)
+    held, was_held = test.file.with_name("held"), []
+    with before(DELETE_JOBS, lambda: was_held.append(held.exists())) as link:
+        test.run(RAISED, "migrate", "--hold-publishers", "touch held; echo held; cat; rm held",
+                 port=link.port)
+    assert was_held == [True] and not held.exists(), was_held
+    assert_migrated(test)
 
 
 def rolls_back_when_a_node_stops_before_the_deletion(test):
@@ -322,6 +336,7 @@ SLOW_CASES = (
     says_how_to_end_maintenance_mode,
     replaces_a_new_member_that_does_not_run,
     resumes_although_the_new_queue_comes_into_use,
+    holds_publishers_while_it_renews_the_new_queue,
     rolls_back_when_a_node_stops_before_the_deletion,
     withholds_messages_when_a_member_misses_the_deletion,
     rolls_back_through_another_node_when_its_own_is_killed,

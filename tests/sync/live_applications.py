@@ -101,6 +101,27 @@ def puts_back_a_queue_whose_consumer_has_returned(test):
     assert test.vhost.topology().queues == former
 
 
+def closes_a_client_again_that_the_way_back_has_cancelled(test):
+    """Another consumer is back on the former queue, and must not end the wait."""
+    def let_it_return(data):
+        if request(DELETE, "jobs") in data and is_quorum(test) and not may_return.is_set():
+            may_return.set()
+            await_a_consumer(test)
+
+    def await_the_deletion(_channel):
+        if tolerant.times_closed > 1:
+            may_return.wait(broker.PATIENCE)
+
+    deploy(test, typed("classic", "jobs", "mail"))
+    may_return = threading.Event()
+    strict = Worker(test, declaring_all(test.vhost.topology().queues), ["jobs", "mail"], delay=0.2)
+    tolerant = Worker(test, await_the_deletion, name="tolerant")
+    with listed(test, strict, tolerant), relay.Relay(PORT, Watch, let_it_return) as proxy:
+        run(test, typed("quorum", "jobs", "mail"), *LIVE, "--attach-timeout", "15s",
+            port=proxy.port, status=5)
+        broker.wait_until(lambda: consumers_of(test) == 2, "both consume")
+
+
 def switches_a_queue_that_gets_rejects_by_name(test):
     def document(kind):
         source = queue("jobs", queue_type=kind, dead_letter_exchange="",
@@ -518,6 +539,7 @@ CASES = [
     (lets_a_new_release_take_over,),
     (puts_all_queues_of_an_entry_back,),
     (puts_back_a_queue_whose_consumer_has_returned,),
+    (closes_a_client_again_that_the_way_back_has_cancelled,),
     (switches_a_queue_that_gets_rejects_by_name,),
     (closes_a_client_again_that_found_no_queue,),
     (closes_a_client_again_that_came_just_before_the_deletion, "classic"),
