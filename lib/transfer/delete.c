@@ -22,6 +22,34 @@
 /* Replacements that are declared at once; more would be missing for longer. */
 #define TOGETHER 8
 
+/*
+ * Reads the depths if a caller cannot wait for a second proof, and refuses a
+ * queue that would need it. `*are_empty` is true if all are still proven empty.
+ */
+static enum lq_status check_proofs(struct lq_session *session,
+                                   const struct lq_deletion *deletions,
+                                   struct lq_depth *depths, size_t count,
+                                   bool *are_empty)
+{
+    *are_empty = false;
+    for (size_t i = 0; i < count; ++i) {
+        *are_empty |= deletions[i].must_stay_empty;
+    }
+    enum lq_status status =
+        *are_empty ? lq_depth_read(session, depths, count) : LQ_OK;
+
+    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
+        *are_empty &= depths[i].empty;
+        if (deletions[i].must_stay_empty && !depths[i].empty) {
+            status = lq_session_busy(
+                session, "queue '%s' was not deleted: it holds %s",
+                depths[i].queue,
+                lq_depth_text(&depths[i], session->diags->arena));
+        }
+    }
+    return status;
+}
+
 /* Updates all depths, with one wait for those that are not decided yet. */
 static enum lq_status refresh(struct lq_session *session,
                               const struct lq_deletion *deletions, size_t count)
@@ -35,8 +63,13 @@ static enum lq_status refresh(struct lq_session *session,
     for (size_t i = 0; i < count; ++i) {
         depths[i] = *deletions[i].depth;
     }
-    const enum lq_status status =
-        lq_depth_wait(session, depths, count, LQ_DEPTH_DECIDED);
+    bool are_empty = false;
+    enum lq_status status =
+        check_proofs(session, deletions, depths, count, &are_empty);
+
+    if (status == LQ_OK && !are_empty) {
+        status = lq_depth_wait(session, depths, count, LQ_DEPTH_DECIDED);
+    }
     for (size_t i = 0; i < count; ++i) {
         *deletions[i].depth = depths[i];
     }

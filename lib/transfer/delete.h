@@ -17,6 +17,8 @@ struct lq_deletion {
     /* That is to lead a replacement which is a quorum queue; NULL: any. */
     const char *node;
     uint64_t consumers; /* that it may have, since they are closed afterwards */
+    /* It is proven empty, and its consumers cannot wait for another proof. */
+    bool must_stay_empty;
     bool expects_consumer; /* a closed client may subscribe at any moment */
     bool deleted;          /* result; also true for a queue that was missing */
     uint64_t replaced_at;  /* result: lq_now_millis(); 0: it was not replaced */

@@ -203,6 +203,23 @@ def closes_a_client_again_that_came_just_before_the_deletion(test, kind):
     assert worker.times_closed == 2
 
 
+def closes_no_consumer_that_gets_a_message_after_the_proof(test, kind):
+    def send(data):
+        if b"lilyq-switch " in data and not sent:  # lilyq prepares the closing
+            sent.append(True)
+            test.fill([0], exchange="")
+            totals = f"queues/{test.vhost.name}?disable_stats=true&enable_queue_totals=true"
+            broker.wait_until(lambda: any(each.get("messages") for each in broker.api(
+                "GET", totals)), "the API shows the message")
+
+    deploy(test, typed(kind))
+    sent, worker = [], Holder(test)
+    with listed(test, worker), relay.Relay(PORT, Watch, send) as proxy:
+        run(test, typed(kind, max_length=9000), *LIVE, "--drain-timeout", "2s", port=proxy.port,
+            status=5)
+    assert sent and worker.times_closed == 0
+
+
 def closes_a_client_that_found_no_queue_after_a_kill(test):
     deploy(test, typed("classic"))
     deleted, missed = [], []
@@ -541,6 +558,8 @@ CASES = [
     (puts_back_a_queue_whose_consumer_has_returned,),
     (closes_a_client_again_that_the_way_back_has_cancelled,),
     (switches_a_queue_that_gets_rejects_by_name,),
+    (closes_no_consumer_that_gets_a_message_after_the_proof, "classic"),
+    (closes_no_consumer_that_gets_a_message_after_the_proof, "quorum"),
     (closes_a_client_again_that_found_no_queue,),
     (closes_a_client_again_that_came_just_before_the_deletion, "classic"),
     (closes_a_client_again_that_came_just_before_the_deletion, "quorum"),

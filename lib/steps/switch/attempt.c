@@ -191,6 +191,9 @@ static void list_deletions(struct lq_switch_run *run,
             attempt->is_unproven || !back; /* see lq_vacate() */
         deletion.consumers =
             attempt->order == LQ_DELETE_THEN_CLOSE ? queue->depth.consumers : 0;
+        deletion.must_stay_empty = !back && !attempt->is_unproven &&
+                                   queue->depth.empty &&
+                                   queue->depth.consumers > 0;
         deletion.expects_consumer = lq_has_trial(item);
         queue->only_ready = queue->depth.only_ready =
             attempt->is_unproven &&
