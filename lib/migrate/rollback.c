@@ -338,6 +338,24 @@ static enum lq_status await_consumer(struct lq_session *session,
     return status;
 }
 
+/*
+ * How many consumers are worth the closing of a client that may be at work: 0
+ * if the queue hides some, or could drop the messages that it gets back.
+ */
+static uint64_t consumers_to_await(const struct lq_rollback *rollback,
+                                   const struct lq_replaced *item)
+{
+    const struct lq_queue_limits *const limits = &item->former;
+    const struct lq_queue_run *const run =
+        lq_queue_run_of(rollback->execution, item->planned[LQ_ORIGINAL]->name);
+
+    return run && !lq_hides_standby(item->restored) && !limits->drops_head &&
+                   limits->ttl_millis == LQ_UNLIMITED &&
+                   limits->deliveries >= LQ_SAFE_DELIVERIES
+               ? run->consumers
+               : 0;
+}
+
 /* Waits for the consumers that were closed, and names the queues that get none.
  */
 static enum lq_status await_return(struct lq_rollback *rollback,
@@ -363,13 +381,9 @@ static enum lq_status await_return(struct lq_rollback *rollback,
                      queue);
             ++rollback->deserted;
         } else if (handover->resumes || handover->closed.clients.count > 0) {
-            const struct lq_queue_run *const run =
-                lq_queue_run_of(rollback->execution, queue);
-            const uint64_t before =
-                run && !lq_hides_standby(item->restored) ? run->consumers : 0;
-
-            status = await_consumer(session, queue, &handover->closed, began,
-                                    before, &is_back);
+            status =
+                await_consumer(session, queue, &handover->closed, began,
+                               consumers_to_await(rollback, item), &is_back);
         }
         if (status == LQ_OK && !is_back) {
             lq_error(session->diags, NULL,
@@ -417,6 +431,11 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
             session->surveyed
                 ? verify(session, &back, rollback->unverified, &execution.hold)
                 : LQ_REFUSED;
+        if (verified == LQ_LOST && execution.hold.covers_gap) {
+            /* the next attempt declares what the renewal has deleted */
+            rollback->hold = execution.hold;
+            return verified;
+        }
         if (verified != LQ_OK) {
             lq_session_refuse(
                 session,

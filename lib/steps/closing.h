@@ -8,6 +8,9 @@
 
 #include "steps/consumers.h"
 
+/* A held message may have used up a lower delivery limit. */
+#define LQ_SAFE_DELIVERIES 20
+
 /* Whether a queue counts only its single active consumer; it may be NULL. */
 static inline bool lq_hides_standby(const struct lq_queue *queue)
 {

@@ -194,36 +194,61 @@ static bool is_any_missing(const struct lq_deletion *deletions, size_t count)
     return is_missing;
 }
 
-/* As lq_delete_queues(). If a queue stays missing, the hold stays on. */
+/* Proves the queues empty, and holds their publishers. */
+static enum lq_status prepare_hold(struct lq_session *session,
+                                   const struct lq_renewal *renewal,
+                                   struct lq_deletion *deletions, size_t count)
+{
+    enum lq_status status = lq_deletions_prepare(session, deletions, count);
+
+    status = status == LQ_OK ? lq_hold_begin(renewal->hold, session) : status;
+    status =
+        status == LQ_OK ? lq_session_sleep(session, IN_FLIGHT_MILLIS) : status;
+    if (status != LQ_OK || !renewal->is_polled) {
+        return status;
+    }
+    /* a worker may have rejected a message that only the late totals show */
+    for (size_t i = 0; i < count; ++i) {
+        *deletions[i].depth = lq_depth_of(deletions[i].depth->queue);
+    }
+    return lq_deletions_prepare(session, deletions, count);
+}
+
+/* As lq_delete_queues(). If the connection is lost, the hold may stay on. */
 static enum lq_status replace_during_hold(struct lq_session *session,
-                                          struct lq_hold *hold,
+                                          const struct lq_renewal *renewal,
                                           struct lq_deletion *deletions,
                                           size_t count)
 {
+    struct lq_hold *const hold = renewal->hold;
     const bool covers_other_gap = hold->covers_gap;
-    enum lq_status status = lq_deletions_prepare(session, deletions, count);
+    enum lq_status status = prepare_hold(session, renewal, deletions, count);
 
-    status = status == LQ_OK ? lq_hold_begin(hold, session) : status;
-    status =
-        status == LQ_OK ? lq_session_sleep(session, IN_FLIGHT_MILLIS) : status;
     lq_hold_defer_stop(hold, session);
     status = status == LQ_OK ? lq_hold_poll(hold, session) : status;
     if (status == LQ_OK) {
         hold->covers_gap = true;
         status = lq_deletions_take(session, deletions, count, count);
         status = lq_worse(status, lq_hold_poll(hold, session));
-        hold->covers_gap &= covers_other_gap || status == LQ_LOST ||
-                            is_any_missing(deletions, count);
+        hold->covers_gap &= covers_other_gap || status == LQ_LOST;
         /* a queue must survive a crash before it gets messages by name */
-        status = status == LQ_LOST ? status
-                                   : lq_worse(status, lq_leader_settle(session));
+        status = status == LQ_LOST
+                     ? status
+                     : lq_worse(status, lq_leader_settle(session));
+    }
+    for (size_t i = 0; i < count && status != LQ_LOST; ++i) {
+        /* a client may have declared it first, which is an obstacle */
+        if (is_any_missing(&deletions[i], 1) && !*session->busy) {
+            lq_error(session->diags, NULL, LQ_MISSING_TEXT,
+                     deletions[i].depth->queue);
+        }
     }
     return lq_worse(status, lq_hold_end(hold, session));
 }
 
 /* A queue that a client begins to use meanwhile stays, and that is LQ_OK. */
 static enum lq_status replace_unless_used(struct lq_session *session,
-                                          struct lq_hold *hold,
+                                          const struct lq_renewal *renewal,
                                           struct lq_deletion *deletions,
                                           size_t count)
 {
@@ -232,7 +257,7 @@ static enum lq_status replace_unless_used(struct lq_session *session,
 
     session->busy = &busy;
     const enum lq_status status =
-        hold->command ? replace_during_hold(session, hold, deletions, count)
+        renewal->hold->command ? replace_during_hold(session, renewal, deletions, count)
                       : lq_delete_queues(session, deletions, count);
     session->busy = NULL;
     if (status != LQ_REFUSED || !busy) {
@@ -284,7 +309,7 @@ enum lq_status lq_leader_renew(struct lq_session *session,
     if (status != LQ_OK || renewed == 0) {
         return status;
     }
-    status = replace_unless_used(session, renewal->hold, deletions, renewed);
+    status = replace_unless_used(session, renewal, deletions, renewed);
     for (size_t i = 0; i < renewed; ++i) {
         if (deletions[i].replaced_at > 0) {
             renewal->saved_at[deletions[i].depth - depths] =

@@ -28,6 +28,7 @@ NUMBERS = list(range(30))
 UNBIND_JOBS = b"\x00\x32\x00\x32\x00\x00\x04jobs\x04shop\x04jobs"  # not the permission check
 DELETE_JOBS = b"\x00\x32\x00\x28\x00\x00\x04jobs"
 DECLARED_JOBS = b"\x00\x32\x00\x0b\x04jobs"  # declare-ok has no reserved field
+DECLARE_JOBS = b"\x00\x32\x00\x0a\x00\x00\x04jobs\x02"  # a durable queue
 COUNT_JOBS = b"\x00\x32\x00\x0a\x00\x00\x04jobs\x01"  # a passive declaration
 DECLARE_DLQ = b"\x00\x32\x00\x0a\x00\x00\x0bjobs.dlq.v2"
 
@@ -282,6 +283,24 @@ def holds_publishers_while_it_renews_the_new_queue(test):
     assert_migrated(test)
 
 
+def says_that_the_renewal_of_the_new_queue_has_left_it_missing(test):
+    def cut_the_declaration(data):
+        if DELETE_JOBS in data:
+            deleted.append(True)
+        elif deleted and DECLARE_JOBS in data:
+            raise ConnectionAbortedError
+
+    leave_a_new_queue(test, NUMBERS)
+    deleted = []
+    with relay.Relay(broker.setting("PORT"), relay.Watch, cut_the_declaration) as link:
+        result = test.lilyq.run("migrate", "--hold-publishers", "echo held; cat; touch released",
+                                port=link.port)
+    assert result.status != 0 and "may be missing" in result.stderr, result
+    assert test.file.with_name("released").exists()
+    test.vhost.await_no_locks()
+    assert_resumes(test)
+
+
 def rolls_back_when_a_node_stops_before_the_deletion(test):
     result, left = migrate_while_a_node_stops(test, UNBIND_JOBS)
     assert "30 messages moved; every queue is in service" in result.last_line, result
@@ -337,6 +356,7 @@ SLOW_CASES = (
     replaces_a_new_member_that_does_not_run,
     resumes_although_the_new_queue_comes_into_use,
     holds_publishers_while_it_renews_the_new_queue,
+    says_that_the_renewal_of_the_new_queue_has_left_it_missing,
     rolls_back_when_a_node_stops_before_the_deletion,
     withholds_messages_when_a_member_misses_the_deletion,
     rolls_back_through_another_node_when_its_own_is_killed,

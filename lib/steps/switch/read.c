@@ -2,13 +2,12 @@
 #include "steps/switch/run.h"
 
 #include "base/clock.h"
+#include "steps/closing.h"
 #include "steps/switch/resume.h"
 #include "transfer/poll.h"
 
 #include <stdlib.h>
 
-/* A held message may have used up a lower delivery limit. */
-#define SAFE_DELIVERIES 20
 #define LARGEST_MESSAGE_BYTES (16 << 20) /* the default since RabbitMQ 4.0 */
 #define WORK_MILLIS 3000 /* until a consumer with work is asked about again */
 
@@ -89,7 +88,7 @@ static bool drops_requeued(const struct lq_replaced *item,
                        limits->bytes / LARGEST_MESSAGE_BYTES)) ||
            (!lq_setting_of(&facts, "x-dead-letter-exchange").text &&
             (limits->ttl_millis != LQ_UNLIMITED ||
-             limits->deliveries < SAFE_DELIVERIES));
+             limits->deliveries < LQ_SAFE_DELIVERIES));
 }
 
 /*
