@@ -348,8 +348,11 @@ static uint64_t consumers_to_await(const struct lq_rollback *rollback,
     const struct lq_queue_limits *const limits = &item->former;
     const struct lq_queue_run *const run =
         lq_queue_run_of(rollback->execution, item->planned[LQ_ORIGINAL]->name);
+    const bool may_be_full =
+        limits->drops_head &&
+        (limits->messages != LQ_UNLIMITED || limits->bytes != LQ_UNLIMITED);
 
-    return run && !lq_hides_standby(item->restored) && !limits->drops_head &&
+    return run && !lq_hides_standby(item->restored) && !may_be_full &&
                    limits->ttl_millis == LQ_UNLIMITED &&
                    limits->deliveries >= LQ_SAFE_DELIVERIES
                ? run->consumers
