@@ -107,18 +107,21 @@ def closes_a_client_again_that_the_way_back_has_cancelled(test):
         if request(DELETE, "jobs") in data and is_quorum(test) and not may_return.is_set():
             may_return.set()
             await_a_consumer(test)
+            broker.wait_until(lambda: live_switches.is_shown(test, early), "it is shown")
 
-    def await_the_deletion(_channel):
-        if tolerant.times_closed > 1:
-            may_return.wait(broker.PATIENCE)
+    def await_the_former_queues(_channel):
+        may_return.wait(broker.PATIENCE)
+        broker.wait_until(lambda: former.items() <= test.vhost.topology().queues.items(),
+                          "the former queues are back")
 
     deploy(test, typed("classic", "jobs", "mail"))
-    may_return = threading.Event()
-    strict = Worker(test, declaring_all(test.vhost.topology().queues), ["jobs", "mail"], delay=0.2)
-    tolerant = Worker(test, await_the_deletion, name="tolerant")
-    with listed(test, strict, tolerant), relay.Relay(PORT, Watch, let_it_return) as proxy:
-        run(test, typed("quorum", "jobs", "mail"), *LIVE, "--attach-timeout", "15s",
-            port=proxy.port, status=5)
+    former, may_return = test.vhost.topology().queues, threading.Event()
+    early, other = Worker(test, name="early"), Worker(test, queues=["jobs", "mail"], delay=0.2)
+    with listed(test, early, other), relay.Relay(PORT, Watch, let_it_return) as proxy:
+        early.prepare = lambda _channel: may_return.wait(broker.PATIENCE)
+        other.prepare = await_the_former_queues
+        run(test, typed("quorum", "jobs", "mail"), *LIVE, *HASTY, port=proxy.port, status=5)
+        assert may_return.is_set()
         broker.wait_until(lambda: consumers_of(test) == 2, "both consume")
 
 

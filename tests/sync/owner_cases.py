@@ -813,4 +813,4 @@ CASES = [
 ]
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(CASES))
+    raise SystemExit(states.main(CASES, at_once=24))
