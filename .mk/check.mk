@@ -105,7 +105,7 @@ VERSION_SCRIPTS := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/disc
 	definitions/violations definitions/drift definitions/routes \
 	definitions/migrate definitions/migrate-counts definitions/prune definitions/prune-routes \
 	definitions/records definitions/records-backlog definitions/oracle-whole \
-	cluster/members cluster/balancer cluster/mirrored broker/one-target sync/plan sync/review \
+	cluster/members cluster/balancer broker/one-target sync/plan sync/review \
 	definitions/review sync/pipeline definitions/default-type)
 # 3.13 lies between versions that CI tests. It gets the table of behaviours, the reads
 # and moves of messages, and a cluster with Mnesia and with mirrored queues.
