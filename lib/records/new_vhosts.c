@@ -2,7 +2,14 @@
 
 #include "records/kind.h"
 
+#include "base/clock.h"
+#include "base/hooks.h"
+#include "base/quantity.h"
 #include "broker/url.h"
+
+#define PERMISSIONS_MILLIS                                                     \
+    15000 /* from a vhost's creation to its permissions */
+#define POLL_MILLIS 200
 
 static void append(json_t *lists, enum lq_record_kind kind, json_t *item,
                    struct lq_arena *arena)
@@ -33,6 +40,37 @@ static enum lq_status find_user(const struct lq_client *client,
         &found);
 
     *out = found ? user : NULL;
+    return status;
+}
+
+enum lq_status lq_records_await_permissions(const struct lq_client *client)
+{
+    struct lq_arena *const arena = client->diags->arena;
+    const uint64_t millis =
+        lq_min(lq_route_wait_left(&client->route), PERMISSIONS_MILLIS);
+    const uint64_t until = lq_now_millis() + millis;
+    json_t *found = NULL;
+    const char *user = NULL;
+
+    if (millis == 0) {
+        return LQ_OK;
+    }
+    enum lq_status status =
+        lq_management_json(client->management, "whoami", LQ_JSON_IF_OK, &found);
+
+    status = status == LQ_OK ? find_user(client, found, &user) : status;
+    while (status == LQ_OK && user) {
+        status =
+            lq_management_json(client->management,
+                               lq_format(arena, "permissions/%s/%s",
+                                         lq_url_encode(arena, client->vhost),
+                                         lq_url_encode(arena, user)),
+                               LQ_JSON_IF_OK, &found);
+        if (found || lq_now_millis() >= until || lq_hooks_stop(client->hooks)) {
+            break;
+        }
+        lq_sleep(POLL_MILLIS);
+    }
     return status;
 }
 

@@ -221,6 +221,14 @@ enum lq_status lq_records_plan_vhosts(const struct lq_client *client,
                                       struct lq_records *out) LQ_CHECK;
 
 /*
+ * new_vhosts.c: with '--wait', waits a few seconds while the user of AMQP has
+ * no permissions in the client's vhost, which another run may just have
+ * created. Returns as lq_management_get().
+ */
+enum lq_status
+lq_records_await_permissions(const struct lq_client *client) LQ_CHECK;
+
+/*
  * new_vhosts.c: writes such records, and returns as lq_records_write(). Sets
  * `*wrote` if the broker may have changed.
  */

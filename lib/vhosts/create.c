@@ -45,6 +45,9 @@ enum lq_status lq_survey_plan_vhosts(struct lq_survey *survey)
                 : lq_persist(&client->route, client->hooks, client->diags,
                              look_for_home, survey);
 
+    if (status == LQ_OK && !records && !survey->lacks_home) {
+        status = lq_records_await_permissions(client);
+    }
     for (const struct lq_vhost *at = &survey->wanted->first; at;
          at = records ? at->next : NULL) {
         lq_survey_enter(survey, at->name);

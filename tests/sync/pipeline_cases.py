@@ -199,6 +199,24 @@ def lets_replicas_create_one_vhost(test):
         test.lilyq.require("diff", "d.json")
 
 
+def waits_for_the_permissions_in_a_vhost_that_a_replica_creates(test):
+    def grant(data):
+        if data.startswith(b"GET /api/permissions/"):
+            asked.append(True)
+            if len(asked) == 2:
+                broker.api("PUT", permissions, ALL)
+
+    asked = []
+    with (missing_vhost(test) as name,
+          relay.Relay(broker.setting("API_PORT"), relay.Watch, grant) as api):
+        permissions = f"permissions/{name}/{broker.setting('USER')}"
+        broker.api("PUT", f"vhosts/{name}")
+        broker.api("DELETE", permissions)
+        test.lilyq.ports["API_PORT"] = api.port
+        run(test, JOBS, "sync", "--yes", CREATE, *WAIT)
+        assert queues_in(name) == {"jobs"}
+
+
 def lock(test, name):
     """Hold the lock of a queue, as another run would. Return its channel."""
     channel = test.vhost.connect()
@@ -511,6 +529,7 @@ CASES = [
     (lets_replicas_take_turns, "--steps=steps.json"),
     (lets_replicas_of_entries_take_turns,),
     (lets_replicas_create_one_vhost,),
+    (waits_for_the_permissions_in_a_vhost_that_a_replica_creates,),
     (plans_again_after_a_lock, "sync", "--yes"),
     (plans_again_after_a_lock, "sync", "--preview", "--fail-on=refusal"),
     (plans_again_after_a_lock, "migrate", "-n", "--fail-on=refusal"),
