@@ -257,8 +257,9 @@ static enum lq_status replace_unless_used(struct lq_session *session,
 
     session->busy = &busy;
     const enum lq_status status =
-        renewal->hold->command ? replace_during_hold(session, renewal, deletions, count)
-                      : lq_delete_queues(session, deletions, count);
+        renewal->hold->command
+            ? replace_during_hold(session, renewal, deletions, count)
+            : lq_delete_queues(session, deletions, count);
     session->busy = NULL;
     if (status != LQ_REFUSED || !busy) {
         return status;
@@ -303,7 +304,9 @@ enum lq_status lq_leader_renew(struct lq_session *session,
             depths[i] = lq_depth_of(name);
             depths[i].since = depths[i].active_at = since;
             deletions[renewed++] = (struct lq_deletion){
-                .depth = &depths[i], .replacement = queues[i], .expects_consumer = true};
+                .depth = &depths[i],
+                .replacement = queues[i],
+                .expects_consumer = true};
         }
     }
     if (status != LQ_OK || renewed == 0) {
