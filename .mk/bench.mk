@@ -9,7 +9,7 @@ RELEASE_TREE := $(BUILD)/release-$(LAST_RELEASE)
 .PHONY: bench bench-instructions bench-plan bench-broker
 
 # Each is NAME or NAME.PART.
-BENCHMARKS ?= instructions plan growth dlq apply migrate
+BENCHMARKS ?= instructions plan growth dlq apply migrate distant
 BENCH_DRIVERS := $(addprefix $(BUILD)/tests/broker/,carry letters)
 # A shallow clone or an archive has no earlier release to build.
 BENCH_RELEASED = $(if $(filter file,$(origin RELEASED)),$(shell \
@@ -35,7 +35,7 @@ bench-plan: ## measure planning: time, memory, the split in phases
 	@$(run_benchmarks) plan growth
 
 bench-broker: ## measure the other commands, on BROKER_ROOT's RabbitMQ or Debian's
-	@$(MAKE) bench BENCHMARKS='dlq apply migrate'
+	@$(MAKE) bench BENCHMARKS='dlq apply migrate distant'
 
 $(RELEASE_TREE)/build/lilyq:
 	mkdir -p $(RELEASE_TREE)

@@ -37,10 +37,14 @@ def definitions(names: list[str], queue_type: str, **arguments: int) -> str:
                       "routing_key": "#"} for name in names]})
 
 
-def run(test: Fixture, command: str, text: str, file: str = "definitions.json") -> Sample:
-    """Measure lilyq on a file with that text."""
+def run(test: Fixture, command: str, text: str, file: str = "definitions.json",
+        millis: int | None = None) -> Sample:
+    """Measure lilyq on a file with that text; with `millis`, at that distance from the broker."""
     Path(file).write_text(text)
-    return lilyq(f"{command} -q {file} {node.managed(test.vhost.name)}")
+    if millis is None:
+        return lilyq(f"{command} -q {file} {node.managed(test.vhost.name)}")
+    with node.distant(test.vhost.name, millis) as options:
+        return lilyq(f"{command} -q {file} {options}")
 
 
 def fill(test: Fixture, names: list[str], messages: int, keys: int, queue_type: str) -> None:
@@ -87,17 +91,19 @@ def shovel_twice(messages: int, queue_type: str, queues: int = 1) -> Sample:
     return Sample(seconds)
 
 
-def longest_pause(queues: int, messages: int) -> Sample:
+def longest_pause(queues: int, messages: int, one_connection: bool = False,
+                  millis: int | None = None) -> Sample:
     """Return the longest pause of a consumer under --live, less its own delay in reconnecting.
 
-    Each queue has a backlog of `messages`, steady traffic, and a consumer with a connection.
+    Each queue has a backlog of `messages`, steady traffic, and a consumer. Each consumer has its
+    own connection, unless all share one.
     """
     names = [f"jobs{number}" for number in range(queues)]
     ledger = Ledger()
     with fixture() as test, contextlib.ExitStack() as running:
         fill(test, names, messages, 1, "classic")
-        consumers = [live_apps.Consumer(test.vhost, name, [name], RECONNECT_DELAY, prefetch=100)
-                     for name in names]
+        consumers = [live_apps.Consumer(test.vhost, own[0], own, RECONNECT_DELAY, prefetch=100)
+                     for own in ([names] if one_connection else [[name] for name in names])]
         for consumer in consumers:
             consumer.work = 0.01  # keeps the backlog until the run begins
             running.enter_context(consumer)
@@ -106,10 +112,12 @@ def longest_pause(queues: int, messages: int) -> Sample:
             live_apps.await_consumers(test.vhost, queues)
             for consumer in consumers:
                 consumer.work = consumer.longest_pause = 0
-            run(test, "sync --live --yes", definitions(names, "quorum"))
-        broker.wait_until(lambda: all(ledger.ids(each.name) <= each.handled.keys()
-                                      for each in consumers), "every message is handled")
-        assert all(each.handled[None] >= messages for each in consumers)  # the backlog has no ids
+            run(test, "sync --live --yes", definitions(names, "quorum"), millis=millis)
+        broker.wait_until(lambda: all(ledger.ids(name) <= each.handled.keys()
+                                      for each in consumers for name in each.queues),
+                          "every message is handled")
+        # The backlog has no ids.
+        assert all(each.handled[None] >= messages * len(each.queues) for each in consumers)
     return Sample(max(each.longest_pause for each in consumers) - RECONNECT_DELAY)
 
 

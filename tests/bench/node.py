@@ -8,6 +8,7 @@ import time
 from collections.abc import Iterator
 
 import broker
+import relay
 from timing import HERE, SMALL, timed
 from verdict import Sample
 
@@ -64,6 +65,14 @@ def api_url(port: int | None = None) -> str:
 def managed(vhost: str, api_port: int | None = None) -> str:
     """Return lilyq's options for both."""
     return f"--url {url(vhost)} --management-url {api_url(api_port)}"
+
+
+@contextlib.contextmanager
+def distant(vhost: str, millis: float) -> Iterator[str]:
+    """Yield the same through relays that add so much to each round trip, but not to a connect."""
+    with (relay.Relay(broker.setting("PORT"), relay.Delay, millis / 2) as amqp,
+          relay.Relay(broker.setting("API_PORT"), relay.Delay, millis / 2) as api):
+        yield f"--url {url(vhost, amqp.port)} --management-url {api_url(api.port)}"
 
 
 def curl(path: str, file: str | None = None) -> Sample:
