@@ -14,7 +14,7 @@ import node
 from fixture import Fixture, entry, fixture, publish
 from live_scenario import as_definitions, with_retries
 from messages import Ledger
-from timing import lilyq, size
+from timing import lilyq, size, timed_call
 from verdict import Bench, Job, Sample, baseline
 
 BACKLOG = size(50_000, 100)  # messages
@@ -71,23 +71,45 @@ def migrate(queues: int, messages: int, keys: int = 1, old: str = "classic",
     return sample
 
 
-def shovel_twice(messages: int, queue_type: str, queues: int = 1) -> Sample:
-    """Measure the two moves by which RabbitMQ's guide replaces each queue.
+def shovel_twice(messages: int, queue_type: str) -> Sample:
+    """Measure only the two moves by which RabbitMQ's guide replaces a queue."""
+    with fixture() as test:
+        fill(test, ["jobs"], messages, 1, "classic")
+        for name in "temporary", "new":
+            test.vhost.channel.queue_declare(name, durable=True,
+                                             arguments={"x-queue-type": queue_type})
+        seconds = sum(node.shovel(test.vhost.name, move, messages).seconds
+                      for move in ({"jobs": "temporary"}, {"temporary": "new"}))
+        assert test.vhost.ready("new") == messages
+    return Sample(seconds)
 
-    The shovels of different queues run side by side.
+
+def replace_by_hand(queues: int, messages: int) -> Sample:
+    """Measure all that a script with shovels does to turn classic queues into quorum queues.
+
+    It sends one request at a time. The shovels of different queues run side by side.
     """
+    def move(source: str, target: str) -> None:
+        channel = test.vhost.connect()
+        for name in names:
+            channel.queue_declare(name + target, durable=True, arguments=arguments)
+            channel.queue_bind(name + target, name, "#")
+            channel.queue_unbind(name + source, name, "#")
+        node.shovel(test.vhost.name, {name + source: name + target for name in names}, messages)
+        for name in names:
+            channel.queue_delete(name + source)
+        broker.disconnect(channel)
+
     names = [f"jobs{number}" for number in range(queues)]
+    arguments = {"x-queue-type": "quorum"}
     with fixture() as test:
         fill(test, names, messages, 1, "classic")
-        for name in names:
-            for suffix in ".temporary", ".new":
-                test.vhost.channel.queue_declare(name + suffix, durable=True,
-                                                 arguments={"x-queue-type": queue_type})
-        seconds = 0
-        for source, target in ("", ".temporary"), (".temporary", ".new"):
-            targets = {name + source: name + target for name in names}
-            seconds += node.shovel(test.vhost.name, targets, messages).seconds
-        assert all(test.vhost.ready(f"{name}.new") == messages for name in names)
+        seconds = sum(timed_call(move, *suffixes).seconds
+                      for suffixes in (("", ".temporary"), (".temporary", "")))
+        found = test.vhost.topology()
+        assert found.queues == dict.fromkeys(names, arguments), found
+        assert found.bindings == {(name, "#", name) for name in names}, found
+        assert all(test.take(name) == list(range(messages)) for name in names)
     return Sample(seconds)
 
 
@@ -212,12 +234,12 @@ def many(bench: Bench) -> None:
 
 
 def short_queues(bench: Bench) -> None:
-    """Compare many short queues with two shovel moves each, from classic to quorum."""
+    """Compare many short queues with their replacement by hand, from classic to quorum."""
     messages = size(250, 5)
     for queues, goal in (size(40, 2), 1.7), (size(200, 3), 1.0):
         job = Job(f"{queues} queues of {messages} messages", partial(migrate, queues, messages),
                   max_mib=100)
-        shovels = baseline("two shovels each", partial(shovel_twice, messages, "quorum", queues))
+        shovels = baseline("a script with shovels", partial(replace_by_hand, queues, messages))
         bench.ratio(*bench.measure(1, job, shovels), goal)
 
 
