@@ -115,6 +115,7 @@ enum lq_status lq_stages_run(struct lq_stages *stages, bool writes)
         .count = stages->count,
         .answers = stages->answers,
         .writes = writes,
+        .in_order = stages->in_order,
         .max_in_flight = stages->max_in_flight,
         .barrier = stages->barrier,
         .tick = tick,

@@ -82,8 +82,8 @@ struct lq_answer {
 };
 
 /*
- * Requests that do not depend on each other: they may be in flight together
- * and be answered in any order.
+ * Requests that may be in flight together. Unless they are `in_order`, they do
+ * not depend on each other, and may be answered in any order.
  */
 struct lq_batch {
     const struct lq_request *requests;
@@ -95,6 +95,12 @@ struct lq_batch {
      * they only ask, and a denial ends nothing.
      */
     bool writes;
+    /*
+     * Writes share one channel instead. The broker then takes each request
+     * after the one before, and none after a denial.
+     */
+    bool in_order;
+    bool expects_denials; /* many, and each closes its channel */
     size_t max_in_flight; /* unanswered at any time; 0: LQ_IN_FLIGHT */
     /* Goes first if the batch must reconnect: amqp/barrier.h. May be NULL. */
     const struct lq_binding *barrier;
@@ -155,6 +161,7 @@ struct lq_stages {
     struct lilyq_hooks hooks;
     size_t max_in_flight;   /* as in struct lq_batch */
     const struct lq_binding *barrier; /* the same */
+    bool in_order;                    /* the same */
     bool fail_when_blocked; /* an alarm ends the run, instead of a wait */
     /* the stage being made; room for every request of any stage */
     struct lq_request *requests;

@@ -2,6 +2,9 @@
 
 #include "compare/answer.h"
 
+/* Requests in order that are still taken after a stop. */
+#define IN_ORDER_WINDOW 32
+
 enum lq_status lq_demand(struct lq_session *session,
                          const struct lq_demand *demand)
 {
@@ -16,7 +19,8 @@ enum lq_status lq_demand(struct lq_session *session,
                                             .data = &keepalive}
                      : (struct lilyq_hooks){.stop = session->hooks->stop,
                                             .data = session->hooks->data},
-        .max_in_flight = demand->in_order ? 1 : 0,
+        .max_in_flight = demand->in_order ? IN_ORDER_WINDOW : 0,
+        .in_order = demand->in_order,
         .barrier = session->connection.barrier,
         .fail_when_blocked = true,
     };
@@ -50,4 +54,20 @@ enum lq_status lq_demand_one(struct lq_session *session,
 {
     return lq_demand(session,
                      &(struct lq_demand){.requests = &request, .count = 1});
+}
+
+enum lq_status lq_demand_bindings(struct lq_session *session,
+                                  enum lq_request_kind kind,
+                                  const struct lq_binding *bindings,
+                                  size_t count)
+{
+    struct lq_request *const requests =
+        lq_alloc_array(session->diags->arena, count + 1, sizeof(*requests));
+    const struct lq_demand demand = {
+        .requests = requests, .count = count, .in_order = true};
+
+    for (size_t i = 0; requests && i < count; ++i) {
+        requests[i] = (struct lq_request){kind, {.binding = &bindings[i]}};
+    }
+    return requests ? lq_demand(session, &demand) : LQ_NOMEM;
 }

@@ -7,7 +7,7 @@
 struct lq_demand {
     const struct lq_request *requests;
     size_t count;
-    bool in_order; /* one after the other */
+    bool in_order; /* as in struct lq_batch */
     bool at_rest;  /* nothing is consumed meanwhile, however long it takes */
 };
 
@@ -22,5 +22,11 @@ enum lq_status lq_demand(struct lq_session *session,
 /* The same for one request. */
 enum lq_status lq_demand_one(struct lq_session *session,
                              struct lq_request request) LQ_CHECK;
+
+/* The same for a bind, or an unbind, of each of the bindings in order. */
+enum lq_status lq_demand_bindings(struct lq_session *session,
+                                  enum lq_request_kind kind,
+                                  const struct lq_binding *bindings,
+                                  size_t count) LQ_CHECK;
 
 #endif

@@ -184,14 +184,15 @@ static bool can_be_quiet(const struct lq_batch *batch)
             return false;
         }
     }
-    return batch->count >= QUIET_FROM;
+    return batch->count >= QUIET_FROM && !batch->in_order &&
+           !batch->expects_denials;
 }
 
 /*
  * Requests that write are spread over all channels, since a broker serves
  * channels in parallel; a few requests need fewer channels. Requests that only
  * look are cheap: they fill one channel before they use the next. A check that
- * finds nothing closes its channel, so each channel starts with one check.
+ * finds nothing closes its channel, so each channel starts with two checks.
  */
 static enum lq_status share_out(struct lq_flight *flight)
 {
@@ -206,7 +207,9 @@ static enum lq_status share_out(struct lq_flight *flight)
     size_t window = 0;
 
     if (batch->writes) {
-        wanted = (batch->count + 15) / 16;
+        wanted = batch->in_order ? 1 : (batch->count + 15) / 16;
+    } else if (batch->expects_denials) {
+        wanted = batch->count;
     }
     flight->max_in_flight = most;
     flight->channel_count =
@@ -215,9 +218,13 @@ static enum lq_status share_out(struct lq_flight *flight)
     if (!batch->writes && window < READ_WINDOW) {
         window = lq_min_size(most, READ_WINDOW);
     }
+    const size_t first = batch->expects_denials ? 1
+                         : careful              ? lq_min_size(2, window)
+                                                : window;
+
     flight->quiet = can_be_quiet(batch);
     for (size_t i = 0; i < flight->channel_count; ++i) {
-        if (lq_channel_reset(&link->channels[i], careful ? 1 : window, window,
+        if (lq_channel_reset(&link->channels[i], first, window,
                              link->diags->lasting) != LQ_OK) {
             return LQ_NOMEM;
         }

@@ -131,7 +131,7 @@ static enum lq_status take_frame(struct lq_carrier *carrier,
         id == AMQP_CONNECTION_UNBLOCKED_METHOD) {
         return take_alarm(carrier, id == AMQP_CONNECTION_BLOCKED_METHOD, out);
     }
-    if (!is_ours) {
+    if (!is_ours || (id == AMQP_CHANNEL_CLOSE_METHOD && carrier->opening)) {
         return lq_carrier_confused(carrier);
     }
     carrier->link->talk = 0;
@@ -139,7 +139,7 @@ static enum lq_status take_frame(struct lq_carrier *carrier,
         const amqp_channel_close_t *const close = in->method.decoded;
 
         /* nothing on the channel is held or awaited any more */
-        carrier->channel_open = false;
+        carrier->channel_open = carrier->closing = false;
         parcel->state = LQ_PARCEL_WHOLE;
         carrier->closed =
             lq_amqp_denial(carrier->link, close->reply_code, close->reply_text);
@@ -147,8 +147,14 @@ static enum lq_status take_frame(struct lq_carrier *carrier,
         return lq_carrier_put(carrier, AMQP_CHANNEL_CLOSE_OK_METHOD,
                               &(amqp_channel_close_ok_t){0});
     }
-    if (id == AMQP_CHANNEL_CLOSE_OK_METHOD && !carrier->channel_open) {
-        return LQ_OK; /* both sides closed it at the same time */
+    if (id == AMQP_CHANNEL_CLOSE_OK_METHOD &&
+        (!carrier->channel_open || carrier->opening)) {
+        carrier->closing = false;
+        return LQ_OK; /* or both sides closed it at the same time */
+    }
+    if (id == AMQP_CHANNEL_OPEN_OK_METHOD && carrier->opening) {
+        carrier->opening = false;
+        return LQ_OK;
     }
     if (parcel->state != LQ_PARCEL_WHOLE) {
         return carrier_status(carrier, AMQP_STATUS_BAD_AMQP_DATA);
@@ -258,16 +264,15 @@ enum lq_status lq_carrier_next(struct lq_carrier *carrier, uint64_t until,
     return advance(carrier, until, true, out);
 }
 
-/* As lq_carrier_ask(), whether the channel is open or not. */
-static enum lq_status ask(struct lq_carrier *carrier, amqp_method_number_t id,
-                          void *method, const char *about,
-                          struct lq_answer *answer)
+/* The waiting half of lq_carrier_ask(). */
+static enum lq_status await_answer(struct lq_carrier *carrier,
+                                   amqp_method_number_t id, const char *about,
+                                   struct lq_answer *answer)
 {
     struct lq_link *const link = carrier->link;
     const uint64_t asked = lq_now_millis();
     uint64_t stopped = LQ_NEVER;
-    enum lq_status status =
-        method ? lq_carrier_put(carrier, id, method) : LQ_OK;
+    enum lq_status status = LQ_OK;
 
     answer->kind = LQ_UNKNOWN;
     while (status == LQ_OK) {
@@ -313,21 +318,66 @@ static enum lq_status ask(struct lq_carrier *carrier, amqp_method_number_t id,
 
 enum lq_status lq_carrier_open_channel(struct lq_carrier *carrier)
 {
-    struct lq_answer answer;
-    const enum lq_status status =
-        ask(carrier, AMQP_CHANNEL_OPEN_METHOD, &(amqp_channel_open_t){0},
-            " about a channel", &answer);
+    struct lq_answer answer = {.kind = LQ_UNSENT};
+    enum lq_status status = lq_carrier_put(carrier, AMQP_CHANNEL_OPEN_METHOD,
+                                           &(amqp_channel_open_t){0});
 
-    if (status != LQ_OK) {
-        return status;
+    if (status == LQ_OK) {
+        status = await_answer(carrier, AMQP_CHANNEL_OPEN_METHOD,
+                              " about a channel", &answer);
     }
-    if (answer.kind != LQ_DONE) {
-        return lq_carrier_confused(carrier);
-    }
+    carrier->channel_open = answer.kind == LQ_DONE;
+    return status == LQ_OK && !carrier->channel_open
+               ? lq_carrier_confused(carrier)
+               : status;
+}
+
+/* The broker takes no channel.open before it has answered the last close. */
+static enum lq_status send_open(struct lq_carrier *carrier)
+{
+    struct lq_answer answer;
+    enum lq_status status = LQ_OK;
+
     carrier->channel_open = true;
+    if (carrier->closing) {
+        status = await_answer(carrier, AMQP_CHANNEL_CLOSE_METHOD,
+                              " about a channel", &answer);
+        carrier->surplus = 0; /* closing has requeued them */
+    }
+    carrier->channel_open = carrier->opening = true;
+    carrier->closing = carrier->cancelled = false;
     carrier->last_tag = 0;
-    carrier->cancelled = false;
-    return LQ_OK;
+    return status == LQ_OK ? lq_carrier_put(carrier, AMQP_CHANNEL_OPEN_METHOD,
+                                            &(amqp_channel_open_t){0})
+                           : status;
+}
+
+enum lq_status lq_carrier_send(struct lq_carrier *carrier,
+                               amqp_method_number_t id, void *method)
+{
+    enum lq_status status = carrier->link->open ? LQ_OK : LQ_LOST;
+
+    if (status == LQ_OK && !carrier->channel_open) {
+        status = send_open(carrier);
+    }
+    return status == LQ_OK ? lq_carrier_put(carrier, id, method) : status;
+}
+
+enum lq_status lq_carrier_leave(struct lq_carrier *carrier)
+{
+    amqp_channel_close_t method = {.reply_code = AMQP_REPLY_SUCCESS};
+
+    if (!carrier->link->open || !carrier->channel_open) {
+        return carrier->link->open ? LQ_OK : LQ_LOST;
+    }
+    const enum lq_status status =
+        lq_carrier_put(carrier, AMQP_CHANNEL_CLOSE_METHOD, &method);
+
+    carrier->channel_open = false;
+    carrier->closing = true;
+    carrier->closed = (struct lq_answer){.kind = LQ_DONE};
+    (void)lq_amqp_flush(carrier->link);
+    return status;
 }
 
 enum lq_status lq_carrier_ask(struct lq_carrier *carrier,
@@ -337,10 +387,10 @@ enum lq_status lq_carrier_ask(struct lq_carrier *carrier,
     enum lq_status status = carrier->link->open ? LQ_OK : LQ_LOST;
 
     *answer = (struct lq_answer){.kind = LQ_UNSENT};
-    if (status == LQ_OK && !carrier->channel_open) {
-        status = lq_carrier_open_channel(carrier);
+    if (status == LQ_OK && method) {
+        status = lq_carrier_send(carrier, id, method);
     }
-    return status == LQ_OK ? ask(carrier, id, method, about, answer) : status;
+    return status == LQ_OK ? await_answer(carrier, id, about, answer) : status;
 }
 
 void lq_carrier_close(struct lq_carrier *carrier)

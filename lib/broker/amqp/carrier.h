@@ -44,6 +44,8 @@ struct lq_message lq_parcel_message(const struct lq_parcel *parcel);
 struct lq_carrier {
     struct lq_link *link;
     bool channel_open;
+    bool opening; /* channel.open is sent, and not answered */
+    bool closing; /* the same for the channel.close of lq_carrier_leave() */
     struct lq_answer closed; /* why the channel is not, if the broker did it */
     struct lq_parcel parcel;
     const void *reply; /* of lq_carrier_ask(); valid until the next call */
@@ -91,11 +93,18 @@ enum lq_status lq_carrier_next(struct lq_carrier *carrier, uint64_t until,
 /* Writes what is pending, and the heartbeats that are due, without reading. */
 void lq_carrier_heartbeat(struct lq_carrier *carrier);
 
-/* Opens the channel, for the first time or again. */
+/* Opens the first channel, and waits for the answer. */
 enum lq_status lq_carrier_open_channel(struct lq_carrier *carrier) LQ_CHECK;
 
+/* As lq_carrier_put(), behind a channel.open unless the channel is open. */
+enum lq_status lq_carrier_send(struct lq_carrier *carrier,
+                               amqp_method_number_t id, void *method) LQ_CHECK;
+
+/* Closes the channel, if open. Only the next channel waits for the answer. */
+enum lq_status lq_carrier_leave(struct lq_carrier *carrier) LQ_CHECK;
+
 /*
- * Opens the channel, unless it is open, sends a method (NULL: it has been sent
+ * Sends a method as lq_carrier_send() does (NULL: it has been sent
  * already) and waits for its answer, which is the method `id` + 1. `about` is
  * as " about queue 'x'". The answer's arguments are then in `carrier->reply`.
  */

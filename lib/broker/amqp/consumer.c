@@ -63,6 +63,17 @@ static enum lq_status check_name(const struct lq_consumer *consumer,
                               NAME_MAX_BYTES, length);
 }
 
+static enum lq_status check_names(const struct lq_consumer *consumer,
+                                  const char *const *queues, size_t count)
+{
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
+        status = check_name(consumer, queues[i]);
+    }
+    return status;
+}
+
 /* As lq_carrier_ask(), about a queue. */
 static enum lq_status ask(struct lq_consumer *consumer, const char *queue,
                           amqp_method_number_t id, void *method,
@@ -79,20 +90,42 @@ static enum lq_status ask(struct lq_consumer *consumer, const char *queue,
                : status;
 }
 
-enum lq_status lq_consumer_lock(struct lq_consumer *consumer, const char *name,
-                                const char *holder, struct lq_answer *answer)
+enum lq_status lq_consumer_lock_all(struct lq_consumer *consumer,
+                                    const char *const *names, size_t count,
+                                    const char *holder, size_t *taken,
+                                    struct lq_answer *answer)
 {
     /* whatever type the virtual host prefers, only a classic queue can do it */
     amqp_table_entry_t entries[] = {
         lq_amqp_text_entry("x-lilyq-holder", holder),
         lq_amqp_text_entry("x-queue-type", "classic")};
     amqp_queue_declare_t method = {
-        .queue = amqp_cstring_bytes(name),
         .exclusive = true,
         .arguments = {.num_entries = 2, .entries = entries},
     };
+    enum lq_status status = check_names(consumer, names, count);
 
-    return ask(consumer, name, AMQP_QUEUE_DECLARE_METHOD, &method, answer);
+    *taken = 0;
+    *answer = (struct lq_answer){.kind = LQ_UNSENT};
+    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
+        method.queue = amqp_cstring_bytes(names[i]);
+        status = lq_carrier_send(&consumer->carrier, AMQP_QUEUE_DECLARE_METHOD,
+                                 &method);
+    }
+    while (status == LQ_OK && *taken < count && answer->kind != LQ_DENIED) {
+        status = ask(consumer, names[*taken], AMQP_QUEUE_DECLARE_METHOD, NULL,
+                     answer);
+        *taken += answer->kind == LQ_DONE;
+    }
+    return status;
+}
+
+enum lq_status lq_consumer_lock(struct lq_consumer *consumer, const char *name,
+                                const char *holder, struct lq_answer *answer)
+{
+    size_t taken = 0;
+
+    return lq_consumer_lock_all(consumer, &name, 1, holder, &taken, answer);
 }
 
 enum lq_status lq_consumer_unlock(struct lq_consumer *consumer,
@@ -121,6 +154,21 @@ static void forget(struct lq_consumer *consumer)
     consumer->carrier.surplus = 0;
 }
 
+/* A closed channel puts back what its consumers hold in the order of tags. */
+static const char *next_tag(struct lq_consumer *consumer)
+{
+    return lq_format(consumer->carrier.link->diags->lasting, "lilyq-%06u",
+                     ++consumer->starts);
+}
+
+static enum lq_status send_prefetch(struct lq_consumer *consumer,
+                                    unsigned prefetch)
+{
+    return lq_carrier_send(
+        &consumer->carrier, AMQP_BASIC_QOS_METHOD,
+        &(amqp_basic_qos_t){.prefetch_count = (uint16_t)prefetch});
+}
+
 static enum lq_status start(struct lq_consumer *consumer, const char *queue,
                             unsigned prefetch, bool alone,
                             struct lq_answer *answer)
@@ -142,15 +190,21 @@ static enum lq_status start(struct lq_consumer *consumer, const char *queue,
     if (arena->failed) {
         return LQ_NOMEM;
     }
-    status =
-        ask(consumer, queue, AMQP_BASIC_QOS_METHOD,
-            &(amqp_basic_qos_t){.prefetch_count = (uint16_t)prefetch}, answer);
+    method.consumer_tag = amqp_cstring_bytes(next_tag(consumer));
+    *answer = (struct lq_answer){.kind = LQ_UNSENT};
+    status = check_name(consumer, queue);
+    if (status == LQ_OK) {
+        status = send_prefetch(consumer, prefetch);
+    }
+    if (status == LQ_OK) {
+        status = lq_carrier_put(&consumer->carrier, AMQP_BASIC_CONSUME_METHOD,
+                                &method);
+    }
+    if (status == LQ_OK) {
+        status = ask(consumer, queue, AMQP_BASIC_QOS_METHOD, NULL, answer);
+    }
     if (status == LQ_OK && answer->kind == LQ_DONE) {
-        /* a closed channel puts back what its consumers hold in their order */
-        method.consumer_tag = amqp_cstring_bytes(
-            lq_format(arena, "lilyq-%06u", ++consumer->starts));
-        status =
-            ask(consumer, queue, AMQP_BASIC_CONSUME_METHOD, &method, answer);
+        status = ask(consumer, queue, AMQP_BASIC_CONSUME_METHOD, NULL, answer);
     }
     if (status != LQ_OK || answer->kind != LQ_DONE) {
         return status;
@@ -180,6 +234,68 @@ enum lq_status lq_consumer_start_alone(struct lq_consumer *consumer,
                                        struct lq_answer *answer)
 {
     return start(consumer, queue, prefetch, true, answer);
+}
+
+/* Copies the counts of the queue.declare-ok that came last to its answer. */
+static void take_counts(const struct lq_consumer *consumer,
+                        struct lq_answer *answer)
+{
+    const amqp_queue_declare_ok_t *const declared = consumer->carrier.reply;
+
+    if (answer->kind == LQ_DONE) {
+        answer->messages = declared->message_count;
+        answer->consumers = declared->consumer_count;
+    }
+}
+
+/*
+ * Only the declare is answered. The answers to the other two methods would stay
+ * behind a later method that waits for its queue.
+ */
+static enum lq_status send_visit(struct lq_consumer *consumer, const char *queue)
+{
+    struct lq_carrier *const carrier = &consumer->carrier;
+    const amqp_bytes_t name = amqp_cstring_bytes(queue);
+    const amqp_bytes_t tag = amqp_cstring_bytes(next_tag(consumer));
+    enum lq_status status = lq_carrier_put(
+        carrier, AMQP_BASIC_CONSUME_METHOD,
+        &(amqp_basic_consume_t){
+            .queue = name, .consumer_tag = tag, .nowait = true});
+
+    if (status == LQ_OK) {
+        status = lq_carrier_put(
+            carrier, AMQP_BASIC_CANCEL_METHOD,
+            &(amqp_basic_cancel_t){.consumer_tag = tag, .nowait = true});
+    }
+    return status == LQ_OK
+               ? lq_carrier_put(
+                     carrier, AMQP_QUEUE_DECLARE_METHOD,
+                     &(amqp_queue_declare_t){.queue = name, .passive = true})
+               : status;
+}
+
+enum lq_status lq_consumer_visit(struct lq_consumer *consumer,
+                                 const char *const *queues, size_t count,
+                                 struct lq_answer *answers)
+{
+    struct lq_answer last = {.kind = LQ_UNSENT};
+    enum lq_status status = check_names(consumer, queues, count);
+
+    status = status == LQ_OK ? send_prefetch(consumer, 1) : status;
+    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
+        status = send_visit(consumer, queues[i]);
+    }
+    if (status == LQ_OK) {
+        status = ask(consumer, *queues, AMQP_BASIC_QOS_METHOD, NULL, &last);
+        answers[0] = last.kind == LQ_DONE ? answers[0] : last;
+    }
+    for (size_t i = 0; i < count && status == LQ_OK && last.kind == LQ_DONE;
+         ++i) {
+        status = ask(consumer, queues[i], AMQP_QUEUE_DECLARE_METHOD, NULL, &last);
+        take_counts(consumer, &last);
+        answers[i] = last;
+    }
+    return status;
 }
 
 static void tell_closed(const struct lq_consumer *consumer,
@@ -389,6 +505,12 @@ enum lq_status lq_consumer_let_go(struct lq_consumer *consumer,
     return status;
 }
 
+enum lq_status lq_consumer_leave(struct lq_consumer *consumer)
+{
+    forget(consumer);
+    return lq_carrier_leave(&consumer->carrier);
+}
+
 enum lq_status lq_consumer_sync(struct lq_consumer *consumer,
                                 struct lq_answer *answer)
 {
@@ -408,11 +530,6 @@ enum lq_status lq_consumer_sync(struct lq_consumer *consumer,
     method.queue = amqp_cstring_bytes(consumer->queue);
     status = ask(consumer, consumer->queue, AMQP_QUEUE_DECLARE_METHOD, &method,
                  answer);
-    if (status == LQ_OK && answer->kind == LQ_DONE) {
-        const amqp_queue_declare_ok_t *const declared = carrier->reply;
-
-        answer->messages = declared->message_count;
-        answer->consumers = declared->consumer_count;
-    }
+    take_counts(consumer, answer);
     return status;
 }

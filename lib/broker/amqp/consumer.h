@@ -66,7 +66,16 @@ enum lq_status lq_consumer_lock(struct lq_consumer *consumer, const char *name,
                                 const char *holder,
                                 struct lq_answer *answer) LQ_CHECK;
 
-/* Frees it: deletes the queue. */
+/*
+ * The same for several locks in one round trip. The first `*taken` are granted,
+ * and `answer` is the last that came: none is tried after a denial.
+ */
+enum lq_status lq_consumer_lock_all(struct lq_consumer *consumer,
+                                    const char *const *names, size_t count,
+                                    const char *holder, size_t *taken,
+                                    struct lq_answer *answer) LQ_CHECK;
+
+/* Frees a lock: deletes the queue. */
 enum lq_status lq_consumer_unlock(struct lq_consumer *consumer,
                                   const char *name,
                                   struct lq_answer *answer) LQ_CHECK;
@@ -102,6 +111,15 @@ enum lq_status lq_consumer_start_alone(struct lq_consumer *consumer,
  */
 enum lq_status lq_consumer_join(struct lq_consumer *consumer, const char *queue,
                                 const char *tag, bool first) LQ_CHECK;
+
+/*
+ * Consumes each queue with a prefetch of 1, cancels and counts it, all in one
+ * round trip. What was delivered is not handed out. The answers after a denial
+ * or a failure stay as they are. `count` is 1 or more.
+ */
+enum lq_status lq_consumer_visit(struct lq_consumer *consumer,
+                                 const char *const *queues, size_t count,
+                                 struct lq_answer *answers) LQ_CHECK;
 
 enum lq_delivery_kind {
     LQ_NO_DELIVERY, /* none by that moment, or a stop ended the wait */
@@ -190,6 +208,9 @@ enum lq_status lq_consumer_put_back(struct lq_consumer *consumer, uint64_t tag,
  */
 enum lq_status lq_consumer_let_go(struct lq_consumer *consumer,
                                   struct lq_answer *answer) LQ_CHECK;
+
+/* The same without waiting for the answer, for a consumer that holds nothing. */
+enum lq_status lq_consumer_leave(struct lq_consumer *consumer) LQ_CHECK;
 
 /*
  * Waits until the broker has taken everything that was sent, by a passive
