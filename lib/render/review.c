@@ -21,6 +21,12 @@
 #define CLASSIC_QUEUE_MILLIS 40
 #define QUORUM_QUEUE_MILLIS 150
 #define MOVED_PER_MILLI 5
+/* The round trips of the same, and of a move that has messages. */
+#define ROUND_TRIPS_PER_ROUND 45
+#define ROUND_TRIPS_PER_BACKLOG 8
+#define MOVED_PER_ROUND_TRIP 64
+/* The round-trip time is rounded down to this, so that the text is steady. */
+#define ROUND_TRIP_UNIT_MILLIS 10
 
 #define ANY_REPLACEMENT                                                        \
     "For duplicates, order and other limits of any replacement, see "
@@ -563,6 +569,27 @@ struct lq_array lq_change_details(const struct lq_change *change,
     return lines;
 }
 
+/* How long the steps wait for the network. */
+static uint64_t network_millis(const struct lq_change_plan *plan,
+                               uint64_t messages)
+{
+    uint64_t trips = messages / MOVED_PER_ROUND_TRIP;
+
+    for (size_t i = 0; i < plan->steps.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&plan->steps, i);
+
+        if (step->kind == LQ_STEP_MOVE && step->messages > 0) {
+            trips += ROUND_TRIPS_PER_BACKLOG;
+        } else if (step->kind == LQ_STEP_DELETE_QUEUE) {
+            trips += i > 0 && step[-1].kind == step->kind
+                         ? 1
+                         : ROUND_TRIPS_PER_ROUND;
+        }
+    }
+    return trips * (plan->round_trip_millis -
+                    plan->round_trip_millis % ROUND_TRIP_UNIT_MILLIS);
+}
+
 const char *lq_duration_text(const struct lq_change_plan *plan,
                              struct lq_arena *arena)
 {
@@ -594,7 +621,7 @@ const char *lq_duration_text(const struct lq_change_plan *plan,
                   wait - lq_min(wait, round);
         round = wait > round ? wait : round;
     }
-    millis += messages / MOVED_PER_MILLI;
+    millis += messages / MOVED_PER_MILLI + network_millis(plan, messages);
     const char *const idle =
         moves && !may_have_backlog ? "No messages wait now. This" : "This";
     return lq_format(arena, "%s takes about %s.",

@@ -149,6 +149,11 @@ static enum lq_status connect_part(struct lq_steps_run *run,
                                                   ? wanted->queues->locked
                                                   : plan->command);
     }
+    if (status == LQ_OK && (session->control || session->management)) {
+        plan->round_trip_millis =
+            session->control ? session->control->round_trip_millis
+                             : lq_management_round_trip(session->management);
+    }
     if (status == LQ_OK && !plan->source) {
         plan->report.broker = session->address;
         plan->report.vhost = lq_shown(run->diags->arena, session->live.vhost);

@@ -115,6 +115,24 @@ enum lq_status lq_management_describe(const struct lq_management *management,
     return LQ_OK;
 }
 
+static void note_duration(struct lq_management *management)
+{
+    const uint64_t took = lq_now_millis() - management->asked + 1;
+
+    if (management->shortest_millis == 0 || took < management->shortest_millis) {
+        management->shortest_millis = took;
+    }
+}
+
+/* What a busy broker may take for its quickest answer. */
+#define WORK_MILLIS 10
+
+uint64_t lq_management_round_trip(const struct lq_management *management)
+{
+    return management->shortest_millis -
+           lq_min(management->shortest_millis, WORK_MILLIS);
+}
+
 const char *lq_management_url(const struct lq_management *management,
                               const char *path)
 {
@@ -225,6 +243,9 @@ static enum lq_status ask_until_answered(struct lq_management *management,
 
         if (!code && lq_management_describe(management, out) != LQ_OK) {
             return LQ_NOMEM;
+        }
+        if (!code) {
+            note_duration(management);
         }
         status = code ? lq_management_tunnel_refusal(management) : out->status;
         is_answered = !lq_http_is_transient(status) ||

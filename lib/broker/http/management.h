@@ -172,6 +172,9 @@ enum lq_status lq_management_pass(struct lq_management *management,
  */
 enum lq_status lq_management_tune(struct lq_management *management) LQ_CHECK;
 
+/* Estimates the round-trip time in milliseconds, from the quickest answer. */
+uint64_t lq_management_round_trip(const struct lq_management *management);
+
 /*
  * Sends a GET without waiting for its answer, so that the broker can work on it
  * beside a request on another handle. This handle must be new, and afterwards
