@@ -119,14 +119,15 @@ static enum lq_status check_token(const struct lq_migrate_job *job)
 enum lq_status lq_migrate_try(struct lq_migrate_job *job)
 {
     const struct lq_migration *const migration = &job->migration;
-    const char *const *const locks = migration->locks.items;
     const char *const holder = job->holder;
+    const struct lq_locks locks = {migration->locks.items,
+                                   migration->locks.count, holder};
+    size_t taken = 0;
     struct lq_session *const session = job->session;
     enum lq_status status = check_token(job);
 
-    for (size_t i = 0; holder && i < migration->locks.count && status == LQ_OK;
-         ++i) {
-        status = lq_session_lock(session, locks[i], holder);
+    if (status == LQ_OK && holder) {
+        status = lq_session_lock_all(session, &locks, &taken);
     }
     if (status == LQ_OK && !job->is_tried) {
         status = lq_exchanges_try(&job->exchanges);

@@ -305,18 +305,25 @@ enum lq_status lq_prune_vhost_plan(struct lq_session *session,
 enum lq_status lq_prune_lock(struct lq_session *session,
                              const struct lq_steps *steps, const char *holder)
 {
-    enum lq_status status = LQ_OK;
+    struct lq_arena *const arena = session->diags->arena;
+    struct lq_array queues = {.item_size = sizeof(const char *)};
 
-    for (size_t i = 0; holder && i < steps->items.count &&
-                       (status == LQ_OK || status == LQ_REFUSED);
-         ++i) {
+    for (size_t i = 0; holder && i < steps->items.count; ++i) {
         const struct lq_step *const step = lq_step_at(steps, i);
 
         if (step->kind == LQ_STEP_DELETE_QUEUE &&
             step->role == LQ_ROLE_DEAD_LETTER) {
-            status =
-                lq_worse(status, lq_session_lock(session, step->name, holder));
+            lq_array_add(&queues, &step->name, arena);
         }
+    }
+    const struct lq_locks locks = {queues.items, queues.count, holder};
+    enum lq_status status = lq_arena_status(arena, LQ_OK);
+
+    /* goes on behind a lock that is refused, to name all of them */
+    for (size_t taken = 0;
+         taken < locks.count && (status == LQ_OK || status == LQ_REFUSED);
+         ++taken) {
+        status = lq_worse(status, lq_session_lock_all(session, &locks, &taken));
     }
     return status;
 }

@@ -83,22 +83,25 @@ enum lq_status lq_closing_keys_write(const struct lq_stage *stage,
     struct lq_session *const session = stage->execution->session;
     const char *const temporary = stage->steps->partner;
     const struct lq_array keys = list_keys(stage, closings, cancels);
+    struct lq_binding *const bindings =
+        lq_alloc_array(session->diags->arena, keys.count, sizeof(*bindings));
     struct lq_transfer_exchange exchange;
 
     lq_queue_run_of(stage->execution, temporary)->has_exchange = true;
     lq_transfer_exchange_init(&exchange, session, temporary);
-    enum lq_status status =
-        lq_transfer_exchange_bind(&exchange, lq_bytes_of(""));
-    for (size_t i = 0; i < keys.count && status == LQ_OK; ++i) {
-        const struct lq_binding binding = {.source = exchange.exchange.name,
-                                           .destination = temporary,
-                                           .routing_key =
-                                               lq_array_pointer(&keys, i)};
-
-        status = lq_demand_one(
-            session, (struct lq_request){LQ_BIND_QUEUE, {.binding = &binding}});
+    for (size_t i = 0; bindings && i < keys.count; ++i) {
+        bindings[i] =
+            (struct lq_binding){.source = exchange.exchange.name,
+                                .destination = temporary,
+                                .routing_key = lq_array_pointer(&keys, i)};
     }
-    return lq_arena_status(session->diags->arena, status);
+    const enum lq_status status =
+        bindings ? lq_transfer_exchange_bind(&exchange, lq_bytes_of(""))
+                 : LQ_NOMEM;
+
+    return status == LQ_OK ? lq_demand_bindings(session, LQ_BIND_QUEUE,
+                                                bindings, keys.count)
+                           : status;
 }
 
 /* What follows `prefix` in the key of a binding, or NULL for another binding.

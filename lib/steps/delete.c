@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "live/cluster.h"
+#include "steps/demand.h"
 #include "steps/exchange.h"
 #include "steps/hold_stage.h"
 #include "steps/leader.h"
@@ -45,19 +46,27 @@ void lq_note_deletions(struct lq_execution *execution,
     }
 }
 
-/* It goes before its queue, by which alone a later run would find it. */
-static enum lq_status
-delete_transfer_exchange(const struct lq_execution *execution,
-                         const char *queue)
+/* Each goes before its queue, by which alone a later run would find it. */
+static enum lq_status delete_transfer_exchanges(const struct lq_stage *stage)
 {
-    struct lq_session *const session = execution->session;
+    struct lq_session *const session = stage->execution->session;
+    struct lq_exchange exchanges[DELETIONS_PER_GUARD];
+    struct lq_request requests[DELETIONS_PER_GUARD];
+    struct lq_demand demand = {.requests = requests, .in_order = true};
 
-    return lq_queue_run_of(execution, queue)->has_exchange ||
-                   lq_live_exchange(
-                       &session->live,
-                       lq_transfer_exchange_name(queue, session->diags->arena))
-               ? lq_transfer_exchange_delete(session, queue)
-               : LQ_OK;
+    for (size_t i = 0; i < stage->count; ++i) {
+        exchanges[i] = (struct lq_exchange){
+            .name = lq_transfer_exchange_name(stage->steps[i].name,
+                                              session->diags->arena)};
+        if (!lq_queue_deletion(stage->execution, &stage->steps[i])
+                 .replacement &&
+            (lq_run_at(stage, i)->has_exchange ||
+             lq_live_exchange(&session->live, exchanges[i].name))) {
+            requests[demand.count++] = (struct lq_request){
+                LQ_DELETE_EXCHANGE, {.exchange = &exchanges[i]}};
+        }
+    }
+    return demand.count > 0 ? lq_demand(session, &demand) : LQ_OK;
 }
 
 /* At most DELETIONS_PER_GUARD queues. */
@@ -67,19 +76,23 @@ static enum lq_status delete_guarded(const struct lq_stage *stage)
     struct lq_deletion deletions[DELETIONS_PER_GUARD];
     enum lq_status status = lq_guard_bindings(stage);
 
-    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
-        deletions[i] = lq_queue_deletion(stage->execution, &stage->steps[i]);
-        if (!deletions[i].replacement) {
-            status = delete_transfer_exchange(stage->execution,
-                                              stage->steps[i].name);
-        }
-    }
+    status = status == LQ_OK ? delete_transfer_exchanges(stage) : status;
     if (status != LQ_OK) {
         return status;
+    }
+    for (size_t i = 0; i < stage->count; ++i) {
+        deletions[i] = lq_queue_deletion(stage->execution, &stage->steps[i]);
     }
     status = lq_delete_queues(session, deletions, stage->count);
     lq_note_deletions(stage->execution, deletions, stage->count);
     return status;
+}
+
+static const char *quorum_queue(const struct lq_stage *stage, size_t index)
+{
+    const struct lq_step *const step = &stage->steps[index];
+
+    return step->type == LQ_QUORUM ? step->name : NULL;
 }
 
 /* A quorum queue without a leader may report that it is empty. */
@@ -88,18 +101,14 @@ enum lq_status lq_check_leaders(const struct lq_stage *stage)
     struct lq_session *const session = stage->execution->session;
     const char **const queues =
         lq_alloc_array(session->diags->arena, stage->count, sizeof(*queues));
-    enum lq_status status = queues ? LQ_OK : LQ_NOMEM;
+    struct lq_queue_stats *stats = NULL;
+    const enum lq_status status =
+        queues ? lq_count_stage(stage, quorum_queue, &stats) : LQ_NOMEM;
     size_t count = 0;
 
     for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
-        struct lq_queue_stats stats;
-
-        if (stage->steps[i].type != LQ_QUORUM) {
-            continue;
-        }
         /* the check consumes, which would cost a late message a delivery */
-        status = lq_queue_stats_read(session, stage->steps[i].name, &stats);
-        if (stats.exists && !lq_stats_are_proven(&stats)) {
+        if (stats[i].exists && !lq_stats_are_proven(&stats[i])) {
             queues[count++] = stage->steps[i].name;
         }
     }
@@ -222,13 +231,19 @@ static enum lq_status delete_held(const struct lq_stage *stage)
  */
 static size_t next_group(const struct lq_stage *stage, size_t first)
 {
+    for (size_t i = first; i < stage->count; ++i) {
+        /* its proof begins with its group, and would make a second wait */
+        if (!lq_run_at(stage, i)->observed) {
+            return stage->count - first;
+        }
+    }
     for (size_t end = first + LEAST_GROUP;
          end + LEAST_GROUP <= stage->count && !stage->execution->rollback;
          end += LEAST_GROUP) {
         const size_t last = end + LEAST_GROUP - 1;
         const struct lq_queue_run *const run = lq_run_at(stage, last);
 
-        if (run->observed && !run->depth.empty &&
+        if (!run->depth.empty &&
             lq_depth_empty_at(&run->depth, stage->steps[last].type !=
                                                LQ_QUORUM) > lq_now_millis()) {
             return end - first;

@@ -51,6 +51,54 @@ void lq_transfer_exchange_init(struct lq_transfer_exchange *exchange,
     lq_map_init(&exchange->keys, arena);
 }
 
+/* Adds what makes a key lead to the queue, and returns the binding, or NULL. */
+static const struct lq_binding *
+add_requests(struct lq_transfer_exchange *exchange, const char *key,
+             struct lq_array *requests)
+{
+    struct lq_arena *const arena = exchange->session->diags->arena;
+    const struct lq_binding binding = {.source = exchange->exchange.name,
+                                       .destination = exchange->queue,
+                                       .routing_key = key};
+    const struct lq_request all[] = {
+        {LQ_DELETE_EXCHANGE, {.exchange = &exchange->exchange}},
+        {LQ_DECLARE_EXCHANGE, {.exchange = &exchange->exchange}},
+        {LQ_BIND_QUEUE,
+         {.binding = lq_clone(arena, &binding, sizeof(binding))}}};
+    const size_t first = exchange->keys.count > 0 ? 2 : !exchange->is_shared;
+
+    for (size_t i = first; i < LQ_COUNT_OF(all); ++i) {
+        lq_array_add(requests, &all[i], arena);
+    }
+    lq_map_keep(&exchange->keys, key, exchange);
+    return all[2].of.binding;
+}
+
+enum lq_status
+lq_transfer_exchange_bind_all(struct lq_transfer_exchange *const *exchanges,
+                              size_t count, const char *key)
+{
+    struct lq_array requests = {.item_size = sizeof(struct lq_request)};
+    const struct lq_binding *last = NULL;
+
+    if (count == 0) {
+        return LQ_OK;
+    }
+    struct lq_session *const session = exchanges[0]->session;
+
+    for (size_t i = 0; i < count; ++i) {
+        last = add_requests(exchanges[i], key, &requests);
+    }
+    const enum lq_status status =
+        lq_demand(session, &(struct lq_demand){.requests = requests.items,
+                                               .count = requests.count,
+                                               .in_order = true});
+    if (status == LQ_OK) {
+        lq_session_note_bind(session, last);
+    }
+    return status;
+}
+
 enum lq_status lq_transfer_exchange_bind(struct lq_transfer_exchange *exchange,
                                          struct lq_bytes routing_key)
 {
@@ -61,35 +109,12 @@ enum lq_status lq_transfer_exchange_bind(struct lq_transfer_exchange *exchange,
             ? lq_strndup(arena, (const char *)routing_key.at,
                          routing_key.length)
             : "";
-    const struct lq_binding binding = {.source = exchange->exchange.name,
-                                       .destination = exchange->queue,
-                                       .routing_key = key};
-    enum lq_status status = LQ_OK;
 
     if (lq_map_get(&exchange->keys, key)) {
         lq_arena_release(arena, &mark);
         return LQ_OK;
     }
-    if (exchange->keys.count == 0 && exchange->is_shared) {
-        status =
-            lq_transfer_exchange_delete(exchange->session, exchange->queue);
-    }
-    if (exchange->keys.count == 0 && status == LQ_OK) {
-        status = lq_demand_one(
-            exchange->session,
-            (struct lq_request){LQ_DECLARE_EXCHANGE,
-                                {.exchange = &exchange->exchange}});
-    }
-    lq_map_keep(&exchange->keys, key, exchange);
-    if (status == LQ_OK) {
-        status = lq_demand_one(
-            exchange->session,
-            (struct lq_request){LQ_BIND_QUEUE, {.binding = &binding}});
-    }
-    if (status == LQ_OK) {
-        lq_session_note_bind(exchange->session, &binding);
-    }
-    return status;
+    return lq_transfer_exchange_bind_all(&exchange, 1, key);
 }
 
 enum lq_status lq_transfer_exchange_rebind(struct lq_session *session,
@@ -108,14 +133,4 @@ enum lq_status lq_transfer_exchange_rebind(struct lq_session *session,
         }
     }
     return status;
-}
-
-enum lq_status lq_transfer_exchange_delete(struct lq_session *session,
-                                           const char *queue)
-{
-    const struct lq_exchange exchange = {
-        .name = lq_transfer_exchange_name(queue, session->diags->arena)};
-
-    return lq_demand_one(session, (struct lq_request){LQ_DELETE_EXCHANGE,
-                                                      {.exchange = &exchange}});
 }

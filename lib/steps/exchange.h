@@ -33,11 +33,13 @@ void lq_transfer_exchange_init(struct lq_transfer_exchange *exchange,
 enum lq_status lq_transfer_exchange_bind(struct lq_transfer_exchange *exchange,
                                          struct lq_bytes routing_key) LQ_CHECK;
 
+/* The same in one round trip for exchanges that lack the key; "" for fanout. */
+enum lq_status
+lq_transfer_exchange_bind_all(struct lq_transfer_exchange *const *exchanges,
+                              size_t count, const char *key) LQ_CHECK;
+
 /* Gives a replaced queue the keys that it had when the session began. */
 enum lq_status lq_transfer_exchange_rebind(struct lq_session *session,
-                                           const char *queue) LQ_CHECK;
-
-enum lq_status lq_transfer_exchange_delete(struct lq_session *session,
                                            const char *queue) LQ_CHECK;
 
 #endif

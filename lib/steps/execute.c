@@ -170,30 +170,40 @@ static bool empties_itself(const struct lq_step *step)
                              (step->handover && !lq_is_temporary(step->name)));
 }
 
+/* The partner of such a queue, once: the bindings of a queue are neighbours. */
+static const char *overlapping_partner(const struct lq_stage *stage,
+                                       size_t index)
+{
+    const struct lq_step *const step = &stage->steps[index];
+
+    return empties_itself(step) &&
+                   (index == 0 || !lq_str_equal(step[-1].name, step->name))
+               ? step->partner
+               : NULL;
+}
+
 /* What their newly bound partners have got may have reached such queues too. */
 static enum lq_status count_overlaps(const struct lq_stage *stage)
 {
     struct lq_execution *const execution = stage->execution;
-    const char *counted = NULL; /* the bindings of a queue are neighbours */
+    struct lq_queue_stats *stats = NULL;
     enum lq_status status = LQ_OK;
+    bool has_any = false;
 
+    for (size_t i = 0; i < stage->count; ++i) {
+        has_any |= empties_itself(&stage->steps[i]);
+    }
+    if (has_any && has_quorum_queue(stage)) {
+        status = lq_session_sleep(execution->session, COMMIT_MILLIS);
+    }
+    if (status == LQ_OK) {
+        status = lq_count_stage(stage, overlapping_partner, &stats);
+    }
     for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
-        const struct lq_step *const step = &stage->steps[i];
-        struct lq_queue_stats stats = {.ready = 0};
-
-        if (!empties_itself(step) ||
-            lq_str_equal_or_null(counted, step->name)) {
-            continue;
+        if (overlapping_partner(stage, i)) {
+            execution->duplicates += stats[i].ready;
+            lq_run_at(stage, i)->checked = stats[i].ready;
         }
-        if (!counted && has_quorum_queue(stage)) {
-            status = lq_session_sleep(execution->session, COMMIT_MILLIS);
-        }
-        status = status == LQ_OK ? lq_queue_stats_read(execution->session,
-                                                       step->partner, &stats)
-                                 : status;
-        execution->duplicates += stats.ready;
-        lq_run_at(stage, i)->checked = stats.ready;
-        counted = step->name;
     }
     return status;
 }
@@ -296,7 +306,7 @@ static enum lq_status run_stage(const struct lq_stage *stage)
     case LQ_STEP_UNBIND:
         return unbind_queues(stage);
     case LQ_STEP_MOVE:
-        return lq_move_step(stage->execution, stage->steps);
+        return lq_move_stage(stage);
     case LQ_STEP_DRAIN:
         return stage->execution->rollback ? LQ_OK : lq_wait_until_empty(stage);
     case LQ_STEP_DELETE_QUEUE:
@@ -544,6 +554,21 @@ static enum lq_status end_hold(struct lq_execution *execution)
     return lq_worse(status, lq_hold_end(&execution->hold, session));
 }
 
+/* After the last step: counts the messages and consumers of the new queues. */
+static enum lq_status count_results(struct lq_execution *execution)
+{
+    const struct lq_stage all = {execution, execution->steps->items.items,
+                                 execution->done};
+    enum lq_status status = lq_count_again(&all);
+
+    for (size_t i = 0; i < all.count && status == LQ_OK; ++i) {
+        if (all.steps[i].kind == LQ_STEP_ATTACH) {
+            status = lq_count_consumers(execution, &all.steps[i]);
+        }
+    }
+    return status;
+}
+
 enum lq_status lq_execute(struct lq_execution *execution)
 {
 
@@ -572,6 +597,8 @@ enum lq_status lq_execute(struct lq_execution *execution)
                 (stage.steps->kind == LQ_STEP_MOVE || stage.steps->binding));
         if (stage.steps->handover) {
             status = lq_run_switches(execution, &next);
+        } else if (lq_begins_group(execution, next)) {
+            status = lq_take_group(execution, &next);
         } else {
             status = take_stage(&stage, status);
             next += stage.count;
@@ -581,15 +608,7 @@ enum lq_status lq_execute(struct lq_execution *execution)
     execution->hold.covers_gap &= !execution->rollback || status == LQ_LOST;
     status =
         lq_worse(status, lq_hold_end(&execution->hold, execution->session));
-    for (size_t i = 0; i < execution->done && status == LQ_OK; ++i) {
-        const struct lq_step *const step = lq_step_at(execution->steps, i);
-
-        if (lq_step_finishes(step)) {
-            status = lq_count_again(execution, step);
-        } else if (step->kind == LQ_STEP_ATTACH) {
-            status = lq_count_consumers(execution, step);
-        }
-    }
+    status = status == LQ_OK ? count_results(execution) : status;
     execution->in_service = is_in_service(execution);
     return status == LQ_OK && execution->has_loss ? LQ_REFUSED : status;
 }

@@ -45,7 +45,8 @@ struct lq_execution {
     /* With that, a set that gets the delay queues which outlast their wait. */
     struct lq_map *fed;
     /* Results, valid whatever the status. */
-    size_t done;    /* steps; from the first on, but for those of handovers */
+    /* Steps; from the first on, but within handovers and groups of moves. */
+    size_t done;
     uint64_t moved; /* messages that reached a queue that is not temporary */
     uint64_t duplicates; /* upper bound */
     bool has_loss;       /* a count has found messages missing */

@@ -17,8 +17,8 @@
 enum lq_status lq_move_until_held(const struct lq_stage *stage) LQ_CHECK;
 
 /*
- * move.c: moves what has reached the unbound queue of a step to its partner,
- * by name or not. `follower` is as in struct lq_drain.
+ * move_stage.c: moves what has reached the unbound queue of a step to its
+ * partner, by name or not. `follower` is as in struct lq_drain.
  */
 enum lq_status lq_move_rest(struct lq_execution *execution,
                             const struct lq_step *step,

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/hooks.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "broker/redelivered.h"
 #include "live/cluster.h"
@@ -14,24 +15,32 @@
 /* A queue that the broker has not forgotten has a leader by then, even on a
    busy machine whose broker has just started again. */
 #define PATIENCE_MILLIS 60000
+#define VISITS_TOGETHER 64 /* queues that are asked in one round trip */
 
-/* Only a leader answers a consumer: without one, this ends with LQ_LOST. */
+/*
+ * Adds the queues from `*led` on that answer. Only a leader answers a consumer:
+ * without one, this ends with LQ_LOST.
+ */
 static enum lq_status consume_briefly(const struct lq_session *session,
                                       struct lq_consumer *consumer,
-                                      const char *queue)
+                                      const char *const *queues, size_t count,
+                                      size_t *led)
 {
-    struct lq_surplus surplus = {.count = 0};
-    struct lq_answer answer;
-    enum lq_status status = lq_consumer_start(consumer, queue, 1, &answer);
+    struct lq_answer answers[VISITS_TOGETHER] = {{.kind = LQ_UNSENT}};
+    const size_t asked = lq_min_size(count - *led, VISITS_TOGETHER);
+    const enum lq_status status =
+        lq_consumer_visit(consumer, queues + *led, asked, answers);
 
-    if (status == LQ_OK) {
-        /* otherwise it would be counted for a moment longer */
-        status = lq_consumer_stop(consumer, &surplus, &answer);
+    for (const struct lq_answer *at = answers;
+         at < answers + asked && (at->kind == LQ_DONE || at->kind == LQ_DENIED);
+         ++at) {
+        /* a cancelled consumer is counted while it holds a message */
+        const bool has_taken = at->messages + at->consumers > 0;
+
+        lq_redelivered_note(session->client, queues[(*led)++], has_taken,
+                            has_taken);
     }
-    lq_redelivered_note(session->client, queue, surplus.count, surplus.count);
-    return status == LQ_OK && surplus.count > 0
-               ? lq_consumer_let_go(consumer, &answer)
-               : status;
+    return status;
 }
 
 /* Counts the queues before the first one without a leader. */
@@ -55,8 +64,7 @@ static enum lq_status count_led(const struct lq_session *session,
     if (status == LQ_OK) {
         while (status == LQ_OK && *led < count &&
                !lq_keepalive_tick(&keepalive)) {
-            status = consume_briefly(session, consumer, queues[*led]);
-            *led += status == LQ_OK;
+            status = consume_briefly(session, consumer, queues, count, led);
         }
         status = status == LQ_LOST ? LQ_OK : status;
         lq_consumer_close(consumer);

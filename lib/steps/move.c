@@ -1,4 +1,4 @@
-#include "steps/stage.h"
+#include "steps/move.h"
 
 #include "base/clock.h"
 #include "base/quantity.h"
@@ -6,8 +6,6 @@
 #include "graph/graph.h"
 #include "letter/digest.h"
 #include "letter/letter.h"
-#include "steps/exchange.h"
-#include "steps/headroom.h"
 #include "steps/hold_stage.h"
 #include "steps/private_copy.h"
 #include "steps/temporary.h"
@@ -26,53 +24,12 @@
 /* For consumers to make room; the broker soon misses heartbeats after that. */
 #define ROOM_MILLIS 10000
 #define ROOM_POLL_MILLIS 20
-/* A pause requeues messages, so the source must allow so many deliveries. */
-#define PAUSE_DELIVERIES 100000
 #define USUAL_MESSAGE_BYTES 4096 /* assumed until a larger message comes */
 
 /* Messages that expire within this time are noted together. */
 #define EXPIRY_MILLIS 100
 
 #define REORDERED_TEXT "the messages of queue '%s' may be in another order"
-
-struct lq_move {
-    struct lq_execution *execution;
-    const struct lq_step *step;
-    const struct lq_follower *follower; /* or NULL */
-    bool is_held; /* publishers by name may run, as the run can hold them */
-    struct lq_queue_run *source;
-    struct lq_queue_run *target;
-    struct lq_queue_stats source_before;
-    struct lq_queue_stats target_before;
-    struct lq_transfer_exchange exchange;
-    struct lq_headroom headroom;
-    const struct lq_queue_limits *limits; /* of the target; NULL: prune */
-    struct lq_queue_copy *copy;
-    /* Of a temporary source: its transfer exchange. Else NULL. */
-    const char *moved_through;
-    struct lq_inspection backlog; /* the first messages: `source_before` */
-    bool resumes;                 /* an earlier run left the temporary queue */
-    bool inherits; /* and this move is the first to meet its messages */
-    /* If its consumers must keep the target from dropping: the window. Else 0.
-     */
-    size_t paced;
-    uint64_t room; /* messages that may then follow before the next count */
-    bool narrowed; /* the drain was ended to go on with a smaller window */
-    uint64_t full_since; /* lq_now_millis() since when `room` is 0; or 0 */
-    /* As for lq_move_for(); 0: it does not pause. */
-    uint64_t slice_millis;
-    uint64_t slice_ends; /* lq_now_millis(); 0: no message has come yet */
-    bool is_paused;      /* the drain was ended for that */
-    bool was_over_limit; /* the target, before this move */
-    bool deduplicates;
-    bool reordered;
-    uint64_t moved;
-    uint64_t arrived; /* published, and not moved to the source by lilyq */
-    uint64_t by_name; /* with `is_held`: moved, and so in no other queue */
-    uint64_t dropped;
-    uint64_t nacked;
-    uint64_t doubtful;
-};
 
 /* Whether the same message, with its event id and key, was moved before. */
 static bool is_duplicate(struct lq_seen *seen, const struct lq_message *message,
@@ -334,6 +291,8 @@ static enum lq_status attempt(struct lq_move *move, struct lq_drain *drain)
         .follower = move->follower,
         .may_fill = true,
         .doubts_zero = doubts_zero(move),
+        .is_recounted = move->is_grouped,
+        .count = move->is_counted ? &move->source_before : NULL,
         .window = move->headroom.count > 0 ? OVERFILL_WINDOW : move->paced,
         .is_fed = move->step->is_fed ||
                   (move->is_held && lq_is_temporary(move->step->to))};
@@ -435,6 +394,7 @@ static enum lq_status move_all(struct lq_move *move)
     enum lq_status status = overflows ? LQ_REFUSED : attempt(move, &drain);
     unsigned stalls = 0;
 
+    move->is_counted = false;
     while (status == LQ_REFUSED &&
            (drain.end == LQ_DRAIN_FULL || move->narrowed)) {
         status = move->narrowed ? LQ_OK : make_room(move, stalls);
@@ -579,7 +539,7 @@ static void warn_of_changes(const struct lq_move *move, enum lq_status status)
     }
 }
 
-static enum lq_status open_copy(struct lq_move *move)
+enum lq_status lq_move_open_copy(struct lq_move *move)
 {
     struct lq_session *const session = move->execution->session;
     const struct lq_step *const step = move->step;
@@ -617,11 +577,12 @@ static void note_earlier(struct lq_move *move)
 }
 
 /*
- * After the move of a backlog, and before its target is bound: counts the
- * target, and goes on only if the new queue will take what the temporary queue
- * has got.
+ * After the move of a backlog, and before its target is bound: judges the count
+ * of the target, and goes on only if the new queue will take what the temporary
+ * queue has got.
  */
-static enum lq_status check_result(const struct lq_move *move)
+static enum lq_status check_result(const struct lq_move *move,
+                                   struct lq_queue_stats after)
 {
     struct lq_execution *const execution = move->execution;
     const struct lq_step *const step = move->step;
@@ -630,8 +591,8 @@ static enum lq_status check_result(const struct lq_move *move)
     if (step->replaced->renames) {
         move->target->backlog = move->backlog;
     }
-    enum lq_status status =
-        lq_count_target(execution, step, &move->target_before, move->moved);
+    enum lq_status status = lq_count_target(
+        execution, step, &move->target_before, move->moved, after);
     /*
      * An application may bind the new queue as soon as it exists, and what
      * arrives from then on is in both queues. An exact count rules that out.
@@ -684,159 +645,92 @@ static enum lq_status check_alarm(const struct lq_move *move)
                     : status;
 }
 
-/* Ends a move that has `begun` to count, or has not. */
-static enum lq_status finish(const struct lq_move *move, bool begun,
-                             enum lq_status status)
+bool lq_move_is_checked(const struct lq_move *move)
 {
-    if (begun) {
+    return move->step->replaced && !move->step->overlaps && move->moved > 0;
+}
+
+enum lq_status lq_move_finish(const struct lq_move *move, enum lq_status status,
+                              struct lq_queue_stats after)
+{
+    move->source->paused = NULL;
+    if (move->is_begun) {
         account(move);
         warn_of_changes(move, status);
     }
     lq_observe_again(move->execution, move->step->name);
     status = close_copy(move, status);
-    return status == LQ_OK && move->step->replaced && !move->step->overlaps &&
-                   move->moved > 0
-               ? check_result(move)
+    return status == LQ_OK && lq_move_is_checked(move)
+               ? check_result(move, after)
                : status;
 }
 
-/* Moves until the source is empty, or the move pauses. */
-static enum lq_status go_on(struct lq_move *move)
+enum lq_status lq_move_drain(struct lq_move *move)
 {
-    struct lq_diags *const diags = move->execution->session->diags;
+    const struct lq_diags *const diags = move->execution->session->diags;
     const size_t errors = diags->error_count;
 
+    move->is_begun = true;
     move->is_paused = false;
     move->slice_ends = move->room = 0;
     const enum lq_status status = move_all(move);
 
-    if (status != LQ_REFUSED || !move->is_paused ||
-        diags->error_count > errors) {
-        move->source->paused = NULL;
-        return finish(move, true, status);
-    }
-    if (!move->source->paused) {
-        move->source->paused = lq_clone(diags->arena, move, sizeof(*move));
-    }
-    return lq_arena_status(diags->arena, LQ_OK);
+    move->is_paused &= status == LQ_REFUSED && diags->error_count == errors;
+    return move->is_paused ? LQ_OK : status;
 }
 
-static enum lq_status run_move(struct lq_execution *execution,
-                               const struct lq_step *step,
-                               const struct lq_follower *follower,
-                               uint64_t slice_millis)
+struct lq_move lq_move_of(struct lq_execution *execution,
+                          const struct lq_step *step)
 {
     struct lq_session *const session = execution->session;
-    const bool moves_back = lq_is_temporary(step->name);
-    struct lq_move move = {
+    const enum lq_holder to =
+        lq_is_temporary(step->to) ? LQ_TEMPORARY : LQ_ORIGINAL;
+
+    return (struct lq_move){
         .execution = execution,
         .step = step,
-        .follower = follower,
-        .slice_millis = slice_millis,
         .was_over_limit = lq_queue_run_of(execution, step->to)->excess > 0,
         .is_held = execution->hold.command && step->replaced &&
                    !step->replaced->renames,
         .source = lq_queue_run_of(execution, step->name),
         .target = lq_queue_run_of(execution, step->to),
-        .limits = step->replaced
-                      ? &step->replaced
-                             ->limits[lq_is_temporary(step->to) ? LQ_TEMPORARY
-                                                                : LQ_ORIGINAL]
-                      : NULL,
+        .limits = step->replaced ? &step->replaced->limits[to] : NULL,
         .paced = paced_window(step),
         .headroom = {.session = session, .queue = step->to},
         .resumes =
             step->partner &&
-            lq_live_queue(&session->live, moves_back ? step->name : step->to)};
+            lq_live_queue(&session->live,
+                          lq_is_temporary(step->name) ? step->name : step->to)};
+}
+
+enum lq_status lq_move_take_source(struct lq_move *move,
+                                   struct lq_queue_stats count)
+{
+    struct lq_session *const session = move->execution->session;
+    const struct lq_step *const step = move->step;
     const struct lq_live_queue *const live =
         lq_live_queue(&session->live, step->name);
-    enum lq_status status = open_copy(&move);
+    const bool has_ready = count.ready > 0;
 
-    if (status == LQ_OK) {
-        status = lq_queue_stats_read(session, step->name, &move.source_before);
-    }
-    if (move.source_before.ready > 0 && live &&
-        live->auto_delete == LQ_LIVE_YES) {
-        status = lq_session_refuse(
+    move->source_before = count;
+    if (has_ready && live && live->auto_delete == LQ_LIVE_YES) {
+        return lq_session_refuse(
             session, "queue '%s' is auto-delete, so reading it deletes it",
             step->name);
     }
-    if (status == LQ_OK && move.is_held && execution->rollback &&
-        move.source_before.ready > 0) {
-        status = check_alarm(&move);
-    }
-    if (status == LQ_OK &&
-        (lq_stats_are_proven(&move.source_before) || doubts_zero(&move))) {
-        move.deduplicates =
-            moves_back && (move.resumes || move.source->duplicates > 0);
-        lq_transfer_exchange_init(&move.exchange, session, step->to);
-        status = lq_queue_stats_read(session, step->to, &move.target_before);
-        if (status == LQ_OK) {
-            note_earlier(&move);
-            return go_on(&move);
-        }
-    }
-    return finish(&move, false, status);
+    move->has_work =
+        lq_stats_are_proven(&move->source_before) || doubts_zero(move);
+    move->deduplicates = lq_is_temporary(step->name) &&
+                         (move->resumes || move->source->duplicates > 0);
+    return has_ready && move->is_held && move->execution->rollback
+               ? check_alarm(move)
+               : LQ_OK;
 }
 
-enum lq_status lq_move_step(struct lq_execution *execution,
-                            const struct lq_step *step)
+void lq_move_take_target(struct lq_move *move, struct lq_queue_stats count)
 {
-    return run_move(execution, step, NULL, 0);
-}
-
-enum lq_status lq_move_for(struct lq_execution *execution,
-                           const struct lq_step *step, uint64_t millis)
-{
-    struct lq_move *const paused =
-        lq_queue_run_of(execution, step->name)->paused;
-
-    if (step->replaced->limits[LQ_TEMPORARY].deliveries < PAUSE_DELIVERIES) {
-        millis = 0;
-    }
-    if (!paused) {
-        return run_move(execution, step, NULL, millis);
-    }
-    /* only a drain that runs on sees that publishers keep it from ending */
-    paused->slice_millis =
-        step->is_fed && paused->moved >= paused->source_before.ready ? 0
-                                                                     : millis;
-    return go_on(paused);
-}
-
-void lq_move_abandon(struct lq_queue_run *source)
-{
-    if (source->paused) {
-        (void)finish(source->paused, true, LQ_REFUSED);
-        source->paused = NULL;
-    }
-}
-
-enum lq_status lq_move_rest(struct lq_execution *execution,
-                            const struct lq_step *step,
-                            const struct lq_follower *follower)
-{
-    struct lq_queue_run *const run = lq_queue_run_of(execution, step->name);
-    const bool classic = run->depth.classic;
-    struct lq_step move = *step;
-
-    move.to = move.partner;
-    move.overlaps = true;
-    const enum lq_status status = run_move(execution, &move, follower, 0);
-    run->depth.classic = classic; /* so the broker still guards the deletion */
-    return status;
-}
-
-enum lq_status lq_move_late(struct lq_execution *execution,
-                            const struct lq_step *step)
-{
-    struct lq_queue_run *const run = lq_queue_run_of(execution, step->name);
-    const uint64_t by_name = run->by_name;
-    const enum lq_status status = lq_move_rest(execution, step, NULL);
-
-    run->by_name = run->accepts_by_name ? by_name : run->by_name;
-    return status == LQ_OK && run->by_name > by_name
-               ? lq_session_busy(execution->session, LQ_BY_NAME_TEXT,
-                                 step->name)
-               : status;
+    move->target_before = count;
+    note_earlier(move);
+    lq_transfer_exchange_init(&move->exchange, move->execution->session,
+                              move->step->to);
 }

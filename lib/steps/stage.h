@@ -13,6 +13,9 @@
     "somebody publishes to queue '%s' by name, through the default exchange, " \
     "which cannot be redirected: stop that publisher first"
 
+/* The most moves that are counted together. */
+#define LQ_MOVES_TOGETHER 16
+
 /* Messages that were published one after another, and expire together. */
 struct lq_expiry {
     uint64_t at; /* lq_now_millis() at the earliest */
@@ -43,8 +46,10 @@ struct lq_queue_run {
     uint64_t duplicates; /* that this run may have put in it */
     uint64_t excess;     /* messages moved in after it was full */
     uint64_t by_name;    /* moved out; published to the default exchange */
-    struct lq_move *paused; /* the move from it that lq_move_for() has paused */
-    unsigned late_moves;    /* of what arrived after it was unbound */
+    struct lq_move
+        *paused;         /* the move from it that lq_move_for() goes on with */
+    bool has_more;       /* see lq_move_stage() */
+    unsigned late_moves; /* of what arrived after it was unbound */
     /* Of a queue of a handover. */
     /* When a count of 0 proves that its backlog is gone; 0: it is bound. */
     uint64_t provable_at;
@@ -124,6 +129,16 @@ static inline bool lq_holds_nothing(const struct lq_queue_limits *limits)
     return limits->known && !limits->at_least_once && !limits->delays_requeues;
 }
 
+/* Names the queue to count for the step at `index` of a stage; NULL: none. */
+typedef const char *lq_pick_fn(const struct lq_stage *stage, size_t index);
+
+/*
+ * stage.c: counts those queues in one round trip. `*out` has an item for each
+ * step, in the session's arena.
+ */
+enum lq_status lq_count_stage(const struct lq_stage *stage, lq_pick_fn *pick,
+                              struct lq_queue_stats **out) LQ_CHECK;
+
 /* delete.c: deletes the queues of a stage once they are proven empty. */
 enum lq_status lq_delete_stage(const struct lq_stage *stage) LQ_CHECK;
 
@@ -154,10 +169,20 @@ void lq_stage_done(const struct lq_stage *stage);
 enum lq_status lq_run_switches(struct lq_execution *execution,
                                size_t *next) LQ_CHECK;
 
-/* switch/read.c: updates `waiting` of one queue, and warns if that has fallen.
+/*
+ * group.c: takes the steps that empty the queue of the move at index `*next`
+ * and switch its routes, together with those of the next queues whose backlogs
+ * are short, and moves behind them.
  */
-enum lq_status lq_count_waiting(struct lq_execution *execution,
-                                const struct lq_step *step) LQ_CHECK;
+enum lq_status lq_take_group(struct lq_execution *execution,
+                             size_t *next) LQ_CHECK;
+
+/* group.c: whether such steps begin at an index. */
+bool lq_begins_group(const struct lq_execution *execution, size_t index);
+
+/* switch/read.c: updates `waiting` of the queues, and warns if it has fallen.
+ */
+enum lq_status lq_count_waiting(const struct lq_stage *stage) LQ_CHECK;
 
 /*
  * unbind.c: takes the routes from the queues of a handover once more, since a
@@ -177,42 +202,48 @@ void lq_warn_of_expiry(struct lq_execution *execution, const char *queue);
 enum lq_status lq_count_consumers(struct lq_execution *execution,
                                   const struct lq_step *step) LQ_CHECK;
 
-/* move.c: runs a move, and counts its messages and duplicates. */
-enum lq_status lq_move_step(struct lq_execution *execution,
-                            const struct lq_step *step) LQ_CHECK;
+/*
+ * move_stage.c: runs up to LQ_MOVES_TOGETHER moves in turn, and counts their
+ * messages and duplicates. Among several backlogs, a source that is not empty
+ * at the end gets `has_more`: its move is left to lq_move_for() or
+ * lq_move_end().
+ */
+enum lq_status lq_move_stage(const struct lq_stage *stage) LQ_CHECK;
 
 /*
- * move.c: the same from a temporary queue, but it may pause after `millis`
- * (0: never), which sets `paused` of that queue. The next call goes on.
+ * move_stage.c: the same for one move, which may pause after `millis` (0:
+ * never). That sets `paused` of its source, and the next call goes on.
  */
 enum lq_status lq_move_for(struct lq_execution *execution,
                            const struct lq_step *step,
                            uint64_t millis) LQ_CHECK;
 
-/* move.c: ends the paused move from a queue, if any, and counts its messages.
+/*
+ * move_stage.c: ends the paused move from a queue, if any, as if its last drain
+ * had returned `status`. With LQ_OK, the target is counted.
  */
-void lq_move_abandon(struct lq_queue_run *source);
+enum lq_status lq_move_end(struct lq_queue_run *source, enum lq_status status);
 
 /*
- * move.c: moves what has reached the unbound queue of a step to its partner,
- * and refuses if some of it was published by name.
+ * move_stage.c: moves what has reached the unbound queue of a step to its
+ * partner, and refuses if some of it was published by name.
  */
 enum lq_status lq_move_late(struct lq_execution *execution,
                             const struct lq_step *step) LQ_CHECK;
 
 /*
- * tally.c: counts the target of a move, which had `before` and got `moved`
- * messages. A loss is an error and sets `has_loss`,
- * but is LQ_OK: the queue must be in service.
+ * tally.c: judges the target of a move, which had `before`, got `moved`
+ * messages and has `after`. A loss is an error and sets `has_loss`, but is
+ * LQ_OK: the queue must be in service.
  */
 enum lq_status lq_count_target(struct lq_execution *execution,
                                const struct lq_step *step,
                                const struct lq_queue_stats *before,
-                               uint64_t moved) LQ_CHECK;
+                               uint64_t moved,
+                               struct lq_queue_stats after) LQ_CHECK;
 
-/* The same after the last step, for the queue that `step` has finished. */
-enum lq_status lq_count_again(struct lq_execution *execution,
-                              const struct lq_step *step) LQ_CHECK;
+/* The same after the last step, for each queue that the steps have finished. */
+enum lq_status lq_count_again(const struct lq_stage *all) LQ_CHECK;
 
 /* The same for what has left an empty temporary queue, which `step` deletes. */
 void lq_count_returned(struct lq_execution *execution,

@@ -185,8 +185,9 @@ static void judge(const struct tally *tally, uint64_t missing)
     }
 }
 
-/* Compares the holder with what is expected. */
-static enum lq_status count(const struct tally *tally)
+/* Compares the holder with what is expected, beginning with a recent count. */
+static enum lq_status count(const struct tally *tally,
+                            struct lq_queue_stats stats)
 {
     struct lq_session *const session = tally->execution->session;
     const struct lq_queue_limits *const limits =
@@ -194,13 +195,12 @@ static enum lq_status count(const struct tally *tally)
     struct lq_queue_run *const run = tally->run;
     struct lq_poll poll =
         lq_poll_of(session, REQUEUE_MILLIS, LQ_QUICK_POLL_MILLIS);
-    struct lq_queue_stats stats = {.exists = false};
     enum lq_status status = LQ_OK;
 
     while (lq_poll_next(&poll, &status)) {
-        status = lq_queue_stats_read(session, tally->queue, &stats);
-        if (status == LQ_OK && poll.rounds == 1 && limits->quorum &&
-            !lq_stats_are_proven(&stats)) {
+        if (poll.rounds > 1) {
+            status = lq_queue_stats_read(session, tally->queue, &stats);
+        } else if (limits->quorum && !lq_stats_are_proven(&stats)) {
             status = lq_leader_check(session, &tally->queue, 1);
             status = status == LQ_OK
                          ? lq_queue_stats_read(session, tally->queue, &stats)
@@ -239,29 +239,50 @@ static enum lq_status count(const struct tally *tally)
 enum lq_status lq_count_target(struct lq_execution *execution,
                                const struct lq_step *step,
                                const struct lq_queue_stats *before,
-                               uint64_t moved)
+                               uint64_t moved, struct lq_queue_stats after)
 {
     struct tally tally = tally_of(execution, step, step->to);
 
     tally.run->earlier = before->ready;
     tally.expected = before->ready + moved;
     tally.had_consumers = before->consumers > 0;
-    return count(&tally);
+    return count(&tally, after);
 }
 
-enum lq_status lq_count_again(struct lq_execution *execution,
-                              const struct lq_step *step)
+/* The queue that a step has put back in service, if it was counted before. */
+static const char *finished_queue(const struct lq_stage *all, size_t index)
 {
-    struct tally tally = tally_of(execution, step, step->partner);
+    const struct lq_step *const step = &all->steps[index];
 
-    tally.expected = tally.run->counted;
-    tally.is_last = true;
-    /* no run could avoid what expires sooner, and the review warns of it */
-    if (tally.item->drops_expired &&
-        lq_now_millis() - tally.run->counted_at > LQ_RUN_MILLIS) {
-        tally.overdue = lq_min(tally.expected, count_due(tally.run));
+    return lq_step_finishes(step) &&
+                   lq_queue_run_of(all->execution, step->partner)->counted > 0
+               ? step->partner
+               : NULL;
+}
+
+enum lq_status lq_count_again(const struct lq_stage *all)
+{
+    struct lq_queue_stats *stats = NULL;
+    enum lq_status status = lq_count_stage(all, finished_queue, &stats);
+
+    for (size_t i = 0; i < all->count && status == LQ_OK; ++i) {
+        const char *const queue = finished_queue(all, i);
+
+        if (!queue) {
+            continue;
+        }
+        struct tally tally = tally_of(all->execution, &all->steps[i], queue);
+
+        tally.expected = tally.run->counted;
+        tally.is_last = true;
+        /* no run could avoid what expires sooner, and the review warns of it */
+        if (tally.item->drops_expired &&
+            lq_now_millis() - tally.run->counted_at > LQ_RUN_MILLIS) {
+            tally.overdue = lq_min(tally.expected, count_due(tally.run));
+        }
+        status = count(&tally, stats[i]);
     }
-    return tally.expected > 0 ? count(&tally) : LQ_OK;
+    return status;
 }
 
 void lq_count_returned(struct lq_execution *execution,

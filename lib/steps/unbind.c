@@ -103,27 +103,36 @@ enum lq_status lq_may_be_bound(struct lq_session *session, const char *queue,
     return status;
 }
 
+static enum lq_status unbind_routes(struct lq_session *session,
+                                    const struct lq_step *step)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    const struct lq_array *const routes = &step->replaced->routes;
+    struct lq_binding *const bindings =
+        lq_alloc_array(arena, routes->count + 1, sizeof(*bindings));
+
+    for (size_t i = 0; bindings && i < routes->count; ++i) {
+        bindings[i] = lq_route_binding(lq_array_at(routes, i), step);
+    }
+    return bindings ? lq_demand_bindings(session, LQ_UNBIND_QUEUE, bindings,
+                                         routes->count)
+                    : LQ_NOMEM;
+}
+
 enum lq_status lq_unbind_again(const struct lq_stage *stage)
 {
     struct lq_execution *const execution = stage->execution;
     enum lq_status status = LQ_OK;
 
     for (size_t at = 0; at < stage->count && status == LQ_OK; ++at) {
-        const struct lq_step *const step = &stage->steps[at];
-        const struct lq_array *const routes = &step->replaced->routes;
+        const struct lq_stage one = {execution, &stage->steps[at], 1};
         struct lq_queue_run *const run = lq_run_at(stage, at);
         bool bound = false;
 
-        status = lq_may_be_bound(execution->session, step->name, &bound);
-        for (size_t i = 0; i < routes->count && status == LQ_OK; ++i) {
-            const struct lq_binding binding =
-                lq_route_binding(lq_array_at(routes, i), step);
-
-            status = lq_demand_one(
-                execution->session,
-                (struct lq_request){LQ_UNBIND_QUEUE, {.binding = &binding}});
-        }
-        status = status == LQ_OK ? lq_count_waiting(execution, step) : status;
+        status = lq_may_be_bound(execution->session, one.steps->name, &bound);
+        status = status == LQ_OK ? unbind_routes(execution->session, one.steps)
+                                 : status;
+        status = status == LQ_OK ? lq_count_waiting(&one) : status;
         if (bound && run->waiting > run->checked) {
             execution->duplicates += run->waiting - run->checked;
         }

@@ -93,18 +93,47 @@ static enum lq_status judge(struct lq_session *session,
                                 : lq_session_refuse(session, "%s", reason));
 }
 
+/* What a series of deletions passes from each queue to the next. */
+struct series {
+    /*
+     * The queue whose deletion follows at once, or NULL. The broker counts it
+     * when it has done this deletion, so that count is as young as any.
+     */
+    const char *next;
+    struct lq_answer count; /* of that queue; LQ_UNSENT: none */
+    bool needs_barrier;     /* a classic queue was deleted since the last */
+};
+
+static enum lq_status count_before_deletion(struct lq_session *session,
+                                            const char *queue,
+                                            struct series *series,
+                                            struct lq_queue_stats *out)
+{
+    const struct lq_answer count = series->count;
+
+    series->count = (struct lq_answer){.kind = LQ_UNSENT};
+    *out = (struct lq_queue_stats){true, count.messages, count.consumers};
+    return count.kind == LQ_DONE && !count.uncounted
+               ? LQ_OK
+               : lq_queue_stats_read(session, queue, out);
+}
+
 static enum lq_status delete_if_empty(struct lq_session *session,
-                                      const struct lq_deletion *deletion)
+                                      const struct lq_deletion *deletion,
+                                      struct series *series)
 {
     struct lq_depth *const depth = deletion->depth;
     const struct lq_queue queue = {.name = depth->queue};
+    const struct lq_queue next = {.name = series->next};
     const struct lq_request request = {
         depth->classic && deletion->consumers == 0 ? LQ_DELETE_IDLE_QUEUE
                                                    : LQ_DELETE_QUEUE,
         {.queue = &queue}};
     struct lq_answer answer = {.kind = LQ_UNSENT};
+    struct lq_stages stages = session->stages;
     struct lq_queue_stats stats;
-    enum lq_status status = lq_queue_stats_read(session, depth->queue, &stats);
+    enum lq_status status =
+        count_before_deletion(session, depth->queue, series, &stats);
 
     if (status != LQ_OK || !stats.exists) {
         return status;
@@ -120,8 +149,14 @@ static enum lq_status delete_if_empty(struct lq_session *session,
             session, "queue '%s' was not deleted: it holds %s", depth->queue,
             lq_depth_text(depth, session->diags->arena));
     }
-    lq_stages_add(&session->stages, request, &answer);
-    status = lq_stages_run(&session->stages, true);
+    stages.in_order = true;
+    lq_stages_add(&stages, request, &answer);
+    if (next.name) {
+        lq_stages_add(&stages,
+                      (struct lq_request){LQ_CHECK_QUEUE, {.queue = &next}},
+                      &series->count);
+    }
+    status = lq_stages_run(&stages, true);
     return judge(session, request, &answer, status);
 }
 
@@ -202,7 +237,8 @@ static enum lq_status replace(struct lq_session *session,
 
 /* A queue that has messages or consumers stays, and that is LQ_OK too. */
 static enum lq_status run_deletion(struct lq_session *session,
-                                   struct lq_deletion *deletion)
+                                   struct lq_deletion *deletion,
+                                   struct series *series)
 {
     const char *const queue = deletion->depth->queue;
     enum lq_status status =
@@ -211,7 +247,7 @@ static enum lq_status run_deletion(struct lq_session *session,
     if (status != LQ_OK) {
         return status;
     }
-    status = delete_if_empty(session, deletion);
+    status = delete_if_empty(session, deletion, series);
     if (status == LQ_REFUSED) {
         return LQ_OK;
     }
@@ -224,11 +260,9 @@ static enum lq_status run_deletion(struct lq_session *session,
     deletion->deleted = true;
     deletion->may_have_cancelled =
         deletion->expects_consumer && !deletion->depth->classic;
-    if (deletion->depth->classic) {
-        status = lq_session_catch_up(session);
-    }
+    series->needs_barrier |= deletion->depth->classic;
     *deletion->depth = lq_depth_of(queue);
-    return status;
+    return LQ_OK;
 }
 
 enum lq_status lq_deletions_prepare(struct lq_session *session,
@@ -264,20 +298,33 @@ enum lq_status lq_deletions_take(struct lq_session *session,
                                  struct lq_deletion *deletions, size_t count,
                                  size_t together)
 {
+    struct series series = {.count.kind = LQ_UNSENT};
     enum lq_status status = LQ_OK;
     bool kept = false;
 
     for (size_t first = 0, i = 0; i < count && status == LQ_OK; ++i) {
+        struct lq_deletion *const at = &deletions[i];
+        const bool is_last =
+            i + 1 == count || (at->replacement && i + 1 - first >= together);
+
+        /* a check of members would come between the count and the deletion */
+        series.next = is_last || at->replicated || at[1].replicated
+                          ? NULL
+                          : at[1].depth->queue;
         status = lq_session_is_cancelled(session)
                      ? LQ_REFUSED
-                     : run_deletion(session, &deletions[i]);
-        kept |= !deletions[i].deleted;
+                     : run_deletion(session, at, &series);
+        kept |= !at->deleted;
         /* a refusal leaves no earlier queue missing */
         if (status == LQ_REFUSED ||
-            (status == LQ_OK && (deletions[i].unverified || i + 1 == count ||
-                                 i + 1 - first == together))) {
+            (status == LQ_OK && (at->unverified || is_last))) {
+            const enum lq_status known =
+                series.needs_barrier ? lq_session_catch_up(session) : LQ_OK;
+
             status = lq_worse(
-                status, replace(session, &deletions[first], &deletions[i]));
+                status, known == LQ_OK ? replace(session, &deletions[first], at)
+                                       : known);
+            series.needs_barrier = false;
             first = i + 1;
         }
     }

@@ -57,34 +57,85 @@ static struct lq_queue_stats surveyed_stats(const struct lq_session *session,
                 : (struct lq_queue_stats){.exists = !session->surveyed};
 }
 
+/*
+ * Declares queues passively in one batch, and leaves out those that are NULL.
+ * `*out` has an answer for each of the others.
+ */
+static enum lq_status declare_all(struct lq_session *session,
+                                  const char *const *names, size_t count,
+                                  struct lq_arena *scratch,
+                                  struct lq_answer **out)
+{
+    struct lq_queue *const queues =
+        lq_alloc_array(scratch, count, sizeof(*queues));
+    struct lq_request *const requests =
+        lq_alloc_array(scratch, count, sizeof(*requests));
+    struct lq_batch batch = {
+        .requests = requests,
+        .answers = lq_alloc_array(scratch, count, sizeof(struct lq_answer))};
+
+    if (!queues || !requests || !batch.answers ||
+        session->diags->arena->failed) {
+        return LQ_NOMEM;
+    }
+    for (size_t i = 0; i < count; ++i) {
+        queues[i].name = names[i];
+        if (names[i]) {
+            requests[batch.count++] =
+                (struct lq_request){LQ_CHECK_QUEUE, {.queue = &queues[i]}};
+        }
+    }
+    *out = batch.answers;
+    return batch.count > 0 ? lq_count_queues(session->control, &batch) : LQ_OK;
+}
+
+static enum lq_status refuse_uncounted(struct lq_session *session,
+                                       const char *queue)
+{
+    return lq_session_refuse(
+        session,
+        "cannot count the messages of queue '%s': its leader has not "
+        "answered in time for %d s; check it with 'rabbitmq-queues "
+        "quorum_status'",
+        queue, LQ_COUNT_PATIENCE_MILLIS / 1000);
+}
+
+enum lq_status lq_queue_stats_read_all(struct lq_session *session,
+                                       const char *const *queues, size_t count,
+                                       struct lq_queue_stats *out)
+{
+    const bool asks = session->control && !session->assumes_idle;
+    struct lq_answer *answers = NULL;
+    struct lq_arena scratch;
+
+    for (size_t i = 0; i < count; ++i) {
+        out[i] = queues[i] && !asks ? surveyed_stats(session, queues[i])
+                                    : (struct lq_queue_stats){.exists = false};
+    }
+    if (!asks || count == 0) {
+        return LQ_OK;
+    }
+    lq_arena_init(&scratch);
+    enum lq_status status =
+        declare_all(session, queues, count, &scratch, &answers);
+
+    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
+        if (queues[i]) {
+            status = answers->uncounted
+                         ? refuse_uncounted(session, queues[i])
+                         : stats_of(session, queues[i], answers, &out[i]);
+            ++answers;
+        }
+    }
+    lq_arena_free(&scratch);
+    return status;
+}
+
 enum lq_status lq_queue_stats_read(struct lq_session *session,
                                    const char *queue,
                                    struct lq_queue_stats *out)
 {
-    if (!session->control || session->assumes_idle) {
-        *out = surveyed_stats(session, queue);
-        return LQ_OK;
-    }
-    const struct lq_queue named = {.name = queue};
-    const struct lq_request request = {LQ_CHECK_QUEUE, {.queue = &named}};
-    struct lq_answer answer = {.kind = LQ_UNSENT};
-    const struct lq_batch batch = {
-        .requests = &request, .count = 1, .answers = &answer};
-    const enum lq_status status =
-        session->diags->arena->failed
-            ? LQ_NOMEM
-            : lq_count_queues(session->control, &batch);
-
-    *out = (struct lq_queue_stats){.exists = false};
-    if (status == LQ_OK && answer.uncounted) {
-        return lq_session_refuse(
-            session,
-            "cannot count the messages of queue '%s': its leader has not "
-            "answered in time for %d s; check it with 'rabbitmq-queues "
-            "quorum_status'",
-            queue, LQ_COUNT_PATIENCE_MILLIS / 1000);
-    }
-    return status == LQ_OK ? stats_of(session, queue, &answer, out) : status;
+    return lq_queue_stats_read_all(session, &queue, 1, out);
 }
 
 struct lq_count lq_count_in(const json_t *object, const char *key)
@@ -250,33 +301,19 @@ void lq_depth_update(struct lq_depth *depth,
                    now >= depth->occupied_at + SETTLE_MILLIS;
 }
 
-/* Declares all queues passively but for the `api_only`, in one batch. */
-static enum lq_status declare_all(struct lq_session *session,
-                                  struct lq_depth *depths, size_t count,
-                                  struct lq_answer **out)
+/* Declares all queues passively but for the `api_only`. */
+static enum lq_status declare_observed(struct lq_session *session,
+                                       struct lq_depth *depths, size_t count,
+                                       struct lq_answer **out)
 {
     struct lq_arena *const scratch = session->diags->arena;
-    struct lq_queue *const queues =
-        lq_alloc_array(scratch, count, sizeof(*queues));
-    struct lq_request *const requests =
-        lq_alloc_array(scratch, count, sizeof(*requests));
-    struct lq_batch batch = {
-        .requests = requests,
-        .answers = lq_alloc_array(scratch, count, sizeof(struct lq_answer))};
+    const char **const names = lq_alloc_array(scratch, count, sizeof(*names));
 
-    if (!queues || !requests || !batch.answers) {
-        return LQ_NOMEM;
-    }
-    for (size_t i = 0; i < count; ++i) {
-        queues[i].name = depths[i].queue;
+    for (size_t i = 0; names && i < count; ++i) {
         depths[i].api_only |= !session->control;
-        if (!depths[i].api_only) {
-            requests[batch.count++] =
-                (struct lq_request){LQ_CHECK_QUEUE, {.queue = &queues[i]}};
-        }
+        names[i] = depths[i].api_only ? NULL : depths[i].queue;
     }
-    *out = batch.answers;
-    return batch.count > 0 ? lq_count_queues(session->control, &batch) : LQ_OK;
+    return names ? declare_all(session, names, count, scratch, out) : LQ_NOMEM;
 }
 
 enum lq_status lq_depth_read(struct lq_session *session,
@@ -302,7 +339,7 @@ enum lq_status lq_depth_read(struct lq_session *session,
                                 session->diags, &all);
     }
     if (status == LQ_OK) {
-        status = declare_all(session, depths, count, &answers);
+        status = declare_observed(session, depths, count, &answers);
     }
     for (size_t i = 0; i < count && status == LQ_OK; ++i) {
         struct lq_queue_totals totals = lq_totals_of(&all, depths[i].queue);

@@ -52,6 +52,11 @@ enum lq_status lq_queue_stats_read(struct lq_session *session,
                                    const char *queue,
                                    struct lq_queue_stats *out) LQ_CHECK;
 
+/* The same for several queues at once. A name that is NULL gets zeros. */
+enum lq_status lq_queue_stats_read_all(struct lq_session *session,
+                                       const char *const *queues, size_t count,
+                                       struct lq_queue_stats *out) LQ_CHECK;
+
 /* What the management API reports about a queue. */
 struct lq_queue_totals {
     bool listed;

@@ -41,6 +41,7 @@ struct drain_round {
     uint64_t checked_at; /* time of the last count */
     uint64_t by_name_at; /* time of the last message by name */
     uint64_t busy_at;    /* when the mover last had work */
+    bool ends_at_goal;   /* without another count */
     bool is_followed;    /* to the end: the follower is done */
     enum lq_status failure;
 };
@@ -251,6 +252,10 @@ static enum lq_status check_progress(struct drain_round *round)
         return lq_session_refuse(
             session, "queue '%s' has messages that the broker does not deliver",
             round->drain->from);
+    }
+    if (round->ends_at_goal && round->received >= round->goal) {
+        round->goal = UINT64_MAX;
+        return lq_consumer_cancel(session->consumer);
     }
     return (round->received >= round->goal && !follows) ||
                    now - round->checked_at >= CHECK_MILLIS
@@ -483,7 +488,8 @@ static enum lq_status unsubscribe(struct drain_round *round, bool *left)
         status = settle_source(round, left);
     }
     if (status == LQ_OK) {
-        status = lq_consumer_let_go(consumer, &answer);
+        status = *left ? lq_consumer_let_go(consumer, &answer)
+                       : lq_consumer_leave(consumer);
     }
     if (status == LQ_OK && *left && round->drain->end != LQ_DRAIN_IN_USE) {
         status = await_requeue(round);
@@ -565,6 +571,7 @@ static enum lq_status take_publisher(struct lq_session *session,
     return lq_publisher_open(&session->connection, session->diags, out);
 }
 
+/* `ready` messages were counted; 0: at least one is expected. */
 static enum lq_status run_round(struct lq_drain *drain, uint64_t ready,
                                 bool *left)
 {
@@ -585,8 +592,10 @@ static enum lq_status run_round(struct lq_drain *drain, uint64_t ready,
                   .pace = {.window = window,
                            .flight = window,
                            .until = LQ_NEVER}},
-        .backlog = ready,
-        .goal = ready,
+        .backlog = lq_max(ready, 1),
+        .goal = lq_max(ready, 1),
+        /* a full window would have deliveries cross the cancellation */
+        .ends_at_goal = drain->is_recounted && ready > 0 && ready < window / 2,
     };
     enum lq_status status = take_publisher(session, &round.mover.publisher);
 
@@ -605,9 +614,11 @@ static enum lq_status run_round(struct lq_drain *drain, uint64_t ready,
 
 enum lq_status lq_drain_run(struct lq_drain *drain)
 {
-    struct lq_queue_stats stats;
+    struct lq_queue_stats stats =
+        drain->count ? *drain->count : (struct lq_queue_stats){.ready = 0};
     enum lq_status status =
-        lq_queue_stats_read(drain->session, drain->from, &stats);
+        drain->count ? LQ_OK
+                     : lq_queue_stats_read(drain->session, drain->from, &stats);
     bool left = false;
 
     drain->end = LQ_DRAIN_FAILED;
@@ -617,13 +628,12 @@ enum lq_status lq_drain_run(struct lq_drain *drain)
                                "queue '%s' has a consumer: stop it first",
                                drain->from);
     }
-    if (status == LQ_OK && stats.ready > 0) {
+    if (status == LQ_OK &&
+        (stats.ready > 0 || (stats.exists && drain->doubts_zero))) {
         status = run_round(drain, stats.ready, &left);
-    } else if (status == LQ_OK && stats.exists && drain->doubts_zero) {
-        status = run_round(drain, 1, &left);
     }
     while (status == LQ_OK && left && !drain->is_fed) {
-        status = run_round(drain, 1, &left);
+        status = run_round(drain, 0, &left);
     }
     if (status == LQ_OK) {
         drain->end = LQ_DRAIN_DONE;

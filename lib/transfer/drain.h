@@ -62,7 +62,11 @@ struct lq_drain {
     bool is_fed;      /* messages keep arriving: end once the backlog stops
                          shrinking */
     bool doubts_zero; /* consume even if it counts 0: only a leader delivers */
-    size_t window;    /* 1 to LQ_DRAIN_WINDOW; 0: the latter */
+    /* The caller counts the source afterwards: a short backlog ends the drain.
+     */
+    bool is_recounted;
+    const struct lq_queue_stats *count; /* of the source, just taken; or NULL */
+    size_t window; /* 1 to LQ_DRAIN_WINDOW; 0: the latter */
     /* Results, valid whatever the status. */
     enum lq_drain_end end;
     uint64_t moved;    /* confirmed by the target */

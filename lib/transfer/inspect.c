@@ -151,7 +151,6 @@ enum lq_status lq_inspect_queue(struct lq_session *session,
                                .choose = inspect_delivery,
                                .data = &inspection,
                                .optional = optional};
-    struct lq_answer answer;
     enum lq_status status =
         lq_queue_info_read(session, queue, LQ_QUORUM, &info);
 
@@ -178,8 +177,7 @@ enum lq_status lq_inspect_queue(struct lq_session *session,
         lq_worse(browse.denied ? LQ_OK : status, lq_browse_requeue(&browse));
     lq_browse_close(&browse);
     /* the next queue of this name may be of another type */
-    return status == LQ_OK ? lq_consumer_let_go(session->consumer, &answer)
-                           : status;
+    return status == LQ_OK ? lq_consumer_leave(session->consumer) : status;
 }
 
 static enum lq_status await_event(struct lq_session *session,
@@ -207,11 +205,13 @@ static enum lq_status publish_probe(struct lq_session *session,
                                     const struct lq_message *probe,
                                     struct lq_publisher_event *out)
 {
+    const bool shares = session->shares_publisher;
     struct lq_publisher *publisher = NULL;
     size_t taken = 0;
 
     /* a limit of connections may leave room for one publisher only */
     lq_session_share_publisher(session, false);
+    lq_session_share_publisher(session, shares);
     enum lq_status status =
         lq_publisher_open(&session->connection, session->diags, &publisher);
 
@@ -238,6 +238,9 @@ enum lq_status lq_probe_message_size(struct lq_session *session, uint64_t size,
 
     free(body);
     *limit = lq_size_limit_in(event.text);
+    if (status == LQ_OK && *limit == UINT64_MAX) {
+        session->accepted_bytes = lq_max(session->accepted_bytes, size);
+    }
     return status;
 }
 
@@ -293,7 +296,7 @@ static enum lq_status check(struct lq_session *session, const char *source,
     const size_t refused = session->refused;
     uint64_t limit = UINT64_MAX;
     const enum lq_status status =
-        inspection->largest_body > SMALL_BYTES
+        inspection->largest_body > lq_max(SMALL_BYTES, session->accepted_bytes)
             ? lq_probe_message_size(session, inspection->largest_body, &limit)
             : LQ_OK;
 

@@ -300,15 +300,29 @@ static enum lq_status identify(struct lq_session *session, const char *holder)
                : LQ_OK;
 }
 
-static enum lq_status take_lock(struct lq_session *session, const char *name,
-                                const char *holder, struct lq_answer *answer)
+/* Takes the locks from `*taken` on, and counts them there, until a denial. */
+static enum lq_status take_locks(struct lq_session *session,
+                                 const struct lq_locks *locks, size_t *taken,
+                                 struct lq_answer *answer)
 {
-    const enum lq_status status =
-        lq_consumer_lock(session->consumer, name, holder, answer);
+    const size_t count = locks->count - *taken;
+    const char **const names =
+        lq_alloc_array(session->diags->arena, count, sizeof(*names));
+    size_t granted = 0;
 
-    if (status == LQ_OK && answer->kind == LQ_DONE) {
-        session->lock = lq_diags_keep(session->diags, name);
-        return identify(session, holder);
+    *answer = (struct lq_answer){.kind = LQ_UNSENT};
+    for (size_t i = 0; names && i < count; ++i) {
+        names[i] = lq_session_lock_name(session, locks->queues[*taken + i]);
+    }
+    const enum lq_status status =
+        names ? lq_consumer_lock_all(session->consumer, names, count,
+                                     locks->holder, &granted, answer)
+              : LQ_NOMEM;
+
+    *taken += granted;
+    if (status == LQ_OK && granted > 0) {
+        session->lock = lq_diags_keep(session->diags, names[granted - 1]);
+        return identify(session, locks->holder);
     }
     return status;
 }
@@ -326,26 +340,42 @@ enum lq_status lq_session_refuse_locked(struct lq_session *session,
                              queue, name);
 }
 
-enum lq_status lq_session_lock(struct lq_session *session, const char *queue,
-                               const char *holder)
+enum lq_status lq_session_lock_all(struct lq_session *session,
+                                   const struct lq_locks *locks, size_t *taken)
 {
-    const char *const name = lq_session_lock_name(session, queue);
-    const uint64_t until = lq_now_millis() + LOCK_MILLIS;
-    struct lq_answer answer;
-    enum lq_status status = take_lock(session, name, holder, &answer);
+    struct lq_answer answer = {.kind = LQ_DONE};
+    enum lq_status status = *taken < locks->count
+                                ? take_locks(session, locks, taken, &answer)
+                                : LQ_OK;
+    uint64_t until = lq_now_millis() + LOCK_MILLIS;
 
     while (status == LQ_OK && answer.code == LQ_RESOURCE_LOCKED &&
            lq_now_millis() < until && !lq_session_is_cancelled(session)) {
+        const size_t before = *taken;
+
         lq_sleep(LOCK_PAUSE_MILLIS);
-        status = take_lock(session, name, holder, &answer);
+        status = take_locks(session, locks, taken, &answer);
+        until = *taken > before ? lq_now_millis() + LOCK_MILLIS : until;
     }
     if (status != LQ_OK || answer.kind == LQ_DONE) {
         return status;
     }
+    const char *const queue = locks->queues[*taken];
+
     return answer.code == LQ_RESOURCE_LOCKED
                ? lq_session_refuse_locked(session, queue)
                : lq_session_refuse(session, "cannot take the lock '%s': %s",
-                                   name, answer.shown ? answer.shown : "");
+                                   lq_session_lock_name(session, queue),
+                                   answer.shown ? answer.shown : "");
+}
+
+enum lq_status lq_session_lock(struct lq_session *session, const char *queue,
+                               const char *holder)
+{
+    size_t taken = 0;
+
+    return lq_session_lock_all(session, &(struct lq_locks){&queue, 1, holder},
+                               &taken);
 }
 
 enum lq_status lq_session_try_lock(struct lq_session *session,
@@ -353,8 +383,9 @@ enum lq_status lq_session_try_lock(struct lq_session *session,
                                    bool *busy)
 {
     struct lq_answer answer;
-    const enum lq_status status = take_lock(
-        session, lq_session_lock_name(session, queue), holder, &answer);
+    size_t taken = 0;
+    const enum lq_status status = take_locks(
+        session, &(struct lq_locks){&queue, 1, holder}, &taken, &answer);
 
     *busy = status == LQ_OK && answer.code == LQ_RESOURCE_LOCKED;
     return status;

@@ -54,9 +54,10 @@ struct lq_session {
     struct lq_consumer *consumer;
     struct lq_version version;
     /* Set on demand. */
-    const char *lock;               /* the lock queue declared last, or NULL */
-    size_t binds;                   /* calls of lq_session_note_bind() */
-    bool shares_publisher;          /* see lq_session_share_publisher() */
+    const char *lock;        /* the lock queue declared last, or NULL */
+    size_t binds;            /* calls of lq_session_note_bind() */
+    uint64_t accepted_bytes; /* of a body that a probe has shown to fit */
+    bool shares_publisher;   /* see lq_session_share_publisher() */
     struct lq_publisher *publisher; /* of the last drain, if shared; or NULL */
     /* Set by a caller that can try again: see lq_session_busy(). Or NULL. */
     const char **busy;
@@ -127,6 +128,21 @@ enum lq_status lq_session_catch_up(struct lq_session *session) LQ_CHECK;
  */
 enum lq_status lq_session_lock(struct lq_session *session, const char *queue,
                                const char *holder) LQ_CHECK;
+
+/* Queues to lock, and what tells other runs who has their locks. */
+struct lq_locks {
+    const char *const *queues;
+    size_t count;
+    const char *holder;
+};
+
+/*
+ * The same for the queues from index `*taken` on, in one round trip. `*taken`
+ * ends behind the last lock that was granted.
+ */
+enum lq_status lq_session_lock_all(struct lq_session *session,
+                                   const struct lq_locks *locks,
+                                   size_t *taken) LQ_CHECK;
 
 /* Refuses since another run has that lock, and sets the client's `busy_lock`.
  */

@@ -126,7 +126,7 @@ static enum lq_status feed(struct lq_switch_run *run)
         move.name = move.partner;
         move.to = move.partner = all.steps[i].name;
         move.is_fed = queue->was_fed = true;
-        status = lq_move_step(run->execution, &move);
+        status = lq_move_stage(&(struct lq_stage){run->execution, &move, 1});
         lq_observe_again(run->execution, move.to);
         lq_await_again(run->execution, &all.steps[i]);
         queue->idle_since = queue->waiting = queue->checked = 0;

@@ -127,17 +127,23 @@ enum lq_status lq_vacate(struct lq_execution *execution,
     return status == LQ_OK ? lq_move_late(execution, step) : status;
 }
 
-/* The same for the queues that are left, or only for those that never had
+static const char *unconsumed_queue(const struct lq_stage *stage, size_t index)
+{
+    return lq_has_trial(stage->steps[index].replaced)
+               ? NULL
+               : lq_unreplaced_queue(stage, index);
+}
+
+/* lq_vacate() for the queues that are left, or only for those that never had
  * consumers. */
 static enum lq_status vacate_all(const struct lq_stage *stage, bool all)
 {
-    enum lq_status status = LQ_OK;
+    struct lq_queue_stats *stats = NULL;
+    enum lq_status status = lq_count_stage(
+        stage, all ? lq_unreplaced_queue : unconsumed_queue, &stats);
 
     for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
-        const struct lq_queue_run *const queue = lq_run_at(stage, i);
-
-        if (!queue->is_replaced &&
-            (all || !lq_has_trial(stage->steps[i].replaced))) {
+        if (stats[i].ready > 0) {
             status = lq_vacate(stage->execution, &stage->steps[i]);
         }
     }

@@ -11,26 +11,61 @@
 #define LARGEST_MESSAGE_BYTES (16 << 20) /* the default since RabbitMQ 4.0 */
 #define WORK_MILLIS 3000 /* until a consumer with work is asked about again */
 
-enum lq_status lq_count_waiting(struct lq_execution *execution,
-                                const struct lq_step *step)
+/* The temporary queue of a queue that has consumers. */
+static const char *waiting_queue(const struct lq_stage *stage, size_t index)
 {
-    struct lq_queue_run *const queue = lq_queue_run_of(execution, step->name);
-    struct lq_queue_stats stats;
+    const struct lq_step *const step = &stage->steps[index];
 
-    if (!step->replaced->handover) {
-        return LQ_OK;
+    return step->replaced->handover ? step->partner : NULL;
+}
+
+/* Whether an old queue is unbound, and not yet replaced. */
+static bool is_draining(const struct lq_queue_run *queue)
+{
+    return queue->provable_at > 0 && !queue->is_replaced;
+}
+
+static const char *waiting_for_old(const struct lq_stage *stage, size_t index)
+{
+    return is_draining(lq_run_at(stage, index)) ? waiting_queue(stage, index)
+                                                : NULL;
+}
+
+/* As lq_count_waiting(), for the temporary queues that `pick` names. */
+static enum lq_status count_waiting(const struct lq_stage *stage,
+                                    lq_pick_fn *pick)
+{
+    struct lq_queue_stats *stats = NULL;
+    const enum lq_status status = lq_count_stage(stage, pick, &stats);
+
+    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
+        const struct lq_step *const step = &stage->steps[i];
+        struct lq_queue_run *const queue = lq_run_at(stage, i);
+
+        if (!pick(stage, i)) {
+            continue;
+        }
+        if (stats[i].ready < queue->waiting) {
+            lq_warn_of_expiry(stage->execution, step->name);
+        }
+        if (stats[i].ready == 0 || (queue->waiting_since == 0 &&
+                                    !step->replaced->live[LQ_TEMPORARY])) {
+            queue->waiting_since = lq_now_millis();
+        }
+        queue->waiting = stats[i].ready;
     }
-    const enum lq_status status =
-        lq_queue_stats_read(execution->session, step->partner, &stats);
-    if (status == LQ_OK && stats.ready < queue->waiting) {
-        lq_warn_of_expiry(execution, step->name);
-    }
-    if (stats.ready == 0 ||
-        (queue->waiting_since == 0 && !step->replaced->live[LQ_TEMPORARY])) {
-        queue->waiting_since = lq_now_millis();
-    }
-    queue->waiting = stats.ready;
     return status;
+}
+
+enum lq_status lq_count_waiting(const struct lq_stage *stage)
+{
+    return count_waiting(stage, waiting_queue);
+}
+
+const char *lq_unreplaced_queue(const struct lq_stage *stage, size_t index)
+{
+    return lq_run_at(stage, index)->is_replaced ? NULL
+                                                : stage->steps[index].name;
 }
 
 enum lq_status lq_read_depths(const struct lq_stage *stage)
@@ -184,17 +219,17 @@ static enum lq_status read_backlog(struct lq_switch_run *run,
     }
     enum lq_status status = lq_read_depths(&all);
 
+    status = status == LQ_OK ? count_waiting(&all, waiting_for_old) : status;
     backlog->is_empty = true;
     for (size_t i = 0; i < all.count && status == LQ_OK; ++i) {
         struct lq_queue_run *const queue = lq_run_at(&all, i);
 
         backlog->could_drop |=
             drops_requeued(all.steps[i].replaced, &queue->depth);
-        if (queue->provable_at == 0 || queue->is_replaced) {
-            queue->idle_since = 0;
-        } else {
-            status = lq_count_waiting(run->execution, &all.steps[i]);
+        if (is_draining(queue)) {
             add_to_backlog(run, &all.steps[i], out);
+        } else {
+            queue->idle_since = 0;
         }
     }
     /* an attempt that keeps failing starves consumers too */
@@ -219,38 +254,38 @@ static enum lq_status read_closed(struct lq_switch_run *run,
                                   struct lq_switch_reading *out)
 {
     const struct lq_stage stage = lq_switch_stage(run);
-    enum lq_status status = LQ_OK;
+    struct lq_queue_stats *stats = NULL;
 
-    for (size_t i = 0;
-         i < stage.count && status == LQ_OK && !out->has_consumer &&
-         run->attempt.order == LQ_CLOSE_THEN_DELETE;
-         ++i) {
-        struct lq_queue_stats stats = {.consumers = 0};
+    if (run->attempt.order != LQ_CLOSE_THEN_DELETE) {
+        return LQ_OK;
+    }
+    const enum lq_status status =
+        lq_count_stage(&stage, lq_unreplaced_queue, &stats);
 
-        if (!lq_run_at(&stage, i)->is_replaced) {
-            status = lq_queue_stats_read(run->execution->session,
-                                         stage.steps[i].name, &stats);
-        }
-        out->has_consumer = stats.consumers > 0;
+    for (size_t i = 0; i < stage.count && status == LQ_OK; ++i) {
+        out->has_consumer |= stats[i].consumers > 0;
     }
     return status;
+}
+
+static const char *own_queue(const struct lq_stage *stage, size_t index)
+{
+    return stage->steps[index].name;
 }
 
 static enum lq_status read_trial(struct lq_switch_run *run,
                                  struct lq_switch_reading *out)
 {
     const struct lq_stage all = lq_switch_queues(run);
-    enum lq_status status = LQ_OK;
+    struct lq_queue_stats *counts = NULL;
+    const enum lq_status status = lq_count_stage(&all, own_queue, &counts);
 
     out->is_switched = false;
-    for (size_t i = 0; i < all.count && status == LQ_OK; ++i) {
+    /* after a failure, the queues without a count pass for missing */
+    for (size_t i = 0; i < all.count && counts; ++i) {
         const struct lq_step *const step = &all.steps[i];
-        struct lq_queue_stats stats;
+        const struct lq_queue_stats stats = counts[i];
 
-        status =
-            lq_queue_stats_read(run->execution->session, step->name, &stats);
-        status =
-            status == LQ_OK ? lq_count_waiting(run->execution, step) : status;
         out->is_switched |=
             !stats.exists || lq_is_switched(step, lq_run_at(&all, i));
         out->lacks_queue |= !stats.exists;
@@ -261,7 +296,7 @@ static enum lq_status read_trial(struct lq_switch_run *run,
             run->deserted = step->name;
         }
     }
-    return status;
+    return status == LQ_OK ? lq_count_waiting(&all) : status;
 }
 
 static enum lq_status read_way_back(struct lq_switch_run *run,

@@ -148,6 +148,7 @@ static enum lq_status act(struct scheduler *scheduler,
         state == LQ_SWITCH_STARTING_HOLD || state == LQ_SWITCH_HOLDING) {
         session->busy = &obstacle;
     }
+    lq_session_share_publisher(session, state == LQ_SWITCH_REFILLING);
     const enum lq_status status = lq_switch_act(run);
     session->busy = NULL;
     lq_session_use_hooks(session, &scheduler->unstoppable);
@@ -286,7 +287,8 @@ static void end_run(struct lq_switch_run *run)
 
     lq_watch_end(run);
     for (size_t i = 0; i < all.count; ++i) {
-        lq_move_abandon(lq_queue_run_of(run->execution, all.steps[i].partner));
+        (void)lq_move_end(lq_queue_run_of(run->execution, all.steps[i].partner),
+                          LQ_REFUSED);
     }
 }
 

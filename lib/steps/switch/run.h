@@ -79,6 +79,9 @@ static inline bool lq_is_switched(const struct lq_step *step,
 enum lq_status lq_switch_read(struct lq_switch_run *run,
                               struct lq_switch_reading *out) LQ_CHECK;
 
+/* read.c: an lq_pick_fn for the queues that this run has not replaced. */
+const char *lq_unreplaced_queue(const struct lq_stage *stage, size_t index);
+
 /* read.c: updates the depths of the queues of a stage. */
 enum lq_status lq_read_depths(const struct lq_stage *stage) LQ_CHECK;
 
