@@ -1,0 +1,65 @@
+"""Counts the serial round trips of runs with few and with many queues. Prints TAP."""
+
+import concurrent.futures
+from functools import partial
+
+import broker
+import lockstep
+import relay
+import states
+import workloads
+from fixture import fixture
+
+
+def count(test, *arguments):
+    """Run lilyq, which must exit with 0, and return its round trips."""
+    lilyq = test.lilyq
+    with (lockstep.Lockstep(lambda: lilyq.process and lilyq.process.pid) as rounds,
+          relay.Relay(broker.setting("PORT"), lockstep.Amqp, rounds) as amqp,
+          relay.Relay(broker.setting("API_PORT"), lockstep.Http, rounds) as api):
+        lilyq.ports = {"PORT": amqp.port, "API_PORT": api.port}
+        lilyq.require(*arguments)
+    return rounds.round_trips()
+
+
+def side_by_side(test, workload, *sizes):
+    """Return the round trips of a workload for two numbers of queues."""
+    with fixture() as other, concurrent.futures.ThreadPoolExecutor() as pool:
+        return list(pool.map(lambda each, queues: workload(each, partial(count, each), queues),
+                             (test, other), sizes))
+
+
+def check_growth(name, sizes, counts, limit):
+    each = (counts[1] - counts[0]) / (sizes[1] - sizes[0])
+    text = (f"{name}: {counts[0]} round trips for {sizes[0]} queues, {counts[1]} for {sizes[1]}, "
+            f"{each:.2f} for each further one")
+    print(f"# {text}\n", end="")
+    assert counts[0] > 0 and each <= limit, text
+
+
+def a_replaced_queue_costs_round_trips_up_to(test, limit):
+    # The broker may deliver a longer backlog in any number of parts.
+    workload, sizes = partial(workloads.replace, messages=1), (4, 20)
+    check_growth("sync", sizes, side_by_side(test, workload, *sizes), limit)
+
+
+def a_deleted_queue_costs_round_trips_up_to(test, limit):
+    sizes = 10, 50
+    check_growth("prune", sizes, side_by_side(test, workloads.prune, *sizes), limit)
+
+
+def an_applied_or_compared_queue_costs_round_trips_up_to(test, limit):
+    sizes = 10, 110
+    few, many = side_by_side(test, workloads.declare, *sizes)
+    for name in few:
+        check_growth(name, sizes, (few[name], many[name]), limit)
+
+
+CASES = [
+    (a_replaced_queue_costs_round_trips_up_to, 30),
+    (a_deleted_queue_costs_round_trips_up_to, 2),
+    (an_applied_or_compared_queue_costs_round_trips_up_to, 0.25),
+]
+
+if __name__ == "__main__":
+    raise SystemExit(states.main(CASES))
