@@ -81,6 +81,9 @@ struct lq_answer {
     uint64_t sent_at; /* lq_now_millis() of the request */
 };
 
+/* The usual answers of a batch. Each denial closes its channel. */
+enum lq_expected { LQ_EXPECT_BY_KIND, LQ_EXPECT_GRANTS, LQ_EXPECT_DENIALS };
+
 /*
  * Requests that may be in flight together. Unless they are `in_order`, they do
  * not depend on each other, and may be answered in any order.
@@ -100,7 +103,7 @@ struct lq_batch {
      * after the one before, and none after a denial.
      */
     bool in_order;
-    bool expects_denials; /* many, and each closes its channel */
+    enum lq_expected expected; /* if they only ask */
     size_t max_in_flight; /* unanswered at any time; 0: LQ_IN_FLIGHT */
     /* Goes first if the batch must reconnect: amqp/barrier.h. May be NULL. */
     const struct lq_binding *barrier;

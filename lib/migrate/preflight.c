@@ -110,7 +110,8 @@ static enum lq_status run_probes(struct lq_session *session,
         .count = requests->count,
         .answers =
             lq_alloc_array(arena, requests->count, sizeof(struct lq_answer)),
-        .expects_denials = true,
+        .expected = LQ_EXPECT_DENIALS,
+        .barrier = session->connection.barrier,
         .tick = is_cancelled,
         .data = session};
     const enum lq_status status =

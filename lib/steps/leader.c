@@ -111,9 +111,22 @@ enum lq_status lq_leader_check(struct lq_session *session,
                                const char *const *queues, size_t count)
 {
     size_t led = 0;
-    const enum lq_status status =
-        count > 0 ? count_led(session, queues, count, &led) : LQ_OK;
+    enum lq_status status = LQ_OK;
 
+    while (status == LQ_OK && led < count) {
+        const bool is_last = led + 1 == count;
+        size_t alone = 0;
+
+        status = count_led(session, queues, count, &led);
+        /* a channel that fails at a later queue may drop earlier answers */
+        if (status == LQ_OK && led < count && !is_last) {
+            status = count_led(session, &queues[led], 1, &alone);
+        }
+        if (alone == 0) {
+            break;
+        }
+        ++led;
+    }
     return status == LQ_OK && led < count
                ? lq_session_refuse(session,
                                    "queue '%s' has no leader, so nobody knows "
@@ -164,11 +177,11 @@ enum lq_status lq_leader_restore(struct lq_session *session,
         return LQ_OK;
     }
     status = lq_queue_stats_read(session, queue->name, &stats);
-    if (status == LQ_OK && stats.ready == 0) {
+    if (status == LQ_OK && !lq_stats_are_proven(&stats)) {
         /* after the first one, the others have had their time, too */
         status = find_leader(session, queue->name, !*renewed, &led);
     }
-    if (status != LQ_OK || led > 0 || stats.ready > 0) {
+    if (status != LQ_OK || led > 0 || lq_stats_are_proven(&stats)) {
         return status;
     }
     *renewed = true;

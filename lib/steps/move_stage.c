@@ -43,8 +43,7 @@ static enum lq_status end_moves(struct lq_move *moves, size_t count)
     const enum lq_status counted = lq_queue_stats_read_all(
         moves->execution->session, queues, 2 * count, stats);
 
-    /* after a loss, the other targets are still judged, and their copies kept
-     */
+    /* after a loss, the other targets are still judged */
     for (size_t i = 0; i < count; ++i) {
         struct lq_move *const move = &moves[i];
 

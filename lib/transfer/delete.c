@@ -119,7 +119,7 @@ static enum lq_status count_before_deletion(struct lq_session *session,
 }
 
 static enum lq_status delete_if_empty(struct lq_session *session,
-                                      const struct lq_deletion *deletion,
+                                      struct lq_deletion *deletion,
                                       struct series *series)
 {
     struct lq_depth *const depth = deletion->depth;
@@ -157,6 +157,7 @@ static enum lq_status delete_if_empty(struct lq_session *session,
                       &series->count);
     }
     status = lq_stages_run(&stages, true);
+    deletion->deleted |= answer.kind == LQ_DONE; /* even if the count fails */
     return judge(session, request, &answer, status);
 }
 

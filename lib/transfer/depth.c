@@ -63,6 +63,7 @@ static struct lq_queue_stats surveyed_stats(const struct lq_session *session,
  */
 static enum lq_status declare_all(struct lq_session *session,
                                   const char *const *names, size_t count,
+                                  enum lq_expected expected,
                                   struct lq_arena *scratch,
                                   struct lq_answer **out)
 {
@@ -72,6 +73,7 @@ static enum lq_status declare_all(struct lq_session *session,
         lq_alloc_array(scratch, count, sizeof(*requests));
     struct lq_batch batch = {
         .requests = requests,
+        .expected = expected,
         .answers = lq_alloc_array(scratch, count, sizeof(struct lq_answer))};
 
     if (!queues || !requests || !batch.answers ||
@@ -116,8 +118,8 @@ enum lq_status lq_queue_stats_read_all(struct lq_session *session,
         return LQ_OK;
     }
     lq_arena_init(&scratch);
-    enum lq_status status =
-        declare_all(session, queues, count, &scratch, &answers);
+    enum lq_status status = declare_all(session, queues, count,
+                                        LQ_EXPECT_GRANTS, &scratch, &answers);
 
     for (size_t i = 0; i < count && status == LQ_OK; ++i) {
         if (queues[i]) {
@@ -313,7 +315,9 @@ static enum lq_status declare_observed(struct lq_session *session,
         depths[i].api_only |= !session->control;
         names[i] = depths[i].api_only ? NULL : depths[i].queue;
     }
-    return names ? declare_all(session, names, count, scratch, out) : LQ_NOMEM;
+    return names ? declare_all(session, names, count, LQ_EXPECT_BY_KIND,
+                               scratch, out)
+                 : LQ_NOMEM;
 }
 
 enum lq_status lq_depth_read(struct lq_session *session,

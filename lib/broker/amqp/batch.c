@@ -185,7 +185,7 @@ static bool can_be_quiet(const struct lq_batch *batch)
         }
     }
     return batch->count >= QUIET_FROM && !batch->in_order &&
-           !batch->expects_denials;
+           batch->expected == LQ_EXPECT_BY_KIND;
 }
 
 /*
@@ -193,6 +193,7 @@ static bool can_be_quiet(const struct lq_batch *batch)
  * channels in parallel; a few requests need fewer channels. Requests that only
  * look are cheap: they fill one channel before they use the next. A check that
  * finds nothing closes its channel, so each channel starts with two checks.
+ * Channels stay open, and may count towards a limit that applications share.
  */
 static enum lq_status share_out(struct lq_flight *flight)
 {
@@ -204,12 +205,17 @@ static enum lq_status share_out(struct lq_flight *flight)
     const size_t most =
         batch->max_in_flight ? batch->max_in_flight : LQ_IN_FLIGHT;
     size_t wanted = careful ? (batch->count + 1) / 2 : link->channel_count;
+    size_t first = careful ? 2 : SIZE_MAX; /* the window at the start */
     size_t window = 0;
 
     if (batch->writes) {
         wanted = batch->in_order ? 1 : (batch->count + 15) / 16;
-    } else if (batch->expects_denials) {
-        wanted = batch->count;
+    } else if (batch->expected == LQ_EXPECT_GRANTS) {
+        wanted = (batch->count + 15) / 16;
+        first = 16;
+    } else if (batch->expected == LQ_EXPECT_DENIALS) {
+        wanted = (batch->count + 7) / 8;
+        first = 2;
     }
     flight->max_in_flight = most;
     flight->channel_count =
@@ -218,10 +224,7 @@ static enum lq_status share_out(struct lq_flight *flight)
     if (!batch->writes && window < READ_WINDOW) {
         window = lq_min_size(most, READ_WINDOW);
     }
-    const size_t first = batch->expects_denials ? 1
-                         : careful              ? lq_min_size(2, window)
-                                                : window;
-
+    first = lq_min_size(first, window);
     flight->quiet = can_be_quiet(batch);
     for (size_t i = 0; i < flight->channel_count; ++i) {
         if (lq_channel_reset(&link->channels[i], first, window,

@@ -413,7 +413,7 @@ void lq_flight_blame(struct lq_flight *flight, const char *reason,
         for (size_t at = channel->head; at < channel->sent; ++at) {
             const size_t index = *slot(channel, at);
 
-            if (flight->in_flight == 1 ||
+            if (flight->in_flight == 1 || batch->in_order ||
                 strstr(reason,
                        lq_request_subject(&batch->requests[index],
                                           flight->link->diags->arena))) {

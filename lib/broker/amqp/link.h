@@ -369,7 +369,7 @@ size_t lq_flight_unanswered(const struct lq_flight *flight, size_t index);
 
 /*
  * Finds the request that made the broker end the connection: the one that its
- * `reason` names, or the only one in flight. That request gets `verdict`, and
+ * `reason` names, or the only one at work. That request gets `verdict`, and
  * what its channel still had to answer before it is unknown. Does nothing if
  * there is no such request.
  */
