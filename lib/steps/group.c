@@ -43,7 +43,8 @@ static size_t read_member(const struct lq_steps *steps, size_t index,
 /*
  * Whether a queue may wait for others, and others need not wait for it. Its
  * routes only change sides, so its binds give no dead letter a route that it
- * lacked. No consumer is running, and a rename cannot be rolled back.
+ * lacked. No consumer is running, and a rename cannot be rolled back. Nor may
+ * messages expire without a dead-letter exchange while they wait.
  */
 static bool may_share(const struct member *member)
 {
@@ -51,7 +52,8 @@ static bool may_share(const struct member *member)
 
     return move->messages <= SHORT_BACKLOG && !move->reorders &&
            member->count[BINDS] == member->count[UNBINDS] &&
-           !move->replaced->is_live && !move->replaced->renames;
+           !move->replaced->is_live && !move->replaced->renames &&
+           !move->replaced->drops_expired;
 }
 
 static bool joins(const struct member *first, const struct member *member)
@@ -61,12 +63,6 @@ static bool joins(const struct member *first, const struct member *member)
 
     return may_share(first) && may_share(member) && a->role == b->role &&
            lq_is_temporary(a->to) == lq_is_temporary(b->to);
-}
-
-static struct lq_queue_run *source_of(const struct lq_execution *execution,
-                                      const struct member *member)
-{
-    return lq_queue_run_of(execution, member->first[BACKLOG]->name);
 }
 
 /* Takes the parts from `from` to `to` of the members, each part as one stage.
@@ -102,20 +98,29 @@ static enum lq_status take_parts(struct lq_execution *execution,
 static enum lq_status switch_routes(struct lq_execution *execution,
                                     const struct member *members, size_t count)
 {
+    const char *sources[LQ_MOVES_TOGETHER] = {NULL};
+    struct lq_queue_stats stats[LQ_MOVES_TOGETHER];
     struct member empty[LQ_MOVES_TOGETHER] = {{.count = {0}}};
     size_t empty_count = 0;
 
+    /* the move of a single queue has just ended with a count */
+    for (size_t i = 0; i < count && count > 1; ++i) {
+        sources[i] = members[i].first[BACKLOG]->name;
+    }
+    enum lq_status status =
+        lq_queue_stats_read_all(execution->session, sources, count, stats);
+
     for (size_t i = 0; i < count; ++i) {
-        if (!source_of(execution, &members[i])->has_more) {
+        if (!lq_stats_are_proven(&stats[i])) {
             empty[empty_count++] = members[i];
         }
     }
-    enum lq_status status =
-        take_parts(execution, empty, empty_count, BINDS, REST);
-
+    if (status == LQ_OK) {
+        status = take_parts(execution, empty, empty_count, BINDS, REST);
+    }
     for (size_t i = 0; i < count && status == LQ_OK; ++i) {
-        if (source_of(execution, &members[i])->has_more) {
-            status = lq_move_for(execution, members[i].first[BACKLOG], 0);
+        if (lq_stats_are_proven(&stats[i])) {
+            status = lq_move_more(execution, members[i].first[BACKLOG]);
             status = status == LQ_OK
                          ? take_parts(execution, &members[i], 1, BINDS, REST)
                          : status;
@@ -148,17 +153,8 @@ enum lq_status lq_take_group(struct lq_execution *execution, size_t *next)
         *next = end;
         ++count;
     }
-    enum lq_status status =
+    const enum lq_status status =
         take_parts(execution, members, count, BACKLOG, BACKLOG);
 
-    if (status == LQ_OK) {
-        status = switch_routes(execution, members, count);
-    }
-    /* after a refusal, what the moves that wait have moved is still counted */
-    for (size_t i = 0; i < count; ++i) {
-        status = lq_worse(status,
-                          lq_move_end(source_of(execution, &members[i]),
-                                      status == LQ_REFUSED ? LQ_OK : status));
-    }
-    return status;
+    return status == LQ_OK ? switch_routes(execution, members, count) : status;
 }

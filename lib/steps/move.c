@@ -449,6 +449,7 @@ static void account(const struct lq_move *move)
 static bool may_have_reordered(const struct lq_move *move)
 {
     const struct lq_step *const step = move->step;
+    const uint64_t own = move->continues ? move->target->counted : 0;
 
     /*
      * A target that is bound gets new messages during the move. A queue that a
@@ -459,7 +460,7 @@ static bool may_have_reordered(const struct lq_move *move)
            (move->moved > 0 &&
             ((step->overlaps && move->moved > move->by_name) ||
              ((move->moved_through || lq_step_renames(step)) &&
-              move->target_before.ready > 0) ||
+              move->target_before.ready > own) ||
              (step->reorders && (!step->is_fed || step->both_bound ||
                                  lq_stats_are_proven(&move->target_before)))));
 }
@@ -569,7 +570,7 @@ static void note_earlier(struct lq_move *move)
     struct lq_queue_run *const run =
         move->moved_through ? move->source : move->target;
 
-    move->inherits = move->resumes && run->gave == 0;
+    move->inherits = move->resumes && run->gave == 0 && !move->continues;
     if (move->resumes && run->took + run->gave + run->earlier == 0) {
         run->earlier = move->moved_through ? move->source_before.ready
                                            : move->target_before.ready;
@@ -591,8 +592,15 @@ static enum lq_status check_result(const struct lq_move *move,
     if (step->replaced->renames) {
         move->target->backlog = move->backlog;
     }
-    enum lq_status status = lq_count_target(
-        execution, step, &move->target_before, move->moved, after);
+    struct lq_queue_stats before = move->target_before;
+
+    if (move->continues) {
+        before.ready = move->target->counted;
+    } else {
+        move->target->earlier = before.ready;
+    }
+    enum lq_status status =
+        lq_count_target(execution, step, &before, move->moved, after);
     /*
      * An application may bind the new queue as soon as it exists, and what
      * arrives from then on is in both queues. An exact count rules that out.
@@ -622,11 +630,14 @@ static enum lq_status check_result(const struct lq_move *move,
     if (status != LQ_OK || !lq_is_temporary(step->to)) {
         return status;
     }
-    if (!move->resumes) {
+    if (execution->has_loss && !had_loss) {
+        return LQ_REFUSED;
+    }
+    if (!move->resumes && !move->continues) {
         move->source->backlog = move->backlog;
     }
-    return execution->has_loss && !had_loss
-               ? LQ_REFUSED
+    return move->continues
+               ? LQ_OK
                : execution->check_backlog(execution->flows, step->name,
                                           &move->backlog, execution->session);
 }
@@ -689,6 +700,7 @@ struct lq_move lq_move_of(struct lq_execution *execution,
     return (struct lq_move){
         .execution = execution,
         .step = step,
+        .has_work = true,
         .was_over_limit = lq_queue_run_of(execution, step->to)->excess > 0,
         .is_held = execution->hold.command && step->replaced &&
                    !step->replaced->renames,
@@ -720,6 +732,9 @@ enum lq_status lq_move_take_source(struct lq_move *move,
     }
     move->has_work =
         lq_stats_are_proven(&move->source_before) || doubts_zero(move);
+    if (move->has_work && !move->exchange.session) {
+        lq_transfer_exchange_init(&move->exchange, session, step->to);
+    }
     move->deduplicates = lq_is_temporary(step->name) &&
                          (move->resumes || move->source->duplicates > 0);
     return has_ready && move->is_held && move->execution->rollback
@@ -730,7 +745,6 @@ enum lq_status lq_move_take_source(struct lq_move *move,
 void lq_move_take_target(struct lq_move *move, struct lq_queue_stats count)
 {
     move->target_before = count;
+    move->is_counted = true;
     note_earlier(move);
-    lq_transfer_exchange_init(&move->exchange, move->execution->session,
-                              move->step->to);
 }

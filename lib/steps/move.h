@@ -18,10 +18,11 @@ struct lq_move {
     struct lq_queue_run *target;
     struct lq_queue_stats source_before;
     struct lq_queue_stats target_before;
-    bool has_work;   /* the source may have messages, by `source_before` */
-    bool is_begun;   /* it has begun to count them */
+    bool has_work;   /* the source may have messages, or is not counted yet */
+    bool is_begun;   /* lq_move_drain() was called */
     bool is_grouped; /* a backlog whose source is counted after other moves */
     bool is_counted; /* `source_before` is of this moment */
+    bool continues;  /* an earlier move of this step has moved the backlog */
     struct lq_transfer_exchange exchange;
     struct lq_headroom headroom;
     const struct lq_queue_limits *limits; /* of the target; NULL: prune */

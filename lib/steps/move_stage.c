@@ -8,72 +8,74 @@
 /* A pause requeues messages, so the source must allow so many deliveries. */
 #define PAUSE_DELIVERIES 100000
 
-/* Keeps a move for lq_move_for(). */
-static enum lq_status keep_paused(struct lq_move *move)
+/* Ends a move without a count of its target, which only a failure may skip. */
+static enum lq_status end_uncounted(const struct lq_move *move,
+                                    enum lq_status status)
 {
-    struct lq_arena *const arena = move->execution->session->diags->arena;
+    return lq_move_finish(move, status, (struct lq_queue_stats){.ready = 0});
+}
 
-    move->is_grouped = false;
+/*
+ * Ends the move that has `drained`, and readies the `next`, with one round trip
+ * for their counts. Either may be NULL.
+ */
+static enum lq_status count_between(struct lq_session *session,
+                                    const struct lq_move *drained,
+                                    struct lq_move *next)
+{
+    const char *const queues[] = {
+        drained && lq_move_is_checked(drained) ? drained->step->to : NULL,
+        next ? next->step->name : NULL, next ? next->step->to : NULL};
+    struct lq_queue_stats stats[LQ_COUNT_OF(queues)];
+    enum lq_status status =
+        lq_queue_stats_read_all(session, queues, LQ_COUNT_OF(queues), stats);
+
+    /* the queues of the next move keep no loss of this one from being seen */
+    if (drained) {
+        status = lq_worse(
+            status, lq_move_finish(drained, stats[0].exists ? LQ_OK : status,
+                                   stats[0]));
+    }
+    if (status == LQ_OK && next) {
+        status = lq_move_take_source(next, stats[1]);
+    }
+    if (status == LQ_OK && next && next->has_work) {
+        lq_move_take_target(next, stats[2]);
+    }
+    return status;
+}
+
+/* Ends a move that has drained, or keeps it for lq_move_for() if it pauses. */
+static enum lq_status end_or_pause(const struct lq_move *move)
+{
+    struct lq_session *const session = move->execution->session;
+    struct lq_arena *const arena = session->diags->arena;
+
+    if (!move->is_paused) {
+        return count_between(session, move, NULL);
+    }
     if (!move->source->paused) {
         move->source->paused = lq_clone(arena, move, sizeof(*move));
     }
     return lq_arena_status(arena, LQ_OK);
 }
 
-/* Counts the targets of moves that have drained, and pauses or ends each. */
-static enum lq_status end_moves(struct lq_move *moves, size_t count)
+/* Finds the moves that have work. A target is asked about only for those. */
+static enum lq_status count_sources(struct lq_move *moves, size_t count)
 {
-    const char *queues[2 * LQ_MOVES_TOGETHER] = {NULL};
-    struct lq_queue_stats stats[2 * LQ_MOVES_TOGETHER];
-    bool has_drained = false;
-    enum lq_status status = LQ_OK;
+    const char *queues[LQ_MOVES_TOGETHER] = {NULL};
+    struct lq_queue_stats stats[LQ_MOVES_TOGETHER];
 
     for (size_t i = 0; i < count; ++i) {
-        has_drained |= moves[i].is_begun;
+        queues[i] = moves[i].step->name;
     }
-    for (size_t i = 0; i < count; ++i) {
-        const struct lq_move *const move = &moves[i];
+    enum lq_status status = lq_queue_stats_read_all(moves->execution->session,
+                                                    queues, count, stats);
 
-        queues[i] = lq_move_is_checked(move) && !move->is_paused
-                        ? move->step->to
-                        : NULL;
-        queues[count + i] =
-            move->is_grouped && has_drained ? move->step->name : NULL;
-    }
-    const enum lq_status counted = lq_queue_stats_read_all(
-        moves->execution->session, queues, 2 * count, stats);
-
-    /* after a loss, the other targets are still judged */
-    for (size_t i = 0; i < count; ++i) {
-        struct lq_move *const move = &moves[i];
-
-        move->source->has_more = lq_stats_are_proven(&stats[count + i]);
-        move->is_paused |= move->is_begun && move->source->has_more;
-        status = lq_worse(
-            status, move->is_paused ? lq_worse(counted, keep_paused(move))
-                                    : lq_move_finish(move, counted, stats[i]));
+    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
+        status = lq_move_take_source(&moves[i], stats[i]);
     }
     return status;
-}
-
-/* Drains in turn the moves that were prepared with `status`, and ends all. */
-static enum lq_status run_moves(struct lq_move *moves, size_t count,
-                                enum lq_status status)
-{
-    size_t drained = 0;
-
-    while (status == LQ_OK && drained < count) {
-        status =
-            moves[drained].has_work ? lq_move_drain(&moves[drained]) : LQ_OK;
-        drained += status == LQ_OK;
-    }
-    /* what has moved before a refusal is counted all the same */
-    drained = status == LQ_OK || status == LQ_REFUSED ? drained : 0;
-    for (size_t i = drained; i < count; ++i) {
-        status = lq_move_finish(&moves[i], status,
-                                (struct lq_queue_stats){.ready = 0});
-    }
-    return drained > 0 ? lq_worse(status, end_moves(moves, drained)) : status;
 }
 
 /* Binds the transfer exchanges that are sure to get a message. */
@@ -92,48 +94,45 @@ static enum lq_status bind_exchanges(struct lq_move *moves, size_t count)
     return lq_transfer_exchange_bind_all(exchanges, wanted, "");
 }
 
-/* Counts both queues of each move. */
-static enum lq_status count_ends(struct lq_move *moves, size_t count)
-{
-    struct lq_session *const session = moves->execution->session;
-    const bool rollback = moves->execution->rollback;
-    const char *queues[2 * LQ_MOVES_TOGETHER] = {NULL};
-    struct lq_queue_stats stats[2 * LQ_MOVES_TOGETHER];
-
-    for (size_t i = 0; i < count; ++i) {
-        queues[i] = moves[i].step->name;
-        /* a target that is down must not stop the rollback of an empty queue */
-        queues[count + i] = rollback ? NULL : moves[i].step->to;
-    }
-    enum lq_status status =
-        lq_queue_stats_read_all(session, queues, 2 * count, stats);
-
-    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
-        struct lq_queue_stats *const target = &stats[count + i];
-
-        status = lq_move_take_source(&moves[i], stats[i]);
-        if (status == LQ_OK && moves[i].has_work && rollback) {
-            status = lq_queue_stats_read(session, moves[i].step->to, target);
-        }
-        if (status == LQ_OK && moves[i].has_work) {
-            lq_move_take_target(&moves[i], *target);
-        }
-    }
-    return status;
-}
-
-static enum lq_status start_moves(struct lq_move *moves, size_t count)
+/* Does what the moves share before the first of them. */
+static enum lq_status prepare_moves(struct lq_move *moves, size_t count)
 {
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < count && status == LQ_OK; ++i) {
-        moves[i].is_counted = count == 1;
         moves[i].is_grouped = count > 1 && !moves[i].step->overlaps;
         status = lq_move_open_copy(&moves[i]);
     }
-    status = status == LQ_OK ? count_ends(moves, count) : status;
-    status = status == LQ_OK ? bind_exchanges(moves, count) : status;
-    return run_moves(moves, count, status);
+    /* consumers wait for a switch, which counts both queues all the time */
+    if (status != LQ_OK || (count == 1 && moves->step->handover)) {
+        return status;
+    }
+    status = count_sources(moves, count);
+    return status == LQ_OK ? bind_exchanges(moves, count) : status;
+}
+
+/* Each target is counted right before its move, and right after it. */
+static enum lq_status run_moves(struct lq_move *moves, size_t count)
+{
+    struct lq_session *const session = moves->execution->session;
+    const struct lq_move *drained = NULL;
+    enum lq_status status = prepare_moves(moves, count);
+
+    for (struct lq_move *move = moves; move < moves + count; ++move) {
+        if (status == LQ_OK && move->has_work) {
+            status = count_between(session, drained, move);
+            drained = NULL;
+        }
+        if (status == LQ_OK && move->has_work) {
+            status = lq_move_drain(move);
+        }
+        if (status == LQ_OK && move->has_work) {
+            drained = move;
+        } else {
+            status = end_uncounted(move, status);
+        }
+    }
+    return drained ? lq_worse(status, end_or_pause(drained)) : status;
 }
 
 enum lq_status lq_move_stage(const struct lq_stage *stage)
@@ -144,7 +143,7 @@ enum lq_status lq_move_stage(const struct lq_stage *stage)
         moves[i] = lq_move_of(stage->execution, &stage->steps[i]);
     }
     const enum lq_status status =
-        moves ? start_moves(moves, stage->count) : LQ_NOMEM;
+        moves ? run_moves(moves, stage->count) : LQ_NOMEM;
 
     free(moves);
     return status;
@@ -163,22 +162,32 @@ enum lq_status lq_move_for(struct lq_execution *execution,
         struct lq_move move = lq_move_of(execution, step);
 
         move.slice_millis = millis;
-        return start_moves(&move, 1);
+        return run_moves(&move, 1);
     }
     /* only a drain that runs on sees that publishers keep it from ending */
     paused->slice_millis =
         step->is_fed && paused->moved >= paused->source_before.ready ? 0
                                                                      : millis;
-    return run_moves(paused, 1, LQ_OK);
+    const enum lq_status status = lq_move_drain(paused);
+
+    return status == LQ_OK ? end_or_pause(paused)
+                           : end_uncounted(paused, status);
 }
 
-enum lq_status lq_move_end(struct lq_queue_run *source, enum lq_status status)
+void lq_move_abandon(struct lq_queue_run *source)
 {
-    if (!source->paused) {
-        return status;
+    if (source->paused) {
+        (void)end_uncounted(source->paused, LQ_REFUSED);
     }
-    source->paused->has_work = source->paused->is_paused = false;
-    return run_moves(source->paused, 1, status);
+}
+
+enum lq_status lq_move_more(struct lq_execution *execution,
+                            const struct lq_step *step)
+{
+    struct lq_move move = lq_move_of(execution, step);
+
+    move.continues = move.target->took > 0;
+    return run_moves(&move, 1);
 }
 
 enum lq_status lq_move_rest(struct lq_execution *execution,
@@ -194,7 +203,7 @@ enum lq_status lq_move_rest(struct lq_execution *execution,
     struct lq_move move = lq_move_of(execution, &rest);
 
     move.follower = follower;
-    const enum lq_status status = start_moves(&move, 1);
+    const enum lq_status status = run_moves(&move, 1);
     run->depth.classic = classic; /* so the broker still guards the deletion */
     return status;
 }

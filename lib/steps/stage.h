@@ -46,10 +46,8 @@ struct lq_queue_run {
     uint64_t duplicates; /* that this run may have put in it */
     uint64_t excess;     /* messages moved in after it was full */
     uint64_t by_name;    /* moved out; published to the default exchange */
-    struct lq_move
-        *paused;         /* the move from it that lq_move_for() goes on with */
-    bool has_more;       /* see lq_move_stage() */
-    unsigned late_moves; /* of what arrived after it was unbound */
+    struct lq_move *paused; /* the move from it that lq_move_for() has paused */
+    unsigned late_moves;    /* of what arrived after it was unbound */
     /* Of a queue of a handover. */
     /* When a count of 0 proves that its backlog is gone; 0: it is bound. */
     uint64_t provable_at;
@@ -204,25 +202,26 @@ enum lq_status lq_count_consumers(struct lq_execution *execution,
 
 /*
  * move_stage.c: runs up to LQ_MOVES_TOGETHER moves in turn, and counts their
- * messages and duplicates. Among several backlogs, a source that is not empty
- * at the end gets `has_more`: its move is left to lq_move_for() or
- * lq_move_end().
+ * messages and duplicates. Among several backlogs, what a source gets during
+ * its move may stay for lq_move_more().
  */
 enum lq_status lq_move_stage(const struct lq_stage *stage) LQ_CHECK;
 
+/* move_stage.c: goes on with the move of a backlog whose source has got more.
+ */
+enum lq_status lq_move_more(struct lq_execution *execution,
+                            const struct lq_step *step) LQ_CHECK;
+
 /*
- * move_stage.c: the same for one move, which may pause after `millis` (0:
- * never). That sets `paused` of its source, and the next call goes on.
+ * move_stage.c: one move from a temporary queue, which may pause after `millis`
+ * (0: never). That sets `paused` of that queue, and the next call goes on.
  */
 enum lq_status lq_move_for(struct lq_execution *execution,
                            const struct lq_step *step,
                            uint64_t millis) LQ_CHECK;
 
-/*
- * move_stage.c: ends the paused move from a queue, if any, as if its last drain
- * had returned `status`. With LQ_OK, the target is counted.
- */
-enum lq_status lq_move_end(struct lq_queue_run *source, enum lq_status status);
+/* move_stage.c: ends the paused move from a queue, if any, and counts it. */
+void lq_move_abandon(struct lq_queue_run *source);
 
 /*
  * move_stage.c: moves what has reached the unbound queue of a step to its

@@ -243,7 +243,6 @@ enum lq_status lq_count_target(struct lq_execution *execution,
 {
     struct tally tally = tally_of(execution, step, step->to);
 
-    tally.run->earlier = before->ready;
     tally.expected = before->ready + moved;
     tally.had_consumers = before->consumers > 0;
     return count(&tally, after);
@@ -263,12 +262,14 @@ static const char *finished_queue(const struct lq_stage *all, size_t index)
 enum lq_status lq_count_again(const struct lq_stage *all)
 {
     struct lq_queue_stats *stats = NULL;
-    enum lq_status status = lq_count_stage(all, finished_queue, &stats);
+    const enum lq_status counted = lq_count_stage(all, finished_queue, &stats);
+    enum lq_status status = counted == LQ_REFUSED ? LQ_OK : counted;
 
     for (size_t i = 0; i < all->count && status == LQ_OK; ++i) {
         const char *const queue = finished_queue(all, i);
 
-        if (!queue) {
+        /* the queues before one that cannot be counted are still judged */
+        if (!queue || (counted != LQ_OK && !stats[i].exists)) {
             continue;
         }
         struct tally tally = tally_of(all->execution, &all->steps[i], queue);
@@ -282,7 +283,7 @@ enum lq_status lq_count_again(const struct lq_stage *all)
         }
         status = count(&tally, stats[i]);
     }
-    return status;
+    return lq_worse(status, counted);
 }
 
 void lq_count_returned(struct lq_execution *execution,

@@ -52,7 +52,10 @@ enum lq_status lq_queue_stats_read(struct lq_session *session,
                                    const char *queue,
                                    struct lq_queue_stats *out) LQ_CHECK;
 
-/* The same for several queues at once. A name that is NULL gets zeros. */
+/*
+ * The same for several queues at once. A name that is NULL gets zeros, and so
+ * do the queues from a refused one on.
+ */
 enum lq_status lq_queue_stats_read_all(struct lq_session *session,
                                        const char *const *queues, size_t count,
                                        struct lq_queue_stats *out) LQ_CHECK;

@@ -287,8 +287,7 @@ static void end_run(struct lq_switch_run *run)
 
     lq_watch_end(run);
     for (size_t i = 0; i < all.count; ++i) {
-        (void)lq_move_end(lq_queue_run_of(run->execution, all.steps[i].partner),
-                          LQ_REFUSED);
+        lq_move_abandon(lq_queue_run_of(run->execution, all.steps[i].partner));
     }
 }
 
