@@ -1,0 +1,71 @@
+"""Runs lilyq through a relay that acts before chosen AMQP requests, even within a batch."""
+
+import struct
+import threading
+from functools import partial
+
+import broker
+import relay
+
+GREETING = b"AMQP\0\0\x09\x01"
+
+
+def request(group, method, *names):
+    """Return how a method begins whose first arguments are these names."""
+    return struct.pack(">HHH", group, method, 0) + b"".join(
+        bytes([len(name)]) + name.encode() for name in names)
+
+
+declaration = partial(request, 50, 10)  # of a queue, or its count
+unbind = partial(request, 50, 50)
+deletion = partial(request, 50, 40)
+publication = partial(request, 60, 40)
+
+
+class Cut(Exception):
+    """Raised by an action: all connections end, and the broker never gets the request."""
+
+
+class Frames(relay.Link):
+    """Calls a function with the payload of each frame of lilyq, before the broker gets it."""
+
+    def __init__(self, action):
+        self.action = action
+        self.pending = b""
+
+    def forward(self, side, data):
+        if side == relay.SERVER or data == GREETING:
+            super().forward(side, data)
+            return
+        self.pending += data
+        while len(self.pending) >= (size := 8 + int.from_bytes(self.pending[3:7], "big")):
+            frame, self.pending = self.pending[:size], self.pending[size:]
+            self.action(frame[7:])
+            super().forward(side, frame)
+
+
+def run(test, gates, *arguments):
+    """Run lilyq, which must reach the gates in turn. Each is a request, and an action or None."""
+    left, failures, lock = list(gates), [], threading.Lock()
+
+    def watch(payload):
+        with lock:
+            if not left or not payload.startswith(left[0][0]):
+                return
+            action = left.pop(0)[1]
+        try:
+            if action:
+                action()
+        except Cut:
+            proxy.disconnect()
+            raise ConnectionAbortedError from None
+        except Exception as failure:
+            failures.append(failure)
+
+    port = test.lilyq.ports.get("PORT") or broker.setting("PORT")
+    with relay.Relay(port, Frames, watch) as proxy:
+        result = test.lilyq.run(*arguments, port=proxy.port)
+    if failures:
+        raise failures[0]
+    assert not left, f"it never sent {left[0][0]}\n{result}"
+    return result
