@@ -7,6 +7,8 @@
 
 /* The other queues of a group wait for each backlog. In messages. */
 #define SHORT_BACKLOG 1000
+/* A second move to a full queue requeues its first messages a fifth time. */
+#define LEAST_DELIVERIES 5
 
 enum part { BACKLOG, BINDS, UNBINDS, REST, PART_COUNT };
 
@@ -42,18 +44,22 @@ static size_t read_member(const struct lq_steps *steps, size_t index,
 
 /*
  * Whether a queue may wait for others, and others need not wait for it. Its
- * routes only change sides, so its binds give no dead letter a route that it
- * lacked. No consumer is running, and a rename cannot be rolled back. Nor may
- * messages expire without a dead-letter exchange while they wait.
+ * routes must only change sides, so that its binds give no dead letter a route
+ * that it lacked.
  */
 static bool may_share(const struct member *member)
 {
     const struct lq_step *const move = member->first[BACKLOG];
+    const struct lq_replaced *const item = move->replaced;
+    /* its consumers wait, its messages expire, or no rollback undoes it */
+    const bool is_urgent =
+        item->is_live || item->drops_expired || item->renames;
+    const uint64_t deliveries = lq_min(item->limits[LQ_ORIGINAL].deliveries,
+                                       item->limits[LQ_TEMPORARY].deliveries);
 
-    return move->messages <= SHORT_BACKLOG && !move->reorders &&
+    return move->messages <= SHORT_BACKLOG && !move->reorders && !is_urgent &&
            member->count[BINDS] == member->count[UNBINDS] &&
-           !move->replaced->is_live && !move->replaced->renames &&
-           !move->replaced->drops_expired;
+           deliveries >= LEAST_DELIVERIES;
 }
 
 static bool joins(const struct member *first, const struct member *member)

@@ -592,15 +592,7 @@ static enum lq_status check_result(const struct lq_move *move,
     if (step->replaced->renames) {
         move->target->backlog = move->backlog;
     }
-    struct lq_queue_stats before = move->target_before;
-
-    if (move->continues) {
-        before.ready = move->target->counted;
-    } else {
-        move->target->earlier = before.ready;
-    }
-    enum lq_status status =
-        lq_count_target(execution, step, &before, move->moved, after);
+    enum lq_status status = lq_count_target(move, after);
     /*
      * An application may bind the new queue as soon as it exists, and what
      * arrives from then on is in both queues. An exact count rules that out.

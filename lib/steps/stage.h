@@ -231,14 +231,10 @@ enum lq_status lq_move_late(struct lq_execution *execution,
                             const struct lq_step *step) LQ_CHECK;
 
 /*
- * tally.c: judges the target of a move, which had `before`, got `moved`
- * messages and has `after`. A loss is an error and sets `has_loss`, but is
- * LQ_OK: the queue must be in service.
+ * tally.c: judges the target of a move by its count `after` the move. A loss is
+ * an error and sets `has_loss`, but is LQ_OK: the queue must be in service.
  */
-enum lq_status lq_count_target(struct lq_execution *execution,
-                               const struct lq_step *step,
-                               const struct lq_queue_stats *before,
-                               uint64_t moved,
+enum lq_status lq_count_target(const struct lq_move *move,
                                struct lq_queue_stats after) LQ_CHECK;
 
 /* The same after the last step, for each queue that the steps have finished. */

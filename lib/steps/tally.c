@@ -7,6 +7,7 @@
 #include "live/source.h"
 #include "policy/risk.h"
 #include "steps/leader.h"
+#include "steps/move.h"
 #include "steps/private_copy.h"
 #include "steps/temporary.h"
 #include "transfer/poll.h"
@@ -24,6 +25,7 @@ struct tally {
     struct lq_queue_run *run;        /* of the holder */
     const struct lq_inspection *got; /* what is known of the messages */
     uint64_t expected;
+    uint64_t postponed; /* missing already, and left to the last count */
     bool had_consumers; /* before the move */
     bool is_last;       /* the queue has been in service since its count */
     /* Those that its TTL has deleted while the run kept consumers away. */
@@ -101,7 +103,8 @@ static uint64_t most_displaced(const struct tally *tally)
         return 0;
     }
     /* the size of other messages than the moved ones is unknown */
-    if (tally->run->earlier + tally->run->counted > 0 ||
+    if (tally->is_last || tally->run->earlier > 0 ||
+        tally->expected > tally->run->took ||
         bytes_of(got, limits) > limits->bytes) {
         kept = lq_min(kept, limits->bytes / got->largest_message);
     }
@@ -231,19 +234,25 @@ static enum lq_status count(const struct tally *tally,
     if (found < tally->expected) {
         judge(tally, tally->expected - found);
     }
-    run->counted = found;
+    run->counted = found + tally->postponed;
     run->counted_at = lq_now_millis();
     return LQ_OK;
 }
 
-enum lq_status lq_count_target(struct lq_execution *execution,
-                               const struct lq_step *step,
-                               const struct lq_queue_stats *before,
-                               uint64_t moved, struct lq_queue_stats after)
+enum lq_status lq_count_target(const struct lq_move *move,
+                               struct lq_queue_stats after)
 {
-    struct tally tally = tally_of(execution, step, step->to);
+    const struct lq_queue_stats *const before = &move->target_before;
+    struct tally tally = tally_of(move->execution, move->step, move->step->to);
+    struct lq_queue_run *const run = tally.run;
+    const uint64_t gone =
+        move->continues ? run->counted - lq_min(run->counted, before->ready)
+                        : 0;
 
-    tally.expected = before->ready + moved;
+    run->earlier = move->continues ? run->earlier : before->ready;
+    /* clients may take from the new queue, which its last count allows for */
+    tally.postponed = tally.holder == LQ_ORIGINAL ? gone : 0;
+    tally.expected = before->ready + move->moved + gone - tally.postponed;
     tally.had_consumers = before->consumers > 0;
     return count(&tally, after);
 }
