@@ -17,6 +17,7 @@ def request(group, method, *names):
 
 
 declaration = partial(request, 50, 10)  # of a queue, or its count
+bind = partial(request, 50, 20)
 unbind = partial(request, 50, 50)
 deletion = partial(request, 50, 40)
 publication = partial(request, 60, 40)

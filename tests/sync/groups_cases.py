@@ -1,5 +1,6 @@
 """Disturbs queues that move, are deleted or are locked together, side by side. Prints TAP."""
 
+import json
 import re
 import shlex
 import signal
@@ -138,23 +139,136 @@ def loses_nothing_to(test, fault, moment, way):
     assert found == group.sent, f"{found}\n{first}\n{second}"
 
 
-def reports_and_rescues_two_purged_targets_on_the_way(test, way):
-    group, purged = Group(test), (FIRST, THIRD)
-
+def purge_after_drain(test, name, way):
+    """Return the gates that empty the target of a move before lilyq counts it."""
     def purge():
-        assert_amid_drains(test, way)
-        for name in purged:
-            test.vhost.channel.queue_purge(target(name, way))
+        test.vhost.reconnect()
+        test.vhost.channel.queue_purge(target(name, way))
 
-    result = gates.run(test, [(drain_of(LAST, way), purge)], *SYNC)
+    return [(drain_of(name, way), None), (gates.declaration(target(name, way)), purge)]
+
+
+def assert_rescued(group, result, way, purged):
     assert result.status == 5, result
     losses = re.findall(r"queue '(\S+)' lacks (\d+) of", result.stderr)
     assert losses == [(target(name, way), str(BACKLOG)) for name in purged], result
-    assert_declared(test, NAMES, "classic" if way == "out" else "quorum")
-    assert group.take() == {**group.sent, FIRST: [], THIRD: []}, result
+    assert_declared(group.test, NAMES, "classic" if way == "out" else "quorum")
+    assert group.take() == {**group.sent, **dict.fromkeys(purged, [])}, result
     for command in re.findall(r"run: lilyq (dlq restore .*)", result.stderr):
-        test.lilyq.require(*shlex.split(command))
-    assert (found := group.take()) == {**group.sent, SECOND: [], LAST: []}, f"{found}\n{result}"
+        group.test.lilyq.require(*shlex.split(command))
+    rescued = {name: numbers for name, numbers in group.take().items() if numbers}
+    assert rescued == {name: group.sent[name] for name in purged}, f"{rescued}\n{result}"
+
+
+def reports_and_rescues_purged_targets_on_the_way(test, way, *purged):
+    """On the way out, the first loss ends the run."""
+    group = Group(test)
+    purges = [gate for name in purged for gate in purge_after_drain(test, name, way)]
+    assert_rescued(group, gates.run(test, purges, *SYNC), way, purged)
+
+
+def reports_a_loss_although_a_later_move_is_cut(test):
+    def cut():
+        raise gates.Cut
+
+    group = Group(test)
+    result = gates.run(
+        test, [*purge_after_drain(test, FIRST, "back"), (drain_of(THIRD, "back"), cut)], *SYNC)
+    assert_rescued(group, result, "back", [FIRST])
+
+
+def warns_of_a_message_by_name_that_comes_during_an_earlier_move(test):
+    group = Group(test)
+
+    def arrive():
+        test.vhost.reconnect()
+        test.fill([99], "", THIRD)
+
+    result = gates.run(test, [(drain_of(FIRST, "back"), arrive)], *SYNC)
+    assert result.status == 0, result
+    assert re.findall(r"queue '(\w+)' may be in another order", result.stderr) == [THIRD], result
+    assert group.take() == {**group.sent, THIRD: [99, *group.sent[THIRD]]}, result
+
+
+def only_warns_of_a_client_that_takes_a_message_during_a_later_move(test, arrivals):
+    """Arrivals make a second move, whose count must not blame the broker."""
+    group = Group(test)
+
+    def poll():
+        assert_amid_drains(test, "back")
+        assert test.vhost.channel.basic_get(FIRST, auto_ack=True)[0]
+        group.publish(FIRST, count=arrivals)
+
+    result = gates.run(test, [(drain_of(LAST, "back"), poll)], *SYNC)
+    assert result.status == 0 and f"have left queue '{FIRST}'" in result.stderr, result
+
+
+def limit_new_queues(test, **limit):
+    """Give the new queues a limit, at which they drop their oldest messages."""
+    wanted = json.loads(definitions(NAMES, "quorum"))
+    for queue in wanted["queues"]:
+        queue["arguments"].update({f"x-{key}".replace("_", "-"): limit[key] for key in limit})
+    save(test, "new.json", json.dumps(wanted))
+
+
+def reports_what_a_second_move_pushes_out_of_a_full_queue(test):
+    group = Group(test)
+    limit_new_queues(test, max_length=2 * BACKLOG)
+
+    def arrive():
+        group.publish(FIRST, count=3)
+        test.fill(range(100, 100 + BACKLOG), "", FIRST)
+
+    result = gates.run(test, [(drain_of(LAST, "back"), arrive)], *SYNC)
+    assert "has dropped the oldest 3 of" in result.stderr, result
+    assert "lilyq dlq restore" in result.stderr, result
+
+
+def reports_a_loss_in_a_second_move_below_a_byte_limit(test):
+    """Few messages would fit if all were as large as the largest, but all sizes are known."""
+    group = Group(test)
+    limit_new_queues(test, max_length_bytes=100_000)
+    test.vhost.channel.basic_publish("shop", FIRST, b"x" * 60_000)
+
+    def take_two():
+        test.vhost.reconnect()
+        assert all(test.vhost.channel.basic_get(FIRST, auto_ack=True)[0] for _ in range(2))
+
+    result = gates.run(test, [(drain_of(LAST, "back"), lambda: group.publish(FIRST)),
+                              (drain_of(FIRST, "back"), None),
+                              (gates.declaration(FIRST), take_two)], *SYNC)
+    assert result.status == 5 and f"queue '{FIRST}' lacks 2 of" in result.stderr, result
+
+
+def takes_no_consumer_for_a_requeued_message(test):
+    """The resumed run checks the leaders of new queues that nothing leads to yet."""
+    def kill():
+        test.lilyq.process.kill()
+        raise gates.Cut
+
+    Group(test, filled=())
+    gates.run(test, [(gates.bind(FIRST, "shop", FIRST), kill)], *SYNC)
+    test.vhost.await_no_locks()
+    channel = test.vhost.connect()
+    channel.basic_consume(FIRST, lambda *_: None)
+    result = test.lilyq.require(*SYNC)
+    assert "requeued" not in result.stderr, result
+    broker.disconnect(channel)
+
+
+def opens_few_channels(test):
+    """Applications may share a limit of channels with lilyq."""
+    Group(test)
+    numbers = set()
+
+    class Channels(gates.Frames):
+        def forward(self, side, data):
+            super().forward(side, data)
+            numbers.update(re.findall(rb"\x01(..)\0\0\0\x05\0\x14\0\x0a", data, re.S))
+
+    with relay.Relay(broker.setting("PORT"), Channels, lambda _: None) as proxy:
+        assert test.lilyq.run(*SYNC, port=proxy.port).status == 0
+    assert 0 < len(numbers) <= len(NAMES), numbers
 
 
 def rolls_back_for_a_consumer_of_a_queue_that_is(test, state):
@@ -237,7 +351,16 @@ CASES = [
       for ways in (["out"], ["back"], WAYS)),
     *((loses_nothing_to, fault, moment, way) for fault in ("SIGKILL", "SIGINT", "a cut")
       for moment in ("between drains", "between binds and unbinds") for way in WAYS),
-    *((reports_and_rescues_two_purged_targets_on_the_way, way) for way in WAYS),
+    (reports_and_rescues_purged_targets_on_the_way, "out", THIRD),
+    (reports_and_rescues_purged_targets_on_the_way, "back", FIRST, THIRD),
+    (reports_a_loss_although_a_later_move_is_cut,),
+    (warns_of_a_message_by_name_that_comes_during_an_earlier_move,),
+    *((only_warns_of_a_client_that_takes_a_message_during_a_later_move, arrivals)
+      for arrivals in (0, 1)),
+    (reports_what_a_second_move_pushes_out_of_a_full_queue,),
+    (reports_a_loss_in_a_second_move_below_a_byte_limit,),
+    (takes_no_consumer_for_a_requeued_message,),
+    (opens_few_channels,),
     (rolls_back_for_a_consumer_of_a_queue_that_is, "drained"),
     (rolls_back_for_a_consumer_of_a_queue_that_is, "not drained yet"),
     (keeps_a_queue_that_gets_a_message_during_the_deletion_before, "prune", THIRD),
