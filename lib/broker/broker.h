@@ -81,9 +81,6 @@ struct lq_answer {
     uint64_t sent_at; /* lq_now_millis() of the request */
 };
 
-/* The usual answers of a batch. Each denial closes its channel. */
-enum lq_expected { LQ_EXPECT_BY_KIND, LQ_EXPECT_GRANTS, LQ_EXPECT_DENIALS };
-
 /*
  * Requests that may be in flight together. Unless they are `in_order`, they do
  * not depend on each other, and may be answered in any order.
@@ -103,7 +100,8 @@ struct lq_batch {
      * after the one before, and none after a denial.
      */
     bool in_order;
-    enum lq_expected expected; /* if they only ask */
+    /* If they only ask: so many go on a channel at once; 0: as suits the kind. */
+    size_t per_channel;
     size_t max_in_flight; /* unanswered at any time; 0: LQ_IN_FLIGHT */
     /* Goes first if the batch must reconnect: amqp/barrier.h. May be NULL. */
     const struct lq_binding *barrier;

@@ -24,6 +24,12 @@
 /* So many are still read if the new queue might drop some. */
 #define MAX_MEASURED_MESSAGES 1000000
 
+/*
+ * Each denial costs a round trip on its channel. But channels stay open, and may
+ * count towards a limit that applications share.
+ */
+#define PROBES_PER_CHANNEL 8
+
 /* No binding has this key, so unbinding it only checks permissions. */
 #define UNUSED_KEY "lilyq.permission-check"
 
@@ -110,7 +116,7 @@ static enum lq_status run_probes(struct lq_session *session,
         .count = requests->count,
         .answers =
             lq_alloc_array(arena, requests->count, sizeof(struct lq_answer)),
-        .expected = LQ_EXPECT_DENIALS,
+        .per_channel = PROBES_PER_CHANNEL,
         .barrier = session->connection.barrier,
         .tick = is_cancelled,
         .data = session};

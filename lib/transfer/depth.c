@@ -14,6 +14,9 @@
 #define NOT_FOUND 404
 /* For messages that were routed just before, and for a new leader's totals. */
 #define SETTLE_MILLIS 1000
+/* Passive declares on a channel. A depth must not wait for a slow neighbour. */
+#define COUNTS_PER_CHANNEL 16
+#define DEPTHS_PER_CHANNEL 2
 
 #define TOTALS_QUERY                                                           \
     "?disable_stats=true&enable_queue_totals=true&columns=name,type,state,"    \
@@ -63,8 +66,7 @@ static struct lq_queue_stats surveyed_stats(const struct lq_session *session,
  */
 static enum lq_status declare_all(struct lq_session *session,
                                   const char *const *names, size_t count,
-                                  enum lq_expected expected,
-                                  struct lq_arena *scratch,
+                                  size_t per_channel, struct lq_arena *scratch,
                                   struct lq_answer **out)
 {
     struct lq_queue *const queues =
@@ -73,7 +75,7 @@ static enum lq_status declare_all(struct lq_session *session,
         lq_alloc_array(scratch, count, sizeof(*requests));
     struct lq_batch batch = {
         .requests = requests,
-        .expected = expected,
+        .per_channel = per_channel,
         .answers = lq_alloc_array(scratch, count, sizeof(struct lq_answer))};
 
     if (!queues || !requests || !batch.answers ||
@@ -119,7 +121,7 @@ enum lq_status lq_queue_stats_read_all(struct lq_session *session,
     }
     lq_arena_init(&scratch);
     enum lq_status status = declare_all(session, queues, count,
-                                        LQ_EXPECT_GRANTS, &scratch, &answers);
+                                        COUNTS_PER_CHANNEL, &scratch, &answers);
 
     for (size_t i = 0; i < count && status == LQ_OK; ++i) {
         if (queues[i]) {
@@ -315,7 +317,7 @@ static enum lq_status declare_observed(struct lq_session *session,
         depths[i].api_only |= !session->control;
         names[i] = depths[i].api_only ? NULL : depths[i].queue;
     }
-    return names ? declare_all(session, names, count, LQ_EXPECT_BY_KIND,
+    return names ? declare_all(session, names, count, DEPTHS_PER_CHANNEL,
                                scratch, out)
                  : LQ_NOMEM;
 }

@@ -185,15 +185,14 @@ static bool can_be_quiet(const struct lq_batch *batch)
         }
     }
     return batch->count >= QUIET_FROM && !batch->in_order &&
-           batch->expected == LQ_EXPECT_BY_KIND;
+           batch->per_channel == 0;
 }
 
 /*
  * Requests that write are spread over all channels, since a broker serves
  * channels in parallel; a few requests need fewer channels. Requests that only
  * look are cheap: they fill one channel before they use the next. A check that
- * finds nothing closes its channel, so each channel starts with two checks.
- * Channels stay open, and may count towards a limit that applications share.
+ * finds nothing closes its channel, so each channel starts with one check.
  */
 static enum lq_status share_out(struct lq_flight *flight)
 {
@@ -205,17 +204,14 @@ static enum lq_status share_out(struct lq_flight *flight)
     const size_t most =
         batch->max_in_flight ? batch->max_in_flight : LQ_IN_FLIGHT;
     size_t wanted = careful ? (batch->count + 1) / 2 : link->channel_count;
-    size_t first = careful ? 2 : SIZE_MAX; /* the window at the start */
+    size_t first = careful ? 1 : SIZE_MAX; /* the window at the start */
     size_t window = 0;
 
     if (batch->writes) {
         wanted = batch->in_order ? 1 : (batch->count + 15) / 16;
-    } else if (batch->expected == LQ_EXPECT_GRANTS) {
-        wanted = (batch->count + 15) / 16;
-        first = 16;
-    } else if (batch->expected == LQ_EXPECT_DENIALS) {
-        wanted = (batch->count + 7) / 8;
-        first = 2;
+    } else if (batch->per_channel > 0) {
+        wanted = (batch->count - 1) / batch->per_channel + 1;
+        first = batch->per_channel;
     }
     flight->max_in_flight = most;
     flight->channel_count =
