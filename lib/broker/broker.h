@@ -100,7 +100,7 @@ struct lq_batch {
      * after the one before, and none after a denial.
      */
     bool in_order;
-    /* If they only ask: so many go on a channel at once; 0: as suits the kind. */
+    /* If they only ask: so many share a channel; 0: as suits their kind. */
     size_t per_channel;
     size_t max_in_flight; /* unanswered at any time; 0: LQ_IN_FLIGHT */
     /* Goes first if the batch must reconnect: amqp/barrier.h. May be NULL. */

@@ -25,8 +25,8 @@
 #define MAX_MEASURED_MESSAGES 1000000
 
 /*
- * Each denial costs a round trip on its channel. But channels stay open, and may
- * count towards a limit that applications share.
+ * Each denial costs a round trip on its channel. But channels stay open, and
+ * may count towards a limit that applications share.
  */
 #define PROBES_PER_CHANNEL 8
 

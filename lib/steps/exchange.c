@@ -65,6 +65,7 @@ add_requests(struct lq_transfer_exchange *exchange, const char *key,
         {LQ_DECLARE_EXCHANGE, {.exchange = &exchange->exchange}},
         {LQ_BIND_QUEUE,
          {.binding = lq_clone(arena, &binding, sizeof(binding))}}};
+    /* only the first key declares it, and only a shared one is deleted first */
     const size_t first = exchange->keys.count > 0 ? 2 : !exchange->is_shared;
 
     for (size_t i = first; i < LQ_COUNT_OF(all); ++i) {

@@ -71,8 +71,7 @@ static bool joins(const struct member *first, const struct member *member)
            lq_is_temporary(a->to) == lq_is_temporary(b->to);
 }
 
-/* Takes the parts from `from` to `to` of the members, each part as one stage.
- */
+/* Takes the members' parts from `from` to `to`, each part as one stage. */
 static enum lq_status take_parts(struct lq_execution *execution,
                                  const struct member *members, size_t count,
                                  enum part from, enum part to)

@@ -178,8 +178,7 @@ enum lq_status lq_take_group(struct lq_execution *execution,
 /* group.c: whether such steps begin at an index. */
 bool lq_begins_group(const struct lq_execution *execution, size_t index);
 
-/* switch/read.c: updates `waiting` of the queues, and warns if it has fallen.
- */
+/* switch/read.c: updates `waiting` of each queue, and warns if it falls. */
 enum lq_status lq_count_waiting(const struct lq_stage *stage) LQ_CHECK;
 
 /*
@@ -207,8 +206,7 @@ enum lq_status lq_count_consumers(struct lq_execution *execution,
  */
 enum lq_status lq_move_stage(const struct lq_stage *stage) LQ_CHECK;
 
-/* move_stage.c: goes on with the move of a backlog whose source has got more.
- */
+/* move_stage.c: moves what a bound source has got since its backlog moved. */
 enum lq_status lq_move_more(struct lq_execution *execution,
                             const struct lq_step *step) LQ_CHECK;
 

@@ -14,7 +14,7 @@
 #define NOT_FOUND 404
 /* For messages that were routed just before, and for a new leader's totals. */
 #define SETTLE_MILLIS 1000
-/* Passive declares on a channel. A depth must not wait for a slow neighbour. */
+/* Passive declares that share a channel. A slow leader delays those behind. */
 #define COUNTS_PER_CHANNEL 16
 #define DEPTHS_PER_CHANNEL 2
 

@@ -62,8 +62,7 @@ struct lq_drain {
     bool is_fed;      /* messages keep arriving: end once the backlog stops
                          shrinking */
     bool doubts_zero; /* consume even if it counts 0: only a leader delivers */
-    /* The caller counts the source afterwards: a short backlog ends the drain.
-     */
+    /* The caller counts the source again, so a short backlog is enough. */
     bool is_recounted;
     const struct lq_queue_stats *count; /* of the source, just taken; or NULL */
     size_t window; /* 1 to LQ_DRAIN_WINDOW; 0: the latter */

@@ -149,8 +149,9 @@ static enum lq_status take_frame(struct lq_carrier *carrier,
     }
     if (id == AMQP_CHANNEL_CLOSE_OK_METHOD &&
         (!carrier->channel_open || carrier->opening)) {
+        /* the close was not awaited, or both sides closed at the same time */
         carrier->closing = false;
-        return LQ_OK; /* or both sides closed it at the same time */
+        return LQ_OK;
     }
     if (id == AMQP_CHANNEL_OPEN_OK_METHOD && carrier->opening) {
         carrier->opening = false;

@@ -104,9 +104,9 @@ enum lq_status lq_carrier_send(struct lq_carrier *carrier,
 enum lq_status lq_carrier_leave(struct lq_carrier *carrier) LQ_CHECK;
 
 /*
- * Sends a method as lq_carrier_send() does (NULL: it has been sent
- * already) and waits for its answer, which is the method `id` + 1. `about` is
- * as " about queue 'x'". The answer's arguments are then in `carrier->reply`.
+ * Sends a method as lq_carrier_send() does (NULL: it has been sent already) and
+ * waits for its answer, which is the method `id` + 1. `about` is as
+ * " about queue 'x'". The answer's arguments are then in `carrier->reply`.
  */
 enum lq_status lq_carrier_ask(struct lq_carrier *carrier,
                               amqp_method_number_t id, void *method,

@@ -252,7 +252,8 @@ static void take_counts(const struct lq_consumer *consumer,
  * Only the declare is answered. The answers to the other two methods would stay
  * behind a later method that waits for its queue.
  */
-static enum lq_status send_visit(struct lq_consumer *consumer, const char *queue)
+static enum lq_status send_visit(struct lq_consumer *consumer,
+                                 const char *queue)
 {
     struct lq_carrier *const carrier = &consumer->carrier;
     const amqp_bytes_t name = amqp_cstring_bytes(queue);
@@ -291,7 +292,8 @@ enum lq_status lq_consumer_visit(struct lq_consumer *consumer,
     }
     for (size_t i = 0; i < count && status == LQ_OK && last.kind == LQ_DONE;
          ++i) {
-        status = ask(consumer, queues[i], AMQP_QUEUE_DECLARE_METHOD, NULL, &last);
+        status =
+            ask(consumer, queues[i], AMQP_QUEUE_DECLARE_METHOD, NULL, &last);
         take_counts(consumer, &last);
         answers[i] = last;
     }

@@ -209,7 +209,7 @@ enum lq_status lq_consumer_put_back(struct lq_consumer *consumer, uint64_t tag,
 enum lq_status lq_consumer_let_go(struct lq_consumer *consumer,
                                   struct lq_answer *answer) LQ_CHECK;
 
-/* The same without waiting for the answer, for a consumer that holds nothing. */
+/* The same without waiting, for a consumer that holds nothing. */
 enum lq_status lq_consumer_leave(struct lq_consumer *consumer) LQ_CHECK;
 
 /*

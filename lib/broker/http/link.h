@@ -45,7 +45,7 @@ struct lq_management {
     /* Is on this machine, as lq_management_tune() has found; or NULL. */
     const struct lq_api_target *local;
     bool uncompressed; /* a proxy mislabels compressed answers */
-    uint64_t shortest_millis; /* of the answered requests, rounded up; 0: none */
+    uint64_t shortest_millis; /* of all requests, rounded up; 0: none yet */
     /* the current request */
     const char *method;  /* NULL: GET */
     const char *content; /* its body, with a method */

@@ -119,7 +119,8 @@ static void note_duration(struct lq_management *management)
 {
     const uint64_t took = lq_now_millis() - management->asked + 1;
 
-    if (management->shortest_millis == 0 || took < management->shortest_millis) {
+    if (management->shortest_millis == 0 ||
+        took < management->shortest_millis) {
         management->shortest_millis = took;
     }
 }
