@@ -152,7 +152,7 @@ struct lq_broker {
     const char *foreign;
     struct lq_version version; /* of RabbitMQ; unknown for other servers */
     bool identified; /* the management API is proven to be this broker's */
-    uint64_t round_trip_millis; /* the shortest one of the login */
+    uint64_t round_trip_millis; /* the shortest so far */
 };
 
 /* Requests to one broker, stage by stage; each stage is a batch. */

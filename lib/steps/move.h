@@ -60,8 +60,7 @@ struct lq_move lq_move_of(struct lq_execution *execution,
 /* Opens the private copy of the messages. */
 enum lq_status lq_move_open_copy(struct lq_move *move) LQ_CHECK;
 
-/* Sets `has_work` by the count of the source; refuses work that it may not do.
- */
+/* Sets `has_work` by the count of the source, or refuses to read that. */
 enum lq_status lq_move_take_source(struct lq_move *move,
                                    struct lq_queue_stats count) LQ_CHECK;
 

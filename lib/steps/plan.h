@@ -49,7 +49,7 @@ struct lq_change_plan {
     const char *source;
     const char *vhost;
     const char *version;        /* of the broker; NULL: not known */
-    uint64_t round_trip_millis; /* to the broker, as measured; 0: not known */
+    uint64_t round_trip_millis; /* to the broker, rounded up; 0: not known */
     /* What has shaped it, beside the files. */
     json_t *options; /* of LILYQ_OPTION_SAVED_OPTIONS, or NULL */
     const struct lq_earlier *against; /* or NULL */

@@ -134,6 +134,22 @@ static struct lq_run_part *add_part(struct lq_steps_run *run,
     return part;
 }
 
+/* Takes the quickest of all answers so far, since a busy broker delays most. */
+static void note_round_trip(struct lq_change_plan *plan,
+                            const struct lq_session *session)
+{
+    if (session->control || (plan->is_preview && session->management)) {
+        const uint64_t millis =
+            1 + (session->control
+                     ? session->control->round_trip_millis
+                     : lq_management_round_trip(session->management));
+
+        plan->round_trip_millis = plan->round_trip_millis > 0
+                                      ? lq_min(plan->round_trip_millis, millis)
+                                      : millis;
+    }
+}
+
 /* Connects over AMQP, and proves that both URLs lead to one broker. */
 static enum lq_status connect_part(struct lq_steps_run *run,
                                    struct lq_run_part *part)
@@ -148,11 +164,6 @@ static enum lq_status connect_part(struct lq_steps_run *run,
         status = lq_session_identify(session, wanted->queue_count > 0
                                                   ? wanted->queues->locked
                                                   : plan->command);
-    }
-    if (status == LQ_OK && (session->control || session->management)) {
-        plan->round_trip_millis =
-            session->control ? session->control->round_trip_millis
-                             : lq_management_round_trip(session->management);
     }
     if (status == LQ_OK && !plan->source) {
         plan->report.broker = session->address;
@@ -324,6 +335,7 @@ static enum lq_status add_steps(struct lq_steps_run *run,
     enum lq_status status = lq_plan_part(run, part, &run->plan.steps);
 
     lq_run_list_steps(run, part);
+    note_round_trip(&run->plan, &part->session);
     if (status == LQ_REFUSED && run->plan.source && !is_waiting(run) &&
         !lq_session_is_cancelled(&part->session)) {
         run->refused = part->is_refused = true;

@@ -282,8 +282,12 @@ static struct lq_answer *answer(struct lq_flight *flight,
                                 struct lq_channel *channel,
                                 enum lq_answer_kind kind)
 {
+    struct lq_broker *const broker = &flight->link->broker;
     const size_t index = *slot(channel, channel->head++);
 
+    broker->round_trip_millis =
+        lq_min(broker->round_trip_millis,
+               lq_now_millis() - flight->batch->answers[index].sent_at);
     --flight->in_flight;
     ++flight->answered;
     flight->link->talk = 0;
