@@ -621,7 +621,11 @@ const char *lq_duration_text(const struct lq_change_plan *plan,
                   wait - lq_min(wait, round);
         round = wait > round ? wait : round;
     }
-    millis += messages / MOVED_PER_MILLI + network_millis(plan, messages);
+    millis += messages / MOVED_PER_MILLI;
+    const uint64_t network = network_millis(plan, messages);
+
+    /* less may be a busy broker's delay, and would vary from run to run */
+    millis += network > millis / 2 ? network : 0;
     const char *const idle =
         moves && !may_have_backlog ? "No messages wait now. This" : "This";
     return lq_format(arena, "%s takes about %s.",
