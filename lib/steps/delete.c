@@ -47,7 +47,9 @@ void lq_note_deletions(struct lq_execution *execution,
 }
 
 /* Each goes before its queue, by which alone a later run would find it. */
-static enum lq_status delete_transfer_exchanges(const struct lq_stage *stage)
+static enum lq_status
+delete_transfer_exchanges(const struct lq_stage *stage,
+                          const struct lq_deletion *deletions)
 {
     struct lq_session *const session = stage->execution->session;
     struct lq_exchange exchanges[DELETIONS_PER_GUARD];
@@ -58,8 +60,7 @@ static enum lq_status delete_transfer_exchanges(const struct lq_stage *stage)
         exchanges[i] = (struct lq_exchange){
             .name = lq_transfer_exchange_name(stage->steps[i].name,
                                               session->diags->arena)};
-        if (!lq_queue_deletion(stage->execution, &stage->steps[i])
-                 .replacement &&
+        if (!deletions[i].replacement &&
             (lq_run_at(stage, i)->has_exchange ||
              lq_live_exchange(&session->live, exchanges[i].name))) {
             requests[demand.count++] = (struct lq_request){
@@ -76,12 +77,14 @@ static enum lq_status delete_guarded(const struct lq_stage *stage)
     struct lq_deletion deletions[DELETIONS_PER_GUARD];
     enum lq_status status = lq_guard_bindings(stage);
 
-    status = status == LQ_OK ? delete_transfer_exchanges(stage) : status;
-    if (status != LQ_OK) {
-        return status;
-    }
     for (size_t i = 0; i < stage->count; ++i) {
         deletions[i] = lq_queue_deletion(stage->execution, &stage->steps[i]);
+    }
+    if (status == LQ_OK) {
+        status = delete_transfer_exchanges(stage, deletions);
+    }
+    if (status != LQ_OK) {
+        return status;
     }
     status = lq_delete_queues(session, deletions, stage->count);
     lq_note_deletions(stage->execution, deletions, stage->count);

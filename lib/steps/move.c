@@ -625,13 +625,14 @@ static enum lq_status check_result(const struct lq_move *move,
     if (execution->has_loss && !had_loss) {
         return LQ_REFUSED;
     }
-    if (!move->resumes && !move->continues) {
+    if (move->continues) { /* the first move has judged the backlog */
+        return LQ_OK;
+    }
+    if (!move->resumes) {
         move->source->backlog = move->backlog;
     }
-    return move->continues
-               ? LQ_OK
-               : execution->check_backlog(execution->flows, step->name,
-                                          &move->backlog, execution->session);
+    return execution->check_backlog(execution->flows, step->name,
+                                    &move->backlog, execution->session);
 }
 
 /* An alarm that a hold has left on would turn a move into duplicates. */
