@@ -1,5 +1,6 @@
 #include "live/source.h"
 
+#include "base/clock.h"
 #include "base/version.h"
 #include "broker/url.h"
 #include "live/read.h"
@@ -59,7 +60,7 @@ static const struct question overview = {"overview", NULL,
 /* A management API while it is asked; its first failure ends that. */
 struct api {
     struct lq_management *management;
-    struct lq_management *counter; /* was sent `page` early; or NULL */
+    bool is_page_sent; /* early */
     struct lq_diags *diags;
     struct lq_live *live;
     struct lq_live_reader *reader; /* of the current answer */
@@ -204,12 +205,11 @@ static bool has_loose_end(const struct lq_live *live)
 /* Lets the broker count the queues while it writes the definitions. */
 static void count_queues_early(struct api *api)
 {
+    const char *const path = path_of(api, &page);
+
     if (api->status == LQ_OK) {
-        api->status =
-            lq_management_open_another(api->management, &api->counter);
-    }
-    if (api->status == LQ_OK) {
-        lq_management_send(api->counter, path_of(api, &page));
+        lq_management_send(api->management, &path, 1, LQ_NEVER);
+        api->is_page_sent = true;
     }
 }
 
@@ -220,8 +220,10 @@ static void count_queues(struct api *api)
     struct lq_diags unheard;
 
     lq_diags_init(&unheard, api->diags->arena);
-    if (api->status != LQ_OK || !api->counter ||
-        !lq_management_receive(api->counter, &response) ||
+    if (api->status != LQ_OK || !api->is_page_sent ||
+        !lq_management_receive(api->management, path_of(api, &page),
+                               &response) ||
+        response.status != 200 ||
         lq_live_read(api->live, page.document,
                      &(struct lq_json_source){response.url, response.body,
                                               response.length},
@@ -358,7 +360,6 @@ enum lq_status lq_live_ask(struct lq_management *management, const char *vhost,
     lq_live_init(out, vhost, diags->arena);
     ask_all(&api, wants);
     warn_other_product(&api);
-    lq_management_close(api.counter);
     return api.status;
 }
 

@@ -26,7 +26,7 @@ struct lq_management {
     struct lq_connection peer; /* with every default filled in */
     bool started;              /* curl_global_init() was called */
     CURL *easy;
-    CURLM *multi; /* drives `easy` after lq_management_send(); else NULL */
+    struct lq_early *early; /* of lq_management_send(); NULL: none yet */
     /* With a token as the password, the first of each list is that token. */
     struct curl_slist *headers;     /* of a request without a body */
     struct curl_slist *put_headers; /* of one with a body */
@@ -73,6 +73,20 @@ CURLcode lq_management_prepare(struct lq_management *management,
 /* management.c: fills in a complete answer, but its URL. LQ_OK or LQ_NOMEM. */
 enum lq_status lq_management_describe(const struct lq_management *management,
                                       struct lq_response *out) LQ_CHECK;
+
+/* management.c: whether RabbitMQ would not give this complete answer. */
+bool lq_management_is_foreign(const struct lq_management *management,
+                              const struct lq_response *response);
+
+/*
+ * management.c: whether a path is known to reach the broker as it is, at the
+ * current target.
+ */
+bool lq_management_is_plain(const struct lq_management *management,
+                            const char *path);
+
+/* early.c: ends the requests that were sent early. NULL is fine. */
+void lq_early_close(struct lq_early *early);
 
 /*
  * tags.c: says that the user needs a tag, with a command that adds it and keeps

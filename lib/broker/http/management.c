@@ -195,8 +195,8 @@ static bool is_failed_health_check(const struct lq_management *management,
  * for a failure; only its web server refuses a path without one. A refused
  * login counts as the broker's, since another attempt could lock the user out.
  */
-static bool is_foreign(const struct lq_management *management,
-                       const struct lq_response *response)
+bool lq_management_is_foreign(const struct lq_management *management,
+                              const struct lq_response *response)
 {
     const int status = response->status;
 
@@ -259,7 +259,7 @@ static enum lq_status ask_until_answered(struct lq_management *management,
                retry.count < CRASH_REPEATS)) &&
              lq_management_back_off(management, &retry));
     if (is_answered) {
-        out->is_foreign = is_foreign(management, out);
+        out->is_foreign = lq_management_is_foreign(management, out);
         management->answered |= status / 100 == 2 && !out->is_foreign;
         return LQ_OK;
     }
@@ -310,6 +310,25 @@ static enum lq_status ask_logged_in(struct lq_management *management,
     return status;
 }
 
+/* Whether a proxy that decodes %2F is not ruled out, and would do harm. */
+static bool has_doubtful_slash(const struct lq_management *management,
+                               const char *path)
+{
+    const char *const end = path + strcspn(path, "?");
+    const char *const slash = strstr(path, "%2F");
+
+    return slash && slash <= end &&
+           management->keeps_slashes != management->target &&
+           (management->method || slash[-1] != '/' ||
+            slash + strlen("%2F") != end);
+}
+
+bool lq_management_is_plain(const struct lq_management *management,
+                            const char *path)
+{
+    return !has_dot_segment(path) && !has_doubtful_slash(management, path);
+}
+
 /*
  * Refuses a path with %2F if a proxy decodes that, as the broker would read or
  * write something else. Only a decoded "whoami%2F" exists.
@@ -320,12 +339,9 @@ static enum lq_status check_slashes(struct lq_management *management,
     const char *const method = management->method;
     const struct lilyq_sink *const sink = management->sink;
     const char *const end = path + strcspn(path, "?");
-    const char *const slash = strstr(path, "%2F");
     enum lq_status status = LQ_OK;
 
-    if (!slash || slash > end ||
-        management->keeps_slashes == management->target ||
-        (!method && slash[-1] == '/' && slash + strlen("%2F") == end)) {
+    if (!has_doubtful_slash(management, path)) {
         return LQ_OK;
     }
     management->method = NULL;
@@ -704,13 +720,6 @@ enum lq_status lq_management_open(const struct lq_management_settings *settings,
     return LQ_OK;
 }
 
-enum lq_status
-lq_management_open_another(const struct lq_management *management,
-                           struct lq_management **out)
-{
-    return lq_management_open(management->settings, management->diags, out);
-}
-
 struct lq_diags *lq_management_tell(struct lq_management *management,
                                     struct lq_diags *diags)
 {
@@ -759,11 +768,8 @@ void lq_management_close(struct lq_management *management)
     }
     free(management->body);
     management->body = NULL;
-    if (management->multi) {
-        curl_multi_remove_handle(management->multi, management->easy);
-        curl_multi_cleanup(management->multi);
-        management->multi = NULL;
-    }
+    lq_early_close(management->early);
+    management->early = NULL;
     if (management->easy) {
         curl_easy_cleanup(management->easy);
         management->easy = NULL;

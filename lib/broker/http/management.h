@@ -87,11 +87,6 @@ enum lq_status lq_management_open(const struct lq_management_settings *settings,
                                   struct lq_diags *diags,
                                   struct lq_management **out) LQ_CHECK;
 
-/* Opens a second handle with the settings and diags of the first. */
-enum lq_status
-lq_management_open_another(const struct lq_management *management,
-                           struct lq_management **out) LQ_CHECK;
-
 /*
  * Reports problems to other diags from now on, and allocates from their arena.
  * Returns the former diags.
@@ -175,18 +170,27 @@ enum lq_status lq_management_tune(struct lq_management *management) LQ_CHECK;
 /* Estimates the round-trip time in milliseconds, from the quickest answer. */
 uint64_t lq_management_round_trip(const struct lq_management *management);
 
-/*
- * Sends a GET without waiting for its answer, so that the broker can work on it
- * beside a request on another handle. This handle must be new, and afterwards
- * serves only lq_management_receive() and lq_management_close().
- */
-void lq_management_send(struct lq_management *management, const char *path);
+/* So many requests can be sent early, each on a connection of its own. */
+#define LQ_EARLY_REQUESTS 8
 
 /*
- * Waits for that answer; false unless it is complete and has status 200. It
- * neither retries nor reports: lq_management_get() on another handle does both.
+ * Sends GET requests without waiting for their answers, which count for
+ * `millis` from now, or without a limit for LQ_NEVER. Forgets the requests that
+ * were sent before. Behind a load balancer, each may reach another node.
+ *
+ * After an answer has failed or come too late, nothing more is sent early: a
+ * proxy may limit connections or the rate of requests.
  */
-bool lq_management_receive(struct lq_management *management,
+void lq_management_send(struct lq_management *management,
+                        const char *const *paths, size_t count,
+                        uint64_t millis);
+
+/*
+ * Waits for the answer to one of these paths, and gives it once. False unless
+ * it is complete in time, and is the broker's document or refusal. It neither
+ * retries nor reports: lq_management_get() does both.
+ */
+bool lq_management_receive(struct lq_management *management, const char *path,
                            struct lq_response *out);
 
 /* How messages name a request: its URL, printable, without its query. */
