@@ -25,7 +25,7 @@ struct tally {
     struct lq_queue_run *run;        /* of the holder */
     const struct lq_inspection *got; /* what is known of the messages */
     uint64_t expected;
-    uint64_t postponed; /* missing already, and left to the last count */
+    uint64_t gone; /* from the new queue, between two moves of one backlog */
     bool had_consumers; /* before the move */
     bool is_last;       /* the queue has been in service since its count */
     /* Those that its TTL has deleted while the run kept consumers away. */
@@ -171,7 +171,8 @@ static void judge(const struct tally *tally, uint64_t missing)
                    "queue '%s' is full with what arrived during the migration, "
                    "and has dropped the oldest %s%s",
                    tally->queue, share, save_copy(tally));
-    } else if (tally->is_last && !tally->overdue && !may_have_dropped(tally)) {
+    } else if ((tally->is_last || missing <= tally->gone) && !tally->overdue &&
+               !may_have_dropped(tally)) {
         lq_warning(session->diags, NULL,
                    "%s have left queue '%s' since they were moved and counted: "
                    "restore their copy only if no consumer has taken them%s",
@@ -234,7 +235,7 @@ static enum lq_status count(const struct tally *tally,
     if (found < tally->expected) {
         judge(tally, tally->expected - found);
     }
-    run->counted = found + tally->postponed;
+    run->counted = found;
     run->counted_at = lq_now_millis();
     return LQ_OK;
 }
@@ -250,9 +251,9 @@ enum lq_status lq_count_target(const struct lq_move *move,
                         : 0;
 
     run->earlier = move->continues ? run->earlier : before->ready;
-    /* clients may take from the new queue, which its last count allows for */
-    tally.postponed = tally.holder == LQ_ORIGINAL ? gone : 0;
-    tally.expected = before->ready + move->moved + gone - tally.postponed;
+    /* clients may take from the new queue, but not from the temporary queue */
+    tally.gone = tally.holder == LQ_ORIGINAL ? gone : 0;
+    tally.expected = before->ready + move->moved + gone;
     tally.had_consumers = before->consumers > 0;
     return count(&tally, after);
 }

@@ -203,6 +203,20 @@ def only_warns_of_a_client_that_takes_a_message_during_a_later_move(test, arriva
     assert result.status == 0 and f"have left queue '{FIRST}'" in result.stderr, result
 
 
+def reports_a_shortfall_before_a_second_move_that_later_arrivals_would_hide(test):
+    group = Group(test)
+
+    def purge():
+        assert_amid_drains(test, "back")
+        test.vhost.channel.queue_purge(FIRST)
+        group.publish(FIRST)
+
+    result = gates.run(test, [(drain_of(LAST, "back"), purge),
+                              (gates.deletion(temporary(FIRST)),
+                               lambda: group.publish(FIRST, count=BACKLOG))], *SYNC)
+    assert f"{BACKLOG} of {BACKLOG + 2} messages have left queue '{FIRST}'" in result.stderr, result
+
+
 def limit_new_queues(test, **limit):
     """Give the new queues a limit, at which they drop their oldest messages."""
     wanted = json.loads(definitions(NAMES, "quorum"))
@@ -357,6 +371,7 @@ CASES = [
     (warns_of_a_message_by_name_that_comes_during_an_earlier_move,),
     *((only_warns_of_a_client_that_takes_a_message_during_a_later_move, arrivals)
       for arrivals in (0, 1)),
+    (reports_a_shortfall_before_a_second_move_that_later_arrivals_would_hide,),
     (reports_what_a_second_move_pushes_out_of_a_full_queue,),
     (reports_a_loss_in_a_second_move_below_a_byte_limit,),
     (takes_no_consumer_for_a_requeued_message,),
