@@ -171,8 +171,8 @@ static void judge(const struct tally *tally, uint64_t missing)
                    "queue '%s' is full with what arrived during the migration, "
                    "and has dropped the oldest %s%s",
                    tally->queue, share, save_copy(tally));
-    } else if ((tally->is_last || missing <= tally->gone) && !tally->overdue &&
-               !may_have_dropped(tally)) {
+    } else if ((tally->is_last || missing - expired <= tally->gone) &&
+               !tally->overdue && !may_have_dropped(tally)) {
         lq_warning(session->diags, NULL,
                    "%s have left queue '%s' since they were moved and counted: "
                    "restore their copy only if no consumer has taken them%s",
@@ -210,7 +210,8 @@ static enum lq_status count(const struct tally *tally,
                          ? lq_queue_stats_read(session, tally->queue, &stats)
                          : status;
         }
-        poll.is_done = stats.ready >= tally->expected || run->excess == 0;
+        poll.is_done =
+            stats.ready + tally->gone >= tally->expected || run->excess == 0;
     }
     run->has_others = stats.consumers > 0 || stats.ready != run->took;
     /* a delayed retry hides the messages that made room */
