@@ -22,6 +22,9 @@ struct loss_count {
     struct lq_array
         wanted; /* names of the streams, and of the queues to size */
     struct lq_live statistics; /* of these, and of any other queue by now */
+    struct lq_array counted;   /* struct lq_waiting * */
+    bool may_restart;
+    bool has_shrunk; /* a queue has, so no statistics may cover its count */
 };
 
 static enum lq_status connect_once(struct lq_session *session)
@@ -88,6 +91,7 @@ static enum lq_status count_queues(struct loss_count *count)
             if (waiting->text) {
                 continue;
             }
+            lq_array_add(&count->counted, &waiting, arena);
             waiting->counted = false;
             waiting->text = "an unknown number of messages";
             depth.api_only =
@@ -178,6 +182,26 @@ static enum lq_status take_statistics(const struct loss_count *count,
     return status;
 }
 
+/* Notes if a queue that lacks its size has fewer messages than were counted. */
+static enum lq_status find_shrunk(struct loss_count *count)
+{
+    const struct lq_session *const session = count->session;
+    struct lq_map totals = {.arena = session->diags->arena};
+    const enum lq_status status = lq_totals_read(
+        session->management, count->statistics.vhost, session->diags, &totals);
+
+    for (size_t i = 0; status == LQ_OK && i < count->wanted.count; ++i) {
+        const char *const name = lq_array_pointer(&count->wanted, i);
+        const struct lq_waiting *const waiting =
+            lq_waiting_in(count->change, name);
+        const struct lq_count now = lq_totals_of(&totals, name).messages;
+
+        count->has_shrunk |=
+            !waiting->sized && now.known && now.value < waiting->messages;
+    }
+    return status;
+}
+
 /* Waits one interval of the statistics first, so that they are no older. */
 static enum lq_status read_statistics(struct loss_count *count)
 {
@@ -205,7 +229,10 @@ static enum lq_status read_statistics(struct loss_count *count)
             status = take_statistics(count, figures ? figures : &gone, is_last,
                                      &lacks);
         }
-        poll.is_done = is_last || !lacks;
+        if (status == LQ_OK && lacks && count->may_restart) {
+            status = find_shrunk(count);
+        }
+        poll.is_done = is_last || !lacks || count->has_shrunk;
     }
     return status;
 }
@@ -307,32 +334,61 @@ static enum lq_status examine(struct loss_count *count,
     return status;
 }
 
+/* Finds the losses, and learns all that decides their sizes. */
+static enum lq_status count_losses(struct loss_count *count, bool may_spend)
+{
+    const struct lq_vhost_change *const change = count->change;
+    bool has_read = true;
+    enum lq_status status = LQ_OK;
+
+    lq_array_init(&count->wanted, sizeof(const char *));
+    lq_live_init(&count->statistics, count->session->client->vhost,
+                 change->arena);
+    /* other keys may lead to other queues */
+    while (status == LQ_OK && has_read) {
+        has_read = false;
+        count->losses = lq_losses_find(change);
+        status = count_queues(count);
+        for (size_t i = 0; status == LQ_OK && i < count->losses.count; ++i) {
+            const struct lq_message_loss *const loss =
+                lq_array_at(&count->losses, i);
+
+            if (lq_loss_size(change, loss).value > 0) {
+                status = examine(count, loss, may_spend, &has_read);
+            }
+        }
+    }
+    return status == LQ_OK ? read_statistics(count) : status;
+}
+
+/* Keeps only what the change will do with a queue's messages. */
+static void forget_messages(struct lq_waiting *waiting)
+{
+    *waiting = (struct lq_waiting){.way = waiting->way,
+                                   .new_name = waiting->new_name,
+                                   .overflows = waiting->overflows,
+                                   .is_read_later = waiting->is_read_later,
+                                   .has_risky_route = waiting->has_risky_route};
+}
+
 enum lq_status lq_losses_count(struct lq_session *session,
                                const struct lq_vhost_change *change,
                                bool may_spend, struct lq_array *out)
 {
     struct loss_count count = {.session = session,
                                .change = change,
-                               .wanted.item_size = sizeof(const char *)};
-    bool has_read = true;
-    enum lq_status status = LQ_OK;
+                               .counted.item_size = sizeof(struct lq_waiting *),
+                               .may_restart = true};
+    enum lq_status status = count_losses(&count, may_spend);
 
-    lq_live_init(&count.statistics, session->client->vhost, change->arena);
-    /* other keys may lead to other queues */
-    while (status == LQ_OK && has_read) {
-        has_read = false;
-        count.losses = lq_losses_find(change);
-        status = count_queues(&count);
-        for (size_t i = 0; status == LQ_OK && i < count.losses.count; ++i) {
-            const struct lq_message_loss *const loss =
-                lq_array_at(&count.losses, i);
-
-            if (lq_loss_size(change, loss).value > 0) {
-                status = examine(&count, loss, may_spend, &has_read);
-            }
+    /* the messages that have left may be in any other queue by now */
+    if (status == LQ_OK && count.has_shrunk) {
+        for (size_t i = 0; i < count.counted.count; ++i) {
+            forget_messages(lq_array_pointer(&count.counted, i));
         }
+        count.may_restart = count.has_shrunk = false;
+        status = count_losses(&count, may_spend);
     }
     *out = count.losses;
-    return lq_arena_status(change->arena,
-                           status == LQ_OK ? read_statistics(&count) : status);
+    return lq_arena_status(change->arena, status);
 }

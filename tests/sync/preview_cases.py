@@ -1,4 +1,7 @@
-"""Previews by a user who may only monitor, against the deployer's dry runs. Prints TAP."""
+"""Previews by a user who may only monitor, against the deployer's dry runs. Prints TAP.
+
+The cases of statistics_cases.py run here too, as this broker has recent statistics.
+"""
 
 import contextlib
 import json
@@ -6,6 +9,7 @@ import os
 import re
 import subprocess
 
+import statistics_cases
 from live_cases import Worker, listed, typed
 from migrate import definitions, policy, queue, run
 from plan_cases import await_count, await_published, dry_runs
@@ -271,6 +275,7 @@ CASES = [
     (shows_a_rename,),
     (shows_an_exchange_change,),
     (shows_changed_entries,),
+    *statistics_cases.CASES,
 ]
 
 if __name__ == "__main__":
