@@ -22,6 +22,9 @@
  */
 #define WHOLE_MILLIS 5000
 
+/* An answer that takes longer after an early request is asked for again. */
+#define EARLY_MILLIS 2000
+
 #define NODES_PATH "nodes?disable_stats=true&columns=name,running,being_drained"
 #define MEMBERS_QUERY                                                          \
     "disable_stats=true&columns=name,type,node,members,online,slave_nodes"
@@ -37,19 +40,56 @@ struct cluster_reader {
     struct lq_map down;    /* a set of node names */
     struct lq_map mirrors; /* by queue: the JSON list of those that run now */
     bool has_classic;
+    bool has_sent; /* requests early, whose answers come first */
 };
 
 /* Takes what the API says about one queue. */
 typedef void queue_fn(struct cluster_reader *reader, const json_t *queue,
                       struct lq_members *members);
 
+/* The path of a queue; with NULL, of all queues of the virtual host. */
+static const char *queue_path(const char *vhost, const char *queue,
+                              const char *parameters, struct lq_arena *arena)
+{
+    return lq_format(arena, "queues/%s%s%s?%s", lq_url_encode(arena, vhost),
+                     queue ? "/" : "", queue ? lq_url_encode(arena, queue) : "",
+                     parameters);
+}
+
+static const char *raft_path(const char *vhost, const char *queue,
+                             struct lq_arena *arena)
+{
+    return lq_format(arena, "queues/quorum/%s/%s/status",
+                     lq_url_encode(arena, vhost), lq_url_encode(arena, queue));
+}
+
+void lq_cluster_send(struct lq_management *management, const char *vhost,
+                     const char *queue, bool is_classic, struct lq_arena *arena)
+{
+    const char *const paths[] = {
+        NODES_PATH, queue_path(vhost, queue, MEMBERS_QUERY, arena),
+        is_classic ? queue_path(vhost, queue, MIRRORS_QUERY, arena)
+                   : raft_path(vhost, queue, arena)};
+
+    lq_management_send(management, paths, LQ_COUNT_OF(paths), EARLY_MILLIS);
+}
+
+/* Takes the answer to an early request, or else asks now. */
+static enum lq_status ask(const struct cluster_reader *reader, const char *path,
+                          struct lq_response *out)
+{
+    return reader->has_sent &&
+                   lq_management_receive(reader->management, path, out)
+               ? LQ_OK
+               : lq_management_get(reader->management, path, out);
+}
+
 static enum lq_status read_nodes(struct cluster_reader *reader)
 {
     struct lq_cluster *const cluster = reader->cluster;
     struct lq_response response;
     json_t *list = NULL;
-    enum lq_status status =
-        lq_management_get(reader->management, NODES_PATH, &response);
+    enum lq_status status = ask(reader, NODES_PATH, &response);
 
     if (status == LQ_OK && response.status >= HTTP_SERVER_ERROR) {
         return lq_management_expect(reader->management, &response);
@@ -190,8 +230,7 @@ static enum lq_status get(const struct cluster_reader *reader, const char *path,
                           bool optional, json_t **out)
 {
     struct lq_response response;
-    enum lq_status status =
-        lq_management_get(reader->management, path, &response);
+    enum lq_status status = ask(reader, path, &response);
 
     if (status != LQ_OK || response.status == HTTP_NOT_FOUND) {
         return status;
@@ -213,12 +252,9 @@ static enum lq_status read_queues(struct cluster_reader *reader,
     const char *const queue =
         reader->query->count == 1 ? reader->query->queues[0] : NULL;
     json_t *found = NULL;
-    const enum lq_status status = get(
-        reader,
-        lq_format(arena, "queues/%s%s%s?%s",
-                  lq_url_encode(arena, reader->query->vhost), queue ? "/" : "",
-                  queue ? lq_url_encode(arena, queue) : "", parameters),
-        false, &found);
+    const enum lq_status status =
+        get(reader, queue_path(reader->query->vhost, queue, parameters, arena),
+            false, &found);
 
     if (json_is_object(found)) {
         visit_queue(reader, found, take);
@@ -290,6 +326,16 @@ static void take_states(const struct cluster_reader *reader,
     }
 }
 
+/* The members of a quorum queue if all seem online so far; otherwise NULL. */
+static struct lq_members *members_to_ask(const struct cluster_reader *reader,
+                                         const char *queue)
+{
+    struct lq_members *const members =
+        lq_map_get(&reader->cluster->queues, queue);
+
+    return members && members->quorum && !members->offline ? members : NULL;
+}
+
 /*
  * From RabbitMQ 3.13 on, `online` has every member whose node runs. Earlier
  * versions lack this request, but list only members that run themselves.
@@ -297,19 +343,15 @@ static void take_states(const struct cluster_reader *reader,
 static enum lq_status read_raft_states(struct cluster_reader *reader,
                                        const char *queue)
 {
-    struct lq_arena *const arena = reader->diags->arena;
-    struct lq_members *const members =
-        lq_map_get(&reader->cluster->queues, queue);
+    struct lq_members *const members = members_to_ask(reader, queue);
     json_t *states = NULL;
     json_t *later = NULL;
 
-    if (!members || !members->quorum || members->offline) {
+    if (!members) {
         return LQ_OK;
     }
     const char *const path =
-        lq_format(arena, "queues/quorum/%s/%s/status",
-                  lq_url_encode(arena, reader->query->vhost),
-                  lq_url_encode(arena, queue));
+        raft_path(reader->query->vhost, queue, reader->diags->arena);
     enum lq_status status = get(reader, path, true, &states);
     /* members are asked in turn, and a busy queue moves on meanwhile */
     if (status == LQ_OK && find_ahead(states, states)) {
@@ -317,6 +359,30 @@ static enum lq_status read_raft_states(struct cluster_reader *reader,
     }
     take_states(reader, states, later, members);
     return status;
+}
+
+/*
+ * Sends the requests of read_raft_states() for the query's queues from `first`
+ * on, as many as can go together. Returns the index of the first queue left.
+ */
+static size_t send_raft_requests(struct cluster_reader *reader, size_t first)
+{
+    const struct lq_cluster_query *const query = reader->query;
+    const char *paths[LQ_EARLY_REQUESTS] = {NULL};
+    size_t count = 0;
+    size_t at = first;
+
+    for (; at < query->count && count < LQ_EARLY_REQUESTS; ++at) {
+        if (members_to_ask(reader, query->queues[at])) {
+            paths[count++] = raft_path(query->vhost, query->queues[at],
+                                       reader->diags->arena);
+        }
+    }
+    if (count > 1) {
+        lq_management_send(reader->management, paths, count, EARLY_MILLIS);
+        reader->has_sent = true;
+    }
+    return at;
 }
 
 static bool needs_queues(const struct lq_cluster_query *query,
@@ -340,7 +406,8 @@ enum lq_status lq_cluster_read(struct lq_management *management,
                                     .diags = diags,
                                     .cluster = out,
                                     .down.arena = diags->arena,
-                                    .mirrors.arena = diags->arena};
+                                    .mirrors.arena = diags->arena,
+                                    .has_sent = query->is_sent};
 
     *out = (struct lq_cluster){.queues.arena = diags->arena};
     enum lq_status status = read_nodes(&reader);
@@ -351,7 +418,10 @@ enum lq_status lq_cluster_read(struct lq_management *management,
         (out->down || query->count > 0)) {
         status = read_queues(&reader, MIRRORS_QUERY, take_mirrors);
     }
-    for (size_t i = 0; i < query->count && status == LQ_OK; ++i) {
+    for (size_t i = 0, unsent = 0; i < query->count && status == LQ_OK; ++i) {
+        if (i == unsent) {
+            unsent = send_raft_requests(&reader, i);
+        }
         status = read_raft_states(&reader, query->queues[i]);
     }
     return lq_arena_status(diags->arena,

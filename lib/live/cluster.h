@@ -51,7 +51,16 @@ struct lq_cluster_query {
     const char *const *queues;
     size_t count;
     bool partition; /* judge that even where it takes further requests */
+    bool is_sent;   /* lq_cluster_send() has just asked about the only queue */
 };
+
+/*
+ * Sends what lq_cluster_read() asks about one replicated queue, all at once and
+ * without waiting. `arena` is for the paths.
+ */
+void lq_cluster_send(struct lq_management *management, const char *vhost,
+                     const char *queue, bool is_classic,
+                     struct lq_arena *arena);
 
 /*
  * Reads into the arena of `diags`; a single node takes one request. Returns as

@@ -65,8 +65,10 @@ enum lq_status lq_replicas_check(struct lq_session *session,
         .need = LQ_NEED_WHOLE,
         .queues = queues,
         .count = queues ? list_queues(steps, arena, queues) : 0};
-    const struct lq_cluster_query query = {session->connection.vhost, queues,
-                                           check.count, true};
+    const struct lq_cluster_query query = {.vhost = session->connection.vhost,
+                                           .queues = queues,
+                                           .count = check.count,
+                                           .partition = true};
     enum lq_status status = lq_arena_status(arena, LQ_OK);
 
     *out = (struct lq_cluster){.nodes = 0};

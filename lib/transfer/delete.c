@@ -19,6 +19,8 @@
 #define CANCEL_MILLIS 150
 /* For a member that starts or is busy; too short for a node to restart. */
 #define BUSY_MEMBER_MILLIS 1500
+/* What the broker may take for its work, if nothing is wrong with a node. */
+#define WORK_MILLIS 200
 /* Replacements that are declared at once; more would be missing for longer. */
 #define TOGETHER 8
 
@@ -96,13 +98,75 @@ static enum lq_status judge(struct lq_session *session,
 /* What a series of deletions passes from each queue to the next. */
 struct series {
     /*
-     * The queue whose deletion follows at once, or NULL. The broker counts it
-     * when it has done this deletion, so that count is as young as any.
+     * The deletion that follows at once, or NULL. The broker counts its queue
+     * when it has done this deletion, so that count is as young as any. The
+     * API is asked about its members meanwhile.
      */
-    const char *next;
+    const struct lq_deletion *next;
     struct lq_answer count; /* of that queue; LQ_UNSENT: none */
-    bool needs_barrier;     /* a classic queue was deleted since the last */
+    /* Of lq_now_millis(). */
+    uint64_t counted_at;       /* when the count came */
+    uint64_t members_asked_at; /* 0: they were not */
+    bool needs_barrier;        /* a classic queue was deleted since the last */
 };
+
+/* Returns when the requests were sent, as lq_now_millis() has it. */
+static uint64_t ask_for_members(struct lq_session *session,
+                                const struct lq_deletion *deletion)
+{
+    const uint64_t now = lq_now_millis();
+
+    lq_cluster_send(session->management, session->connection.vhost,
+                    deletion->depth->queue, deletion->depth->classic,
+                    session->diags->arena);
+    return now;
+}
+
+/* A slow deletion, or a slow answer, may be the sign of a node that fails. */
+static bool are_members_outdated(const struct lq_session *session,
+                                 uint64_t asked_at)
+{
+    return asked_at == 0 ||
+           lq_now_millis() - asked_at >
+               2 * session->control->round_trip_millis + WORK_MILLIS;
+}
+
+/*
+ * Requires the members of a queue just before its deletion, and asks for the
+ * members of the next. An answer or a count that gets old meanwhile is dropped.
+ */
+static enum lq_status check_old_members(struct lq_session *session,
+                                        const struct lq_deletion *deletion,
+                                        struct series *series)
+{
+    struct lq_members_check check = {.queues = &deletion->depth->queue,
+                                     .count = deletion->replicated ? 1 : 0,
+                                     .wait_millis = BUSY_MEMBER_MILLIS,
+                                     .is_sent = true};
+    const bool asks_ahead = series->next && series->next->replicated;
+    uint64_t asked_at = series->members_asked_at;
+
+    if (!deletion->replicated && !asks_ahead) {
+        return LQ_OK;
+    }
+    if (deletion->replicated && are_members_outdated(session, asked_at)) {
+        asked_at = ask_for_members(session, deletion);
+    }
+    enum lq_status status = lq_members_require(session, &check);
+
+    series->members_asked_at = status == LQ_OK && asks_ahead
+                                   ? ask_for_members(session, series->next)
+                                   : 0;
+    if (status == LQ_OK && are_members_outdated(session, asked_at)) {
+        check.is_sent = false;
+        status = lq_members_require(session, &check);
+    }
+    if (lq_now_millis() - series->counted_at >
+        session->control->round_trip_millis / 2) {
+        series->count.kind = LQ_UNSENT;
+    }
+    return status;
+}
 
 static enum lq_status count_before_deletion(struct lq_session *session,
                                             const char *queue,
@@ -124,7 +188,8 @@ static enum lq_status delete_if_empty(struct lq_session *session,
 {
     struct lq_depth *const depth = deletion->depth;
     const struct lq_queue queue = {.name = depth->queue};
-    const struct lq_queue next = {.name = series->next};
+    const struct lq_queue next = {
+        .name = series->next ? series->next->depth->queue : NULL};
     const struct lq_request request = {
         depth->classic && deletion->consumers == 0 ? LQ_DELETE_IDLE_QUEUE
                                                    : LQ_DELETE_QUEUE,
@@ -157,18 +222,19 @@ static enum lq_status delete_if_empty(struct lq_session *session,
                       &series->count);
     }
     status = lq_stages_run(&stages, true);
+    series->counted_at = lq_now_millis();
     deletion->deleted |= answer.kind == LQ_DONE; /* even if the count fails */
     return judge(session, request, &answer, status);
 }
 
-static enum lq_status check_members(struct lq_session *session,
-                                    const char *queue, bool is_new)
+static enum lq_status check_new_members(struct lq_session *session,
+                                        const char *queue)
 {
     return lq_members_require(
         session, &(struct lq_members_check){.queues = &queue,
                                             .count = 1,
                                             .wait_millis = BUSY_MEMBER_MILLIS,
-                                            .repairs = is_new});
+                                            .repairs = true});
 }
 
 /*
@@ -230,7 +296,7 @@ static enum lq_status replace(struct lq_session *session,
         status = judge(session, declaration_of(at), &at->answer, status);
     }
     if (status == LQ_OK && last->unverified) {
-        status = check_members(session, last->depth->queue, true);
+        status = check_new_members(session, last->depth->queue);
         last->unverified = status != LQ_OK;
     }
     return status;
@@ -242,8 +308,7 @@ static enum lq_status run_deletion(struct lq_session *session,
                                    struct series *series)
 {
     const char *const queue = deletion->depth->queue;
-    enum lq_status status =
-        deletion->replicated ? check_members(session, queue, false) : LQ_OK;
+    enum lq_status status = check_old_members(session, deletion, series);
 
     if (status != LQ_OK) {
         return status;
@@ -308,10 +373,9 @@ enum lq_status lq_deletions_take(struct lq_session *session,
         const bool is_last =
             i + 1 == count || (at->replacement && i + 1 - first >= together);
 
-        /* a check of members would come between the count and the deletion */
-        series.next = is_last || at->replicated || at[1].replicated
-                          ? NULL
-                          : at[1].depth->queue;
+        /* the replacement of a replicated queue may come in between */
+        series.next =
+            is_last || (at->replicated && at->replacement) ? NULL : at + 1;
         status = lq_session_is_cancelled(session)
                      ? LQ_REFUSED
                      : run_deletion(session, at, &series);

@@ -89,13 +89,14 @@ enum lq_status lq_members_judge(struct lq_session *session,
 
 static enum lq_status read_cluster(struct lq_session *session,
                                    const struct lq_members_check *check,
-                                   struct lq_cluster *out)
+                                   bool is_first, struct lq_cluster *out)
 {
-    const struct lq_cluster_query query = {.vhost = session->connection.vhost,
-                                           .queues = check->queues,
-                                           .count = check->count,
-                                           .partition =
-                                               check->need != LQ_NEED_MEMBERS};
+    const struct lq_cluster_query query = {
+        .is_sent = is_first && check->is_sent,
+        .vhost = session->connection.vhost,
+        .queues = check->queues,
+        .count = check->count,
+        .partition = check->need != LQ_NEED_MEMBERS};
     struct lq_diags own;
 
     lq_diags_init(&own, session->diags->arena);
@@ -154,7 +155,7 @@ static enum lq_status await_members(struct lq_session *session,
     enum lq_status status = LQ_OK;
 
     while (lq_poll_next(&poll, &status)) {
-        status = read_cluster(session, check, out);
+        status = read_cluster(session, check, poll.rounds == 1, out);
         if (status == LQ_OK) {
             minority = out->partition.state == LQ_CLUSTER_MINORITY
                            ? lq_partition_text(&out->partition, arena)

@@ -34,6 +34,7 @@ struct lq_members_check {
      * replaced once, if the user is an administrator.
      */
     bool repairs;
+    bool is_sent; /* as in struct lq_cluster_query, for the first reading */
 };
 
 /*

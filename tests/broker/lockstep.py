@@ -14,7 +14,9 @@ import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-from relay import CLIENT, SERVER, Link
+import broker
+from fixture import Fixture
+from relay import CLIENT, SERVER, Link, Relay
 
 GREETING = b"AMQP\0\0\x09\x01"
 # A round also ends when the broker has owed an answer, and sent nothing, for so many seconds.
@@ -214,7 +216,7 @@ class Lockstep:
         self.requests: list[bytes] = []  # of the present round
         self.active_at = time.monotonic()
         self._pid = pid
-        self._rounds: list[list[bytes]] = []
+        self.rounds: list[list[bytes]] = []  # the requests of each round that has ended
         self._stopping = False
         self._thread = threading.Thread(target=self._run, daemon=True)
 
@@ -228,10 +230,6 @@ class Lockstep:
             self.changed.notify_all()
         self._thread.join()
 
-    def round_trips(self) -> int:
-        """Return the number of rounds, without the repetitions of polls."""
-        return len(without_polls(self._rounds))
-
     def _holds_answers(self) -> bool:
         return any(link.held for link in self.links)
 
@@ -243,7 +241,7 @@ class Lockstep:
 
     def _end_round(self) -> None:
         if self.requests:
-            self._rounds.append(sorted(self.requests))
+            self.rounds.append(sorted(self.requests))
             self.requests.clear()
         for link in self.links:
             if link.held:
@@ -257,3 +255,14 @@ class Lockstep:
                     self._end_round()
                 self.changed.wait(0.002 if self._holds_answers() else None)
             self._end_round()
+
+
+def record(test: Fixture, *arguments: str) -> list[list[bytes]]:
+    """Run lilyq, which must exit with 0. Return its rounds, without the repetitions of polls."""
+    lilyq = test.lilyq
+    with (Lockstep(lambda: lilyq.process and lilyq.process.pid) as lockstep,
+          Relay(lilyq.ports.get("PORT") or broker.setting("PORT"), Amqp, lockstep) as amqp,
+          Relay(broker.setting("API_PORT"), Http, lockstep) as api):
+        lilyq.ports = {"PORT": amqp.port, "API_PORT": api.port}
+        lilyq.require(*arguments)
+    return without_polls(lockstep.rounds)

@@ -8,12 +8,14 @@ import threading
 import traceback
 
 import broker
+import deletions
 import hidden
 import partitions
 import relay
 from before import before
 from cluster import VICTIM, follow_advice, on_node, signal_victim
 from cluster_trial import LOG_ENTRIES
+from deletions import stop_member
 from fixture import entry, fixture
 
 NODE = broker.setting("NAME", VICTIM)
@@ -44,11 +46,6 @@ def kill_node():
 def boot_node():
     on_node(VICTIM, '{ [[ -e $BROKER_DIR/server ]] || node_boot "$BROKER_DIR"; } && '
             'node_await "$BROKER_DIR"')
-
-
-def stop_member(test):
-    on_node(VICTIM, 'node_ctl eval "$1"',
-            f"ok = ra:stop_server(quorum_queues, {{'{test.vhost.name}_jobs', node()}}).")
 
 
 @contextlib.contextmanager
@@ -345,6 +342,8 @@ CASES = (
     hidden.takes_no_hidden_binding_for_gone,
     sees_a_stopped_member_on_a_running_node,
     counts_the_messages_of_a_stalled_leader,
+    deletions.sees_a_member_stop_during_the_deletion_before,
+    deletions.counts_again_after_a_slow_check_of_members,
     partitions.keeps_a_copy_when_the_user_cannot_list_the_nodes,
     partitions.trusts_no_node_that_is_cut_off,
     partitions.moves_nothing_to_a_queue_that_only_a_minority_knows,
@@ -359,6 +358,10 @@ SLOW_CASES = (
     says_that_the_renewal_of_the_new_queue_has_left_it_missing,
     rolls_back_when_a_node_stops_before_the_deletion,
     withholds_messages_when_a_member_misses_the_deletion,
+    deletions.deletes_through_a_proxy_that_serves_one_connection_at_a_time,
+    deletions.sees_a_stopped_member_through_a_proxy_that_denies_further_connections,
+    deletions.deletes_and_checks_the_next_queue_in_one_round_trip,
+    deletions.checks_members_again_after_a_slow_answer_about_the_nodes,
     rolls_back_through_another_node_when_its_own_is_killed,
 )
 

@@ -1,7 +1,8 @@
 #!/bin/bash
 #
 # plan, apply, diff, migrate, prune and rehearse on three nodes, with all of them
-# and without one. The cases are in members.py, hidden.py and partitions.py.
+# and without one. The cases are in members.py, deletions.py, hidden.py and
+# partitions.py.
 
 cluster_size=3
 # shellcheck disable=SC2034 # for node.sh

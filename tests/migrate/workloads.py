@@ -58,12 +58,14 @@ def replace(test: Fixture, run: Callable[..., Figure], queues: int, messages: in
     return figure
 
 
-def prune(test: Fixture, run: Callable[..., Figure], queues: int) -> Figure:
+def prune(test: Fixture, run: Callable[..., Figure], queues: int,
+          queue_type: str = "classic") -> Figure:
     """Delete the entries that have so many queues, beside one entry that stays."""
     kept = entry("kept", retry_attempts=3)
     test.lilyq.require("apply", save(test, "new.ini", kept))
     wanted = test.vhost.topology()
-    removed = "".join(entry(name, retry_attempts=3) for name in names_of(queues // ENTRY_QUEUES))
+    removed = "".join(entry(name, retry_attempts=3, queue_type=queue_type)
+                      for name in names_of(queues // ENTRY_QUEUES))
     old = save(test, "old.ini", kept + removed)
     test.lilyq.require("apply", old)
     assert len(test.vhost.topology().queues) == len(wanted.queues) + queues

@@ -3,9 +3,7 @@
 import concurrent.futures
 from functools import partial
 
-import broker
 import lockstep
-import relay
 import states
 import workloads
 from fixture import fixture
@@ -13,13 +11,7 @@ from fixture import fixture
 
 def count(test, *arguments):
     """Run lilyq, which must exit with 0, and return its round trips."""
-    lilyq = test.lilyq
-    with (lockstep.Lockstep(lambda: lilyq.process and lilyq.process.pid) as rounds,
-          relay.Relay(broker.setting("PORT"), lockstep.Amqp, rounds) as amqp,
-          relay.Relay(broker.setting("API_PORT"), lockstep.Http, rounds) as api):
-        lilyq.ports = {"PORT": amqp.port, "API_PORT": api.port}
-        lilyq.require(*arguments)
-    return rounds.round_trips()
+    return len(lockstep.record(test, *arguments))
 
 
 def side_by_side(test, workload, *sizes):

@@ -195,6 +195,17 @@ static struct early_request *find(struct lq_early *early, const char *url)
     return NULL;
 }
 
+/* A proxy that limits connections may deny too, but it gives no "reason". */
+static bool is_from_broker(const struct lq_management *handle,
+                           const struct lq_response *response)
+{
+    return response->status <= HTTP_NOT_ACCEPTABLE &&
+           !lq_management_is_foreign(handle, response) &&
+           (!lq_management_denies(response) ||
+            lq_json_get_text(lq_response_try(response, handle->diags->arena),
+                             "reason", NULL));
+}
+
 bool lq_management_receive(struct lq_management *management, const char *path,
                            struct lq_response *out)
 {
@@ -218,8 +229,7 @@ bool lq_management_receive(struct lq_management *management, const char *path,
     answered.diags = management->diags;
     const bool is_final = request->is_complete &&
                           lq_management_describe(&answered, out) == LQ_OK &&
-                          out->status <= HTTP_NOT_ACCEPTABLE &&
-                          !lq_management_is_foreign(&answered, out);
+                          is_from_broker(&answered, out);
 
     if (is_final) {
         forget(early, request);
