@@ -15,6 +15,13 @@
 /* How often to ask, a second apart, for statistics that have caught up. */
 #define STATISTICS_ATTEMPTS 12
 
+/* A queue that was counted before the check started again. */
+struct first_count {
+    struct lq_waiting *waiting;
+    struct lq_waiting given; /* by the caller, who may have read the queue */
+    uint64_t messages;
+};
+
 struct loss_count {
     struct lq_session *session;
     const struct lq_vhost_change *change;
@@ -22,7 +29,7 @@ struct loss_count {
     struct lq_array
         wanted; /* names of the streams, and of the queues to size */
     struct lq_live statistics; /* of these, and of any other queue by now */
-    struct lq_array counted;   /* struct lq_waiting * */
+    struct lq_array counted;   /* struct first_count */
     bool may_restart;
     bool has_shrunk; /* a queue has, so no statistics may cover its count */
 };
@@ -91,7 +98,11 @@ static enum lq_status count_queues(struct loss_count *count)
             if (waiting->text) {
                 continue;
             }
-            lq_array_add(&count->counted, &waiting, arena);
+            if (count->may_restart) {
+                lq_array_add(&count->counted,
+                             &(struct first_count){waiting, *waiting, 0},
+                             arena);
+            }
             waiting->counted = false;
             waiting->text = "an unknown number of messages";
             depth.api_only =
@@ -334,6 +345,28 @@ static enum lq_status examine(struct loss_count *count,
     return status;
 }
 
+/*
+ * After a restart, the caller's reading of a queue that has grown shows only a
+ * part of its messages. Returns whether it has found such a queue.
+ */
+static bool doubt_readings(const struct loss_count *count)
+{
+    bool has_found = false;
+
+    for (size_t i = 0; !count->may_restart && i < count->counted.count; ++i) {
+        struct first_count *const first = lq_array_at(&count->counted, i);
+        struct lq_waiting *const waiting = first->waiting;
+
+        if (first->given.is_read && waiting->messages > first->messages) {
+            waiting->has_all_keys = waiting->never_expire = false;
+            waiting->sized = false;
+            first->messages = waiting->messages;
+            has_found = true;
+        }
+    }
+    return has_found;
+}
+
 /* Finds the losses, and learns all that decides their sizes. */
 static enum lq_status count_losses(struct loss_count *count, bool may_spend)
 {
@@ -346,9 +379,9 @@ static enum lq_status count_losses(struct loss_count *count, bool may_spend)
                  change->arena);
     /* other keys may lead to other queues */
     while (status == LQ_OK && has_read) {
-        has_read = false;
         count->losses = lq_losses_find(change);
         status = count_queues(count);
+        has_read = doubt_readings(count);
         for (size_t i = 0; status == LQ_OK && i < count->losses.count; ++i) {
             const struct lq_message_loss *const loss =
                 lq_array_at(&count->losses, i);
@@ -361,30 +394,23 @@ static enum lq_status count_losses(struct loss_count *count, bool may_spend)
     return status == LQ_OK ? read_statistics(count) : status;
 }
 
-/* Keeps only what the change will do with a queue's messages. */
-static void forget_messages(struct lq_waiting *waiting)
-{
-    *waiting = (struct lq_waiting){.way = waiting->way,
-                                   .new_name = waiting->new_name,
-                                   .overflows = waiting->overflows,
-                                   .is_read_later = waiting->is_read_later,
-                                   .has_risky_route = waiting->has_risky_route};
-}
-
 enum lq_status lq_losses_count(struct lq_session *session,
                                const struct lq_vhost_change *change,
                                bool may_spend, struct lq_array *out)
 {
     struct loss_count count = {.session = session,
                                .change = change,
-                               .counted.item_size = sizeof(struct lq_waiting *),
+                               .counted.item_size = sizeof(struct first_count),
                                .may_restart = true};
     enum lq_status status = count_losses(&count, may_spend);
 
     /* the messages that have left may be in any other queue by now */
     if (status == LQ_OK && count.has_shrunk) {
         for (size_t i = 0; i < count.counted.count; ++i) {
-            forget_messages(lq_array_pointer(&count.counted, i));
+            struct first_count *const first = lq_array_at(&count.counted, i);
+
+            first->messages = first->waiting->messages;
+            *first->waiting = first->given;
         }
         count.may_restart = count.has_shrunk = false;
         status = count_losses(&count, may_spend);

@@ -2,18 +2,64 @@
 
 import json
 import threading
+from functools import partial
 
 import gates
 from loss_cases import LIMIT, WAITING, attempt, reject_all, retries
-from migrate import policy
+from migrate import policy, queue
+from reading_cases import rerouted, routed
 from sync_cases import deploy
 
 import broker
 import relay
 
 
-def counts_of(test):
-    return {each["name"]: each.get("messages") for each in test.vhost.statistics()}
+class LateStatistics(relay.Link):
+    """Takes an action before the first statistics that lilyq asks for once `is_due` is set."""
+
+    is_holding = False
+
+    def __init__(self, is_due, actions):
+        self.is_due, self.actions = is_due, actions
+
+    def forward(self, side, data):
+        if (side == relay.CLIENT and b"message_bytes" in data and self.is_due.is_set()
+                and self.actions):
+            self.is_holding = True
+            self.actions.pop()()
+            # The broker may have closed the idle connection meanwhile.
+            body = json.dumps(broker.api("GET", data.split()[1].decode().removeprefix("/api/")))
+            side, data = relay.SERVER, (
+                "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nConnection: close\r\n"
+                f"Content-Length: {len(body)}\r\n\r\n{body}").encode()
+        super().forward(side, data)
+
+    def finish(self, side):
+        if not self.is_holding:
+            super().finish(side)
+
+
+def attempt_while_emptied(test, requests, empty, counts, *arguments):
+    """Call `empty` between the last of some AMQP requests and statistics with these counts."""
+    def note(data):
+        if left and left[0] in data:
+            left.pop(0)
+        if not left:
+            is_due.set()
+
+    def act():
+        empty()
+        broker.wait_until(lambda: counts.items() <= {
+            each["name"]: each.get("messages") for each in test.vhost.statistics()}.items(),
+            "the statistics show the new counts")
+
+    left, is_due, actions = list(requests), threading.Event(), [act]
+    with (relay.Relay(broker.setting("PORT"), relay.Watch, note) as amqp,
+          relay.Relay(broker.setting("API_PORT"), LateStatistics, is_due, actions) as api):
+        test.lilyq.ports = {"PORT": amqp.port, "API_PORT": api.port}
+        result = attempt(test, *arguments)
+    assert not actions, result
+    return result
 
 
 def sizes_retries_that_return_while_it_waits_for_statistics(test, limit, status):
@@ -25,46 +71,39 @@ def sizes_retries_that_return_while_it_waits_for_statistics(test, limit, status)
     after = {**before, "policies": [
         policy("route", "^delay$", dead_letter_exchange="due", max_length_bytes=1000),
         policy("cap", "^jobs$", **dict([limit]))]}
-    is_counted, has_returned = threading.Event(), threading.Event()
-
-    def note_count(data):
-        if gates.declaration("delay") in data:
-            is_counted.set()
-
-    class Late(relay.Link):
-        """Returns the retries before the first statistics after the count."""
-
-        is_holding = False
-
-        def forward(self, side, data):
-            if (side == relay.CLIENT and b"message_bytes" in data and is_counted.is_set()
-                    and not has_returned.is_set()):
-                has_returned.set()
-                self.is_holding = True
-                reject_all(test, "delay", WAITING)
-                broker.wait_until(lambda: counts_of(test) == {"delay": 0, "jobs": WAITING},
-                                  "the statistics show that the retries have returned")
-                # The broker may have closed the idle connection meanwhile.
-                body = json.dumps(broker.api("GET", data.split()[1].decode().removeprefix("/api/")))
-                side, data = relay.SERVER, (
-                    "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nConnection: close\r\n"
-                    f"Content-Length: {len(body)}\r\n\r\n{body}").encode()
-            super().forward(side, data)
-
-        def finish(self, side):
-            if not self.is_holding:
-                super().finish(side)
-
-    with (relay.Relay(broker.setting("PORT"), relay.Watch, note_count) as amqp,
-          relay.Relay(broker.setting("API_PORT"), Late) as api):
-        test.lilyq.ports = {"PORT": amqp.port, "API_PORT": api.port}
-        result = attempt(test, after, "apply", "-n", "--policies")
-    assert has_returned.is_set() and result.status == status, result
+    result = attempt_while_emptied(
+        test, [gates.declaration("delay")], partial(reject_all, test, "delay", WAITING),
+        {"delay": 0, "jobs": WAITING}, after, "apply", "-n", "--policies")
+    assert result.status == status, result
     assert status == 3 or f"'jobs', which has {WAITING} messages" in result.stderr, result
+
+
+def remembers_the_keys_that_it_has_read_when_it_counts_again(test):
+    """Only the reading shows the key 'b', whose binding is gone and which loses its route."""
+    def without_b(document, **more):
+        bindings = [each for each in document["bindings"] if each["routing_key"] != "b"]
+        return {**document, "queues": [*document["queues"], queue("other")], "bindings": bindings,
+                **more}
+
+    def purge():
+        test.vhost.reconnect()
+        test.vhost.channel.queue_purge("other")
+
+    deploy(test, without_b(routed("#", message_ttl=600000)))
+    test.vhost.channel.queue_bind("jobs", "shop", "b")
+    test.fill(range(WAITING), key="b")
+    test.vhost.channel.queue_unbind("jobs", "shop", "b")
+    test.fill(range(WAITING), "", "other")
+    after = without_b(rerouted(), policies=[policy("cap", "^other$", max_length_bytes=1000)])
+    result = attempt_while_emptied(
+        test, [gates.request(60, 20, "jobs"), gates.declaration("other")], purge, {"other": 0},
+        after, "sync", "--yes")
+    assert result.status == 4 and f"--expect {WAITING}" in result.stderr, result
 
 
 CASES = [
     (sizes_retries_that_return_while_it_waits_for_statistics, ("max_length_bytes", 1000), 3),
     (sizes_retries_that_return_while_it_waits_for_statistics, ("max_length_bytes", 5), 4),
     (sizes_retries_that_return_while_it_waits_for_statistics, ("max_length", LIMIT), 4),
+    (remembers_the_keys_that_it_has_read_when_it_counts_again,),
 ]
