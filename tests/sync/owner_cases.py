@@ -532,7 +532,8 @@ def orphans_nothing_after_a_kill(test, method):
     with relay.Relay(broker.setting("PORT"), Signal, test, pending) as proxy:
         lilyq(test, JOBS if method == "delete" else more, "sync", "--yes", port=proxy.port,
               status=-signal.SIGKILL)
-    broker.wait_until(lambda: ("audit" in queues(test)) == (method != "delete"), "it is done")
+        # Closing the relay earlier could drop the request.
+        broker.wait_until(lambda: ("audit" in queues(test)) == (method != "delete"), "it is done")
     deploy(test, JOBS)
     assert queues(test) == {"jobs"} and not any("audit" in line for line in listed(test))
 
