@@ -127,13 +127,6 @@ static struct lq_early *early_of(struct lq_management *management)
     return early && early->multi ? early : NULL;
 }
 
-static const char *url_of(const struct lq_management *management,
-                          const char *path)
-{
-    return lq_format(management->diags->arena, "%s%s", management->target->base,
-                     path);
-}
-
 /* Starts a request as the main handle would send it. */
 static void start(const struct lq_management *management,
                   struct early_request *request, const char *path)
@@ -150,7 +143,7 @@ static void start(const struct lq_management *management,
     handle->deadline = management->deadline;
     handle->needs_basic = management->needs_basic;
     handle->uncompressed = management->uncompressed;
-    request->url = strdup(url_of(management, path));
+    request->url = strdup(lq_management_full_url(management, path));
     request->is_running = request->url && !management->diags->arena->failed &&
                           !lq_management_prepare(handle, request->url) &&
                           !curl_multi_add_handle(early->multi, handle->easy);
@@ -210,7 +203,8 @@ bool lq_management_receive(struct lq_management *management, const char *path,
                            struct lq_response *out)
 {
     struct lq_early *const early = management->early;
-    struct early_request *const request = find(early, url_of(management, path));
+    struct early_request *const request =
+        find(early, lq_management_full_url(management, path));
 
     *out = (struct lq_response){.url = lq_management_url(management, path)};
     if (!request) {

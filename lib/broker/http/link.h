@@ -74,6 +74,10 @@ CURLcode lq_management_prepare(struct lq_management *management,
 enum lq_status lq_management_describe(const struct lq_management *management,
                                       struct lq_response *out) LQ_CHECK;
 
+/* management.c: the URL that asks the current target for a path. */
+const char *lq_management_full_url(const struct lq_management *management,
+                                   const char *path);
+
 /* management.c: whether RabbitMQ would not give this complete answer. */
 bool lq_management_is_foreign(const struct lq_management *management,
                               const struct lq_response *response);

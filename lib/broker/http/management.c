@@ -134,12 +134,18 @@ uint64_t lq_management_round_trip(const struct lq_management *management)
            lq_min(management->shortest_millis, WORK_MILLIS);
 }
 
+const char *lq_management_full_url(const struct lq_management *management,
+                                   const char *path)
+{
+    return lq_format(management->diags->arena, "%s%s", management->target->base,
+                     path);
+}
+
 const char *lq_management_url(const struct lq_management *management,
                               const char *path)
 {
     struct lq_arena *const arena = management->diags->arena;
-    const char *const url =
-        lq_format(arena, "%s%s", management->target->base, path);
+    const char *const url = lq_management_full_url(management, path);
 
     return lq_printable(arena, url, strcspn(url, "?"));
 }
@@ -232,8 +238,7 @@ static enum lq_status ask_until_answered(struct lq_management *management,
                                          const char *path,
                                          struct lq_response *out)
 {
-    const char *const url = lq_format(management->diags->arena, "%s%s",
-                                      management->target->base, path);
+    const char *const url = lq_management_full_url(management, path);
     struct lq_http_retry retry = {.begun = lq_now_millis()};
     long status = 0;
     bool is_answered = false;
