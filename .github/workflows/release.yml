@@ -1,4 +1,4 @@
-# Attaches the archives of `make dist` to the release of a tag such as v0.7.0.
+# Attaches the archives of `make dist` to the release of a tag such as v0.8.0.
 name: Release
 
 on:
