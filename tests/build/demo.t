@@ -23,7 +23,9 @@ sync_output() {
         sed -E 's/.*(; keep|takes about)/\1/; s/(steps in).*/\1/; s/[0-9]+/N/g' |
         uniq | tr -s ' \n' ' '
 }
-is "$(sync_output "$out_file")" "$(sync_output "$root/README.md")" 'the README shows its output whole'
+sed -e '/^\.Ed/q' -e 's/\\&//g; s/\\-/-/g' -e "s/\\\\(aq/'/g" -e 's/\\e/\\/g' \
+    "$root/man/lilyq-live.7" >shown
+is "$(sync_output "$out_file")" "$(sync_output shown)" 'lilyq-live(7) shows its output whole'
 is "$(sed '/takes about/q' "$out_file" | grep -cE '^  ! |warning: ')" 3 \
     'whose review has three risks, and no warning'
 ok 'in two screens' test "$(wc -l <"$out_file")" -le 54

@@ -479,10 +479,9 @@ mkdir readme && cd readme || exit
 awk '/^```ini$/ { on = !seen++; next } /^```/ { on = 0 } on' "$root/README.md" \
     >lilyq.ini
 "$lilyq" plan -o definitions | jq '. + {policies: [], parameters: []}
-    | (.queues[] | select(.name == "orders.created")).arguments["x-max-length"] = 5000
-    | del(.queues[] | select(.name | endswith(".4000ms")))
-    | del(.bindings[] | select(.destination | endswith(".4000ms")))' >export.json
-sed -n '/^\$ lilyq diff --definitions/,/^```$/{/^[`$]/d;p}' "$root/README.md" >want
+    | del(.bindings[] | select(.source == "orders"))' >export.json
+sed -n '/^\$ lilyq diff$/,/^```$/{/^[`$]/d; /^$/d; s/with http[^ ]*/with export.json/; p}' \
+    "$root/README.md" >want
 run "$lilyq" diff --definitions export.json
 exits 3 'the example in the README is drift'
 is "$out
@@ -490,7 +489,7 @@ $err" "$(<want) --yes --max-deletions 0" 'and the output is as shown, but for th
 cp lilyq.ini before.ini
 sed -i 's/^retry_attempts = 3/retry_attempts = 2/' lilyq.ini
 run "$lilyq" diff --against - <before.ini
-exits 3 'a change shows what it leaves behind, as in the README'
+exits 3 'a change shows what it leaves behind'
 has "$out" "  - queue 'orders.created.retry.v2.4000ms': orphaned" 'with its name'
 
 done_testing
