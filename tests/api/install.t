@@ -149,14 +149,14 @@ done
 # What a machine without compilers needs: libraries.
 # Debian 13 calls some packages "t64", and knows them by these names too.
 if command -v dpkg-query >/dev/null && grep -q '^VERSION_ID="1[23]"' /etc/os-release; then
-    wanted=$(sed -n 's/^apt-get install -y --no-install-recommends \(lib.*\)/\1/p' "$root/README.md")
+    wanted=$(sed -n '/^apt-get install/,/^\.Ed/p' "$root/man/lilyq.1" | tr '\n' ' ')
     while read -r library; do
         package=$(dpkg-query -S "*/$(gcc -print-multiarch)/$library" | sed 's/:.*//; s/t64$//' | sort -u)
-        has " $wanted " " $package " "the README has the package of $library"
+        has " $wanted " " $package " "lilyq(1) has the package of $library"
     done < <(readelf -d "$lilyq" | sed -n 's/.*NEEDED.*\[\(.*\)\]/\1/p' |
         grep -v '^lib[cm]\.so')
 else
-    skip 'the README has the packages that lilyq needs' 'this is not Debian 12 or 13'
+    skip 'lilyq(1) has the packages that lilyq needs' 'this is not Debian 12 or 13'
 fi
 
 done_testing
