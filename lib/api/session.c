@@ -1,6 +1,7 @@
 #include "api/session.h"
 
 #include "broker/connection.h"
+#include "model/vhost_name.h"
 
 #include <stdlib.h>
 

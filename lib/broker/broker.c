@@ -20,18 +20,14 @@ const char *lq_request_subject(const struct lq_request *request,
                                struct lq_arena *arena)
 {
     const bool exchange = lq_is_about_exchange(request);
-    const struct lq_binding *const binding = request->of.binding;
 
-    return lq_shown(
-        arena,
-        lq_is_about_binding(request)
-            ? lq_format(
-                  arena, "binding of %s '%s' to exchange '%s' with key '%s'",
-                  binding->to_exchange ? "exchange" : "queue",
-                  binding->destination, binding->source, binding->routing_key)
-            : lq_format(arena, "%s '%s'", exchange ? "exchange" : "queue",
-                        exchange ? request->of.exchange->name
-                                 : request->of.queue->name));
+    if (lq_is_about_binding(request)) {
+        return lq_binding_subject(request->of.binding, arena);
+    }
+    return lq_shown(arena,
+                    lq_format(arena, "%s '%s'", exchange ? "exchange" : "queue",
+                              exchange ? request->of.exchange->name
+                                       : request->of.queue->name));
 }
 
 void lq_batch_reset(const struct lq_batch *batch)

@@ -9,23 +9,6 @@
 #include <string.h>
 
 #define CONNECT_TIMEOUT_MILLIS 10000
-#define VHOST_MAX_BYTES 255
-
-bool lq_is_vhost(const char *name)
-{
-    const size_t length = strlen(name);
-
-    return length <= VHOST_MAX_BYTES && lq_utf8_valid(name, length);
-}
-
-enum lq_status lq_vhost_check(const char *name, struct lq_diags *diags)
-{
-    return lq_is_vhost(name)
-               ? LQ_OK
-               : lq_error(diags, NULL,
-                          "vhost must be at most %d bytes of UTF-8, not '%s'",
-                          VHOST_MAX_BYTES, name);
-}
 
 const char *lq_vhost_advice(const struct lq_connection *connection,
                             struct lq_arena *arena)

@@ -60,13 +60,6 @@ struct lq_connection {
     const struct lq_binding *barrier;
 };
 
-/* Whether a name can be a virtual host's: at most 255 bytes of UTF-8. */
-bool lq_is_vhost(const char *name);
-
-/* The same with an error in `diags`: LQ_OK or LQ_INVALID. */
-enum lq_status lq_vhost_check(const char *name,
-                              struct lq_diags *diags) LQ_CHECK;
-
 /*
  * "; to create it: rabbitmqctl ...", which also gives the user of a settled
  * connection all permissions in its virtual host.

@@ -3,6 +3,7 @@
 #define LQ_BROKER_URL_H
 
 #include "base/diag.h"
+#include "base/percent.h"
 #include "broker/connection.h"
 
 #include <stdbool.h>
@@ -45,21 +46,6 @@ enum lq_status lq_url_list_read(const struct lq_url_kind *kind,
                                 const char *urls, struct lq_diags *diags,
                                 void **out, size_t *count) LQ_CHECK;
 
-/* A URL while it is read. */
-struct lq_url {
-    const char *what; /* begins messages: "broker URL" */
-    struct lq_diags *diags;
-};
-
-/* A part of a URL, still percent-encoded. `at` is NULL when it is absent. */
-struct lq_url_part {
-    const char *at;
-    size_t length;
-};
-
-/* Reports "WHAT TEXT": LQ_INVALID or LQ_NOMEM. */
-enum lq_status lq_url_fail(const struct lq_url *url, const char *text) LQ_CHECK;
-
 /*
  * Checks that a URL begins with "NAME://" or "NAMEs://", in upper or lower
  * case; sets `tls` for the latter, and `rest` to what follows. An error quotes
@@ -75,15 +61,5 @@ enum lq_status lq_url_scheme(const struct lq_url *url, const char *text,
  */
 enum lq_status lq_url_find_host(const struct lq_url *url, const char *text,
                                 const char **out) LQ_CHECK;
-
-/* Undoes percent-encoding. An absent part leaves `out` alone. */
-enum lq_status lq_url_decode(const struct lq_url *url, struct lq_url_part part,
-                             const char **out) LQ_CHECK;
-
-/* Percent-encodes all but letters, digits, '-', '_' and '~'. */
-const char *lq_url_encode(struct lq_arena *arena, const char *text);
-
-/* A text without percent-encoding; itself if that is malformed. */
-const char *lq_percent_decoded(const char *text, struct lq_arena *arena);
 
 #endif

@@ -3,13 +3,12 @@
 #include "definitions/object.h"
 
 #include "base/text.h"
-#include "broker/broker.h"
+#include "json/check.h"
 #include "live/live.h"
 #include "model/arguments.h"
 #include "model/names.h"
 #include "model/violations.h"
 #include "policy/pcre.h"
-#include "json/check.h"
 
 #include <string.h>
 
@@ -29,9 +28,6 @@ struct object_check {
 const char *lq_object_label(const struct lq_object *object,
                             struct lq_arena *arena)
 {
-    const struct lq_request bind = {LQ_BIND_QUEUE,
-                                    {.binding = &object->as.binding}};
-
     switch (object->kind) {
     case LQ_OBJECT_EXCHANGE:
         return lq_format(arena, "exchange '%s'", object->as.exchange.name);
@@ -42,7 +38,7 @@ const char *lq_object_label(const struct lq_object *object,
     case LQ_OBJECT_BINDING:
         break;
     }
-    return lq_request_subject(&bind, arena);
+    return lq_binding_subject(&object->as.binding, arena);
 }
 
 struct lq_place lq_object_place(const struct lq_object *object, const char *key,

@@ -4,8 +4,8 @@
 
 #include "base/shell.h"
 #include "base/text.h"
-#include "broker/connection.h"
 #include "model/names.h"
+#include "model/vhost_name.h"
 
 /* How many virtual hosts a message names. */
 #define NAMED_MAX 20

@@ -1,7 +1,7 @@
 #include "graph/keys.h"
 
+#include "base/percent.h"
 #include "base/text.h"
-#include "broker/url.h"
 #include "graph/follow.h"
 #include "live/owners.h"
 #include "model/names.h"

@@ -5,7 +5,6 @@
 #include "lint/vhost.h"
 
 #include "base/text.h"
-#include "broker/broker.h"
 #include "lint/spelling.h"
 #include "live/planned.h"
 #include "model/violations.h"
@@ -172,9 +171,8 @@ static void check_binding(struct object_lint *check,
         lq_live_exchange(check->lint->graph->live, binding->source);
     const char *const type =
         source ? source->type : lq_predeclared_type(binding->source);
-    const struct lq_request bind = {LQ_BIND_QUEUE, {.binding = binding}};
     const struct lint_subject subject = {
-        lq_request_subject(&bind, check->arena), binding->place,
+        lq_binding_subject(binding, check->arena), binding->place,
         binding->to_exchange ? NULL : binding->destination, false};
 
     report_violations(

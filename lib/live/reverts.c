@@ -1,7 +1,7 @@
 #include "live/reverts.h"
 
+#include "base/percent.h"
 #include "base/text.h"
-#include "broker/url.h"
 #include "model/removal.h"
 
 /* The route of a queue that only the default exchange leads to. */

@@ -1,7 +1,7 @@
 #include "live/shovel.h"
 
+#include "base/percent.h"
 #include "base/text.h"
-#include "broker/url.h"
 
 #include <string.h>
 

@@ -5,9 +5,10 @@
 #include "base/text.h"
 #include "broker/check.h"
 #include "broker/url.h"
+#include "json/value.h"
 #include "live/cluster.h"
 #include "live/read.h"
-#include "json/value.h"
+#include "model/vhost_name.h"
 
 /* What lq_live_persist() calls again and again. */
 struct attempt {

@@ -217,6 +217,16 @@ bool lq_queue_is_grouped(const struct lq_queue *queue)
     return !lq_str_equal(queue->group, queue->locked);
 }
 
+const char *lq_binding_subject(const struct lq_binding *binding,
+                               struct lq_arena *arena)
+{
+    return lq_shown(
+        arena,
+        lq_format(arena, "binding of %s '%s' to exchange '%s' with key '%s'",
+                  binding->to_exchange ? "exchange" : "queue",
+                  binding->destination, binding->source, binding->routing_key));
+}
+
 const char *lq_binding_arguments_text(const struct lq_binding *binding,
                                       struct lq_arena *arena)
 {

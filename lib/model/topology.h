@@ -317,6 +317,10 @@ void lq_check_former_names(const struct lq_topology *plan,
 /* Whether a queue shares its group with others, as those of an entry do. */
 bool lq_queue_is_grouped(const struct lq_queue *queue);
 
+/* A binding as messages name it: both ends and the key, printable. */
+const char *lq_binding_subject(const struct lq_binding *binding,
+                               struct lq_arena *arena);
+
 /* The arguments of a binding as printable JSON; "" if it has none. */
 const char *lq_binding_arguments_text(const struct lq_binding *binding,
                                       struct lq_arena *arena);

@@ -4,6 +4,7 @@
 #include "broker/amqp/amqp.h"
 #include "broker/amqp/barrier.h"
 #include "broker/amqp/link.h"
+#include "model/vhost_name.h"
 
 #include <poll.h>
 #include <stdlib.h>

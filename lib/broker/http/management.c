@@ -7,6 +7,7 @@
 #include "broker/http/link.h"
 #include "broker/url.h"
 #include "json/parse.h"
+#include "model/vhost_name.h"
 
 #include <limits.h>
 #include <stdlib.h>
