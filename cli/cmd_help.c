@@ -88,17 +88,41 @@ static size_t section_of(const struct option_row *row)
     return 0;
 }
 
+/* Whether a command shows an option under a heading of its own. */
+static bool is_grouped(const struct command *command,
+                       const struct option_row *row)
+{
+    for (const struct option_group *group = command ? command->groups : NULL;
+         group && group->heading; ++group) {
+        for (size_t i = 0; i < GROUP_OPTIONS; ++i) {
+            if (lq_str_equal_or_null(group->options[i], row->name)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* All options of a command under their headings; for NULL, those of lilyq. */
 static void print_options(struct output *output, struct lq_arena *arena,
                           const struct command *command)
 {
     const struct option_row *row = NULL;
 
+    for (const struct option_group *group = command ? command->groups : NULL;
+         group && group->heading; ++group) {
+        output_format(output, "\n%s:\n", group->heading);
+        for (size_t i = 0; i < GROUP_OPTIONS && group->options[i]; ++i) {
+            print_option(output, arena,
+                         option_find(command, group->options[i]));
+        }
+    }
     for (size_t section = 0; section < SECTION_COUNT; ++section) {
         size_t printed = 0;
 
         for (size_t i = 0; (row = option_at(command, i)); ++i) {
-            if ((command ? section_of(row) : 0) != section) {
+            if ((command ? section_of(row) : 0) != section ||
+                is_grouped(command, row)) {
                 continue;
             }
             if (printed++ == 0) {
@@ -181,12 +205,21 @@ static void print_overview(struct output *output, struct lq_arena *arena,
     output_text(
         output,
         "\n"
-        "Keeps a RabbitMQ topology as a file describes it: RabbitMQ's "
-        "definitions.json\n"
-        "(start with export), or queue entries in lilyq.ini (start with init)."
+        "Keeps a RabbitMQ topology as a file describes it: queue entries in "
+        "lilyq.ini\n"
+        "(start with init), or RabbitMQ's definitions.json (start with export)."
         "\nThe cycle is plan, diff, sync. The parts of sync are migrate, apply "
         "and prune.\n");
     print_commands(output, NULL, "\n");
+    output_text(
+        output,
+        "\n"
+        "Which file a command takes:\n"
+        "  entries or definitions   plan, diff, sync, lint, migrate, apply, "
+        "prune\n"
+        "  only entries             explain, rehearse, policies, permissions, "
+        "alerts\n"
+        "  entries, or no file      dlq, mcp\n");
     print_options(output, arena, NULL);
     output_text(output,
                 "\n"

@@ -152,6 +152,24 @@ static enum exit_code run_command(struct invocation *invocation)
     return steps_run(invocation, sync);
 }
 
+static const struct option_group groups[] = {
+    {"Reviewing and agreeing",
+     {"dry-run", "preview", "fail-on", "output", "read-messages", "steps",
+      "yes", "expect"}},
+    {"What to deploy",
+     {"only", "from-vhost", "create-vhost", "whole-file", "update-passwords",
+      "force-default-type"}},
+    {"What to delete",
+     {"owner", "force-owner", "against", "owns-vhost", "no-owns-vhost",
+      "retire", "max-deletions"}},
+    {"Replacing queues",
+     {"rename", "move-letters", "drain-timeout", "no-lock"}},
+    {"While applications run",
+     {"live", "attach-timeout", "close-busy", "publishers-stopped",
+      "hold-publishers"}},
+    {NULL, {NULL}},
+};
+
 const struct command cmd_sync = {
     .name = "sync",
     .synopsis = "[FILE...]",
@@ -186,5 +204,6 @@ const struct command cmd_sync = {
     .options = {steps_options, options, owner_deploy_options,
                 from_vhost_options, policy_name_options, policy_dlq_options,
                 connection_options},
+    .groups = groups,
     .run = run_command,
 };

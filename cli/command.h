@@ -62,6 +62,15 @@ enum operand_kind {
 /* The most options that -h shows: its output fits 24 lines. */
 #define COMMAND_COMMON 6
 
+/* The most options under one heading of a command's own. */
+#define GROUP_OPTIONS 8
+
+/* A heading of --help, for a command whose own options are many. */
+struct option_group {
+    const char *heading;                /* NULL ends a list of groups */
+    const char *options[GROUP_OPTIONS]; /* their names, in the order shown */
+};
+
 struct command {
     const char *name;     /* "plan", or in a group: "dlq list" */
     const char *synopsis; /* what follows the options, or "" */
@@ -73,6 +82,7 @@ struct command {
     enum operand_kind operands;
     /* In the order of --help; the common ones of all commands follow. */
     const struct option_row *const *options[COMMAND_TABLES];
+    const struct option_group *groups; /* come first in --help; or NULL */
     enum exit_code (*run)(struct invocation *invocation); /* NULL for a group */
 };
 

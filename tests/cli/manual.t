@@ -125,7 +125,8 @@ own_text() {
     'dlq '*) part lilyq-dlq.1 "lilyq $1" ;;
     dlq) part lilyq-dlq.1 NAME ;;
     init | keys | completion | help) part lilyq.1 "lilyq $1" ;;
-    *) part "lilyq-$1.1" OPTIONS ;;
+    policies) part lilyq-policies.1 OPTIONS ;; # it also has the shared options
+    *) section "lilyq-$1.1" OPTIONS ;;
     esac
 }
 # The text about the options that it may share with others.

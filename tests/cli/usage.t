@@ -31,6 +31,34 @@ is "$out" "$overview" '--help alone prints the overview'
 run "$lilyq" apply --help
 is "$(grep -xE '[A-Z][a-z]+:' <<<"$out" | paste -sd ' ')" \
     'Example: Options: Input: Policies: Connection: General:' 'options have headings'
+run "$lilyq" sync --help
+is "$(grep -xE '[A-Z][a-z ]+:' <<<"$out" | paste -sd ' ')" \
+    "Example: Reviewing and agreeing: What to deploy: What to delete: Replacing queues: \
+While applications run: Input: Policies: Connection: General:" \
+    'each option of sync has a group'
+is "$(grep -oE '^ {2,6}(-[a-z], )?--[a-z-]+' <<<"$out" | sort | uniq -d)" '' 'and only one'
+
+# takes KIND: the commands of which the overview says that they take such files.
+takes() {
+    sed -n "s/^  $1   *//p" <<<"$overview" | tr -d , | tr ' ' '\n' | sort
+}
+echo '{"exchanges": [], "bindings": [], "queues": [{"name": "a"}]}' >exported.json
+# having OPTION: the commands that have it.
+having() {
+    for command in "${commands[@]}" mcp; do
+        ! "$lilyq" "$command" --help | grep -q -- " $1 " || echo "$command"
+    done | sort
+}
+is "$(takes 'entries or definitions')" "$(having --from-vhost)" \
+    'the overview says which commands take definitions'
+is "$(takes 'only entries')" "$(comm -23 <(having --input) <(having --from-vhost) | grep -vx mcp)" \
+    'and which take only entries'
+for command in $(takes 'only entries'); do
+    operands=(exported.json)
+    [[ $command != explain ]] || operands=(a exported.json)
+    run env LILYQ_URL="amqp://$bad_host" "$lilyq" "$command" "${operands[@]}"
+    has "$err" 'needs queue entries' "$command refuses definitions"
+done
 run "$lilyq" apply -h
 has "$out" '  -n, --dry-run ' '-h has the common options'
 hasnt "$out" --max-in-flight 'and no others'
