@@ -31,7 +31,7 @@ AS_NEEDED_Linux := -Wl,--as-needed
 DEP_LIBS := $(AS_NEEDED_$(SYSTEM)) $(shell $(PKG_CONFIG) --libs $(DEPS) 2>/dev/null)
 TEST_LIBS := $(DEP_LIBS)
 
-LIB_SOURCES := $(wildcard lib/*.c lib/*/*.c lib/*/*/*.c)
+LIB_SOURCES := $(wildcard lib/*/*.c lib/*/*/*.c lib/*/*/*/*.c)
 CLI_SOURCES := $(wildcard cli/*.c cli/*/*.c)
 LIB_OBJECTS := $(LIB_SOURCES:%.c=$(BUILD)/obj/%.o)
 CLI_OBJECTS := $(CLI_SOURCES:%.c=$(BUILD)/obj/%.o)

@@ -4,9 +4,9 @@
 # Unit tests of base, model, plan, live, compare, lint, explain, letter and
 # policy link only jansson, libcrypto, PCRE2 and zlib, but for those of its doors and what
 # needs them.
-PURE_TESTS := $(wildcard tests/unit/base/test_*.c tests/unit/plan/test_*.c \
-	tests/unit/compare/test_*.c tests/unit/live/test_*.c \
-	tests/unit/lint/test_*.c tests/unit/explain/test_*.c tests/unit/letter/test_*.c \
+PURE_TESTS := $(wildcard tests/unit/base/test_*.c tests/unit/v2/test_*.c \
+	tests/unit/findings/test_*.c tests/unit/state/test_*.c \
+	tests/unit/lint/test_*.c tests/unit/explain/test_*.c tests/unit/format/test_*.c \
 	tests/unit/model/test_*.c tests/unit/import/test_solve.c)
 PURE_TESTS += $(wildcard tests/unit/policy/test_*.c)
 PURE_TESTS := $(filter-out %/test_sha256.c %/test_digest.c %/test_line.c,$(PURE_TESTS))

@@ -1,6 +1,6 @@
 #include "abbreviation.h"
 
-#include "base/text.h"
+#include "core/base/text.h"
 
 #include <string.h>
 

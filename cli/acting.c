@@ -6,8 +6,8 @@
 #include "remedy.h"
 #include "watch.h"
 
-#include "base/quantity.h"
-#include "base/text.h"
+#include "core/base/quantity.h"
+#include "core/base/text.h"
 
 #include <poll.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
 #ifndef CLI_ADDRESS_H
 #define CLI_ADDRESS_H
 
-#include "base/arena.h"
+#include "core/base/arena.h"
 #include "lilyq.h"
 
 #include <stdbool.h>

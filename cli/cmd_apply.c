@@ -9,8 +9,8 @@
 #include "steps.h"
 #include "watch.h"
 
-#include "base/buffer.h"
-#include "base/text.h"
+#include "core/base/buffer.h"
+#include "core/base/text.h"
 
 #include <stdio.h>
 #include <string.h>

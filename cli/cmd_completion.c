@@ -1,6 +1,6 @@
-#include "base/text.h"
 #include "command.h"
 #include "completion.h"
+#include "core/base/text.h"
 #include "input.h"
 #include "output.h"
 

@@ -8,7 +8,7 @@
 #include "remedy.h"
 #include "watch.h"
 
-#include "base/text.h"
+#include "core/base/text.h"
 #include "steps.h"
 
 static const char *const formats[] = {

@@ -3,8 +3,8 @@
 #include "connection.h"
 #include "input.h"
 
-#include "base/quantity.h"
-#include "base/text.h"
+#include "core/base/quantity.h"
+#include "core/base/text.h"
 #include "letters.h"
 
 static const struct option_row rate_option = {

@@ -1,5 +1,5 @@
-#include "base/text.h"
 #include "command.h"
+#include "core/base/text.h"
 #include "input.h"
 #include "output.h"
 

@@ -1,6 +1,6 @@
 #include "command.h"
 
-#include "base/quantity.h"
+#include "core/base/quantity.h"
 #include "input.h"
 #include "output.h"
 

@@ -1,5 +1,5 @@
 #include "command.h"
-#include "model/schema.h"
+#include "core/model/schema.h"
 #include "output.h"
 #include "owner.h"
 

@@ -1,8 +1,8 @@
 #include "command.h"
-#include "model/schema.h"
+#include "core/model/schema.h"
 #include "output.h"
 
-#include "base/quantity.h"
+#include "core/base/quantity.h"
 
 #include <inttypes.h>
 #include <string.h>

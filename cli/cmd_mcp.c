@@ -1,7 +1,7 @@
-#include "base/quantity.h"
-#include "base/text.h"
 #include "command.h"
 #include "connection.h"
+#include "core/base/quantity.h"
+#include "core/base/text.h"
 #include "input.h"
 #include "mcp/server.h"
 

@@ -6,7 +6,7 @@
 #include "policy.h"
 #include "steps.h"
 
-#include "base/text.h"
+#include "core/base/text.h"
 #include "watch.h"
 
 static const struct option_row confirm_option = {

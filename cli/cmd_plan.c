@@ -1,6 +1,6 @@
-#include "base/text.h"
 #include "command.h"
 #include "connection.h"
+#include "core/base/text.h"
 #include "definitions.h"
 #include "input.h"
 #include "output.h"

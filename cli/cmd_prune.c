@@ -8,7 +8,7 @@
 #include "steps.h"
 #include "watch.h"
 
-#include "base/text.h"
+#include "core/base/text.h"
 
 #include <stdio.h>
 

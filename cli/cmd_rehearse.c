@@ -5,8 +5,8 @@
 #include "policy.h"
 #include "watch.h"
 
-#include "base/quantity.h"
-#include "base/text.h"
+#include "core/base/quantity.h"
+#include "core/base/text.h"
 
 #define MOST_DAYS 1
 

@@ -7,7 +7,7 @@
 #include "steps.h"
 #include "watch.h"
 
-#include "base/text.h"
+#include "core/base/text.h"
 
 static const struct option_row max_deletions_option = {
     .name = "max-deletions",

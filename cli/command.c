@@ -1,6 +1,6 @@
 #include "command.h"
 
-#include "base/text.h"
+#include "core/base/text.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 #ifndef CLI_COMMAND_H
 #define CLI_COMMAND_H
 
-#include "base/arena.h"
+#include "core/base/arena.h"
 #include "option.h"
 #include "report.h"
 

@@ -1,9 +1,9 @@
 #include "connection.h"
 
 #include "address.h"
-#include "base/shell.h"
-#include "base/text.h"
 #include "consumer.h"
+#include "core/base/shell.h"
+#include "core/base/text.h"
 #include "definitions.h"
 #include "input.h"
 #include "policy.h"

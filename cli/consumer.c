@@ -1,7 +1,7 @@
 #include "consumer.h"
 
 #include "address.h"
-#include "base/text.h"
+#include "core/base/text.h"
 #include "secret.h"
 
 #include <string.h>

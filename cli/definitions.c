@@ -4,7 +4,7 @@
 #include "input.h"
 #include "policy.h"
 
-#include "base/text.h"
+#include "core/base/text.h"
 
 static const struct option_row from_vhost_option = {
     .name = "from-vhost",

@@ -1,8 +1,8 @@
 #include "failure.h"
 
-#include "base/text.h"
+#include "core/base/text.h"
+#include "core/json/write.h"
 #include "output.h"
-#include "json/write.h"
 
 void failure_print(struct invocation *invocation, enum exit_code code)
 {

@@ -1,8 +1,8 @@
 #include "letters.h"
 
-#include "base/shell.h"
-#include "base/text.h"
 #include "connection.h"
+#include "core/base/shell.h"
+#include "core/base/text.h"
 #include "input.h"
 #include "remedy.h"
 

@@ -1,10 +1,10 @@
 #include "option.h"
 
 #include "abbreviation.h"
-#include "base/quantity.h"
-#include "base/text.h"
-#include "base/version.h"
 #include "command.h"
+#include "core/base/quantity.h"
+#include "core/base/text.h"
+#include "core/base/version.h"
 
 #include <getopt.h>
 #include <string.h>

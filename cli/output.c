@@ -1,6 +1,6 @@
 #include "output.h"
 
-#include "base/text.h"
+#include "core/base/text.h"
 #include "input.h"
 
 #include <errno.h>

@@ -3,8 +3,8 @@
 #include "input.h"
 #include "secret.h"
 
-#include "base/text.h"
-#include "model/owner_name.h"
+#include "core/base/text.h"
+#include "core/model/owner_name.h"
 
 #include <string.h>
 

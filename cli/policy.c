@@ -1,8 +1,8 @@
 #include "policy.h"
 
-#include "base/quantity.h"
-#include "base/text.h"
-#include "base/version.h"
+#include "core/base/quantity.h"
+#include "core/base/text.h"
+#include "core/base/version.h"
 #include "input.h"
 #include "secret.h"
 

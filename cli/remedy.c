@@ -1,9 +1,9 @@
 #include "remedy.h"
 
-#include "base/buffer.h"
-#include "base/shell.h"
-#include "base/text.h"
 #include "connection.h"
+#include "core/base/buffer.h"
+#include "core/base/shell.h"
+#include "core/base/text.h"
 #include "definitions.h"
 #include "input.h"
 #include "steps.h"

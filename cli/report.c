@@ -1,7 +1,7 @@
 #include "report.h"
 
-#include "base/text.h"
 #include "command.h"
+#include "core/base/text.h"
 
 #include <pwd.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 #ifndef CLI_REPORT_H
 #define CLI_REPORT_H
 
-#include "base/arena.h"
+#include "core/base/arena.h"
 #include "lilyq.h"
 
 #include <stdbool.h>

@@ -2,10 +2,10 @@
 
 #include "input.h"
 
-#include "base/file.h"
-#include "base/text.h"
-#include "json/dump.h"
-#include "json/parse.h"
+#include "core/base/file.h"
+#include "core/base/text.h"
+#include "core/json/dump.h"
+#include "core/json/parse.h"
 
 #include <string.h>
 

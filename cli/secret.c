@@ -1,7 +1,7 @@
 #include "secret.h"
 
-#include "base/encoding.h"
-#include "base/text.h"
+#include "core/base/encoding.h"
+#include "core/base/text.h"
 
 #include <errno.h>
 #include <poll.h>

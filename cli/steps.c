@@ -7,8 +7,8 @@
 #include "saved_options.h"
 #include "watch.h"
 
-#include "base/buffer.h"
-#include "base/text.h"
+#include "core/base/buffer.h"
+#include "core/base/text.h"
 
 #include <stdio.h>
 #include <string.h>

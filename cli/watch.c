@@ -1,6 +1,6 @@
 #include "watch.h"
 
-#include "base/clock.h"
+#include "core/base/clock.h"
 #include "input.h"
 
 #include <errno.h>

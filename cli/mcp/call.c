@@ -1,11 +1,11 @@
 #include "call.h"
 
 #include "../input.h"
-#include "base/buffer.h"
-#include "base/text.h"
-#include "model/names.h"
+#include "core/base/buffer.h"
+#include "core/base/text.h"
+#include "core/json/value.h"
+#include "core/model/names.h"
 #include "preview.h"
-#include "json/value.h"
 
 #include <string.h>
 

@@ -6,7 +6,7 @@
 #ifndef CLI_MCP_CHILD_H
 #define CLI_MCP_CHILD_H
 
-#include "base/buffer.h"
+#include "core/base/buffer.h"
 
 #include <stdbool.h>
 #include <sys/types.h>

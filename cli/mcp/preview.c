@@ -1,8 +1,8 @@
 #include "preview.h"
 
-#include "base/clock.h"
-#include "base/text.h"
-#include "json/value.h"
+#include "core/base/clock.h"
+#include "core/base/text.h"
+#include "core/json/value.h"
 
 #include <errno.h>
 #include <stdlib.h>

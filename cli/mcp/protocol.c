@@ -1,11 +1,11 @@
 #include "protocol.h"
 
-#include "base/text.h"
+#include "core/base/text.h"
+#include "core/json/dump.h"
+#include "core/json/value.h"
 #include "lilyq.h"
 #include "shorten.h"
 #include "tools.h"
-#include "json/dump.h"
-#include "json/value.h"
 
 /* Leaves room under 100 KiB for the id and the members around the content. */
 #define CONTENT_MAX_BYTES ((size_t)96 * 1000)

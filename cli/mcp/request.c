@@ -1,8 +1,8 @@
 #include "request.h"
 
-#include "base/text.h"
-#include "json/parse.h"
-#include "json/value.h"
+#include "core/base/text.h"
+#include "core/json/parse.h"
+#include "core/json/value.h"
 
 #include <ctype.h>
 #include <string.h>

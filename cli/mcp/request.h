@@ -2,7 +2,7 @@
 #ifndef CLI_MCP_REQUEST_H
 #define CLI_MCP_REQUEST_H
 
-#include "base/arena.h"
+#include "core/base/arena.h"
 
 #include <jansson.h>
 #include <stdbool.h>

@@ -1,10 +1,10 @@
 #include "result.h"
 
-#include "base/text.h"
+#include "core/base/text.h"
+#include "core/json/parse.h"
+#include "core/json/value.h"
 #include "shorten.h"
 #include "wording.h"
-#include "json/parse.h"
-#include "json/value.h"
 
 #include <dirent.h>
 #include <string.h>

@@ -1,14 +1,14 @@
 #include "server.h"
 
 #include "../output.h"
-#include "base/clock.h"
-#include "base/text.h"
 #include "child.h"
+#include "core/base/clock.h"
+#include "core/base/text.h"
+#include "core/json/dump.h"
+#include "core/json/value.h"
 #include "preview.h"
 #include "protocol.h"
 #include "result.h"
-#include "json/dump.h"
-#include "json/value.h"
 
 #include <errno.h>
 #include <poll.h>

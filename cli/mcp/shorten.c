@@ -1,8 +1,8 @@
 #include "shorten.h"
 
-#include "base/text.h"
-#include "json/dump.h"
-#include "json/value.h"
+#include "core/base/text.h"
+#include "core/json/dump.h"
+#include "core/json/value.h"
 
 #include <string.h>
 

@@ -5,7 +5,7 @@
 #ifndef CLI_MCP_SHORTEN_H
 #define CLI_MCP_SHORTEN_H
 
-#include "base/arena.h"
+#include "core/base/arena.h"
 
 #include <jansson.h>
 #include <stdbool.h>

@@ -1,9 +1,9 @@
 #include "tools.h"
 
-#include "base/buffer.h"
-#include "base/text.h"
+#include "core/base/buffer.h"
+#include "core/base/text.h"
+#include "core/json/value.h"
 #include "request.h"
-#include "json/value.h"
 
 #include <stdint.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #ifndef CLI_MCP_TOOLS_H
 #define CLI_MCP_TOOLS_H
 
-#include "base/arena.h"
+#include "core/base/arena.h"
 
 #include <jansson.h>
 #include <stdbool.h>

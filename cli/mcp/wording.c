@@ -1,6 +1,6 @@
 #include "wording.h"
 
-#include "base/text.h"
+#include "core/base/text.h"
 
 #include <ctype.h>
 #include <string.h>

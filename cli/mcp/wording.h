@@ -6,7 +6,7 @@
 #ifndef CLI_MCP_WORDING_H
 #define CLI_MCP_WORDING_H
 
-#include "base/buffer.h"
+#include "core/base/buffer.h"
 #include "tools.h"
 
 struct mcp_wording {

@@ -1,7 +1,7 @@
 #include "broker/broker.h"
 
-#include "base/hooks.h"
-#include "base/text.h"
+#include "core/base/hooks.h"
+#include "core/base/text.h"
 
 bool lq_is_about_exchange(const struct lq_request *request)
 {

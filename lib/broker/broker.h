@@ -1,9 +1,9 @@
 #ifndef LQ_BROKER_BROKER_H
 #define LQ_BROKER_BROKER_H
 
-#include "base/diag.h"
-#include "base/version.h"
-#include "model/topology.h"
+#include "core/base/diag.h"
+#include "core/base/version.h"
+#include "core/model/topology.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,11 +1,11 @@
 #include "broker/check.h"
 
-#include "base/clock.h"
-#include "base/text.h"
 #include "broker/amqp/consumer.h"
 #include "broker/identity.h"
-#include "model/names.h"
-#include "json/value.h"
+#include "core/base/clock.h"
+#include "core/base/text.h"
+#include "core/json/value.h"
+#include "core/model/names.h"
 
 #include <string.h>
 #include <unistd.h>

@@ -1,7 +1,7 @@
 #include "broker/client.h"
 
-#include "base/clock.h"
-#include "base/hooks.h"
+#include "core/base/clock.h"
+#include "core/base/hooks.h"
 
 static void use_hooks(struct lq_client *client, const struct lilyq_hooks *hooks)
 {

@@ -28,7 +28,7 @@ struct lq_client {
     } busy_lock;
     /* Of broker/redelivered.c; a reopened client shares it. */
     struct lq_array *redelivered;
-    /* Of live/cluster.c: the management URL that last saw all nodes run. */
+    /* Of read/cluster.c: the management URL that last saw all nodes run. */
     size_t whole_node;
     uint64_t whole_until; /* lq_now_millis() until which that is trusted */
 };

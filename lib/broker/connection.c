@@ -1,8 +1,8 @@
 #include "broker/connection.h"
 
-#include "base/clock.h"
-#include "base/shell.h"
-#include "base/text.h"
+#include "core/base/clock.h"
+#include "core/base/shell.h"
+#include "core/base/text.h"
 
 #include <openssl/x509_vfy.h>
 #include <stddef.h>

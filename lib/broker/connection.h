@@ -1,7 +1,7 @@
 #ifndef LQ_BROKER_CONNECTION_H
 #define LQ_BROKER_CONNECTION_H
 
-#include "base/diag.h"
+#include "core/base/diag.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,11 +1,11 @@
 #include "broker/identity.h"
 
-#include "base/clock.h"
-#include "base/text.h"
-#include "base/version.h"
 #include "broker/amqp/amqp.h"
 #include "broker/url.h"
-#include "json/value.h"
+#include "core/base/clock.h"
+#include "core/base/text.h"
+#include "core/base/version.h"
+#include "core/json/value.h"
 
 #include <string.h>
 #include <strings.h>

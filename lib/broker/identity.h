@@ -7,10 +7,10 @@
 #ifndef LQ_BROKER_IDENTITY_H
 #define LQ_BROKER_IDENTITY_H
 
-#include "base/map.h"
 #include "broker/broker.h"
 #include "broker/http/management.h"
-#include "json/value.h"
+#include "core/base/map.h"
+#include "core/json/value.h"
 
 /* The check of an AMQP connection. All members are private. */
 struct lq_identity_check {

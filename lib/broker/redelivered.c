@@ -1,7 +1,7 @@
 #include "broker/redelivered.h"
 
-#include "base/quantity.h"
-#include "base/text.h"
+#include "core/base/quantity.h"
+#include "core/base/text.h"
 
 struct marked_queue {
     const char *vhost; /* as in struct lq_diags */

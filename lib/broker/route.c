@@ -1,11 +1,11 @@
 #include "broker/route.h"
 
-#include "base/clock.h"
-#include "base/hooks.h"
-#include "base/quantity.h"
-#include "base/text.h"
 #include "broker/identity.h"
 #include "broker/url.h"
+#include "core/base/clock.h"
+#include "core/base/hooks.h"
+#include "core/base/quantity.h"
+#include "core/base/text.h"
 
 #include <stdbool.h>
 #include <stdint.h>

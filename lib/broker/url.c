@@ -1,10 +1,10 @@
 #include "broker/url.h"
 
-#include "base/ascii.h"
-#include "base/text.h"
 #include "broker/connection.h"
 #include "broker/url_query.h"
-#include "model/vhost_name.h"
+#include "core/base/ascii.h"
+#include "core/base/text.h"
+#include "core/model/vhost_name.h"
 
 #include <arpa/inet.h>
 #include <string.h>

@@ -2,9 +2,9 @@
 #ifndef LQ_BROKER_URL_H
 #define LQ_BROKER_URL_H
 
-#include "base/diag.h"
-#include "base/percent.h"
 #include "broker/connection.h"
+#include "core/base/diag.h"
+#include "core/base/percent.h"
 
 #include <stdbool.h>
 #include <stddef.h>

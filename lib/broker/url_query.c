@@ -1,7 +1,7 @@
 #include "broker/url_query.h"
 
-#include "base/bytes.h"
-#include "base/text.h"
+#include "core/base/bytes.h"
+#include "core/base/text.h"
 
 #include <string.h>
 #include <strings.h>

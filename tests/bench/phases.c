@@ -4,9 +4,9 @@
  *
  *     phases RUNS FILE
  */
-#include "config/load.h"
-#include "plan/plan.h"
-#include "render/plan.h"
+#include "output/plan.h"
+#include "plan/entries/load.h"
+#include "plan/v2/plan.h"
 
 #include <stdio.h>
 #include <stdlib.h>

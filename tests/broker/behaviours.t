@@ -1,6 +1,6 @@
 #!/bin/bash
 #
-# Asks the broker for every row of lib/base/behaviours.def. A row without a
+# Asks the broker for every row of lib/core/base/behaviours.def. A row without a
 # probe in behaviours.py fails.
 
 . "${BASH_SOURCE[0]%/*}/lib.sh"
@@ -25,7 +25,7 @@ table() {
                 value[$name]=1
         fi
     done < <(sed -En 's/V\((\w+), (\w+), (\w+)\)/\1.\2.\3/g
-        /^[A-Z]/s/[(),]/ /gp' "$root/lib/base/behaviours.def")
+        /^[A-Z]/s/[(),]/ /gp' "$root/lib/core/base/behaviours.def")
     for name in "${!value[@]}"; do
         echo "$name ${value[$name]}"
     done | sort

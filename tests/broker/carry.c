@@ -21,11 +21,11 @@
  * certificate authorities. What took how long is on stderr, with the errors;
  * the exit status is the enum lq_status.
  */
-#include "base/clock.h"
 #include "broker/amqp/consumer.h"
 #include "broker/amqp/publisher.h"
 #include "broker/url.h"
-#include "letter/digest.h"
+#include "core/base/clock.h"
+#include "messages/format/digest.h"
 
 #include <inttypes.h>
 #include <signal.h>

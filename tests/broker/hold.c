@@ -8,8 +8,8 @@
  * COUNT of them from FIRST on, and puts the rest back. -m is a management API,
  * -s accepts the cost of looking. The exit status is the enum lq_status.
  */
-#include "dlq/queue.h"
-#include "transfer/browse.h"
+#include "messages/dlq/queue.h"
+#include "messages/transfer/browse.h"
 
 #include <inttypes.h>
 #include <stdio.h>

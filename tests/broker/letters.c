@@ -1,6 +1,6 @@
 /*
  * Puts messages into queues, and takes them out, as lines of JSON: those that
- * lib/letter/line.h describes.
+ * lib/messages/format/line.h describes.
  *
  *     letters URL put EXCHANGE KEY   publishes the messages on stdin
  *     letters URL take QUEUE [LEAST] takes all there are, for good; waits until
@@ -8,12 +8,12 @@
  *
  * The exit status is the enum lq_status.
  */
-#include "base/clock.h"
 #include "broker/amqp/amqp.h"
 #include "broker/amqp/consumer.h"
 #include "broker/amqp/publisher.h"
 #include "broker/url.h"
-#include "letter/line.h"
+#include "core/base/clock.h"
+#include "messages/format/line.h"
 
 #include <stdio.h>
 #include <stdlib.h>

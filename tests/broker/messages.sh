@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2154 # lib.sh and dead.sh set them
 #
-# For scripts about lib/transfer, after lib.sh and dead.sh:
+# For scripts about lib/messages/transfer, after lib.sh and dead.sh:
 #
 #   messages VERB QUEUE...        runs messages.py
 #   hold_one QUEUE                keeps a message unacknowledged until the end

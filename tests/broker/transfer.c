@@ -1,5 +1,5 @@
 /*
- * Runs one operation of lib/transfer, for transfer.t.
+ * Runs one operation of lib/messages/transfer, for transfer.t.
  *
  *     transfer URL API depth QUEUE...   prints what each holds
  *     transfer URL API delete QUEUE...  prints those that were deleted
@@ -8,11 +8,11 @@
  *
  * An empty API is none. The exit status is the enum lq_status.
  */
-#include "base/text.h"
-#include "transfer/delete.h"
-#include "transfer/drain.h"
-#include "transfer/inspect.h"
-#include "transfer/republish.h"
+#include "core/base/text.h"
+#include "messages/transfer/delete.h"
+#include "messages/transfer/drain.h"
+#include "messages/transfer/inspect.h"
+#include "messages/transfer/republish.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 #!/bin/bash
 #
-# Only lib/base/version.c parses and compares the versions of brokers.
+# Only lib/core/base/version.c parses and compares the versions of brokers.
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
 

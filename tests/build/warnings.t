@@ -13,7 +13,7 @@ echo 'int takes_anything();' >odd.h
 compile() {
     rm -rf out
     run make -C "$root" BUILD="$tmp/out" CC="$1" STRICT=-Werror "${@:2}" \
-        "$tmp/out/obj/lib/base/clock.o"
+        "$tmp/out/obj/lib/core/base/clock.o"
 }
 
 for compiler in gcc clang; do

@@ -129,7 +129,7 @@ says() {
 
 "$root/tests/lib/definitions" <<<'queue q' >rabbit.json
 mapfile -t keys < <(sed -nE 's/^VALUE\("([a-z-]+)", [^,]*OF_POLICY.*/\1/p' \
-    "$root/lib/model/values.def" | sort -u)
+    "$root/lib/core/model/values.def" | sort -u)
 edit ".queues[0].arguments = {$(printf '"%s": 1,' "${keys[@]}") own: 1}"
 lint -o json
 exits 0 'policy keys as arguments do not fail by default'

@@ -183,7 +183,7 @@ is "$(section lilyq.1 FILES | sed -n 's/^\.It Li //p' | tr -d ' ' | tr , '\n' |
 
 # The codes of findings.
 program_codes() {
-    grep -oE '\{"[a-z0-9]+(-[a-z0-9]+)+"' "$root/lib/compare/finding.c" |
+    grep -oE '\{"[a-z0-9]+(-[a-z0-9]+)+"' "$root/lib/compare/findings/finding.c" |
         tr -d '{"' | sort -u
 }
 isnt "$(program_codes)" '' 'findings have codes'

@@ -1,6 +1,6 @@
 #!/bin/bash
 #
-# lib/transfer on a broker without a metrics collector, with other size limits,
+# lib/messages/transfer on a broker without a metrics collector, with other size limits,
 # and behind a slow link.
 
 unset BROKER_PORT

@@ -1,6 +1,6 @@
 #include "document.h"
 
-#include "base/text.h"
+#include "core/base/text.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
-#include "letter/digest.h"
-#include "letter/line.h"
-#include "letter/replay.h"
-#include "letter/select.h"
+#include "messages/format/digest.h"
+#include "messages/format/line.h"
+#include "messages/format/replay.h"
+#include "messages/format/select.h"
 
 #include <stdlib.h>
 #include <string.h>

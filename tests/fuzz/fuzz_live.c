@@ -1,7 +1,7 @@
 #include "../unit/json/judge.h"
-#include "compare/compare.h"
-#include "live/read.h"
-#include "plan/plan.h"
+#include "broker/read/read.h"
+#include "compare/findings/compare.h"
+#include "plan/v2/plan.h"
 
 #include <stdint.h>
 #include <stdlib.h>

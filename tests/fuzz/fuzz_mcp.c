@@ -1,7 +1,7 @@
 #include "../../cli/mcp/protocol.h"
 #include "../../cli/mcp/shorten.h"
 #include "../../cli/mcp/tools.h"
-#include "json/value.h"
+#include "core/json/value.h"
 
 #include <stdint.h>
 #include <stdlib.h>

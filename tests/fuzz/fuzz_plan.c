@@ -1,9 +1,9 @@
-#include "base/buffer.h"
-#include "compare/compare.h"
+#include "compare/findings/compare.h"
+#include "core/base/buffer.h"
+#include "core/json/parse.h"
 #include "document.h"
-#include "plan/saved.h"
-#include "render/plan.h"
-#include "json/parse.h"
+#include "output/plan.h"
+#include "plan/v2/saved.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
-#include "dlq/journal.h"
-#include "dlq/verify.h"
+#include "messages/dlq/journal.h"
+#include "messages/dlq/verify.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "compare/answer.h"
+#include "compare/findings/answer.h"
 #include "document.h"
 
 #include <stdlib.h>

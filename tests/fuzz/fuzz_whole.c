@@ -3,9 +3,9 @@
  * a file. Any other input is "USER\nPASSWORD\nREST", the parts of the URIs of a
  * shovel and a federation upstream, and no output may show that password.
  */
-#include "base/buffer.h"
-#include "base/text.h"
 #include "broker/url.h"
+#include "core/base/buffer.h"
+#include "core/base/text.h"
 #include "document.h"
 
 #include <jansson.h>

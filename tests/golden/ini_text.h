@@ -1,7 +1,7 @@
 #ifndef INI_TEXT_H
 #define INI_TEXT_H
 
-#include "base/arena.h"
+#include "core/base/arena.h"
 
 #include <jansson.h>
 

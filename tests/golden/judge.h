@@ -1,8 +1,8 @@
 #ifndef JUDGE_H
 #define JUDGE_H
 
-#include "base/diag.h"
-#include "model/topology.h"
+#include "core/base/diag.h"
+#include "core/model/topology.h"
 
 #include <jansson.h>
 

@@ -1,6 +1,6 @@
 #include "judge.h"
 
-#include "model/entry.h"
+#include "core/model/entry.h"
 
 #include <string.h>
 

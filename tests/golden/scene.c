@@ -1,10 +1,10 @@
 #include "scene.h"
 
-#include "compare/compare.h"
-#include "config/load.h"
-#include "live/read.h"
-#include "plan/plan.h"
-#include "render/plan.h"
+#include "broker/read/read.h"
+#include "compare/findings/compare.h"
+#include "output/plan.h"
+#include "plan/entries/load.h"
+#include "plan/v2/plan.h"
 
 #include <stdlib.h>
 #include <string.h>

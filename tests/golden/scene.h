@@ -2,8 +2,8 @@
 #ifndef SCENE_H
 #define SCENE_H
 
-#include "base/diag.h"
-#include "compare/compare.h"
+#include "compare/findings/compare.h"
+#include "core/base/diag.h"
 #include "vectors.h"
 
 #include <setjmp.h>

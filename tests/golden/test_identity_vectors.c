@@ -1,4 +1,4 @@
-#include "model/names.h"
+#include "core/model/names.h"
 #include "vectors.h"
 
 #include <setjmp.h>

@@ -1,6 +1,6 @@
 /* Every plan of the vectors, exported as definitions and imported again. */
 
-#include "base/buffer.h"
+#include "core/base/buffer.h"
 #include "lilyq.h"
 #include "vectors.h"
 

@@ -1,7 +1,7 @@
-#include "config/load.h"
 #include "ini_text.h"
 #include "judge.h"
-#include "plan/plan.h"
+#include "plan/entries/load.h"
+#include "plan/v2/plan.h"
 #include "vectors.h"
 
 #include <setjmp.h>

@@ -3,11 +3,11 @@
  * every vector that can be planned is matched by one policy of its kind, and
  * what is called nearly so by none.
  */
-#include "base/map.h"
-#include "config/load.h"
-#include "plan/plan.h"
-#include "policy/own_policies.h"
-#include "policy/pcre.h"
+#include "core/base/map.h"
+#include "core/policy/own_policies.h"
+#include "core/policy/pcre.h"
+#include "plan/entries/load.h"
+#include "plan/v2/plan.h"
 #include "vectors.h"
 
 #include <setjmp.h>

@@ -1,14 +1,14 @@
 /* Every plan of the vectors, saved as JSON and read again. */
 
-#include "base/buffer.h"
-#include "compare/compare.h"
-#include "config/load.h"
+#include "compare/findings/compare.h"
+#include "core/base/buffer.h"
+#include "core/json/parse.h"
 #include "ini_text.h"
-#include "plan/plan.h"
-#include "plan/saved.h"
-#include "render/plan.h"
+#include "output/plan.h"
+#include "plan/entries/load.h"
+#include "plan/v2/plan.h"
+#include "plan/v2/saved.h"
 #include "vectors.h"
-#include "json/parse.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
-#include "config/load.h"
-#include "plan/backoff.h"
+#include "plan/entries/load.h"
+#include "plan/v2/backoff.h"
 #include "vectors.h"
 
 #include <inttypes.h>

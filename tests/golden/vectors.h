@@ -1,7 +1,7 @@
 #ifndef VECTORS_H
 #define VECTORS_H
 
-#include "base/arena.h"
+#include "core/base/arena.h"
 
 #include <jansson.h>
 

@@ -14,11 +14,11 @@
  *
  * The exit status is the enum lq_status; errors are on stderr.
  */
-#include "compare/compare.h"
-#include "config/load.h"
-#include "live/read.h"
-#include "live/source.h"
-#include "plan/plan.h"
+#include "broker/read/read.h"
+#include "broker/read/source.h"
+#include "compare/findings/compare.h"
+#include "plan/entries/load.h"
+#include "plan/v2/plan.h"
 
 #include <stdio.h>
 #include <stdlib.h>

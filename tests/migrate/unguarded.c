@@ -3,9 +3,9 @@
  * the checks of a queue's arguments and limits, and the policy that protects a
  * temporary queue. The counts must then find the loss.
  */
-#include "migrate/capacity.h"
-#include "model/violations.h"
-#include "policy/replaceable.h"
+#include "change/migrate/capacity.h"
+#include "core/model/violations.h"
+#include "core/policy/replaceable.h"
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 /* NOLINTBEGIN(readability-identifier-naming): the linker's --wrap names them */

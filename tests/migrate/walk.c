@@ -10,8 +10,8 @@
  * and how many messages were moved and may be doubled. The exit status is the
  * enum lq_status.
  */
-#include "steps/execute.h"
-#include "steps/private_copy.h"
+#include "change/steps/execute.h"
+#include "change/steps/private_copy.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
 #ifndef TESTS_UNIT_LIMIT_H
 #define TESTS_UNIT_LIMIT_H
 
-#include "base/arena.h"
+#include "core/base/arena.h"
 
 /* Lets `limit` more allocations succeed, whatever failed before. */
 static inline void limit_memory(struct lq_arena *arena, size_t limit)

@@ -1,9 +1,9 @@
 #ifndef LQ_BROKER_AMQP_AMQP_H
 #define LQ_BROKER_AMQP_AMQP_H
 
-#include "base/diag.h"
 #include "broker/broker.h"
 #include "broker/connection.h"
+#include "core/base/diag.h"
 
 /*
  * Connects and logs in. Errors name host, port, vhost and user. LQ_OK;

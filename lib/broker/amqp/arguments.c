@@ -1,7 +1,7 @@
 #include "broker/amqp/arguments.h"
 
-#include "base/text.h"
-#include "json/parse.h"
+#include "core/base/text.h"
+#include "core/json/parse.h"
 
 #include <string.h>
 

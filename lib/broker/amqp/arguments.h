@@ -4,7 +4,7 @@
 #define LQ_BROKER_AMQP_ARGUMENTS_H
 
 #include "broker/amqp/link.h"
-#include "model/topology.h"
+#include "core/model/topology.h"
 
 /*
  * Builds a table in the link's scratch space, valid until the next call.

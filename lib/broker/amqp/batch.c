@@ -1,9 +1,9 @@
-#include "base/clock.h"
-#include "base/quantity.h"
-#include "base/text.h"
-#include "base/version.h"
 #include "broker/amqp/barrier.h"
 #include "broker/amqp/link.h"
+#include "core/base/clock.h"
+#include "core/base/quantity.h"
+#include "core/base/text.h"
+#include "core/base/version.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 #include "broker/amqp/carrier.h"
 
-#include "base/clock.h"
-#include "base/quantity.h"
 #include "broker/amqp/amqp.h"
+#include "core/base/clock.h"
+#include "core/base/quantity.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 #define LQ_BROKER_AMQP_CARRIER_H
 
 #include "broker/amqp/link.h"
-#include "model/message.h"
+#include "core/model/message.h"
 
 #define LQ_CARRIER_CHANNEL 1
 

@@ -1,6 +1,6 @@
 #include "broker/amqp/carrier.h"
 
-#include "base/buffer.h"
+#include "core/base/buffer.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,10 +1,10 @@
-#include "base/clock.h"
+#include "core/base/clock.h"
 
-#include "base/quantity.h"
-#include "base/text.h"
 #include "broker/amqp/arguments.h"
 #include "broker/amqp/link.h"
 #include "broker/broker.h"
+#include "core/base/quantity.h"
+#include "core/base/text.h"
 
 #include <string.h>
 

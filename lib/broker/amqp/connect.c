@@ -1,10 +1,10 @@
-#include "base/clock.h"
-#include "base/quantity.h"
-#include "base/text.h"
 #include "broker/amqp/amqp.h"
 #include "broker/amqp/barrier.h"
 #include "broker/amqp/link.h"
-#include "model/vhost_name.h"
+#include "core/base/clock.h"
+#include "core/base/quantity.h"
+#include "core/base/text.h"
+#include "core/model/vhost_name.h"
 
 #include <poll.h>
 #include <stdlib.h>

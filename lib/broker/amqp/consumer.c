@@ -1,7 +1,7 @@
 #include "broker/amqp/consumer.h"
 
-#include "base/text.h"
 #include "broker/amqp/carrier.h"
+#include "core/base/text.h"
 
 #include <string.h>
 

@@ -2,10 +2,10 @@
 #ifndef LQ_BROKER_AMQP_CONSUMER_H
 #define LQ_BROKER_AMQP_CONSUMER_H
 
-#include "base/diag.h"
 #include "broker/broker.h"
 #include "broker/connection.h"
-#include "model/message.h"
+#include "core/base/diag.h"
+#include "core/model/message.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -2,10 +2,10 @@
 #ifndef LQ_BROKER_AMQP_LINK_H
 #define LQ_BROKER_AMQP_LINK_H
 
-#include "base/diag.h"
 #include "broker/amqp/wire.h"
 #include "broker/broker.h"
 #include "broker/connection.h"
+#include "core/base/diag.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,6 +1,6 @@
-#include "base/clock.h"
-#include "base/text.h"
 #include "broker/amqp/link.h"
+#include "core/base/clock.h"
+#include "core/base/text.h"
 
 #include <string.h>
 

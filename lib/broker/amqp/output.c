@@ -1,9 +1,9 @@
 /* What a link writes. Nothing here waits for the peer. */
-#include "base/buffer.h"
-#include "base/clock.h"
 #include "broker/amqp/amqp.h"
 #include "broker/amqp/link.h"
-#include "model/table.h"
+#include "core/base/buffer.h"
+#include "core/base/clock.h"
+#include "core/model/table.h"
 
 #include <string.h>
 

@@ -1,9 +1,9 @@
 #include "broker/amqp/publisher.h"
 
-#include "base/clock.h"
-#include "base/quantity.h"
-#include "base/text.h"
 #include "broker/amqp/carrier.h"
+#include "core/base/clock.h"
+#include "core/base/quantity.h"
+#include "core/base/text.h"
 
 #include <stdlib.h>
 #include <string.h>

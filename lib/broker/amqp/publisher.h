@@ -2,9 +2,9 @@
 #ifndef LQ_BROKER_AMQP_PUBLISHER_H
 #define LQ_BROKER_AMQP_PUBLISHER_H
 
-#include "base/diag.h"
 #include "broker/connection.h"
-#include "model/message.h"
+#include "core/base/diag.h"
+#include "core/model/message.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -5,12 +5,12 @@
  * arrives. It also fails on a content header above frame_max, which real
  * brokers send, and a failed read counts towards a message's delivery limit.
  */
-#include "base/buffer.h"
-#include "base/clock.h"
-#include "base/text.h"
-#include "base/version.h"
 #include "broker/amqp/amqp.h"
 #include "broker/amqp/link.h"
+#include "core/base/buffer.h"
+#include "core/base/clock.h"
+#include "core/base/text.h"
+#include "core/base/version.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 /* What is known about the other end of a connection. */
-#include "base/text.h"
 #include "broker/amqp/amqp.h"
 #include "broker/amqp/link.h"
+#include "core/base/text.h"
 
 #include <netdb.h>
 #include <string.h>

@@ -2,9 +2,9 @@
  * The TCP connection. rabbitmq-c would spend the whole connect timeout on the
  * first address of a host, and could not say why a connection fails.
  */
-#include "base/clock.h"
 #include "broker/amqp/amqp.h"
 #include "broker/amqp/link.h"
+#include "core/base/clock.h"
 
 #include <errno.h>
 #include <fcntl.h>

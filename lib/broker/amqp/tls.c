@@ -1,7 +1,7 @@
-#include "base/clock.h"
-#include "base/text.h"
 #include "broker/amqp/amqp.h"
 #include "broker/amqp/link.h"
+#include "core/base/clock.h"
+#include "core/base/text.h"
 
 #include <arpa/inet.h>
 #include <openssl/err.h>

@@ -1,7 +1,7 @@
 #include "broker/amqp/wire.h"
 
-#include "base/quantity.h"
-#include "model/table.h"
+#include "core/base/quantity.h"
+#include "core/model/table.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 #ifndef LQ_BROKER_AMQP_WIRE_H
 #define LQ_BROKER_AMQP_WIRE_H
 
-#include "base/bytes.h"
-#include "model/message.h"
+#include "core/base/bytes.h"
+#include "core/model/message.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,9 +1,9 @@
 /* GET requests that are sent together, and whose answers are read later. */
 
-#include "base/clock.h"
-#include "base/quantity.h"
-#include "base/text.h"
 #include "broker/http/link.h"
+#include "core/base/clock.h"
+#include "core/base/quantity.h"
+#include "core/base/text.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
-#include "base/clock.h"
+#include "core/base/clock.h"
 
-#include "base/text.h"
 #include "broker/http/link.h"
+#include "core/base/text.h"
 
 #include <errno.h>
 #include <stdarg.h>

@@ -1,13 +1,13 @@
 #include "broker/http/management.h"
 
-#include "base/base64.h"
-#include "base/clock.h"
-#include "base/quantity.h"
-#include "base/text.h"
 #include "broker/http/link.h"
 #include "broker/url.h"
-#include "json/parse.h"
-#include "model/vhost_name.h"
+#include "core/base/base64.h"
+#include "core/base/clock.h"
+#include "core/base/quantity.h"
+#include "core/base/text.h"
+#include "core/json/parse.h"
+#include "core/model/vhost_name.h"
 
 #include <limits.h>
 #include <stdlib.h>

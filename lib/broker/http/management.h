@@ -3,8 +3,8 @@
 #define LQ_BROKER_HTTP_MANAGEMENT_H
 
 #include "broker/connection.h"
+#include "core/json/value.h"
 #include "lilyq.h"
-#include "json/value.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,6 +1,6 @@
 /* When a request that a proxy turned away is sent again. */
-#include "base/clock.h"
 #include "broker/http/link.h"
+#include "core/base/clock.h"
 
 #define FIRST_PAUSE_MILLIS 100U
 #define DOUBLINGS_MAX 4U

@@ -1,9 +1,9 @@
-#include "base/buffer.h"
-#include "base/clock.h"
-#include "base/text.h"
 #include "broker/amqp/amqp.h"
 #include "broker/http/link.h"
 #include "broker/http/management.h"
+#include "core/base/buffer.h"
+#include "core/base/clock.h"
+#include "core/base/text.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* The tags of the management API's user, and the command that adds a tag. */
-#include "base/shell.h"
-#include "base/text.h"
 #include "broker/http/link.h"
+#include "core/base/shell.h"
+#include "core/base/text.h"
 
 const char *lq_management_tag_advice(const struct lq_management *management,
                                      const char *tag, const char *others)

@@ -1,8 +1,8 @@
 /* The URLs of a management API and of its proxy, parsed by libcurl. */
 #include "broker/url.h"
 
-#include "base/text.h"
 #include "broker/http/management.h"
+#include "core/base/text.h"
 
 #include <curl/curl.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 #ifndef API_FIXTURE_H
 #define API_FIXTURE_H
 
-#include "api/session.h"
+#include "commands/api/session.h"
 #include "lilyq.h"
 
 #include <setjmp.h>

@@ -5,10 +5,10 @@
 #ifndef TESTS_UNIT_API_NO_REQUESTS_H
 #define TESTS_UNIT_API_NO_REQUESTS_H
 
-#include "apply/policy_guard.h"
 #include "broker/check.h"
-#include "live/cluster.h"
-#include "live/defaults.h"
+#include "broker/read/cluster.h"
+#include "broker/read/defaults.h"
+#include "change/apply/policy_guard.h"
 
 enum lq_status lq_policy_guard(struct lq_policy_job *job,
                                struct lq_records_job *records,

@@ -1,4 +1,4 @@
-#include "compare/compare.h"
+#include "compare/findings/compare.h"
 
 #include "api_fixture.h"
 

@@ -7,9 +7,9 @@
 #include "../broker/same_broker.h"
 #include "../limit.h"
 #include "../still_clock.h"
-#include "base/clock.h"
 #include "broker/amqp/amqp.h"
-#include "live/source.h"
+#include "broker/read/source.h"
+#include "core/base/clock.h"
 #include "no_requests.h"
 
 /* What the broker will do; set by each test. */

@@ -6,8 +6,8 @@
 
 #include "../limit.h"
 #include "broker/amqp/amqp.h"
+#include "messages/transfer/depth.h"
 #include "no_requests.h"
-#include "transfer/depth.h"
 
 /* What the broker does; set by each test. */
 static struct {

@@ -2,7 +2,7 @@
 #include "../broker/apply_fixture.h"
 
 #include "../limit.h"
-#include "../plan/mirror.h"
+#include "../v2/mirror.h"
 
 /* Exchanges orders, orders.retry.v2, orders.dlx.v2; three queues, bindings. */
 struct scene {

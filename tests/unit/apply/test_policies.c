@@ -9,7 +9,7 @@
 #include "../broker/same_broker.h"
 #include "../limit.h"
 #include "broker/amqp/amqp.h"
-#include "live/source.h"
+#include "broker/read/source.h"
 
 #define QUORUM ORDERS "queue_type = quorum\n"
 

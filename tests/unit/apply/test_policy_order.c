@@ -1,5 +1,5 @@
 /* The order in which policies are set, and the routes that they wait for. */
-#include "apply/policy_order.h"
+#include "change/apply/policy_order.h"
 
 #include "../policy/policy_fixture.h"
 

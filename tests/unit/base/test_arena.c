@@ -1,5 +1,5 @@
 #include "../limit.h"
-#include "base/arena.h"
+#include "core/base/arena.h"
 
 #include <setjmp.h>
 #include <stdalign.h>

@@ -1,4 +1,4 @@
-#include "base/base64.h"
+#include "core/base/base64.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

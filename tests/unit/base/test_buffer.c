@@ -1,5 +1,5 @@
 #include "../limit.h"
-#include "base/buffer.h"
+#include "core/base/buffer.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 #include "../limit.h"
-#include "base/diag.h"
+#include "core/base/diag.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 #include "../limit.h"
-#include "base/map.h"
+#include "core/base/map.h"
 #include <stdio.h>
 #include <string.h>
 

@@ -1,8 +1,8 @@
-#include "base/pattern.h"
+#include "core/base/pattern.h"
 
 #include "../posix_pattern.h"
 
-#include "../plan/fixture.h"
+#include "../v2/fixture.h"
 
 #include <regex.h>
 

@@ -1,5 +1,5 @@
-#include "base/quantity.h"
-#include "explain/figure.h"
+#include "core/base/quantity.h"
+#include "plan/explain/figure.h"
 
 #include <locale.h>
 #include <setjmp.h>

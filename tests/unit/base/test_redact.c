@@ -1,4 +1,4 @@
-#include "base/diag.h"
+#include "core/base/diag.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

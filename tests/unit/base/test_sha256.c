@@ -1,4 +1,4 @@
-#include "base/sha256.h"
+#include "core/base/sha256.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

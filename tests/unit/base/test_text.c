@@ -1,5 +1,5 @@
 #include "../limit.h"
-#include "base/text.h"
+#include "core/base/text.h"
 
 #include <locale.h>
 #include <setjmp.h>

@@ -1,6 +1,6 @@
-#include "base/pattern.h"
+#include "core/base/pattern.h"
 
-#include "../plan/fixture.h"
+#include "../v2/fixture.h"
 
 static void takes_words_numbers_and_signs_for_pieces(void **state)
 {

@@ -1,4 +1,4 @@
-#include "base/version.h"
+#include "core/base/version.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

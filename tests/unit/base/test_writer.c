@@ -1,6 +1,6 @@
-#include "base/writer.h"
+#include "core/base/writer.h"
 
-#include "../render/fixture.h"
+#include "../output/fixture.h"
 
 static void hands_small_pieces_on_together(void **state)
 {

@@ -4,8 +4,8 @@
 
 #include "broker/amqp/amqp.h"
 
-#include "../plan/fixture.h"
-#include "base/text.h"
+#include "../v2/fixture.h"
+#include "core/base/text.h"
 #include "peer.h"
 
 #include <stdio.h>

@@ -2,10 +2,10 @@
 #ifndef APPLY_FIXTURE_H
 #define APPLY_FIXTURE_H
 
-#include "apply/topology.h"
+#include "change/apply/topology.h"
 
 #include "fake.h"
-#include "plan/plan.h"
+#include "plan/v2/plan.h"
 
 static const struct lq_apply_options plain = {.live = NULL};
 

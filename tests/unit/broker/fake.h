@@ -4,7 +4,7 @@
 
 #include "broker/broker.h"
 
-#include "../plan/fixture.h"
+#include "../v2/fixture.h"
 
 #define FAKE_NEVER SIZE_MAX
 

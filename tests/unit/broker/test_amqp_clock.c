@@ -4,8 +4,8 @@
  */
 #include "amqp_fixture.h"
 
-#include "base/clock.h"
 #include "broker/amqp/consumer.h"
+#include "core/base/clock.h"
 
 #include <time.h>
 

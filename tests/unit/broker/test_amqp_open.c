@@ -1,7 +1,7 @@
 /* Connecting and logging in, and each way in which that fails. */
 #include "amqp_fixture.h"
 
-#include "base/clock.h"
+#include "core/base/clock.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>

@@ -1,8 +1,8 @@
 /* Messages that are published to a peer, and what it says of them. */
 #include "amqp_fixture.h"
 
-#include "base/clock.h"
 #include "broker/amqp/publisher.h"
+#include "core/base/clock.h"
 #include "script.h"
 
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* AMQP over TLS: whom the client trusts, and who trusts it. */
 #include "amqp_fixture.h"
 
-#include "base/clock.h"
 #include "broker/amqp/publisher.h"
+#include "core/base/clock.h"
 #include "peer_identity.h"
 
 #include <openssl/ssl.h>

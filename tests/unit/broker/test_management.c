@@ -1,6 +1,6 @@
 #include "broker/http/management.h"
 
-#include "../plan/fixture.h"
+#include "../v2/fixture.h"
 
 /* Opens and closes again; what is said, or "" when it opens. */
 static const char *open_with(struct fixture *fixture,

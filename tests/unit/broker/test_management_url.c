@@ -1,7 +1,7 @@
 #include "broker/http/management.h"
 #include "broker/url.h"
 
-#include "../plan/fixture.h"
+#include "../v2/fixture.h"
 
 #define AMBIGUOUS                                                              \
     "must write '/', '?', '#' and '@' in a user name or password as %2F, "     \

@@ -5,8 +5,8 @@
 #include "broker/route.h"
 
 #include "../still_clock.h"
-#include "base/clock.h"
 #include "broker/client.h"
+#include "core/base/clock.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -147,6 +147,7 @@ static void no_string_of_the_sources_keeps_a_command(void **state)
     assert_int_equal(glob("cli/*.c", 0, NULL, &paths), 0);
     assert_int_equal(glob("lib/*/*.c", GLOB_APPEND, NULL, &paths), 0);
     assert_int_equal(glob("lib/*/*/*.c", GLOB_APPEND, NULL, &paths), 0);
+    assert_int_equal(glob("lib/*/*/*/*.c", GLOB_APPEND, NULL, &paths), 0);
     for (size_t i = 0; i < paths.gl_pathc; ++i) {
         count += check_file(paths.gl_pathv[i], &shell_text);
     }

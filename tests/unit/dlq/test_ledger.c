@@ -1,8 +1,8 @@
-#include "dlq/ledger.h"
+#include "messages/dlq/ledger.h"
 
-#include "../letter/wire.h"
-#include "dlq/audit.h"
-#include "dlq/verify.h"
+#include "../format/wire.h"
+#include "messages/dlq/audit.h"
+#include "messages/dlq/verify.h"
 
 #include <signal.h>
 #include <stdio.h>

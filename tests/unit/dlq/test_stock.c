@@ -1,4 +1,4 @@
-#include "dlq/stock.h"
+#include "messages/dlq/stock.h"
 
 #include "../broker/apply_fixture.h"
 

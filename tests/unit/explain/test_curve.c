@@ -1,4 +1,4 @@
-#include "explain/curve.h"
+#include "plan/explain/curve.h"
 
 #include <math.h>
 #include <setjmp.h>

@@ -1,8 +1,8 @@
 /* The classes of events are what the hash makes of event ids. */
-#include "explain/flow.h"
-#include "plan/backoff.h"
+#include "plan/explain/flow.h"
+#include "plan/v2/backoff.h"
 
-#include "../plan/plan_fixture.h"
+#include "../v2/plan_fixture.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
-#include "explain/life.h"
+#include "plan/explain/life.h"
 
 #include "../limit.h"
-#include "../plan/plan_fixture.h"
+#include "../v2/plan_fixture.h"
 
 #define EVENT "11111111-1111-4111-8111-111111111111"
 

@@ -1,8 +1,8 @@
 /* Loads that can be computed by hand. test_simulation.c has the others. */
-#include "explain/load.h"
+#include "plan/explain/load.h"
 
 #include "../limit.h"
-#include "../plan/plan_fixture.h"
+#include "../v2/plan_fixture.h"
 
 #include <math.h>
 

@@ -1,4 +1,4 @@
-#include "explain/figure.h"
+#include "plan/explain/figure.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -4,10 +4,10 @@
  * the dice say. Counts have to be as close as five standard deviations, and
  * what a bucket holds over the whole time to 1 %.
  */
-#include "explain/load.h"
-#include "plan/backoff.h"
+#include "plan/explain/load.h"
+#include "plan/v2/backoff.h"
 
-#include "../plan/plan_fixture.h"
+#include "../v2/plan_fixture.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
-#include "import/solve.h"
+#include "compare/import/solve.h"
 
-#include "model/topology.h"
-#include "plan/backoff.h"
+#include "core/model/topology.h"
+#include "plan/v2/backoff.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

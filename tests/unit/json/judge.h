@@ -2,8 +2,8 @@
 #ifndef JUDGE_H
 #define JUDGE_H
 
-#include "json/dump.h"
-#include "json/stream.h"
+#include "core/json/dump.h"
+#include "core/json/stream.h"
 
 #include <stdbool.h>
 #include <string.h>

@@ -1,7 +1,7 @@
-#include "json/check.h"
+#include "core/json/check.h"
 
-#include "../plan/fixture.h"
-#include "base/buffer.h"
+#include "../v2/fixture.h"
+#include "core/base/buffer.h"
 #include "judge.h"
 
 #include <errno.h>

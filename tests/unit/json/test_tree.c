@@ -1,7 +1,7 @@
-#include "json/check.h"
-#include "json/dump.h"
+#include "core/json/check.h"
+#include "core/json/dump.h"
 
-#include "../plan/fixture.h"
+#include "../v2/fixture.h"
 
 /* Reads a text of a length, called "doc". */
 static enum lq_status read_bytes(struct fixture *fixture, const char *text,

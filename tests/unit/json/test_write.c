@@ -1,7 +1,7 @@
-#include "json/write.h"
+#include "core/json/write.h"
 
-#include "../render/fixture.h"
-#include "base/text.h"
+#include "../output/fixture.h"
+#include "core/base/text.h"
 
 #include <jansson.h>
 

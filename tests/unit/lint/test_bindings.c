@@ -1,6 +1,6 @@
-#include "lint/lint.h"
+#include "compare/lint/lint.h"
 
-#include "../plan/plan_fixture.h"
+#include "../v2/plan_fixture.h"
 
 /* What lint says about a binding on the broker that is not planned, or NULL. */
 static const char *told(struct fixture *fixture,

@@ -1,7 +1,7 @@
-#include "lint/lint.h"
+#include "compare/lint/lint.h"
 
 #include "../limit.h"
-#include "../plan/plan_fixture.h"
+#include "../v2/plan_fixture.h"
 
 static struct lq_lint_report judge(struct fixture *fixture,
                                    const struct lq_entry *entries, size_t count,

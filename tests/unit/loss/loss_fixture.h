@@ -2,8 +2,8 @@
 #ifndef LOSS_FIXTURE_H
 #define LOSS_FIXTURE_H
 
-#include "base/quantity.h"
-#include "loss/loss.h"
+#include "change/loss/loss.h"
+#include "core/base/quantity.h"
 
 #include "../policy/policy_fixture.h"
 

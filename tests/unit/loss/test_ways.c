@@ -1,7 +1,7 @@
 /* One end state, reached in different ways, has the same losses. */
 #include "loss_fixture.h"
 
-#include "base/text.h"
+#include "core/base/text.h"
 
 #define SEEDS 400
 

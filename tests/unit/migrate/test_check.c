@@ -1,7 +1,7 @@
-#include "migrate/check.h"
+#include "change/migrate/check.h"
 
-#include "migrate/capacity.h"
-#include "plan/plan.h"
+#include "change/migrate/capacity.h"
+#include "plan/v2/plan.h"
 
 #include "../policy/policy_fixture.h"
 #include "world.h"

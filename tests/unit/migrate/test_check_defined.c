@@ -1,8 +1,8 @@
 /* What is checked before the queues of a definitions file are replaced. */
-#include "migrate/check.h"
+#include "change/migrate/check.h"
 
-#include "live/planned.h"
-#include "migrate/capacity.h"
+#include "change/migrate/capacity.h"
+#include "core/state/planned.h"
 
 #include "../policy/policy_fixture.h"
 

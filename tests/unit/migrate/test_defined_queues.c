@@ -1,8 +1,8 @@
 /* The planner, with queues of a definitions file. */
-#include "migrate/plan.h"
+#include "change/migrate/plan.h"
 
-#include "policy/pcre.h"
-#include "policy/transition.h"
+#include "core/policy/pcre.h"
+#include "core/policy/transition.h"
 
 #include "world.h"
 

@@ -1,7 +1,7 @@
 /* The disk space that moving messages takes on each node. */
-#include "migrate/disk.h"
+#include "change/migrate/disk.h"
 
-#include "../plan/fixture.h"
+#include "../v2/fixture.h"
 
 #define MIB (UINT64_C(1) << 20)
 #define NODES 3

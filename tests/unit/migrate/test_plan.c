@@ -1,7 +1,7 @@
-#include "migrate/plan.h"
+#include "change/migrate/plan.h"
 
-#include "compare/compare.h"
-#include "plan/plan.h"
+#include "compare/findings/compare.h"
+#include "plan/v2/plan.h"
 
 #include "world.h"
 

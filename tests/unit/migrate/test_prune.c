@@ -1,7 +1,7 @@
 /* What former plans left goes, in an order that can end at any step. */
-#include "prune/plan.h"
+#include "change/prune/plan.h"
 
-#include "plan/plan.h"
+#include "plan/v2/plan.h"
 
 #include "world.h"
 

@@ -1,5 +1,5 @@
 /* Messages that come twice are found, as long as they are not far apart. */
-#include "steps/seen.h"
+#include "change/steps/seen.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,15 +1,15 @@
 /* What prune deletes of definitions, and what it keeps. */
-#include "prune/unwanted.h"
+#include "change/prune/unwanted.h"
 
-#include "base/text.h"
-#include "definitions/definitions.h"
-#include "live/planned.h"
-#include "live/shovel.h"
+#include "core/base/text.h"
+#include "core/state/planned.h"
+#include "core/state/shovel.h"
+#include "plan/definitions/definitions.h"
 
-#include "../plan/fixture.h"
-#include "loss/loss.h"
-#include "prune/find.h"
-#include "steps/deployed.h"
+#include "../v2/fixture.h"
+#include "change/loss/loss.h"
+#include "change/prune/find.h"
+#include "change/steps/deployed.h"
 
 /* JSON, with apostrophes for quotes. */
 #define FILE_OF(exchanges, queues, bindings, policies)                         \

@@ -5,10 +5,10 @@
 #ifndef WORLD_H
 #define WORLD_H
 
-#include "live/planned.h"
-#include "steps/step.h"
+#include "change/steps/step.h"
+#include "core/state/planned.h"
 
-#include "../plan/mirror.h"
+#include "../v2/mirror.h"
 
 #define WORLD_MOST 64
 

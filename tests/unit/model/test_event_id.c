@@ -1,4 +1,4 @@
-#include "model/names.h"
+#include "core/model/names.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,12 +2,12 @@
 #ifndef POLICY_FIXTURE_H
 #define POLICY_FIXTURE_H
 
-#include "live/live.h"
-#include "policy/in_force.h"
+#include "core/policy/in_force.h"
+#include "core/state/live.h"
 
 #include <stdlib.h>
 
-#include "../plan/fixture.h"
+#include "../v2/fixture.h"
 
 /* Ends a pattern so that it takes too many steps: its match is unknown. */
 #define TOO_SLOW ".{0}(()?){30}(*FAIL)"

@@ -1,9 +1,9 @@
-#include "policy/conflict.h"
+#include "core/policy/conflict.h"
 
-#include "plan/plan.h"
+#include "plan/v2/plan.h"
 
 #include "../limit.h"
-#include "../plan/mirror.h"
+#include "../v2/mirror.h"
 #include "policy_fixture.h"
 
 /*

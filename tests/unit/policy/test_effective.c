@@ -1,6 +1,6 @@
-#include "policy/settings.h"
+#include "core/policy/settings.h"
 
-#include "base/text.h"
+#include "core/base/text.h"
 
 #include "policy_fixture.h"
 

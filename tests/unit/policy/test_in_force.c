@@ -1,6 +1,6 @@
-#include "policy/in_force.h"
+#include "core/policy/in_force.h"
 
-#include "base/text.h"
+#include "core/base/text.h"
 
 #include "../limit.h"
 #include "policy_fixture.h"

@@ -1,7 +1,7 @@
-#include "policy/native_retry.h"
+#include "core/policy/native_retry.h"
 
 #include "../limit.h"
-#include "../plan/plan_fixture.h"
+#include "../v2/plan_fixture.h"
 
 static const struct lq_argument *key_of(const struct lq_policy *policy,
                                         const char *key)

@@ -1,8 +1,8 @@
-#include "policy/own_policies.h"
+#include "core/policy/own_policies.h"
 
 #include "../limit.h"
-#include "../plan/plan_fixture.h"
-#include "base/pattern.h"
+#include "../v2/plan_fixture.h"
+#include "core/base/pattern.h"
 
 /* Longer than the name of policies may be. */
 static const char long_name[] = BYTES_200;

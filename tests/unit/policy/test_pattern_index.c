@@ -1,11 +1,11 @@
 /* The index of patterns, and their PCRE 1 spelling, against the matcher. */
 
-#include "base/pattern_index.h"
-#include "base/pcre1.h"
-#include "base/text.h"
-#include "policy/pcre.h"
+#include "core/base/pattern_index.h"
+#include "core/base/pcre1.h"
+#include "core/base/text.h"
+#include "core/policy/pcre.h"
 
-#include "../plan/fixture.h"
+#include "../v2/fixture.h"
 
 #define PATTERNS 400
 #define NAMES 400

@@ -1,6 +1,6 @@
-#include "policy/pcre.h"
+#include "core/policy/pcre.h"
 
-#include "../plan/fixture.h"
+#include "../v2/fixture.h"
 
 #include <stdlib.h>
 

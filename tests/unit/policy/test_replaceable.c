@@ -1,10 +1,10 @@
-#include "policy/replaceable.h"
+#include "core/policy/replaceable.h"
 
-#include "live/planned.h"
-#include "live/shovel.h"
-#include "json/parse.h"
+#include "core/json/parse.h"
+#include "core/state/planned.h"
+#include "core/state/shovel.h"
 
-#include "../plan/mirror.h"
+#include "../v2/mirror.h"
 #include "policy_fixture.h"
 
 /* A classic queue "q" behind exchange "in", which a file makes quorum. */

@@ -1,8 +1,8 @@
 /* Records of files: what is refused, what differs, and what is shown. */
-#include "records/kind.h"
+#include "compare/records/kind.h"
 
-#include "../plan/fixture.h"
-#include "json/dump.h"
+#include "../v2/fixture.h"
+#include "core/json/dump.h"
 
 /* Texts here have ' for ". The hashes are of "hunter2" unless they say else. */
 #define SHA256                                                                 \

@@ -1,9 +1,9 @@
 /* What a rehearsal sends, and what it makes of what comes back. */
-#include "plan/backoff.h"
-#include "plan/plan.h"
-#include "rehearse/part.h"
+#include "change/rehearse/part.h"
+#include "plan/v2/backoff.h"
+#include "plan/v2/plan.h"
 
-#include "../plan/fixture.h"
+#include "../v2/fixture.h"
 
 static const struct lq_target main_queue = {"orders", "q"};
 static const struct lq_target bucket = {"orders.retry.v2", "q.retry.1000ms"};

@@ -1,10 +1,10 @@
 /* What a rehearsal declares, and what it takes over from the real thing. */
-#include "rehearse/scenery.h"
+#include "change/rehearse/scenery.h"
 
-#include "live/source.h"
-#include "plan/plan.h"
+#include "broker/read/source.h"
+#include "plan/v2/plan.h"
 
-#include "../plan/fixture.h"
+#include "../v2/fixture.h"
 
 #include <stdlib.h>
 

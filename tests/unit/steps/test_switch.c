@@ -1,6 +1,6 @@
 /* The state machine of a live switch: every state, reading and kill. */
-#include "steps/switch/decide.h"
-#include "steps/switch/resume.h"
+#include "change/steps/switch/decide.h"
+#include "change/steps/switch/resume.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

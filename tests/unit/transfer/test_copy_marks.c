@@ -1,6 +1,6 @@
-#include "transfer/copy_marks.h"
-#include "transfer/order.h"
-#include "transfer/room.h"
+#include "messages/transfer/copy_marks.h"
+#include "messages/transfer/order.h"
+#include "messages/transfer/room.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

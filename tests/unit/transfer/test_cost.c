@@ -1,4 +1,4 @@
-#include "transfer/cost.h"
+#include "messages/transfer/cost.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-#include "transfer/count.h"
+#include "messages/transfer/count.h"
 
 #include "../still_clock.h"
 

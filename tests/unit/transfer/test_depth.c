@@ -1,4 +1,4 @@
-#include "transfer/depth.h"
+#include "messages/transfer/depth.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-#include "transfer/meter.h"
+#include "messages/transfer/meter.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
-#include "transfer/mover.h"
+#include "messages/transfer/mover.h"
 
-#include "base/clock.h"
+#include "core/base/clock.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-#include "transfer/poll.h"
+#include "messages/transfer/poll.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

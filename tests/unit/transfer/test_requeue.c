@@ -1,4 +1,4 @@
-#include "transfer/requeue.h"
+#include "messages/transfer/requeue.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

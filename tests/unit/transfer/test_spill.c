@@ -1,4 +1,4 @@
-#include "transfer/spill.h"
+#include "messages/transfer/spill.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

@@ -1,0 +1,78 @@
+/* Compares the policies of a plan with a broker's, and sets them. */
+#ifndef LQ_APPLY_POLICIES_H
+#define LQ_APPLY_POLICIES_H
+
+#include "broker/client.h"
+#include "change/apply/policy_order.h"
+#include "core/model/outcome.h"
+#include "core/policy/conflict.h"
+#include "core/policy/own_policies.h"
+
+/* Policies to be set on a broker; results live in the arena of `diags`. */
+struct lq_policy_job {
+    /* set by the caller */
+    const struct lq_topology *topology;
+    struct lq_diags *diags;
+    struct lq_client *client;
+    bool updates; /* a policy of the files may change, even without `wants` */
+    /* set by lq_policy_job_compare() */
+    const struct lq_own_policies *policies;
+    struct lq_policy_step *steps;
+    struct lq_outcome *outcomes;
+    const char *version;  /* of the broker; NULL: not known */
+    bool conflict;        /* something is in the way of one */
+    size_t defined_count; /* the first of `policies` are of definitions files */
+    /* set by lq_policy_job_plan(); without it, they are set as listed */
+    struct lq_policy_order order;
+    struct lq_live
+        after; /* with the plan; zeroed: they concern nothing that exists */
+};
+
+/*
+ * Finds out what setting the policies of the plan's definitions files, and then
+ * lilyq's own, would do on a broker that holds `live`. Its version counts,
+ * whatever `wants` says. Without `wants`, lilyq has no policies of its own, and
+ * an existing policy that differs is a conflict. A conflict is reported, and is
+ * no failure. LQ_OK, LQ_INVALID, LQ_REFUSED (policies are not shown) or
+ * LQ_NOMEM.
+ */
+enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
+                                     const struct lq_topology *plan,
+                                     const struct lq_policy_wants *wants,
+                                     const struct lq_live *live) LQ_CHECK;
+
+/* Notes a conflict of the policy at `index`, unless it has one. */
+void lq_policy_job_mark_conflict(struct lq_policy_job *job, size_t index,
+                                 const char *reason);
+
+/* The same, and reports it. */
+void lq_policy_job_refuse(struct lq_policy_job *job, size_t index,
+                          const char *reason, const char *advice);
+
+/*
+ * After the comparison: finds the order and the result of the writes on a
+ * broker that holds `live`, and is to get `plan`. Warns where a file's policy
+ * displaces another, or is outranked. LQ_OK or LQ_NOMEM.
+ */
+enum lq_status lq_policy_job_plan(struct lq_policy_job *job,
+                                  const struct lq_topology *plan,
+                                  const struct lq_live *live) LQ_CHECK;
+
+/*
+ * Creates and updates policies one by one, up to the first failure; with a
+ * conflict it does nothing. It leaves out those that wait for their routes.
+ * LQ_OK, LQ_REFUSED (a conflict, a failure or a stop), LQ_LOST, LQ_INVALID or
+ * LQ_NOMEM.
+ */
+enum lq_status lq_policy_job_set(struct lq_policy_job *job) LQ_CHECK;
+
+/* The same for those that have waited. */
+enum lq_status lq_policy_job_set_late(struct lq_policy_job *job) LQ_CHECK;
+
+/* Marks the policies that would be set as pending. */
+void lq_policy_job_leave_pending(struct lq_policy_job *job);
+
+/* Whether a policy was set, or may have been. */
+bool lq_policy_job_wrote(const struct lq_policy_job *job);
+
+#endif

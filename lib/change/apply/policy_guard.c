@@ -1,0 +1,246 @@
+#include "change/apply/policy_guard.h"
+
+#include "core/base/text.h"
+#include "core/state/planned.h"
+
+/* Counts the backlog of a link or shovel. Whether the user agrees to its loss.
+ */
+static bool agrees_to(struct lq_drop_consent *consent, const char *vhost,
+                      const char *id, uint64_t messages)
+{
+    lq_drop_sum_add(&consent->lost, vhost, id, messages);
+    lq_drop_sum_add(&consent->at_risk, vhost, id, messages);
+    return messages == 0 || lq_drop_is_agreed(consent);
+}
+
+/* Judges the links of the exchange that a loss names. */
+static void judge_links(const struct lq_backlogs *backlogs,
+                        const struct lq_vhost_change *change,
+                        struct lq_message_loss *loss,
+                        struct lq_drop_consent *consent)
+{
+    const struct lq_queue_graph *const last =
+        lq_array_at(&change->states, change->states.count - 1);
+    const char *const policy = loss->cause.policy;
+
+    for (size_t i = 0; i < backlogs->links.count; ++i) {
+        struct lq_link_backlog *const link = lq_array_at(&backlogs->links, i);
+
+        if (link->reported || !lq_str_equal(link->exchange, loss->queue) ||
+            !lq_str_equal(link->vhost, backlogs->client->vhost)) {
+            continue;
+        }
+        const char *const text =
+            lq_format(change->arena, "the change %s", link->text);
+
+        link->reported = true;
+        /* nobody can agree to an unknown number, but a deletion can wait */
+        if (link->messages.value > 0 ||
+            (!link->messages.known &&
+             !lq_policy_named(&last->policies, policy))) {
+            lq_loss_report(change, loss, text,
+                           link->messages.known &&
+                               agrees_to(consent, link->vhost, link->id,
+                                         link->messages.value),
+                           backlogs->client->diags);
+        } else {
+            lq_warning(backlogs->client->diags, NULL, "policy '%s': %s", policy,
+                       text);
+        }
+    }
+}
+
+enum lq_status lq_change_guard(struct lq_session *session,
+                               const struct lq_vhost_change *change,
+                               bool may_spend, struct lq_drop_consent *consent,
+                               struct lq_array *out)
+{
+    struct lq_backlogs backlogs = {.client = session->client};
+    enum lq_status status = lq_losses_count(session, change, may_spend, out);
+
+    if (status == LQ_OK) {
+        lq_losses_judge(change, out, consent, session->diags);
+    }
+    for (size_t i = 0; status == LQ_OK && i < out->count; ++i) {
+        struct lq_message_loss *const loss = lq_array_at(out, i);
+
+        if (loss->kind == LQ_LOSS_LINK) {
+            status = lq_backlogs_read(&backlogs);
+            judge_links(&backlogs, change, loss, consent);
+        }
+    }
+    return lq_arena_status(change->arena, status);
+}
+
+void lq_live_take_operator_policy(struct lq_live *live,
+                                  const struct lq_record *record, bool deletes)
+{
+    const struct lq_array old = live->operator_policies;
+    struct lq_policy wanted;
+    const struct lq_live_policy *policy =
+        !deletes && lq_record_policy(record, live->arena, &wanted)
+            ? lq_live_policy_of(&wanted, live->arena)
+            : NULL;
+
+    lq_array_init(&live->operator_policies, old.item_size);
+    if (policy) {
+        lq_array_add(&live->operator_policies, &policy, live->arena);
+    }
+    for (size_t i = 0; i < old.count; ++i) {
+        policy = lq_live_policy_at(&old, i);
+        if (!lq_json_text_is(record->fields, "name", policy->name)) {
+            lq_array_add(&live->operator_policies, &policy, live->arena);
+        }
+    }
+}
+
+enum lq_status lq_policy_require_tag(const struct lq_client *client,
+                                     const char *verb)
+{
+    const char *lack = NULL;
+    const enum lq_status status =
+        lq_management_find_tag(client->management, "policymaker", &lack);
+
+    if (status != LQ_OK || !lack || !*lack) {
+        return status;
+    }
+    lq_error(client->diags, NULL, "cannot %s policies; %s", verb, lack);
+    return LQ_REFUSED;
+}
+
+/* Makes a conflict of the write that a refused loss names. */
+static void mark_conflict(struct lq_policy_job *job,
+                          struct lq_records_job *records,
+                          const struct lq_array *operators,
+                          const struct lq_message_loss *loss)
+{
+    job->conflict = true;
+    for (size_t i = 0; i < job->order.count; ++i) {
+        const struct lq_policy *const policy = job->order.writes[i]->wanted;
+
+        if (lq_str_equal_or_null(policy->name, loss->cause.policy)) {
+            lq_policy_job_mark_conflict(
+                job, (size_t)(policy - job->policies->list), loss->refusal);
+        }
+    }
+    for (size_t i = 0; loss->cause.policy && i < operators->count; ++i) {
+        struct lq_record_step *const step = lq_array_pointer(operators, i);
+
+        if (lq_json_text_is(step->record->fields, "name", loss->cause.policy)) {
+            lq_records_mark_conflict(records, step, loss->refusal);
+        }
+    }
+}
+
+enum lq_status lq_policy_guard(struct lq_policy_job *job,
+                               struct lq_records_job *records,
+                               const struct lq_topology *plan,
+                               const struct lq_live *live,
+                               struct lq_drop_consent *consent)
+{
+    struct lq_arena *const arena = job->diags->arena;
+    struct lq_array operators = {.item_size = sizeof(void *)};
+    struct lq_live after = job->after.arena ? job->after : *live;
+    struct lq_session session = {.client = NULL};
+    struct lq_array losses;
+
+    for (struct lq_record_step *step =
+             lq_map_get(&records->pending, job->client->vhost);
+         step; step = step->next) {
+        if (step->record->kind == LQ_RECORD_OPERATOR_POLICY &&
+            step->outcome.result == LQ_PENDING) {
+            lq_live_take_operator_policy(&after, step->record, false);
+            lq_array_add(&operators, &step, arena);
+        }
+    }
+    if (!job->after.arena && operators.count == 0) {
+        return LQ_OK;
+    }
+    struct lq_vhost_change change =
+        lq_vhost_change_of(live, lq_whole(plan), arena);
+
+    /* operator policies are written after the policies of the plan */
+    if (job->after.arena && operators.count > 0) {
+        lq_vhost_change_add(&change, &job->after);
+    }
+    lq_vhost_change_add(&change, &after);
+    lq_session_use(&session, job->client);
+    const enum lq_status status =
+        lq_change_guard(&session, &change, false, consent, &losses);
+
+    lq_session_close(&session);
+    for (size_t i = 0; i < losses.count; ++i) {
+        const struct lq_message_loss *const loss = lq_array_at(&losses, i);
+
+        if (loss->refusal) {
+            mark_conflict(job, records, &operators, loss);
+        }
+    }
+    if (!job->conflict) {
+        lq_losses_warn(&losses, job->diags);
+    }
+    return status;
+}
+
+/* Refuses the step for each loss, or warns of it. */
+static void judge_record(struct lq_records_job *records,
+                         struct lq_record_step *step,
+                         struct lq_drop_consent *consent,
+                         const struct lq_array *losses)
+{
+    struct lq_arena *const arena = records->diags->arena;
+    const struct lq_record *const record = step->record;
+
+    for (size_t i = 0; i < losses->count; ++i) {
+        struct lq_link_backlog *const loss = lq_array_pointer(losses, i);
+        const char *const id =
+            loss->id ? loss->id : lq_format(arena, "%zu %s", i, record->id);
+
+        if (!loss->reported && !agrees_to(consent, loss->id ? loss->vhost : "",
+                                          id, loss->messages.value)) {
+            lq_records_refuse(records, step,
+                              lq_format(arena,
+                                        "writing it %s; that needs '--expect'",
+                                        loss->text));
+        } else if (!loss->reported) {
+            lq_warning(records->diags, &record->place, "%s: writing it %s",
+                       lq_record_label(record, arena), loss->text);
+        }
+        loss->reported = true;
+    }
+}
+
+enum lq_status lq_parameter_guard(struct lq_records_job *records,
+                                  struct lq_drop_consent *consent,
+                                  struct lq_backlogs *backlogs,
+                                  const struct lq_topology *plan,
+                                  const struct lq_live *live)
+{
+    struct lq_arena *const arena = records->diags->arena;
+    struct lq_live after = {.arena = NULL};
+    enum lq_status status = LQ_OK;
+
+    for (struct lq_record_step *step = lq_map_get(&records->pending, "");
+         step && status == LQ_OK; step = step->next) {
+        const struct lq_record *const record = step->record;
+        const json_t *const value = json_object_get(step->body, "value");
+        struct lq_array losses = {.item_size =
+                                      sizeof(struct lq_link_backlog *)};
+
+        /* a new shovel has no queue yet */
+        if (lq_str_equal(record->vhost, live->vhost) &&
+            (step->actual || !json_object_get(value, "src-uri"))) {
+            status = lq_record_backlogs(
+                backlogs, step->actual ? step->actual : record, &losses);
+        }
+        if (status == LQ_OK && json_object_get(value, "dest-exchange")) {
+            if (!after.arena) {
+                status = lq_live_as_planned(plan, live, arena, &after);
+            }
+            status = lq_worse(
+                status, lq_shovel_discards(backlogs, value, &after, &losses));
+        }
+        judge_record(records, step, consent, &losses);
+    }
+    return lq_arena_status(arena, status);
+}

@@ -1,0 +1,245 @@
+/* Pairs the objects of each state with those before the run, and checks them.
+ */
+#include "change/loss/search.h"
+
+#include "core/base/text.h"
+
+void lq_vhost_change_add(struct lq_vhost_change *change,
+                         const struct lq_live *live)
+{
+    struct lq_arena *const arena = change->arena;
+    const struct lq_live *const copy = lq_clone(arena, live, sizeof(*live));
+    struct lq_queue_graph graph;
+
+    if (!arena->failed && lq_queue_graph_build(copy, arena, &graph) == LQ_OK) {
+        lq_array_add(&change->states, &graph, arena);
+    }
+}
+
+struct lq_vhost_change lq_vhost_change_of(const struct lq_live *before,
+                                          const struct lq_topology *plan,
+                                          struct lq_arena *arena)
+{
+    struct lq_vhost_change change = {
+        arena,
+        plan,
+        {.item_size = sizeof(struct lq_queue_graph)},
+        .waiting.arena = arena};
+    struct lq_waiting *const all =
+        lq_alloc_array(arena, before->queues.count, sizeof(*all));
+
+    for (size_t i = 0; all && i < before->queues.count; ++i) {
+        const struct lq_live_queue *const queue = lq_live_queue_at(before, i);
+
+        all[i].counted = queue->counted;
+        all[i].messages = queue->messages;
+        lq_map_keep(&change.waiting, queue->name, &all[i]);
+    }
+    lq_vhost_change_add(&change, before);
+    return change;
+}
+
+/* Whether a list of lq_policies_possible() has a policy. */
+static bool has_policy(const struct lq_array *list, const void *policy)
+{
+    bool has = false;
+
+    for (size_t i = 0; i < list->count; ++i) {
+        has |= lq_array_pointer(list, i) == policy;
+    }
+    return has;
+}
+
+/* Checks a queue and its sources while the graphs have these changed nodes. */
+static void check_under(struct loss_search *search,
+                        const struct lq_queue_node *from,
+                        const struct lq_queue_node *to)
+{
+    struct lq_queue_node *const was =
+        lq_graph_node(search->before, from->queue->name);
+    struct lq_queue_node *const will =
+        lq_graph_node(search->after, to->queue->name);
+    const struct lq_queue_node saved[] = {*was, *will};
+    const struct lq_array *const arrivals =
+        &lq_later_queue(search, will)->arrivals;
+
+    *was = *from;
+    *will = *to;
+    lq_queue_losses(search, was, will);
+    for (size_t i = 0; i < arrivals->count; ++i) {
+        const struct loss_arrival *const arrival = lq_array_at(arrivals, i);
+
+        lq_queue_losses(search, arrival->part.node,
+                        lq_graph_node(search->after, arrival->source));
+    }
+    *was = saved[0];
+    *will = saved[1];
+}
+
+/*
+ * Checks a queue with each policy, or operator policy, that may be in force
+ * before and afterwards. A doubt that the run does not touch is no change.
+ */
+static void check_ties(struct loss_search *search,
+                       const struct lq_queue_node *was,
+                       const struct lq_queue_node *will, bool of_operator)
+{
+    const struct lq_array olds = lq_policies_possible(
+        &search->before->policies, of_operator, was->queue, search->arena);
+    const struct lq_array nexts = lq_policies_possible(
+        &search->after->policies, of_operator, will->queue, search->arena);
+
+    for (size_t i = 0; nexts.count > 0 && i < olds.count * nexts.count; ++i) {
+        const struct lq_live_policy *const old =
+            lq_array_pointer(&olds, i / nexts.count);
+        const struct lq_live_policy *const next =
+            lq_array_pointer(&nexts, i % nexts.count);
+
+        if (has_policy(&nexts, old) && has_policy(&olds, next)) {
+            continue;
+        }
+        const struct lq_live_policy *const rival =
+            old && next ? lq_policy_named(&search->after->policies, old->name)
+                        : NULL;
+        const struct lq_queue_node from =
+            lq_node_under(search->before, was, of_operator, old);
+        const struct lq_queue_node to =
+            lq_node_under(search->after, will, of_operator, next);
+
+        if (rival && rival != next && has_policy(&nexts, rival)) {
+            search->tie = lq_format(
+                search->arena,
+                "policies '%s' and '%s' match '%s' with the same "
+                "priority, so the broker may put '%s' in force; then ",
+                old->name, next->name, will->queue->name, next->name);
+        }
+        check_under(search, &from, &to);
+        search->tie = NULL;
+    }
+}
+
+/* Pairs the queues of both states, and lists the `changed`. */
+static void pair_queues(struct loss_search *search)
+{
+    const struct lq_queue_graph *const before = search->before;
+    const struct lq_queue_graph *const after = search->after;
+
+    for (size_t i = 0; i < before->count; ++i) {
+        const struct lq_queue_node *const was = &before->nodes[i];
+        const char *const name = was->queue->name;
+        const char *const new_name =
+            lq_waiting_in(search->change, name)->new_name;
+        const struct lq_queue_node *const same = lq_graph_node(after, name);
+        const struct lq_queue_node *const will =
+            same || !new_name ? same : lq_graph_node(after, new_name);
+
+        if (will && !(same && lq_later_queue(search, will)->was)) {
+            lq_later_queue(search, will)->was = was;
+        }
+        if (!same || lq_risks_of(&was->facts, &same->facts) ||
+            lq_rerouted_by(&was->facts, &same->facts)) {
+            lq_array_add(&search->changed, &name, search->arena);
+        }
+    }
+}
+
+/*
+ * An exchange may lose its alternate exchange, and any change of the policies
+ * in force restarts its federation links.
+ */
+static void check_exchange(struct loss_search *search, const char *name)
+{
+    const struct lq_queue_facts was = {
+        .in_force = lq_policies_find(&search->before->policies,
+                                     LQ_TARGET_EXCHANGE, name)};
+    const struct lq_queue_facts will = {
+        .in_force = lq_policies_find(&search->after->policies,
+                                     LQ_TARGET_EXCHANGE, name)};
+    const struct lq_loss_cause cause =
+        lq_cause_of(search, &was, &will, "alternate-exchange");
+    const char *const old = lq_router_alternate(search->before->router, name);
+    const char *const next = lq_router_alternate(search->after->router, name);
+
+    if (!lq_str_equal_or_null(old, next)) {
+        search->alternate = cause;
+        if (old &&
+            lq_router_route(search->before->router, old, LQ_ANY_KEY).routed !=
+                LQ_MATCH_NO &&
+            !lq_is_routed(search->after, name, LQ_ANY_KEY)) {
+            lq_loss_add(
+                search,
+                (struct lq_message_loss){
+                    LQ_LOSS_ALTERNATE, name,
+                    lq_format(search->arena,
+                              "exchange '%s' loses its alternate exchange "
+                              "'%s', so what no binding matches %s dropped",
+                              name, old, next ? "may be" : "is"),
+                    .cause = cause});
+        }
+    }
+    if (cause.policy && lq_policy_federates(was.in_force.policy.policy)) {
+        lq_loss_add(search, (struct lq_message_loss){LQ_LOSS_LINK, name,
+                                                     .cause = cause});
+    }
+}
+
+static void check_state(struct loss_search *search)
+{
+    const struct lq_queue_graph *const after = search->after;
+    struct departure backlog;
+
+    pair_queues(search);
+    for (size_t i = 0; i < after->live->exchanges.count; ++i) {
+        const char *const name = lq_live_exchange_at(after->live, i)->name;
+
+        if (lq_live_exchange(search->before->live, name)) {
+            check_exchange(search, name);
+        }
+    }
+    for (size_t i = 0; i < after->count; ++i) {
+        if (search->queues[i].was) {
+            lq_departure_find(search, search->queues[i].was, &after->nodes[i],
+                              &backlog);
+            lq_arrivals_add(search, &backlog);
+        }
+    }
+    for (size_t i = 0; i < after->count; ++i) {
+        const struct lq_queue_node *const was = search->queues[i].was;
+        const struct lq_queue_node *const will = &after->nodes[i];
+
+        if (was && !(was->facts.policies_known && will->facts.policies_known)) {
+            check_ties(search, was, will, false);
+            check_ties(search, was, will, true);
+        }
+        lq_queue_losses(search, was, will);
+        if (was && search->is_last) {
+            lq_queue_later_losses(search, was, will);
+        }
+    }
+}
+
+struct lq_array lq_losses_find(const struct lq_vhost_change *change)
+{
+    struct lq_arena *const arena = change->arena;
+    const struct lq_queue_graph *const states = change->states.items;
+    struct lq_array losses = {.item_size = sizeof(struct lq_message_loss)};
+
+    for (size_t i = 1; i < change->states.count; ++i) {
+        struct loss_search search = {
+            change,
+            arena,
+            states,
+            &states[i],
+            i + 1 == change->states.count,
+            lq_alloc_array(arena, states[i].count, sizeof(*search.queues)),
+            .changed.item_size = sizeof(const char *),
+            .losses = losses,
+            .said.arena = arena};
+
+        if (!arena->failed) {
+            check_state(&search);
+        }
+        losses = search.losses;
+    }
+    return losses;
+}

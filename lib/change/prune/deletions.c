@@ -1,0 +1,58 @@
+#include "change/prune/deletions.h"
+
+#include "core/base/text.h"
+
+#include <string.h>
+
+void lq_deletions_count(struct lq_change_plan *plan, struct lq_arena *arena)
+{
+    size_t counts[LQ_STEP_KIND_COUNT] = {0};
+    const char *text = NULL;
+
+    for (size_t i = 0; i < plan->steps.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&plan->steps, i);
+
+        counts[step->kind] += step->prunes;
+    }
+    for (enum lq_step_kind kind = 0; kind < LQ_STEP_KIND_COUNT; ++kind) {
+        if (lq_step_deletes(kind) && counts[kind] > 0) {
+            const char *const part =
+                lq_counted(arena, counts[kind], lq_step_object(kind));
+
+            plan->deletion_count += counts[kind];
+            text = text ? lq_format(arena, "%s, %s", text, part) : part;
+        }
+    }
+    plan->deletions = text;
+    plan->report.queues = counts[LQ_STEP_DELETE_QUEUE];
+}
+
+void lq_deletions_add(struct lq_buffer *lines, const struct lq_step *step,
+                      bool is_certain)
+{
+    const char *const text = lq_step_text_in_vhost(step, lines->arena);
+
+    if (lq_step_deletes(step->kind)) {
+        /* the past tense takes the place of the step's first word */
+        lq_buffer_add(lines, lq_format(lines->arena, "%s%s%s\n",
+                                       is_certain ? "" : "may have ",
+                                       step->binding ? "unbound" : "deleted",
+                                       text + strcspn(text, " ")));
+    }
+}
+
+void lq_deletions_add_stopped(struct lq_buffer *lines,
+                              const struct lq_steps *steps, size_t done,
+                              const struct lq_live *now)
+{
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(steps, i);
+
+        if (i > done && (step->record || step->kind != step[-1].kind)) {
+            break;
+        }
+        if (i < done || !now || !lq_live_exchange(now, step->name)) {
+            lq_deletions_add(lines, step, i < done || now);
+        }
+    }
+}

@@ -1,0 +1,24 @@
+/* Says in words what a prune will delete, and what it has deleted. */
+#ifndef LQ_PRUNE_DELETIONS_H
+#define LQ_PRUNE_DELETIONS_H
+
+#include "change/steps/plan.h"
+
+/* Sets `deletions`, their count and `report.queues` of a plan from its
+ * steps. */
+void lq_deletions_count(struct lq_change_plan *plan, struct lq_arena *arena);
+
+/* Adds a line such as "deleted queue 'a'", if the step deletes or unbinds. */
+void lq_deletions_add(struct lq_buffer *lines, const struct lq_step *step,
+                      bool is_certain);
+
+/*
+ * The same for `steps` that failed after the first `done`. Neighbours of one
+ * kind run together, so each of them may have succeeded beside the failure.
+ * If they delete exchanges, a reading `now` tells which have; else it is NULL.
+ */
+void lq_deletions_add_stopped(struct lq_buffer *lines,
+                              const struct lq_steps *steps, size_t done,
+                              const struct lq_live *now);
+
+#endif

@@ -1,0 +1,258 @@
+#include "change/prune/find.h"
+
+#include "change/prune/renamed.h"
+#include "change/prune/retire.h"
+#include "change/prune/unwanted.h"
+#include "change/steps/change.h"
+#include "compare/findings/chosen.h"
+#include "compare/findings/compare.h"
+#include "compare/findings/defined.h"
+#include "compare/findings/listed.h"
+#include "compare/findings/retirement.h"
+#include "compare/findings/skipped.h"
+#include "core/base/text.h"
+#include "core/policy/options.h"
+#include "core/state/planned.h"
+#include "core/state/system.h"
+
+/* Whether entries alone, without an earlier plan, do not tell whose it is. */
+static bool is_stray(const struct lq_finding *finding)
+{
+    return lq_finding_is_foreign(finding) ||
+           finding->code == LQ_BINDING_DUPLICATE ||
+           finding->code == LQ_OWN_POLICY_ORPHANED ||
+           (lq_finding_mender(finding) == LILYQ_MENDS_PRUNE &&
+            lq_finding_is_of_gone(finding) && !lq_is_unwanted(finding));
+}
+
+bool lq_needs_claim(const struct lq_finding *finding)
+{
+    return !finding->is_listed &&
+           (is_stray(finding) ||
+            (finding->code == LQ_BINDING_LEFT && finding->logical &&
+             finding->role == LQ_ROLE_MAIN));
+}
+
+/* Whether a stray goes: the user claims the vhost, and nobody else the stray.
+ */
+static bool is_claimed(const struct lq_prune_case *about,
+                       const struct lq_finding *finding)
+{
+    return about->prunes_entries && !about->before && is_stray(finding) &&
+           !(lq_finding_is_foreign(finding) && finding->logical &&
+             lq_map_get(&about->accepting, finding->logical->entry->name)) &&
+           !lq_finding_other_owner(finding, about->live, about->plan->owner);
+}
+
+/* Whether `only` names the entry of a finding, which the plan may lack. */
+static bool is_of_named_entry(const char *const *only,
+                              const struct lq_finding *finding,
+                              struct lq_arena *arena)
+{
+    for (; *only; ++only) {
+        if (lq_is_queue_of(finding->retired ? finding->retired : finding->name,
+                           *only, arena) ||
+            (!lq_finding_is_of_gone(finding) &&
+             lq_str_equal(finding->logical->entry->name, *only))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether an entry's former bucket has stayed, since it still gets retries. */
+static bool is_retired_bucket(const struct lq_prune_case *about,
+                              const struct lq_finding *finding)
+{
+    return finding->resource == LQ_QUEUE && finding->is_listed &&
+           (lq_map_get(&about->fed, finding->name) ||
+            (lq_was_retired(about, finding->name) &&
+             !lq_live_bindings_to(about->live, finding->name)));
+}
+
+/* Adds the bindings to a queue, whoever has made them, but an owner. */
+static void add_bindings_to(const struct lq_prune_case *about,
+                            const struct lq_finding *queue, struct lq_diff *out)
+{
+    const struct lq_live *const live = about->live;
+    struct lq_finding found = {.resource = LQ_BINDING,
+                               .name = queue->name,
+                               .is_listed = queue->is_listed};
+
+    for (const struct lq_live_binding *at =
+             lq_live_bindings_to(live, queue->name);
+         at; at = at->next) {
+        found.binding = lq_planned_binding_of(at, live->arena);
+        if (found.binding && !lq_is_system_binding(live, at) &&
+            !lq_finding_other_owner(&found, live, about->plan->owner)) {
+            lq_diff_add(out, &found, live->arena);
+        }
+    }
+}
+
+/* The queues that lose all their bindings, as struct lq_finding by name. */
+static struct lq_map find_retired(const struct lq_prune_case *about,
+                                  const struct lq_diff *files)
+{
+    const struct lq_live *const live = about->live;
+    struct lq_map retired = {.arena = live->arena};
+
+    for (size_t i = 0; i < files->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(files, i);
+
+        if (at->is_listed && at->resource == LQ_QUEUE &&
+            (lq_left_queue_is_busy(about, lq_live_queue(live, at->name),
+                                   false) ||
+             lq_was_retired(about, at->name) ||
+             lq_is_retired(about, at->name))) {
+            lq_map_keep(&retired, at->name, at);
+        }
+    }
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        const struct lq_finding found = {
+            .resource = LQ_QUEUE, .name = lq_live_queue_at(live, i)->name};
+
+        if (lq_is_retired(about, found.name)) {
+            lq_map_keep(&retired, found.name,
+                        lq_clone(live->arena, &found, sizeof(found)));
+        }
+    }
+    return retired;
+}
+
+/* Keeps the findings that are neither about a retired queue nor its bindings.
+ */
+static void drop_retired(const struct lq_map *retired, struct lq_diff *diff)
+{
+    const struct lq_diff all = *diff;
+
+    *diff = (struct lq_diff){.findings.item_size = sizeof(struct lq_finding)};
+    for (size_t i = 0; i < all.findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(&all, i);
+
+        if (!((at->resource == LQ_QUEUE || (at->binding && !at->to_exchange)) &&
+              lq_map_get(retired, at->name))) {
+            lq_diff_add(diff, at, retired->arena);
+        }
+    }
+}
+
+/*
+ * Spares what skipped files have.
+ * Saved steps against an earlier file may delete it: the skipped file may be
+ * that earlier file, whose name they lack.
+ */
+static void spare_skipped(const struct lq_prune_case *about,
+                          struct lq_diff *diff)
+{
+    struct lq_arena *const arena = about->live->arena;
+    const struct lq_diff all = *diff;
+    struct lq_diff spared = {.counts = {0}};
+
+    for (size_t i = 0; i < all.findings.count; ++i) {
+        lq_diff_add(&spared, lq_diff_at(&all, i), arena);
+    }
+    lq_diff_spare_skipped(lq_whole(about->plan), about->live, &spared);
+    *diff = (struct lq_diff){.counts = {0}};
+    for (size_t i = 0; i < spared.findings.count; ++i) {
+        const struct lq_finding *at = lq_diff_at(&spared, i);
+
+        if (at->code == LQ_OBJECT_SKIPPED && about->before && about->reviewed) {
+            const struct lq_step step = lq_deletion_of(at, about->vhost);
+            const struct lq_change *const change =
+                lq_map_get(&about->reviewed->by_id, lq_step_id(&step, arena));
+
+            at = change && change->action == LQ_ACTION_DELETE
+                     ? lq_diff_at(&all, i)
+                     : at;
+        }
+        lq_diff_add(diff, at, arena);
+    }
+}
+
+/* Everything that differs from the earlier plan, or else from the broker. */
+static enum lq_status find_all(const struct lq_prune_case *about,
+                               struct lq_arena *arena, struct lq_diff *out)
+{
+    const struct lq_topology *const plan = lq_whole(about->plan);
+    const struct lq_own_policies *own = NULL;
+    struct lq_diags checked; /* the options are, by now */
+    enum lq_status status = LQ_OK;
+
+    lq_diags_init(&checked, arena);
+    if (plan->owner || about->prunes_entries) {
+        status = lq_own_policies_on(lq_v2_part(plan), about->live,
+                                    about->policies, &checked, &own);
+    }
+    if (status == LQ_OK) {
+        status = about->before
+                     ? lq_change_with_renames(about, arena, out)
+                     : lq_diff_all(plan, about->live, own, arena, out);
+    }
+    if (status == LQ_OK && about->before) {
+        lq_diff_ended_retirements(plan, about->live, arena, out);
+    }
+    if (status == LQ_OK) {
+        status = lq_diff_listed(plan, about->live, &about->renames, out);
+    }
+    if (status == LQ_OK) {
+        lq_diff_mark_moved(&about->moved, out);
+        lq_diff_mark_inherited(about, arena, out);
+        lq_diff_spare_others(plan, about->live, out);
+    }
+    /* otherwise, only leftovers of the plan's own entries are deleted */
+    if (status == LQ_OK && plan->skipped &&
+        (plan->owner || about->owns_vhost || about->before)) {
+        spare_skipped(about, out);
+    }
+    return status;
+}
+
+enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
+                                struct lq_arena *arena, struct lq_diff *files,
+                                struct lq_diff *entries)
+{
+    /* without definitions, the plan is whole, and `only` chooses entries */
+    const char *const *const only = about->plan->whole ? NULL : about->only;
+    struct lq_diff all;
+    const enum lq_status status = find_all(about, arena, &all);
+
+    *files = (struct lq_diff){.findings.item_size = sizeof(struct lq_finding)};
+    *entries = *files;
+    for (size_t i = 0; status == LQ_OK && i < all.findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(&all, i);
+        const bool claimed = is_claimed(about, at);
+
+        if (about->lacks_tag && at->retired) {
+            continue;
+        }
+        if (!claimed && (lq_finding_mender(at) != LILYQ_MENDS_PRUNE ||
+                         (!about->owns_vhost && lq_finding_is_undefined(at)))) {
+            continue;
+        }
+        if (!claimed && !lq_is_unwanted(at) && !is_retired_bucket(about, at)) {
+            lq_diff_add(entries, at, arena);
+        } else if (!only || is_of_named_entry(only, at, arena)) {
+            lq_diff_add(files, at, arena);
+        }
+    }
+    if (about->plan->whole) {
+        lq_diff_keep_part(about->plan, about->only, arena, files);
+    }
+    const struct lq_map retired = find_retired(about, files);
+    if (retired.count > 0) {
+        drop_retired(&retired, files);
+        drop_retired(&retired, entries);
+    }
+    for (size_t i = 0; retired.count > 0 && i < about->live->queues.count;
+         ++i) {
+        const struct lq_finding *const queue =
+            lq_map_get(&retired, lq_live_queue_at(about->live, i)->name);
+
+        if (queue) {
+            lq_diff_add(files, queue, arena);
+            add_bindings_to(about, queue, files);
+        }
+    }
+    return lq_arena_status(arena, status);
+}

@@ -1,0 +1,420 @@
+#include "change/prune/plan.h"
+
+#include "change/prune/find.h"
+#include "change/prune/leftover.h"
+#include "change/prune/unwanted.h"
+#include "compare/findings/compare.h"
+#include "compare/findings/defined.h"
+#include "compare/findings/listed.h"
+#include "compare/findings/unfinished.h"
+#include "core/base/text.h"
+#include "core/model/names.h"
+#include "core/model/removal.h"
+#include "core/state/planned.h"
+
+struct pruner {
+    const struct lq_prune_case *about;
+    struct lq_diags *diags;
+    struct lq_arena *arena;
+    struct lq_steps *steps;
+    size_t errors; /* that `diags` had at the start */
+    struct lq_leftovers left;
+};
+
+/* A plan with definitions is its chosen part already. */
+static bool is_chosen(const struct pruner *pruner,
+                      const struct lq_logical *logical)
+{
+    return pruner->about->plan->entries ||
+           lq_left_is_chosen(&pruner->left, logical);
+}
+
+/* Reports the bindings that stay; an error if their queue would not. */
+static void check_kept(const struct pruner *pruner)
+{
+    const struct lq_kept_binding *const kept = pruner->left.kept.items;
+
+    for (size_t i = 0; i < pruner->left.kept.count; ++i) {
+        const char *const queue = kept[i].binding->destination;
+        const char *const why = kept[i].why;
+
+        if (why && lq_map_get(&pruner->left.queues, queue)) {
+            lq_error(pruner->diags, NULL, "cannot delete queue '%s': %s", queue,
+                     why);
+        } else if (!pruner->about->quiet) {
+            lq_warning(
+                pruner->diags, NULL,
+                "queue '%s' stays bound to exchange '%s' with key '%s': %s",
+                queue, kept[i].binding->source, kept[i].binding->routing_key,
+                why ? why
+                    : "if a former plan had that key, name its file with "
+                      "'--against'; or else use '--owns-vhost --only ENTRY'");
+            if (!why) {
+                lq_warning_about(
+                    pruner->diags, LQ_HARM_OTHER,
+                    lq_format(pruner->arena,
+                              "'%s' stays bound to exchange '%s' with key ",
+                              queue, kept[i].binding->source),
+                    kept[i].binding->routing_key,
+                    ": '--against EARLIER' unbinds a former key");
+            }
+        }
+    }
+}
+
+/* A temporary queue still needs its queue, and the routes of both plans. */
+static void check_migrations(const struct pruner *pruner,
+                             const struct lq_topology *plan)
+{
+    const struct lq_live *const live = pruner->about->live;
+
+    for (size_t i = 0; plan && i < plan->queue_count; ++i) {
+        const char *const temporary = lq_name_join(
+            pruner->arena, plan->queues[i].name, LQ_TEMPORARY_SUFFIX);
+
+        if (is_chosen(pruner, plan->queues[i].logical) &&
+            (lq_live_queue(live, temporary) ||
+             lq_live_bindings_to(live, temporary))) {
+            lq_error(pruner->diags, NULL,
+                     "an earlier 'lilyq migrate' did not finish, and queue "
+                     "'%s' may have messages: resume the migration first, "
+                     "with the same file",
+                     temporary);
+        }
+    }
+}
+
+/* The same for a queue that has left the files of its owner. */
+static void check_left_migrations(const struct pruner *pruner)
+{
+    const struct lq_live *const live = pruner->about->live;
+    struct lq_array queues = {.item_size = sizeof(struct lq_queue)};
+
+    for (size_t i = 0; pruner->about->plan->owner && i < live->queues.count;
+         ++i) {
+        const char *const name =
+            lq_original_name(lq_live_queue_at(live, i)->name, pruner->arena);
+
+        if (name && lq_queue_has_left(pruner->about->plan, live, name) &&
+            !lq_map_get(&pruner->left.queues,
+                        lq_live_queue_at(live, i)->name)) {
+            lq_array_add(&queues, &(struct lq_queue){.name = name},
+                         pruner->arena);
+        }
+    }
+    check_migrations(pruner,
+                     &(struct lq_topology){.queues = queues.items,
+                                           .queue_count = queues.count});
+}
+
+/* Adds an error for each binding by which others use what goes. */
+static void check_bindings(const struct pruner *pruner)
+{
+    const struct lq_live *const live = pruner->left.live;
+
+    for (size_t i = 0; i < live->bindings.count; ++i) {
+        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
+        const bool touches = lq_map_get(
+            at->to_exchange ? &pruner->left.exchanges : &pruner->left.queues,
+            at->destination);
+
+        if (touches && *at->source != '\0' && !lq_name_is_road(at->source) &&
+            !lq_left_goes(&pruner->left, at)) {
+            lq_error(
+                pruner->diags, NULL,
+                "cannot delete %s '%s': no plan has its binding to exchange "
+                "'%s' with key '%s'; remove that binding if nobody needs it, "
+                "or else add the name to %s",
+                at->to_exchange ? "exchange" : "queue", at->destination,
+                at->source, at->routing_key,
+                lq_removal_key(pruner->about->plan, LQ_FORGET));
+        }
+    }
+}
+
+/* What to do about messages that keep a queue from going; NULL: they do not. */
+static const char *advise(const struct pruner *pruner,
+                          const struct lq_leftover *leaver)
+{
+    const char *const them = lq_it_or_them(leaver->queue->messages);
+
+    if (leaver->phase == LQ_LEFT_BUCKETS) {
+        const struct lq_queue_node *const bucket =
+            lq_graph_node(&pruner->left.graph, leaver->queue->name);
+
+        return bucket->out || (bucket->exchange && !bucket->key)
+                   ? NULL
+                   : "what expires there reaches no queue; bind the main queue "
+                     "to "
+                     "the bucket's dead-letter exchange";
+    }
+    switch (leaver->step.role) {
+    case LQ_ROLE_MAIN:
+        return lq_format(
+            pruner->arena,
+            "let its consumers empty the queue, unbind it with %s or '--retire "
+            "QUEUE', or move %s to its successor with 'lilyq sync "
+            "--rename OLD=NEW'",
+            lq_removal_key(pruner->about->plan, LQ_RETIRE),
+            leaver->queue->messages == 1 ? "the message" : them);
+    case LQ_ROLE_RETRY:
+        return "retries expire into the main queue; let its consumers empty "
+               "both "
+               "queues";
+    case LQ_ROLE_DEAD_LETTER:
+        break;
+    }
+    if (leaver->successor) {
+        return pruner->about->moves_letters
+                   ? NULL
+                   : lq_format(pruner->arena,
+                               "'--move-letters' moves %s to the current "
+                               "dead-letter queue",
+                               them);
+    }
+    return lq_format(
+        pruner->arena,
+        "replay or discard %s with 'lilyq dlq' and the file that had the entry",
+        them);
+}
+
+static void check_queue(const struct pruner *pruner,
+                        const struct lq_leftover *leaver)
+{
+    const struct lq_live_queue *const live = leaver->queue;
+    const char *const name = live->name;
+    const char *const advice =
+        live->messages > 0 ? advise(pruner, leaver) : NULL;
+    const char *const need = lq_left_needs(&pruner->left, "", name);
+
+    if (need) {
+        lq_error(pruner->diags, NULL, "cannot delete queue '%s': %s", name,
+                 need);
+    }
+    if (!live->counted && !pruner->about->predicts) {
+        lq_error(pruner->diags, NULL,
+                 "the management API does not say what queue '%s' holds", name);
+    } else if (live->consumers > 0) {
+        lq_error(pruner->diags, NULL,
+                 "queue '%s' has %s: stop %s first, unless the queue is "
+                 "another plan's; or add its name to %s, which unbinds it, or "
+                 "to %s, which leaves it as it is",
+                 name, lq_counted(pruner->arena, live->consumers, "consumer"),
+                 lq_it_or_them(live->consumers),
+                 lq_removal_key(pruner->about->plan, LQ_RETIRE),
+                 lq_removal_key(pruner->about->plan, LQ_FORGET));
+    } else if (advice) {
+        lq_error(pruner->diags, NULL,
+                 "queue '%s' has %s: %s; to leave it as it is, add its name to "
+                 "%s",
+                 name, lq_counted(pruner->arena, live->messages, "message"),
+                 advice, lq_removal_key(pruner->about->plan, LQ_FORGET));
+    }
+}
+
+/*
+ * What is planned has to be there before what it replaces goes, and must no
+ * longer need that.
+ */
+static enum lq_status check_plan(const struct pruner *pruner)
+{
+    static const char *const nouns[] = {[LQ_EXCHANGE] = "exchange",
+                                        [LQ_QUEUE] = "queue",
+                                        [LQ_BINDING] = "the binding of queue",
+                                        [LQ_POLICY] = "policy"};
+    const struct lq_prune_case *const about = pruner->about;
+    struct lq_diff diff;
+    const enum lq_status status =
+        lq_diff(about->plan, about->live, pruner->arena, &diff);
+
+    lq_diff_defined_policies(about->plan, about->live, pruner->arena, &diff);
+    for (size_t i = 0; i < diff.findings.count && status == LQ_OK; ++i) {
+        const struct lq_finding *const finding = lq_diff_at(&diff, i);
+        const enum lilyq_finding kind = lq_finding_kind(finding->code);
+        const bool harmless =
+            about->plan->entries &&
+            lq_finding_remedy(finding->code) == LQ_REMEDY_LEAVE;
+
+        if (is_chosen(pruner, finding->logical) && !harmless &&
+            (kind == LILYQ_MISSING || kind == LILYQ_DIFFERENT)) {
+            lq_error(pruner->diags, NULL,
+                     "the broker is not as planned yet: %s '%s' is %s; %s",
+                     finding->to_exchange ? "the binding of exchange"
+                                          : nouns[finding->resource],
+                     finding->name, lq_finding_kind_name(kind),
+                     about->plan->entries ? "'lilyq diff' says what to do first"
+                                          : "run 'lilyq migrate' first");
+            break;
+        }
+    }
+    return status;
+}
+
+/*
+ * A part need not have the successor of a binding that goes: any that the whole
+ * plan has at one of its ends.
+ */
+static void check_successors(const struct pruner *pruner)
+{
+    const struct lq_topology *const whole = pruner->about->plan->whole;
+    struct lq_binding_index bound = {pruner->about->live,
+                                     {.arena = pruner->arena}};
+    struct lq_map ends;
+
+    lq_map_init(&ends, pruner->arena);
+    for (size_t i = 0; i < pruner->steps->items.count; ++i) {
+        const struct lq_binding *const at =
+            lq_step_at(pruner->steps, i)->binding;
+
+        if (at) {
+            lq_map_keep(&ends, at->source, &ends);
+            lq_map_keep(&ends, at->destination, &ends);
+        }
+    }
+    for (size_t i = 0; whole && i < whole->binding_count; ++i) {
+        const struct lq_binding *const at = &whole->bindings[i];
+
+        if ((lq_map_get(&ends, at->source) ||
+             lq_map_get(&ends, at->destination)) &&
+            lq_binding_index_has(&bound, at) == LQ_LIVE_NO) {
+            lq_error(pruner->diags, NULL,
+                     "the broker is not as planned yet: the binding of "
+                     "'%s' to exchange '%s' is missing, and may replace "
+                     "one that would go; apply it first",
+                     at->destination, at->source);
+            return;
+        }
+    }
+}
+
+/* A shovel would drop what it sends to an entry's queue, or declare that anew.
+ */
+static void check_shovels(const struct pruner *pruner)
+{
+    const struct lq_live *const live = pruner->about->live;
+    const struct lq_live_shovel *const ends = live->shovels.items;
+
+    if (live->shovels_denied && !pruner->about->quiet) {
+        lq_warning(
+            pruner->diags, NULL,
+            "the management API does not show shovels and links to this user: "
+            "check that none needs what is deleted");
+    }
+    for (size_t i = 0; i < live->shovels.count; ++i) {
+        if (lq_map_get(&pruner->left.queues, ends[i].queue)) {
+            lq_error(pruner->diags, NULL,
+                     "cannot delete queue '%s': it is an end of shovel '%s'",
+                     ends[i].queue, ends[i].name);
+        }
+    }
+}
+
+/* Adds an error for each thing that is in the way of the steps. */
+static enum lq_status check(const struct pruner *pruner)
+{
+    const struct lq_prune_case *const about = pruner->about;
+    struct lq_leftover *const *const leftovers = pruner->left.all.items;
+
+    /* a binding that is kept has an error of its own by now */
+    if (pruner->diags->error_count == pruner->errors) {
+        check_bindings(pruner);
+    }
+    const enum lq_status status = check_plan(pruner);
+    if (pruner->diags->error_count == pruner->errors) {
+        check_successors(pruner);
+    }
+    check_migrations(pruner, about->plan);
+    check_migrations(pruner, about->before);
+    check_shovels(pruner);
+    if (about->plan->entries &&
+        !lq_live_has(about->live, LQ_LIVE_HAS_POLICIES)) {
+        lq_error(pruner->diags, NULL,
+                 "the management API does not show this user the "
+                 "policies, which may set dead-letter routes");
+    }
+    /* the steps so far are those for definitions */
+    struct lq_map drained = {.arena = pruner->arena};
+    for (size_t i = 0; i < pruner->steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(pruner->steps, i);
+
+        if (step->kind == LQ_STEP_DRAIN) {
+            lq_map_keep(&drained, step->name, step);
+        } else if (step->kind == LQ_STEP_DELETE_QUEUE &&
+                   !lq_map_get(&drained, step->name)) {
+            check_queue(pruner,
+                        &(struct lq_leftover){
+                            .phase = LQ_LEFT_FAMILIES,
+                            .queue = lq_live_queue(about->live, step->name)});
+        }
+    }
+    for (size_t i = 0; i < pruner->left.all.count; ++i) {
+        if (leftovers[i]->queue) {
+            check_queue(pruner, leftovers[i]);
+        }
+    }
+    return status;
+}
+
+const char *lq_prune_unlisted(const struct lq_prune_case *about,
+                              const struct lq_step *deletion,
+                              struct lq_arena *arena)
+{
+    const char *const id =
+        about->listed || about->reviewed ? lq_step_id(deletion, arena) : NULL;
+    const struct lq_change *const change =
+        about->reviewed ? lq_map_get(&about->reviewed->by_id, id) : NULL;
+
+    return (change && change->after) ||
+                   (about->listed && !lq_map_get(about->listed, id))
+               ? "it stays in the planned steps; a new run decides again"
+               : NULL;
+}
+
+void lq_prune_keep(const struct lq_prune_case *about,
+                   const struct lq_step *deletion, const char *why,
+                   struct lq_diags *diags)
+{
+    if (about->kept) {
+        lq_steps_add(about->kept, deletion, diags->arena);
+    }
+    if (!about->quiet) {
+        lq_warning(diags, NULL, "will not %s: %s",
+                   lq_step_text(deletion, diags->arena), why);
+    }
+}
+
+enum lq_status lq_prune(const struct lq_prune_case *about,
+                        struct lq_diags *diags, struct lq_steps *out)
+{
+    struct lq_arena *const arena = diags->arena;
+    struct lq_live after;
+    struct pruner pruner = {
+        .about = about,
+        .diags = diags,
+        .arena = arena,
+        .steps = out,
+        .errors = diags->error_count,
+        .left = {.about = about, .live = &after, .arena = arena}};
+    struct lq_diff files;
+    struct lq_diff entries;
+
+    lq_array_init(&out->items, sizeof(struct lq_step));
+    /* The steps for definitions come first; entries get what is then live. */
+    if (lq_unwanted_find(about, arena, &files, &entries) != LQ_OK ||
+        lq_unwanted_steps(about, &files, diags, out, &after) != LQ_OK) {
+        return LQ_NOMEM;
+    }
+    enum lq_status status = lq_leftovers_find(&pruner.left, &entries);
+    check_kept(&pruner);
+    check_left_migrations(&pruner);
+    if (status == LQ_OK && out->items.count + pruner.left.all.count > 0) {
+        status = check(&pruner);
+        lq_leftovers_steps(&pruner.left, out);
+    } else if (status == LQ_OK && !about->quiet) {
+        lq_warn_unfinished(about->plan, about->live, diags);
+    }
+    if (lq_arena_status(arena, status) != LQ_OK) {
+        return LQ_NOMEM;
+    }
+    return diags->error_count > pruner.errors ? LQ_REFUSED : LQ_OK;
+}

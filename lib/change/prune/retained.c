@@ -1,0 +1,215 @@
+/* What stays of the objects that have left the files of an owner. */
+#include "change/prune/search.h"
+
+#include "change/prune/retire.h"
+#include "change/prune/unwanted.h"
+#include "core/base/shell.h"
+#include "core/base/text.h"
+#include "core/model/removal.h"
+#include "core/policy/pcre.h"
+#include "core/state/planned.h"
+
+/* The longest TTL for which a run waits, rather than leave a route bound. */
+#define DRAIN_MILLIS 60000
+
+/*
+ * Keeps the routes by which the messages of a waiting queue, with such a key,
+ * return to queues that have left the files.
+ */
+static void keep_returns(struct unwanted_search *search,
+                         const struct lq_queue_node *from,
+                         struct lq_routing_key key)
+{
+    static const char why[] = "messages may still come from queue";
+    struct unwanted_object *at = NULL;
+    const struct lq_routing routing =
+        lq_router_route(search->before.router, from->exchange, key);
+    bool returns = false;
+
+    for (size_t i = 0; i < routing.count; ++i) {
+        struct unwanted_object *const target =
+            lq_search_left_queue(search, routing.items[i].queue->name);
+
+        returns |= target != NULL;
+        if (!routing.items[i].binding) {
+            lq_search_keep(search, target, why, from->queue->name);
+        }
+    }
+    for (size_t i = 0;
+         returns && (at = lq_search_next_passed(search, at, &i));) {
+        if ((at->binding->to_exchange ||
+             lq_search_left_queue(search, at->binding->destination)) &&
+            (key.is_pattern ||
+             lq_search_may_pass(search, at->binding, key.text))) {
+            lq_search_keep(search, at, why, from->queue->name);
+        }
+    }
+}
+
+bool lq_search_may_take(const struct unwanted_search *search,
+                        const struct lq_queue_edge *edge)
+{
+    const struct lq_queue_node *const from = edge->from;
+
+    return edge->to->purpose != LQ_PURPOSE_WAITING || from->ttl >= 0 ||
+           from->queue->consumers > 0 ||
+           !lq_search_left_queue(search, from->queue->name);
+}
+
+/* Whether a waiting queue is empty soon after it is unbound, and stays so. */
+static bool can_drain(const struct unwanted_search *search,
+                      const struct lq_queue_node *node)
+{
+    const char *const name = node->queue->name;
+    /* what is in a queue that an earlier run has unbound has come by name */
+    const bool is_fed = lq_map_get(&search->about->fed, name) ||
+                        (lq_was_retired(search->about, name) &&
+                         !lq_live_bindings_to(search->live, name));
+    bool can = !is_fed && node->purpose == LQ_PURPOSE_WAITING && node->out &&
+               node->queue->messages > 0 && node->queue->consumers == 0 &&
+               node->ttl >= 0 && node->ttl <= DRAIN_MILLIS &&
+               !lq_search_is_fed_by_other_owner(search, name);
+
+    for (const struct lq_queue_edge *at = node->in; at; at = at->next_in) {
+        can &= !lq_search_may_take(search, at);
+    }
+    for (const struct lq_queue_edge *at = node->out; at; at = at->next_out) {
+        can &= at->to->purpose != LQ_PURPOSE_WAITING;
+    }
+    return can;
+}
+
+/* Keeps the waiting queues through which consumers retry, with both routes. */
+static void keep_retries(struct unwanted_search *search,
+                         const struct lq_queue_node *node)
+{
+    static const char why[] = "consumers may still retry messages of queue";
+
+    for (const struct lq_queue_edge *at = node->in; at; at = at->next_in) {
+        const char *const name = at->from->queue->name;
+        struct unwanted_object *const waiting =
+            lq_search_left_queue(search, name);
+
+        if (waiting && at->from->purpose == LQ_PURPOSE_WAITING) {
+            lq_search_keep(search, waiting, why, node->queue->name);
+            lq_search_keep_bindings(search, name, why, node->queue->name);
+            keep_returns(search, at->from, at->key);
+        }
+    }
+}
+
+/*
+ * Retires a queue that has left its owner's files, if it may hold messages. A
+ * retry has to return to its own queue, even if another subscriber gets it too.
+ */
+static void retire_left_queue(struct unwanted_search *search,
+                              const struct lq_queue_node *node,
+                              struct unwanted_object *object)
+{
+    const bool waits = node->purpose == LQ_PURPOSE_WAITING;
+
+    if (node->queue->consumers > 0) {
+        keep_retries(search, node);
+    } else if (!lq_left_queue_is_busy(search->about, node->queue, waits)) {
+        return;
+    }
+    object->drains = !object->stays && can_drain(search, node);
+    if (!object->drains && (!object->stays || object->retained)) {
+        object->stays = NULL;
+        lq_search_keep(search, object, LQ_RETIRED, NULL);
+    }
+    for (const struct lq_queue_edge *at = node->out; at && object->drains;
+         at = at->next_out) {
+        lq_search_keep(search,
+                       lq_search_left_queue(search, at->to->queue->name),
+                       LQ_RETIRED, NULL);
+    }
+    /* once it is unbound, nothing tells the keys of its messages */
+    if (waits && !object->drains) {
+        keep_returns(search, node,
+                     node->key ? LQ_EXACT_KEY(node->key) : LQ_ANY_KEY);
+    }
+}
+
+void lq_search_retire(struct unwanted_search *search, struct lq_diags *diags)
+{
+    for (size_t i = 0; i < search->before.count; ++i) {
+        const struct lq_queue_node *const node = &search->before.nodes[i];
+        const struct lq_live_queue *const queue = node->queue;
+        struct unwanted_object *const object =
+            lq_search_left_queue(search, queue->name);
+
+        if (object && lq_left_queue_is_refused(search->about, queue)) {
+            lq_error(diags, NULL,
+                     "queue '%s' has left the file, but has %s: stop the "
+                     "application; or, to %s, add the name "
+                     "to %s or give '--retire %s'; or, to leave the queue as "
+                     "it is, add the name to %s",
+                     queue->name,
+                     lq_counted(search->arena, queue->consumers, "consumer"),
+                     lq_queue_is(node, "stream") ? "unbind the stream"
+                                                 : "let it empty the queue",
+                     lq_removal_key(search->about->plan, LQ_RETIRE),
+                     lq_shell_quoted(search->arena, queue->name),
+                     lq_removal_key(search->about->plan, LQ_FORGET));
+        }
+        if (object) {
+            retire_left_queue(search, node, object);
+        }
+    }
+}
+
+bool lq_policy_may_apply(const struct lq_live *live,
+                         const struct lq_live_policy *policy,
+                         struct lq_regex *pattern,
+                         const struct lq_live_queue *queue)
+{
+    return lq_regex_match(pattern, queue->name) != LQ_MATCH_NO &&
+           lq_policy_applies(live, policy, lq_target_of_type(queue->type)) !=
+               LQ_MATCH_NO;
+}
+
+/*
+ * Whether a policy that has left its owner's files applies to queues that have
+ * too, and to no other. With `staying`, at least one of those must stay.
+ */
+static bool serves_left_queues(const struct unwanted_search *search,
+                               const struct lq_live_policy *policy,
+                               bool staying)
+{
+    const struct lq_live *const live = search->live;
+    struct lq_regex *const pattern =
+        lq_regex_compile(policy->pattern, search->arena);
+    bool serves = false;
+
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
+        const struct unwanted_object *const left =
+            lq_search_left_queue(search, queue->name);
+
+        if (lq_policy_may_apply(live, policy, pattern, queue)) {
+            if (!left) {
+                return false;
+            }
+            serves |= !staying || left->stays;
+        }
+    }
+    return serves;
+}
+
+void lq_search_retain_policies(struct unwanted_search *search, bool settled)
+{
+    for (size_t i = 0; i < search->live->policies.count; ++i) {
+        const struct lq_live_policy *const policy =
+            lq_live_policy_at(&search->live->policies, i);
+        struct unwanted_object *const object =
+            lq_search_find(search, LQ_POLICY, policy->name);
+
+        if (object && object->finding->is_listed) {
+            object->retained = serves_left_queues(search, policy, settled);
+            object->turn = object->retained ? TURN_LAST : object->turn;
+            object->stays =
+                object->retained ? "it applies to a retired queue" : NULL;
+        }
+    }
+}

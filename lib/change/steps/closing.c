@@ -1,0 +1,211 @@
+#include "change/steps/closing.h"
+
+#include "broker/url.h"
+#include "change/steps/closing_keys.h"
+#include "change/steps/stage.h"
+#include "core/base/clock.h"
+#include "core/base/hooks.h"
+#include "core/base/text.h"
+#include "messages/transfer/poll.h"
+
+#include <inttypes.h>
+
+#define SUBSCRIBE_MILLIS 2000 /* for a client that is back to consume */
+#define POLL_MILLIS 500
+#define COUNT_POLL_MILLIS 100
+#define CLOCK_SKEW_MILLIS 5000 /* assumed between lilyq and the broker */
+
+static enum lq_status close_one(struct lq_session *session, const char *name,
+                                const char *text)
+{
+    struct lq_arena *const arena = session->diags->arena;
+
+    lq_hooks_notice(session->hooks,
+                    lq_format(arena, "closing %s", lq_shown(arena, text)));
+    return lq_management_remove(
+        session->management,
+        lq_format(arena, "connections/%s", lq_url_encode(arena, name)));
+}
+
+enum lq_status lq_close_connections(struct lq_session *session,
+                                    struct lq_closed *closed,
+                                    const struct lq_array *closings)
+{
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < closings->count && status == LQ_OK; ++i) {
+        const struct lq_closing *const closing = lq_array_pointer(closings, i);
+
+        closed->text = i > 0 ? lq_format(session->diags->arena, "%s, %s",
+                                         closed->text, closing->text)
+                             : closing->text;
+        lq_map_keep(&closed->clients, closing->client, closing);
+        status = close_one(session, closing->name, closing->text);
+    }
+    return status;
+}
+
+enum lq_status lq_close_cancelled(struct lq_session *session,
+                                  const char *temporary)
+{
+    struct lq_array cancelled = {.item_size = sizeof(json_t *)};
+    enum lq_status status = lq_cancelled_find(session, temporary, &cancelled);
+
+    for (size_t i = 0; i < cancelled.count && status == LQ_OK; ++i) {
+        const json_t *const found = lq_array_pointer(&cancelled, i);
+        const char *const name = lq_json_get_text(found, "name", "");
+        const char *const text =
+            lq_format(session->diags->arena,
+                      "connection '%s': an earlier attempt may have cancelled "
+                      "its consumers",
+                      lq_json_get_text(found, "user_provided_name", name));
+        bool closes = false;
+
+        status = lq_closing_is_safe(session, name, &closes);
+        if (closes) {
+            status = close_one(session, name, text);
+        } else if (status == LQ_OK) {
+            lq_warning(session->diags, NULL,
+                       "cannot safely close %s, so restart its application",
+                       text);
+        }
+    }
+    return status;
+}
+
+enum lq_status lq_note_connections(struct lq_session *session,
+                                   struct lq_closed *closed)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    const bool is_first =
+        closed->connections.count == 0 && closed->earlier_at == 0;
+    json_t *list = NULL;
+    /* only this list has a connection at once */
+    const enum lq_status status =
+        lq_management_json(session->management,
+                           "connections?disable_stats=true&columns=name,vhost",
+                           LQ_JSON_IF_ANY, &list);
+
+    closed->connections.arena = closed->clients.arena = arena;
+    closed->early.item_size = sizeof(const char *);
+    closed->early_due = lq_now_millis() + SUBSCRIBE_MILLIS;
+    for (size_t i = 0; i < json_array_size(list); ++i) {
+        const json_t *const item = json_array_get(list, i);
+        const char *const name = lq_json_get_text(item, "name", "");
+
+        if (lq_json_text_is(item, "vhost", session->connection.vhost) &&
+            lq_map_keep(&closed->connections, name, item) == item &&
+            !is_first) {
+            lq_array_add(&closed->early, &name, arena);
+        }
+    }
+    return status;
+}
+
+/* Whether the API's connection is of a closed client, and opened since then. */
+static bool has_returned(const struct lq_closed *closed,
+                         const json_t *connection, struct lq_arena *arena)
+{
+    return connection &&
+           lq_map_get(&closed->clients, lq_client_of(connection, arena)) &&
+           lq_count_in(connection, "connected_at").value + CLOCK_SKEW_MILLIS >=
+               closed->earlier_at;
+}
+
+enum lq_status lq_returned_find(struct lq_session *session,
+                                struct lq_closed *closed, struct lq_array *out)
+{
+    enum lq_status status =
+        closed->earlier_at > 0 ? lq_note_connections(session, closed) : LQ_OK;
+
+    for (size_t i = 0; i < closed->early.count && status == LQ_OK; ++i) {
+        json_t *found = NULL;
+
+        status = lq_ask_about(session, "connections",
+                              lq_array_pointer(&closed->early, i), &found);
+        if (has_returned(closed, found, session->diags->arena)) {
+            lq_array_add(out, &found, session->diags->arena);
+        }
+    }
+    return status;
+}
+
+enum lq_status lq_close_early(struct lq_session *session,
+                              struct lq_closed *closed)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    const char **const names = closed->early.items;
+    enum lq_status status = LQ_OK;
+
+    if (!session->surveyed || lq_now_millis() < closed->early_due) {
+        return LQ_OK;
+    }
+    for (size_t i = closed->early.count; i-- > 0 && status == LQ_OK;) {
+        json_t *found = NULL;
+        bool closes = false;
+
+        status = lq_ask_about(session, "connections", names[i], &found);
+        if (has_returned(closed, found, arena)) {
+            /* it may be another process of that user and host */
+            status = lq_closing_is_safe(session, names[i], &closes);
+        }
+        if (closes) {
+            status = close_one(
+                session, names[i],
+                lq_format(
+                    arena,
+                    "connection '%s' again: it was back before its queues",
+                    lq_json_get_text(found, "user_provided_name", names[i])));
+            closed->trial_began_at = lq_now_millis();
+            names[i] = names[--closed->early.count];
+        }
+    }
+    closed->early_due = lq_now_millis() + POLL_MILLIS;
+    return status;
+}
+
+/* Only the API shows the consumers that a quorum queue does not count. */
+static enum lq_status count_attached(struct lq_session *session,
+                                     const struct lq_queue *queue,
+                                     uint64_t *out)
+{
+    struct lq_consumers consumers;
+    struct lq_queue_stats stats;
+    enum lq_status status = lq_queue_stats_read(session, queue->name, &stats);
+
+    *out = stats.consumers;
+    if (status == LQ_OK && lq_hides_standby(queue)) {
+        status = lq_consumers_list(session, &consumers);
+        *out = lq_max(*out, lq_consumers_of(&consumers, queue->name));
+    }
+    return status;
+}
+
+enum lq_status lq_count_consumers(struct lq_execution *execution,
+                                  const struct lq_step *step)
+{
+    struct lq_session *const session = execution->session;
+    struct lq_closed *const closed = &step->handover->closed;
+    const uint64_t before = lq_queue_run_of(execution, step->name)->consumers;
+    struct lq_poll poll = lq_poll_of(session, 0, COUNT_POLL_MILLIS);
+    enum lq_status status = LQ_OK;
+    uint64_t count = 0;
+
+    while (lq_poll_next(&poll, &status)) {
+        status = count_attached(session, step->planned, &count);
+        poll.is_done = count >= before;
+        if (status == LQ_OK && !poll.is_done) {
+            status = lq_close_early(session, closed);
+        }
+        poll.until = closed->trial_began_at + execution->attach_millis;
+    }
+    if (status == LQ_OK && count < before) {
+        lq_warning(session->diags, NULL,
+                   "queue '%s' has %" PRIu64 " of the %s that it had "
+                   "before: check %s",
+                   step->name, count,
+                   lq_counted(session->diags->arena, before, "consumer"),
+                   closed->text);
+    }
+    return status;
+}

@@ -1,0 +1,414 @@
+#include "change/steps/saved.h"
+
+#include "change/apply/policy_order.h"
+#include "core/base/file.h"
+#include "core/base/text.h"
+#include "core/json/check.h"
+#include "core/json/dump.h"
+#include "core/model/names.h"
+#include "core/policy/during.h"
+#include "core/policy/own_policies.h"
+
+#include <string.h>
+
+#define CHANGED "something has changed since '%s' was saved: "
+
+/* Deletes the members that may change without changing what a step does. */
+static void drop_remarks(const json_t *steps)
+{
+    static const char *const keys[] = {"messages",     "least_millis", "why",
+                                       "precondition", "on_failure",   NULL};
+
+    for (size_t i = 0; i < json_array_size(steps); ++i) {
+        for (const char *const *key = keys; *key; ++key) {
+            (void)json_object_del(json_array_get(steps, i), *key);
+        }
+    }
+}
+
+/* The first member of `b` that `a` has otherwise; NULL: none. */
+static const char *first_difference(const json_t *a, json_t *b)
+{
+    for (void *at = json_object_iter(b); at;
+         at = json_object_iter_next(b, at)) {
+        const char *const key = json_object_iter_key(at);
+
+        /* steps that earlier releases saved lack the member "exchange" */
+        if ((!lq_str_equal(key, "exchange") || json_object_get(a, key)) &&
+            !json_equal(json_object_get(a, key), json_object_iter_value(at))) {
+            return key;
+        }
+    }
+    return NULL;
+}
+
+/* " differs: x-max-length: 1 -> 2", of two states of an object or a step. */
+static const char *change_text(json_t *then, json_t *now,
+                               struct lq_arena *arena)
+{
+    const struct lq_array lines = lq_differences(then, now, arena);
+    const char *text = "";
+
+    if (!then || !now) {
+        return then ? " no longer exists" : " exists now";
+    }
+    for (size_t i = 0; i < lines.count; ++i) {
+        text = lq_format(arena, "%s%s%s", text, i > 0 ? "; " : " differs: ",
+                         ((const char **)lines.items)[i]);
+    }
+    return *text ? text : " is another";
+}
+
+/* Either step may be NULL: there is none of that number. */
+static enum lq_status refuse(struct lq_json_check *check, size_t number,
+                             json_t *then, json_t *now)
+{
+    struct lq_arena *const arena = check->diags->arena;
+    const char *const was = then ? lq_check_text(check, then, "text") : NULL;
+    const char *const is = lq_json_get_text(now, "text", NULL);
+    const char *change = NULL;
+
+    if (!lq_check_ok(check)) {
+        return lq_check_status(check);
+    }
+    if (was && is && lq_str_equal(was, is)) {
+        change = lq_format(arena, "is to %s, but that step%s", is,
+                           change_text(then, now, arena));
+    } else {
+        change = lq_format(arena, "%s%s, and now %s%s",
+                           was ? "was to " : "did not exist", was ? was : "",
+                           is ? "is to " : "is not needed", is ? is : "");
+    }
+    lq_error(check->diags, NULL, CHANGED "step %zu %s", check->file, number,
+             change);
+    return lq_arena_status(arena, LQ_REFUSED);
+}
+
+/* Moves the first step from `first` on that is like `step` to that index. */
+static bool bring_forward(json_t *steps, size_t first, json_t *step)
+{
+    for (size_t i = first; step && i < json_array_size(steps); ++i) {
+        json_t *const found = json_array_get(steps, i);
+
+        if (!first_difference(found, step)) {
+            return i == first || (json_array_insert(steps, first, found) == 0 &&
+                                  json_array_remove(steps, i + 1) == 0);
+        }
+    }
+    return false;
+}
+
+/* The first step from `first` on that has the text of `step`, or NULL. */
+static json_t *find_namesake(const json_t *steps, size_t first,
+                             const json_t *step)
+{
+    json_t *found = NULL;
+
+    while ((found = json_array_get(steps, first++)) &&
+           !json_equal(json_object_get(found, "text"),
+                       json_object_get(step, "text"))) {
+    }
+    return found;
+}
+
+/* The order may differ, since it depends on how long the queues are. */
+static enum lq_status compare(struct lq_json_check *check, json_t *saved,
+                              const json_t *present, bool allows_fewer)
+{
+    drop_remarks(saved);
+    drop_remarks(present);
+    for (size_t i = 0; i < json_array_size(present) ||
+                       (!allows_fewer && i < json_array_size(saved));
+         ++i) {
+        json_t *const now = json_array_get(present, i);
+
+        if (!bring_forward(saved, i, now)) {
+            return refuse(check, i + 1,
+                          allows_fewer ? find_namesake(saved, i, now)
+                                       : json_array_get(saved, i),
+                          now);
+        }
+    }
+    return LQ_OK;
+}
+
+enum lq_status lq_saved_steps_match(const struct lq_saved_steps *saved,
+                                    const char *current, bool allows_fewer,
+                                    struct lq_diags *diags)
+{
+    struct lq_json_check check = {
+        .diags = diags, .file = saved->file, .document = saved->document};
+    const json_t *const present =
+        lq_json_try(current, strlen(current), LQ_JSON_EXACT, diags->arena);
+
+    return present ? compare(&check, json_object_get(saved->document, "steps"),
+                             json_object_get(present, "steps"), allows_fewer)
+                   : LQ_NOMEM;
+}
+
+/*
+ * Fails the check unless the document has that member; takes the reference.
+ * `saved_how` precedes the value that it has instead.
+ */
+static void expect_member(struct lq_json_check *check, const char *key,
+                          json_t *value, const char *saved_how)
+{
+    struct lq_arena *const arena = check->diags->arena;
+    const json_t *const found = json_object_get(check->document, key);
+
+    if (!lq_json_keep(value, arena) || json_equal(found, value)) {
+        return;
+    }
+    const char *const wanted = lq_json_describe(value, arena);
+    if (lq_check_expect(check, found != NULL, check->document, key, wanted)) {
+        check->status =
+            lq_error(check->diags, &(struct lq_place){.file = check->file},
+                     "was saved %s %s, not %s; '--dry-run -o json' saves the "
+                     "steps of this run",
+                     saved_how, lq_json_describe(found, arena), wanted);
+    }
+}
+
+static void read_change(struct lq_json_check *check, const json_t *item,
+                        struct lq_changes *out)
+{
+    struct lq_change change = {.kind = lq_check_text(check, item, "kind"),
+                               .name = lq_check_text(check, item, "name"),
+                               .text = lq_check_text(check, item, "text"),
+                               .vhost = lq_json_get_text(item, "vhost", NULL),
+                               .before = lq_json_optional(item, "before"),
+                               .after = lq_json_optional(item, "after")};
+
+    while (change.action < LQ_ACTION_KEEP &&
+           !lq_json_text_is(item, "action", lq_action_codes[change.action])) {
+        ++change.action;
+    }
+    if ((!change.before || lq_check_type(check, change.before, JSON_OBJECT)) &&
+        (!change.after || lq_check_type(check, change.after, JSON_OBJECT)) &&
+        lq_check_ok(check) && (change.before || change.after)) {
+        (void)lq_changes_add(out, change);
+    }
+}
+
+enum lq_status lq_saved_steps_read(const struct lilyq_earlier *source,
+                                   const char *command, struct lq_diags *diags,
+                                   struct lq_saved_steps *out)
+{
+    struct lq_file_text text = {source->text, source->length};
+    struct lq_json_check check = {.diags = diags,
+                                  .file = lq_shown(diags->arena, source->name)};
+
+    if (!text.bytes) {
+        check.status =
+            lq_read_file(source->name, LQ_FILE_MAX_BYTES, diags, &text);
+    }
+    if (check.status == LQ_OK) {
+        check.status = lq_json_parse(
+            &(struct lq_json_source){check.file, text.bytes, text.length},
+            LQ_JSON_EXACT, diags, &check.document);
+    }
+    if (!lq_check_ok(&check) ||
+        !lq_check_type(&check, check.document, JSON_OBJECT)) {
+        return lq_check_status(&check);
+    }
+    expect_member(&check, "format", json_string("lilyq-steps"), "in format");
+    expect_member(&check, "format_version", json_integer(1),
+                  "in format version");
+    expect_member(&check, "command", json_string(command), "by command");
+    (void)lq_check_typed(&check, check.document, "steps", JSON_ARRAY);
+    const json_t *const changes = json_object_get(check.document, "changes");
+    *out = (struct lq_saved_steps){
+        .file = check.file,
+        .document = check.document,
+        .has_changes = changes && lq_check_type(&check, changes, JSON_ARRAY)};
+    lq_changes_init(&out->changes, diags->arena);
+    for (size_t i = 0; i < json_array_size(changes); ++i) {
+        read_change(&check, json_array_get(changes, i), &out->changes);
+    }
+    return lq_check_status(&check);
+}
+
+static bool is_same(const json_t *a, const json_t *b)
+{
+    return a == b || json_equal(a, b);
+}
+
+/* The saved change of the object that a step names, or NULL. */
+static const struct lq_change *saved_as(const struct lq_changes *saved,
+                                        const struct lq_step *step)
+{
+    return lq_map_get(&saved->by_id, lq_step_id(step, saved->by_id.arena));
+}
+
+/*
+ * Whether a binding of either queue of a saved rename is listed for the other
+ * queue. Bindings pass through both, where a kill or a backlog may leave them.
+ */
+static bool is_listed_for_partner(const struct lq_changes *saved,
+                                  const struct lq_change *change)
+{
+    struct lq_step step = *change->last;
+    const struct lq_change *const queue =
+        saved_as(saved, &(struct lq_step){.kind = LQ_STEP_DELETE_QUEUE,
+                                          .name = change->name,
+                                          .vhost = change->vhost});
+
+    step.name = queue && queue->action == LQ_ACTION_RENAME
+                    ? lq_json_get_text(queue->before, "name", "")
+                    : step.partner;
+    return step.binding && step.name && saved_as(saved, &step);
+}
+
+/* What speaks against a change of the plan; NULL: it was reviewed. */
+static const char *judge_planned(const struct lq_changes *saved,
+                                 const struct lq_change *change,
+                                 struct lq_arena *arena)
+{
+    const struct lq_change *const then = lq_map_get(&saved->by_id, change->id);
+
+    if (!then || then->action == LQ_ACTION_KEEP) {
+        return !then && is_listed_for_partner(saved, change)
+                   ? NULL
+                   : "that is not listed";
+    }
+    /* a policy of entries follows its queues until it goes with the last */
+    if (!then->after && lq_str_equal(change->kind, "policy") &&
+        lq_has_prefix(change->name, LQ_OWN_POLICY_PREFIX)) {
+        return NULL;
+    }
+    if (!change->resumes && !is_same(then->before, change->before)) {
+        return lq_format(arena, "the broker's %s%s", change->kind,
+                         change_text(then->before, change->before, arena));
+    }
+    if (!is_same(then->after, change->after)) {
+        return lq_format(arena, "the file's %s%s", change->kind,
+                         change_text(then->after, change->after, arena));
+    }
+    /* the states of a record lack its secrets */
+    return change->last->sets_password &&
+                   !lq_str_equal(then->text, change->text)
+               ? "a new password is not listed"
+               : NULL;
+}
+
+/* Whether a saved change is neither made, nor planned, nor put off. */
+static bool is_missed(const struct lq_changes *changes,
+                      const struct lq_change *then, struct lq_arena *arena)
+{
+    const struct lq_change *const now = lq_map_get(&changes->by_id, then->id);
+    const char *const id =
+        then->action == LQ_ACTION_RENAME
+            ? lq_step_id(&(struct lq_step){.kind = LQ_STEP_DELETE_QUEUE,
+                                           .name = lq_json_get_text(
+                                               then->before, "name", ""),
+                                           .vhost = then->vhost},
+                         arena)
+            : then->id;
+
+    return !(now && (now->action != LQ_ACTION_KEEP || !then->after)) &&
+           !is_same(then->before, then->after) &&
+           is_same(then->before, lq_map_get(&changes->present, id));
+}
+
+/* lilyq's interim policies and anchors depend on progress and backlogs. */
+static bool is_compared(const struct lq_change *change)
+{
+    return change->action != LQ_ACTION_KEEP &&
+           !lq_json_text_is(change->after, "routing_key", LQ_ANCHOR_KEY) &&
+           !(lq_str_equal(change->kind, "policy") &&
+             (lq_name_is_interim_policy(change->name) ||
+              (!change->after &&
+               lq_has_prefix(change->name, LQ_FORMER_POLICY_PREFIX))));
+}
+
+enum lq_status lq_changes_require(const struct lq_changes *changes,
+                                  const struct lq_changes *listed,
+                                  const char *since, struct lq_diags *diags)
+{
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < changes->items.count; ++i) {
+        const struct lq_change *const change = lq_change_at(changes, i);
+        const char *const fault =
+            is_compared(change) ? judge_planned(listed, change, diags->arena)
+                                : NULL;
+
+        if (fault) {
+            lq_error(diags, NULL,
+                     "something has changed since %s: the run would %s, "
+                     "but %s",
+                     since, change->text, fault);
+            status = LQ_REFUSED;
+        }
+    }
+    return status;
+}
+
+/*
+ * Refuses each adoption that was not saved as a claim. An application may have
+ * declared an object that was to be created. Steps without claims allow any.
+ */
+static enum lq_status require_claims(const struct lq_saved_steps *saved,
+                                     const struct lq_claims *claims,
+                                     struct lq_diags *diags)
+{
+    struct lq_arena *const arena = diags->arena;
+    const json_t *const list = json_object_get(saved->document, "claims");
+    struct lq_map agreed = {.arena = arena};
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < json_array_size(list); ++i) {
+        const json_t *const item = json_array_get(list, i);
+
+        lq_map_keep(&agreed,
+                    lq_in_vhost(arena, lq_json_get_text(item, "vhost", NULL),
+                                lq_json_get_text(item, "line", "")),
+                    item);
+    }
+    for (size_t i = 0; list && i < claims->items.count; ++i) {
+        const struct lq_claim *const claim = lq_array_at(&claims->items, i);
+
+        if (claim->action == LQ_CLAIM_ADOPT &&
+            !lq_map_get(&agreed,
+                        lq_in_vhost(arena, claim->vhost, claim->line))) {
+            lq_error(diags, NULL,
+                     CHANGED "the run would adopt %s, but that is not listed",
+                     saved->file, lq_claim_text(claim, arena));
+            status = LQ_REFUSED;
+        }
+    }
+    return status;
+}
+
+enum lq_status lq_saved_changes_match(const struct lq_saved_steps *saved,
+                                      const struct lq_change_plan *plan,
+                                      bool allows_fewer, struct lq_diags *diags)
+{
+    struct lq_arena *const arena = diags->arena;
+    struct lq_json_check check = {
+        .diags = diags, .file = saved->file, .document = saved->document};
+
+    expect_member(&check, "vhost", lq_json_string(plan->vhost), "for vhost");
+    if (!lq_check_ok(&check) || !saved->has_changes) {
+        return lq_check_status(&check);
+    }
+    enum lq_status status = lq_changes_require(
+        &plan->changes, &saved->changes,
+        lq_format(arena, "'%s' was saved", saved->file), diags);
+    status = lq_worse(status, require_claims(saved, &plan->claims, diags));
+    for (size_t i = 0; i < saved->changes.items.count && !allows_fewer; ++i) {
+        const struct lq_change *const then = lq_change_at(&saved->changes, i);
+
+        if (is_compared(then) && is_missed(&plan->changes, then, arena)) {
+            lq_error(diags, NULL,
+                     CHANGED "the run would not %s; give it the files "
+                             "and options of the review%s",
+                     saved->file, lq_shown(arena, then->text),
+                     lq_str_equal(then->kind, "exchange")
+                         ? ", '--publishers-stopped' too"
+                         : "");
+            status = LQ_REFUSED;
+        }
+    }
+    return status;
+}

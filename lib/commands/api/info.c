@@ -1,0 +1,172 @@
+/* The results of a run. A new one is an enum value and a case of info_of(). */
+#include "commands/api/session.h"
+#include "plan/entries/owner.h"
+
+#include "messages/dlq/stock.h"
+#include "messages/dlq/targets.h"
+
+/* A result that is not known is -1 or NULL. */
+struct info_value {
+    enum { INFO_NONE, INFO_NUMBER, INFO_TEXT } type;
+    int64_t number;
+    const char *text;
+};
+
+static struct info_value number(bool known, size_t value)
+{
+    return (struct info_value){INFO_NUMBER, known ? (int64_t)value : -1, NULL};
+}
+
+static struct info_value text(const char *value)
+{
+    return (struct info_value){INFO_TEXT, -1, value};
+}
+
+static size_t warning_count(const struct lilyq *run)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < lilyq_problem_count(run); ++i) {
+        count += lilyq_problem_at(run, i)->warning;
+    }
+    return count;
+}
+
+static const char *first_error(const struct lilyq *run)
+{
+    for (size_t i = 0; i < lilyq_problem_count(run); ++i) {
+        const struct lilyq_problem *const problem = lilyq_problem_at(run, i);
+
+        if (!problem->warning) {
+            return problem->message;
+        }
+    }
+    return NULL;
+}
+
+static size_t vhost_count(const struct lilyq *run)
+{
+    size_t count = 0;
+
+    for (const struct lq_topology *at = lq_session_plan(run); at;
+         at = at->next) {
+        count += at->listed;
+    }
+    return count;
+}
+
+static size_t count_records(const struct lilyq *run, enum lq_result result)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < run->report.record_count; ++i) {
+        count += run->report.record_outcomes[i].result == result;
+    }
+    return count;
+}
+
+static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
+{
+    const struct lq_topology *const plan = lq_session_plan(run);
+    const struct lq_dlq_results *const dlq = &run->dlq;
+    const struct lq_targets *const targets = dlq->job.targets;
+
+    switch (info) {
+    case LILYQ_INFO_WARNING_COUNT:
+        return number(true, warning_count(run));
+    case LILYQ_INFO_FIRST_ERROR:
+        return text(first_error(run));
+    case LILYQ_INFO_ENTRY_FILES:
+        return text(lq_buffer_text(&run->config.entry_files));
+    case LILYQ_INFO_DEFINITIONS_FILE:
+        return text(lq_wanted_file(&run->wanted));
+    case LILYQ_INFO_DEFINITIONS_VHOST:
+        return text(plan && !plan->listed ? plan->vhost : NULL);
+    case LILYQ_INFO_DEFINED_POLICY_COUNT:
+        return number(plan && plan->entries, plan ? plan->policy_count : 0);
+    case LILYQ_INFO_VHOST_COUNT:
+        return number(vhost_count(run) > 0, vhost_count(run));
+    case LILYQ_INFO_SET_RECORD_COUNT:
+        return number(true, count_records(run, LQ_CREATED) +
+                                count_records(run, LQ_UPDATED) +
+                                count_records(run, LQ_PENDING));
+    case LILYQ_INFO_RECORD_CONFLICT_COUNT:
+        return number(true, count_records(run, LQ_CONFLICT) +
+                                count_records(run, LQ_FAILED));
+    case LILYQ_INFO_NEIGHBOUR_COUNT:
+        return number(run->compared, run->drift.neighbours.findings.count);
+    case LILYQ_INFO_COMMANDS:
+        return text(run->command_lines);
+    case LILYQ_INFO_ROLLBACK:
+        return text(run->steps.rollback);
+    case LILYQ_INFO_DELETIONS:
+        return text(run->steps.deletions);
+    case LILYQ_INFO_DELETION_COUNT:
+        return number(run->steps.command, run->steps.deletion_count);
+    case LILYQ_INFO_DRIFT_COUNT:
+        return number(run->steps.compared, run->steps.drift);
+    case LILYQ_INFO_RETIRING_COUNT:
+        return number(run->steps.command, run->retiring);
+    case LILYQ_INFO_PASSES_IF_IDLE:
+        return number(run->steps.command, run->steps.passes_if_idle);
+    case LILYQ_INFO_OWNER:
+        return text(lq_session_owner(run) ? lq_session_owner(run)
+                                          : lq_config_owner(&run->config));
+    case LILYQ_INFO_KEPT_COUNT:
+        return number(run->steps.command, run->steps.kept_count);
+    case LILYQ_INFO_ADOPTED_COUNT:
+        return number(run->steps.command,
+                      run->steps.claims.counts[LQ_CLAIM_ADOPT]);
+    case LILYQ_INFO_STAYING_COUNT:
+        return number(run->steps.command, run->steps.staying_count);
+    case LILYQ_INFO_OWNERS:
+        return text(run->compared ? run->drift.owners : NULL);
+    case LILYQ_INFO_DELETED:
+        return text(lq_buffer_text(&run->steps.deleted));
+    case LILYQ_INFO_REMEDY_OPTIONS:
+        return text(dlq->remedy.options);
+    case LILYQ_INFO_REMEDY_POLICY:
+        return text(dlq->remedy.policy);
+    case LILYQ_INFO_RESCUE_FILE:
+        return text(dlq->remedy.rescue_file);
+    case LILYQ_INFO_RESCUE_COUNT:
+        return number(true, dlq->remedy.rescue_count);
+    case LILYQ_INFO_DUPLICATE_COUNT:
+        return number(true, dlq->remedy.duplicates);
+    case LILYQ_INFO_UNSCANNED_COUNT:
+        return number(dlq->list, dlq->list ? dlq->list->unscanned : 0);
+    case LILYQ_INFO_INCOMPLETE_SCAN_COUNT:
+        return number(dlq->list, dlq->list ? dlq->list->incomplete : 0);
+    case LILYQ_INFO_DESTINATIONS:
+        return text(targets ? targets->summary : NULL);
+    case LILYQ_INFO_NOT_RETURNED_COUNT:
+        return number(targets, targets ? targets->left.count : 0);
+    case LILYQ_INFO_NO_CONSUMER_COUNT:
+        return run->steps.rollback && !targets
+                   ? number(true, run->steps.deserted)
+                   : number(targets, dlq->job.no_consumer);
+    case LILYQ_INFO_COPY:
+        return text(dlq->job.copy);
+    case LILYQ_INFO_DONE_BEFORE_COUNT:
+        return number(dlq->job.selection, dlq->job.done_before);
+    }
+    return (struct info_value){INFO_NONE, -1, NULL};
+}
+
+enum lilyq_status lilyq_get_info_number(const struct lilyq *run,
+                                        enum lilyq_info info, int64_t *out)
+{
+    const struct info_value value = info_of(run, info);
+
+    *out = value.number;
+    return value.type == INFO_NUMBER ? LILYQ_OK : LILYQ_INVALID;
+}
+
+enum lilyq_status lilyq_get_info_text(const struct lilyq *run,
+                                      enum lilyq_info info, const char **out)
+{
+    const struct info_value value = info_of(run, info);
+
+    *out = value.text;
+    return value.type == INFO_TEXT ? LILYQ_OK : LILYQ_INVALID;
+}

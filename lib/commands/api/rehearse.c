@@ -1,0 +1,152 @@
+#include "commands/api/session.h"
+
+#include "broker/check.h"
+#include "broker/read/source.h"
+#include "change/rehearse/scratch.h"
+#include "core/base/hooks.h"
+#include "core/base/quantity.h"
+#include "core/base/text.h"
+#include "core/policy/conflict.h"
+#include "output/rehearse.h"
+#include "plan/explain/figure.h"
+
+#define TOLERANCE_MILLIS 2000
+
+/* Says where it takes place, and how long it takes at least. */
+static void announce(const struct lq_rehearsal *rehearsal,
+                     struct lq_arena *arena)
+{
+    const struct lq_topology *const plan = rehearsal->scenery.plan;
+    const struct lilyq_hooks *const hooks = rehearsal->hooks;
+    const double scale = rehearsal->scenery.scale;
+    const char *const scaled =
+        scale < 1 ? lq_format(arena, " with delays scaled by %g", scale) : "";
+    uint64_t longest = 0;
+
+    for (size_t i = 0; i < plan->logical_count; ++i) {
+        const struct lq_logical *const logical = &plan->logicals[i];
+        const size_t count = logical->bucket_count;
+        const uint64_t delay =
+            count > 0 ? logical->buckets[count - 1].delay_millis : 0;
+
+        longest = lq_max(delay, longest);
+    }
+    lq_hooks_notice(
+        hooks,
+        lq_format(arena,
+                  "rehearsing %s in virtual host '%s', for at least %s%s",
+                  lq_counted(arena, plan->bucket_count, "retry bucket"),
+                  rehearsal->scratch,
+                  lq_duration_about(
+                      lq_scenery_millis(rehearsal->scenery.scale, longest))
+                      .text,
+                  scaled));
+}
+
+static enum lq_status rehearse(struct lilyq *run,
+                               const struct lilyq_connection *connection,
+                               const struct lilyq_rehearse_options *options,
+                               const struct lilyq_hooks *hooks)
+{
+    struct lq_rehearsal *const rehearsal = &run->rehearsal;
+    struct lq_live *const live = lq_alloc(&run->arena, sizeof(*live));
+    const struct lq_own_policies *own = NULL;
+    enum lq_status status = LQ_OK;
+
+    if (!lq_has_management(connection)) {
+        return lq_session_misuse(
+            run, "the management API is needed to make a virtual host: "
+                 "give its URL with '--management-url', or as "
+                 "'management_url' in [broker]");
+    }
+    status = live ? lq_client_open(connection, hooks, &run->diags,
+                                   &rehearsal->client)
+                  : LQ_NOMEM;
+    if (status == LQ_OK) {
+        status = options->definitions
+                     ? lq_live_from_definitions(options->definitions,
+                                                &run->diags, live)
+                     : lq_live_fetch(rehearsal->client,
+                                     &(struct lq_live_wants){.policies = true},
+                                     live);
+    }
+    if (status == LQ_OK) {
+        status = lq_check_broker(rehearsal->client);
+    }
+    if (status == LQ_OK) {
+        status = lq_own_policies_at(lq_session_entries(run), live->version,
+                                    options->policies, &run->diags, &own);
+    }
+    /* adds the policies of the plan as if they were set there */
+    if (status == LQ_OK && own) {
+        const struct lq_live before = *live;
+
+        status = lq_policy_future_live(&before, own, &run->arena, live);
+    }
+    if (status != LQ_OK) {
+        return status;
+    }
+    rehearsal->scenery.plan = lq_session_entries(run);
+    rehearsal->scenery.live = live;
+    rehearsal->scenery.scale = options->scale > 0 ? options->scale : 1;
+    rehearsal->hooks = rehearsal->client->hooks;
+    rehearsal->given = options->scratch_vhost != NULL;
+    rehearsal->scratch = rehearsal->given ? options->scratch_vhost
+                                          : lq_scratch_name(&run->arena);
+    rehearsal->tolerance_millis = options->tolerance_millis > 0
+                                      ? options->tolerance_millis
+                                      : TOLERANCE_MILLIS;
+    rehearsal->version = options->definitions ? NULL : live->version;
+    announce(rehearsal, &run->arena);
+    return lq_rehearse(rehearsal, &run->diags);
+}
+
+enum lilyq_status lilyq_rehearse(struct lilyq *run,
+                                 const struct lilyq_connection *connection,
+                                 const struct lilyq_rehearse_options *options,
+                                 const struct lilyq_hooks *hooks,
+                                 struct lilyq_rehearsal *out)
+{
+    static const struct lilyq_rehearse_options no_options;
+    struct lq_rehearsal *const rehearsal = &run->rehearsal;
+    enum lq_status status = LQ_OK;
+
+    *rehearsal = (struct lq_rehearsal){.count = 0};
+    status =
+        lq_session_entries(run)
+            ? rehearse(run, connection, options ? options : &no_options, hooks)
+            : lq_session_misuse(run, "there is no plan to rehearse");
+    lq_client_close(rehearsal->client);
+    *out = (struct lilyq_rehearsal){.cases = rehearsal->count,
+                                    .failed = rehearsal->failed,
+                                    .millis = rehearsal->millis,
+                                    .broker = rehearsal->broker};
+    run->rehearsed = status == LQ_OK;
+    return lq_session_end(run, status);
+}
+
+static enum lq_status render(struct lilyq *run,
+                             enum lilyq_rehearsal_format format,
+                             const struct lilyq_sink *sink)
+{
+    switch (format) {
+    case LILYQ_REHEARSAL_TEXT:
+        return lq_rehearsal_text_render(&run->rehearsal, &run->arena, sink);
+    case LILYQ_REHEARSAL_JSON:
+        return lq_rehearsal_json_render(&run->rehearsal, &run->arena, sink);
+    case LILYQ_REHEARSAL_JUNIT:
+        return lq_rehearsal_junit_render(&run->rehearsal, &run->arena, sink);
+    }
+    return lq_session_no_format(run, "a rehearsal", format);
+}
+
+enum lilyq_status lilyq_render_rehearsal(struct lilyq *run,
+                                         enum lilyq_rehearsal_format format,
+                                         const struct lilyq_sink *sink)
+{
+    const enum lq_status status =
+        run->rehearsed ? render(run, format, lq_session_sink(run, sink))
+                       : lq_session_misuse(run, "nothing was rehearsed yet");
+
+    return lq_session_end(run, status);
+}

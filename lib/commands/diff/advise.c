@@ -1,0 +1,846 @@
+#include "commands/diff/advise.h"
+
+#include "change/loss/loss.h"
+#include "change/migrate/rename.h"
+#include "change/prune/find.h"
+#include "change/prune/renamed.h"
+#include "change/prune/unwanted.h"
+#include "change/steps/deployed.h"
+#include "change/steps/temporary.h"
+#include "commands/diff/renames.h"
+#include "compare/findings/advice.h"
+#include "compare/findings/compare.h"
+#include "compare/findings/defined.h"
+#include "compare/vhosts/choose.h"
+#include "core/base/shell.h"
+#include "core/base/text.h"
+#include "core/model/removal.h"
+#include "core/policy/replaceable.h"
+#include "core/state/owners.h"
+#include "core/state/planned.h"
+
+/* The command for one virtual host, or for a whole file, while it is found. */
+struct adviser {
+    const struct lq_advice *advice;
+    struct lq_arena *arena;
+    struct lq_diff *diff;
+    struct lq_diff_document *drift; /* of a whole file; else NULL */
+    const char *vhost;              /* that the command has to name, or NULL */
+    struct lq_array renames;        /* struct lq_rename */
+    struct lq_map left_out;   /* set of names: what is busy, or in conflict */
+    const char *const *only;  /* the names that are not; NULL: everything */
+    struct lq_steps steps;    /* of prune */
+    struct lq_steps retained; /* as in struct lq_prune_case */
+    struct lq_work work;
+    bool sets_policies; /* which may end what other policies shadow */
+};
+
+/* Whether a finding is a conflict that no command ends. */
+static bool blocks(const struct lq_finding *finding)
+{
+    /* two files do not tell whether the broker has an external object, and
+       an exchange can stay as it is with a further argument */
+    if (finding->code == LQ_EXTERNAL_EXCHANGE_WANTED ||
+        finding->code == LQ_EXTERNAL_QUEUE_WANTED ||
+        finding->code == LQ_EXCHANGE_ARGUMENT_EXTRA) {
+        return false;
+    }
+    return finding->irreplaceable ||
+           (finding->reweights &&
+            lq_finding_kind(finding->code) == LILYQ_MISSING) ||
+           (lq_finding_remedy(finding->code) == LQ_REMEDY_NONE &&
+            !lq_finding_mender(finding));
+}
+
+/* The name by which '--only' chooses the object of a finding. */
+static const char *chosen_as(const struct lq_finding *finding,
+                             struct lq_arena *arena)
+{
+    return finding->logical ? finding->logical->entry->name
+                            : lq_finding_planned_name(finding, arena);
+}
+
+/* The policies and leftovers of entries have no name of their own. */
+static bool is_chosen_by_name(const struct lq_finding *finding)
+{
+    return finding->logical || lq_finding_is_outside_v2(finding);
+}
+
+/* Whether apply or migrate ends a finding, once the conflicts are left out. */
+static bool is_deployed(const struct adviser *it,
+                        const struct lq_finding *finding)
+{
+    return (lq_finding_mender(finding) & ~(unsigned)LILYQ_MENDS_PRUNE) &&
+           !lq_map_get(&it->left_out, chosen_as(finding, it->arena));
+}
+
+/* Whether a finding is a temporary queue that a run with '--live' has left. */
+static bool is_of_live_run(const struct lq_advice *advice,
+                           const struct lq_finding *finding)
+{
+    return finding->code == LQ_QUEUE_STAND_IN && advice->live &&
+           lq_former_queue(NULL, lq_live_queue(advice->live, finding->name),
+                           advice->arena);
+}
+
+static struct adviser begin(const struct lq_advice *advice,
+                            struct lq_diff *diff)
+{
+    struct adviser it = {.advice = advice,
+                         .arena = advice->arena,
+                         .diff = diff,
+                         .vhost = advice->vhost->name,
+                         .left_out.arena = advice->arena};
+
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(diff, i);
+
+        if (blocks(at)) {
+            lq_map_keep(&it.left_out, chosen_as(at, it.arena), at);
+        }
+    }
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(diff, i);
+
+        it.work.claims |=
+            advice->owns_vhost && !advice->before && lq_needs_claim(at);
+        if (is_deployed(&it, at)) {
+            it.work.menders |= lq_finding_mender(at);
+            it.work.by_name |= at->by_name;
+            it.work.live |= is_of_live_run(advice, at);
+            it.sets_policies |= at->resource == LQ_POLICY;
+        }
+    }
+    return it;
+}
+
+/*
+ * Limits the command to what is not left out, and returns that part of the
+ * plan. NULL if nothing remains, or if the part needs what is in conflict.
+ */
+static const struct lq_topology *narrow(struct adviser *it)
+{
+    const struct lq_topology *const all = it->advice->vhost->all;
+    struct lq_array names = {.item_size = sizeof(const char *)};
+    struct lq_map listed = {.arena = it->arena};
+    struct lq_map in_part = listed;
+    const struct lq_topology *part = NULL;
+
+    for (size_t i = 0; i < it->diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(it->diff, i);
+        const char *const name = chosen_as(at, it->arena);
+
+        if (lq_finding_mender(at) && is_chosen_by_name(at) &&
+            !lq_map_get(&it->left_out, name) &&
+            lq_map_keep(&listed, name, at) == at) {
+            lq_array_add(&names, &name, it->arena);
+        }
+    }
+    if (names.count > 0 && lq_array_push(&names, it->arena)) {
+        it->only = names.items;
+        part = lq_part_of(all, it->only, it->arena);
+    }
+    if (part) {
+        in_part = lq_topology_names(part, it->arena);
+    }
+    for (size_t i = 0; part && i < it->diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(it->diff, i);
+
+        if (blocks(at) &&
+            (at->resource == LQ_POLICY ||
+             lq_map_get(&in_part, lq_finding_planned_name(at, it->arena)))) {
+            return NULL;
+        }
+    }
+    return part;
+}
+
+/* Whether a rename needs an option. Those of the file come first. */
+static bool suggests_rename(const struct adviser *it)
+{
+    const struct lq_rename *const renames = it->renames.items;
+
+    return it->renames.count > 0 && !renames[it->renames.count - 1].in_file;
+}
+
+/* Appends an option, and its value unless that is NULL. */
+static void add_option(struct lq_array *arguments, const char *option,
+                       const char *value, struct lq_arena *arena)
+{
+    arguments->item_size = sizeof(option);
+    lq_array_add(arguments, &option, arena);
+    if (value) {
+        lq_array_add(arguments, &value, arena);
+    }
+}
+
+/*
+ * Gives each finding that a command ends that command, as a document words it:
+ * with the options of the diff that it needs, but without files or a broker.
+ */
+static void tell_findings(const struct adviser *it, const char *name,
+                          const struct lq_array *arguments)
+{
+    const struct lq_advice *const advice = it->advice;
+    struct lq_arena *const arena = it->arena;
+    const bool syncs = lq_str_equal(name, "sync");
+    const char *command = lq_format(
+        arena, "lilyq %s%s%s%s%s", name, it->drift ? " --whole-file" : "",
+        syncs && advice->before ? " --against FILE" : "",
+        syncs && advice->owns_vhost && !it->work.claims &&
+                advice->vhost->plan->entries
+            ? " --owns-vhost"
+            : "",
+        syncs && advice->policies ? " --policies" : "");
+
+    for (size_t i = 0; i < arguments->count; ++i) {
+        command = lq_format(
+            arena, "%s %s", command,
+            lq_shown(arena,
+                     lq_shell_quoted(arena, lq_array_pointer(arguments, i))));
+    }
+    for (size_t i = 0; i < it->diff->findings.count; ++i) {
+        struct lq_finding *const at = lq_array_at(&it->diff->findings, i);
+
+        if (at->remark && (it->only || advice->vhost->plan->whole) &&
+            is_chosen_by_name(at)) {
+            at->command = lq_format(
+                arena, "%s --only %s", command,
+                lq_shown(arena, lq_shell_quoted(arena, chosen_as(at, arena))));
+        } else if (at->remark) {
+            at->command = command;
+        }
+    }
+    if (it->drift) {
+        it->drift->records_command = command;
+    }
+}
+
+/* Adds a command with the options for the work. Only one that deletes agrees.
+ */
+static void add_command(const struct adviser *it, const char *name,
+                        const char *purpose, struct lq_array agreement)
+{
+    const struct lq_rename *const renames = it->renames.items;
+    struct lq_arena *const arena = it->arena;
+    struct lq_array arguments = {0};
+
+    if (it->work.live) {
+        add_option(&arguments, "--live", NULL, arena);
+    }
+    if (it->work.by_name) {
+        add_option(&arguments, LQ_PUBLISHERS_STOPPED, NULL, arena);
+    }
+    /* sync changes the policies of definitions without being told */
+    if ((it->work.menders & LILYQ_MENDS_POLICIES) && agreement.count == 0) {
+        add_option(&arguments, "--policies", NULL, arena);
+    }
+    if (it->work.claims && agreement.count > 0) {
+        add_option(&arguments, "--owns-vhost", NULL, arena);
+    }
+    if (it->work.passwords) {
+        add_option(&arguments, "--update-passwords", NULL, arena);
+    }
+    for (size_t i = 0; i < it->renames.count; ++i) {
+        if (!renames[i].in_file) {
+            add_option(&arguments, "--rename",
+                       lq_format(arena, "%s=%s", renames[i].old_name,
+                                 renames[i].new_name),
+                       arena);
+        }
+    }
+    if (it->vhost) {
+        add_option(&arguments, "--vhost", it->vhost, arena);
+    }
+    tell_findings(it, name, &arguments);
+    for (const char *const *only = it->only; only && *only; ++only) {
+        add_option(&arguments, "--only", *only, arena);
+    }
+    add_option(&arguments, NULL, NULL, arena);
+    if (agreement.count > 0) {
+        add_option(&agreement, NULL, NULL, arena);
+    }
+    lq_array_add(
+        it->advice->commands,
+        &(struct lilyq_command){
+            lq_format(arena, "%s%s%s%s", purpose,
+                      it->work.passwords ? ", passwords too" : "",
+                      suggests_rename(it)
+                          ? ", taking new queues for renamed ones"
+                          : "",
+                      it->work.by_name
+                          ? ", once the publishers of what is replaced have "
+                            "stopped"
+                          : ""),
+            name, arguments.items, agreement.items},
+        arena);
+}
+
+/* Adds the migrate or apply that does the work, but deletes no leftover. */
+static void add_deploy(const struct adviser *it)
+{
+    const unsigned menders = it->work.menders;
+    const struct lq_array none = {0};
+
+    if ((menders & LILYQ_MENDS_MIGRATE) || (menders && it->renames.count > 0)) {
+        add_command(it, "migrate", "to replace what differs", none);
+    } else if (menders) {
+        add_command(it, "apply",
+                    menders & LILYQ_MENDS_POLICIES
+                        ? "to set the policies and declare what is missing"
+                        : "to declare what is missing",
+                    none);
+    }
+}
+
+/*
+ * Adds the sync that does the work, if there is any. Mere leftovers get a prune
+ * before it, for a caller of the library that agrees to no other change.
+ */
+static void add_sync(const struct adviser *it)
+{
+    const struct lq_work *const work = &it->work;
+    struct lq_arena *const arena = it->arena;
+    struct lq_array agreement = {0};
+
+    if (!work->menders && work->steps == 0 && !work->retires) {
+        return;
+    }
+    if (!work->menders && work->steps > 0) {
+        add_option(&agreement, "--expect",
+                   lq_format(arena, "%zu", work->queues), arena);
+        add_option(&agreement, "--max-steps",
+                   lq_format(arena, "%zu", work->steps), arena);
+        add_command(it, "prune", "to delete what is left over", agreement);
+        agreement = (struct lq_array){0};
+    }
+    add_option(&agreement, "--yes", NULL, arena);
+    add_option(&agreement, "--max-deletions",
+               lq_format(arena, "%zu", work->deletions), arena);
+    add_command(it, "sync",
+                it->only           ? "to sync the part that nothing blocks"
+                : work->is_partial ? "to end part of the drift"
+                                   : "to bring the broker in sync",
+                agreement);
+}
+
+/* Leaves out the queues and policies whose deletion could lose messages. */
+static bool find_busy(struct adviser *it, const struct lq_live *live)
+{
+    struct lq_map policies = {.arena = it->arena};
+    struct lq_live after = *live;
+    bool found = false;
+
+    for (size_t i = 0; i < it->steps.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&it->steps, i);
+        const struct lq_live_queue *const queue =
+            step->kind == LQ_STEP_DELETE_QUEUE && step->role != LQ_ROLE_RETRY
+                ? lq_live_queue(live, step->name)
+                : NULL;
+
+        if (queue && (queue->messages > 0 || queue->consumers > 0)) {
+            found = lq_map_keep(&it->left_out, step->name, it);
+        }
+        if (step->policy) {
+            after = lq_live_with_policies(&after, step->policy, 1, it->arena);
+        }
+        if (step->kind == LQ_STEP_DELETE_POLICY && !step->late) {
+            lq_map_keep(&policies, step->name, it);
+        }
+    }
+    if (policies.count == 0) {
+        return found;
+    }
+    struct lq_vhost_change change = lq_vhost_change_of(live, NULL, it->arena);
+
+    after = lq_live_without_policies(&after, &policies, it->arena);
+    lq_vhost_change_add(&change, &after);
+    const struct lq_array losses = lq_losses_find(&change);
+
+    for (size_t i = 0; i < losses.count; ++i) {
+        const struct lq_message_loss *const loss = lq_array_at(&losses, i);
+
+        if (loss->cause.policy && lq_loss_size(&change, loss).value > 0) {
+            found = lq_map_keep(&it->left_out, loss->cause.policy, it);
+        }
+    }
+    return found;
+}
+
+/*
+ * Derives prune's steps for the broker as it is once `plan` is deployed. False
+ * if prune would refuse them.
+ */
+static bool plan_prune(struct adviser *it, const struct lq_topology *plan,
+                       const struct lq_live *live)
+{
+    const struct lq_rename *const renames = it->renames.items;
+    struct lq_live deployed = {.arena = it->arena};
+    struct lq_prune_case about = {.plan = plan,
+                                  .live = &deployed,
+                                  .original = live,
+                                  .before = it->advice->before,
+                                  .only = it->only,
+                                  .retained = &it->retained,
+                                  .policies = it->advice->policies,
+                                  .prunes_entries = it->work.claims,
+                                  .accepting = it->advice->accepting,
+                                  .owns_vhost = it->advice->owns_vhost,
+                                  .predicts = true};
+    struct lq_diags unheard;
+    enum lq_status status = lq_live_deployed(plan, live, &deployed);
+
+    /* without definitions, prune chooses by names and needs all entries */
+    if (plan->whole && !plan->entries) {
+        about.plan = plan->whole;
+        about.only = lq_entry_names(plan, it->arena);
+    }
+    about.moved = lq_moved_routes(plan, live, it->diff, NULL);
+    lq_diags_init(&unheard, it->arena);
+    lq_array_init(&it->retained.items, sizeof(struct lq_step));
+    /* first, the steps of migrate that leave fewer queues */
+    lq_array_init(&it->steps.items, sizeof(struct lq_step));
+    for (size_t i = 0; i < it->renames.count; ++i) {
+        lq_steps_add(&it->steps,
+                     &(struct lq_step){.kind = LQ_STEP_DELETE_QUEUE,
+                                       .name = renames[i].old_name},
+                     it->arena);
+    }
+    for (size_t i = 0; i < it->diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(it->diff, i);
+
+        if (at->code == LQ_QUEUE_STAND_IN) {
+            lq_steps_add(&it->steps,
+                         &(struct lq_step){.kind = LQ_STEP_DELETE_QUEUE,
+                                           .name = at->name},
+                         it->arena);
+        }
+    }
+    if (status == LQ_OK) {
+        status = lq_live_take_steps(&deployed, &it->steps);
+    }
+    if (status == LQ_OK) {
+        status = lq_prune(&about, &unheard, &it->steps);
+    }
+    lq_arena_note(it->arena, status);
+    return status != LQ_NOMEM && !find_busy(it, &deployed) && status == LQ_OK;
+}
+
+/* Tells apart the objects that steps of one kind delete. */
+static const char *deletion_id(struct lq_step step, struct lq_arena *arena)
+{
+    return lq_format(arena, "%d %s", (int)step.kind,
+                     step.binding ? lq_planned_binding_id(step.binding, arena)
+                                  : step.name);
+}
+
+/* Why an object that definitions left over is not deleted now. */
+static const char *advice_on_kept(const struct lq_advice *advice,
+                                  const struct lq_finding *finding,
+                                  bool is_busy)
+{
+    const struct lq_topology *const plan = advice->vhost->all;
+
+    if (finding->resource == LQ_QUEUE &&
+        (finding->is_listed ? finding->consumers > 0 : is_busy)) {
+        return lq_format(advice->arena,
+                         "the queue has %s: add it to the file, or its name to "
+                         "%s; like '--retire QUEUE', that unbinds it, and "
+                         "deletes it once it is empty",
+                         finding->is_listed ? "consumers"
+                                            : "messages or consumers",
+                         lq_removal_key(plan, LQ_RETIRE));
+    }
+    if (finding->is_listed && finding->resource == LQ_QUEUE) {
+        return lq_format(advice->arena,
+                         "'lilyq sync --dry-run' says why the queue stays; its "
+                         "name in %s also removes bindings that others made, "
+                         "and in %s it leaves the queue to whatever needs it",
+                         lq_removal_key(plan, LQ_RETIRE),
+                         lq_removal_key(plan, LQ_FORGET));
+    }
+    return is_busy && finding->resource == LQ_POLICY
+               ? "without the policy, a queue may drop messages: add it to the "
+                 "file, or sync with the '--expect' that a dry run names"
+               : "it is not safe to delete now, and 'lilyq sync --dry-run' "
+                 "says why: add it to the file, or remove that cause";
+}
+
+/* The `remark` of a finding that the command ends. */
+static const char *remark_on(const struct adviser *it,
+                             const struct lq_finding *finding)
+{
+    const unsigned mender = lq_finding_mender(finding);
+
+    if (it->work.live && mender == LILYQ_MENDS_MIGRATE &&
+        finding->resource == LQ_QUEUE) {
+        return "a run with '--live' is unfinished, and messages may wait in "
+               "its temporary queues, where no consumer gets them: unless it "
+               "is still running, finish it now";
+    }
+    if (mender == LILYQ_MENDS_MIGRATE && finding->field && !finding->policy) {
+        return finding->resource == LQ_QUEUE
+                   ? "a queue cannot be changed in place, so it is replaced, "
+                     "and keeps its messages: stop its consumers first"
+                   : "an exchange cannot be changed in place, so it is "
+                     "replaced, and keeps its bindings: stop its publishers "
+                     "first";
+    }
+    if (finding->is_listed && finding->role != LQ_ROLE_RETRY) {
+        return "add to the file what is to stay; the rest is deleted, but a "
+               "queue with messages is retired: unbound, and kept";
+    }
+    if (lq_is_unwanted(finding) || lq_finding_is_foreign(finding)) {
+        return "add to the file what is to stay; the rest is deleted, a queue "
+               "only if it is empty";
+    }
+    if (it->work.claims && mender == LILYQ_MENDS_PRUNE &&
+        (lq_finding_is_of_gone(finding) || finding->resource == LQ_EXCHANGE)) {
+        return "add the file that has it, or else stop the publishers and "
+               "consumers; a queue is deleted only if it is empty";
+    }
+    if (finding->code == LQ_BINDING_LEFT) {
+        return "messages with this routing key reach the queue until it is "
+               "unbound";
+    }
+    if (mender != LILYQ_MENDS_PRUNE || finding->binding) {
+        return "";
+    }
+    return finding->role == LQ_ROLE_RETRY
+               ? "messages in a bucket still return when their delay is over; "
+                 "sync once no consumer of the old plan runs"
+               : "first stop the publishers and consumers of the old plan; a "
+                 "queue is deleted only if it is empty";
+}
+
+/* Whether a binding goes with a queue or exchange of the set `deleted`. */
+static bool goes_with_an_end(const struct adviser *it,
+                             const struct lq_binding *binding,
+                             const struct lq_map *deleted)
+{
+    const struct lq_step source = {.kind = LQ_STEP_DELETE_EXCHANGE,
+                                   .name = binding->source};
+    const struct lq_step destination = {.kind = binding->to_exchange
+                                                    ? LQ_STEP_DELETE_EXCHANGE
+                                                    : LQ_STEP_DELETE_QUEUE,
+                                        .name = binding->destination};
+
+    return lq_map_get(deleted, deletion_id(source, it->arena)) ||
+           lq_map_get(deleted, deletion_id(destination, it->arena));
+}
+
+/* Whether the command ends a finding as a consequence of its other work. */
+static bool ends_too(const struct adviser *it, const struct lq_finding *finding,
+                     const struct lq_map *deleted)
+{
+    const struct lq_step policy = {
+        .kind = LQ_STEP_DELETE_POLICY,
+        .name = finding->policy ? finding->policy->name : ""};
+
+    if (lq_finding_kind(finding->code) == LILYQ_SHADOWED) {
+        return !finding->by_operator &&
+               lq_map_get(deleted, deletion_id(policy, it->arena));
+    }
+    return finding->binding && goes_with_an_end(it, finding->binding, deleted);
+}
+
+/* Completes a finding that has its `remark` if the command ends it. */
+static void complete_advice(struct adviser *it, struct lq_finding *finding)
+{
+    const enum lilyq_finding kind = lq_finding_kind(finding->code);
+    /* a policy that is set may outrank the one that shadows */
+    const bool may_end =
+        kind == LILYQ_SHADOWED && !finding->by_operator && it->sets_policies;
+
+    it->work.is_partial |=
+        !finding->remark && kind < LILYQ_UNVERIFIED && !may_end;
+    /* advice on a rename or on publishers still holds */
+    if (finding->remark && finding->advice &&
+        (finding->suggests_rename || finding->by_name)) {
+        finding->remark = finding->advice;
+    }
+    if (finding->advice || finding->reweights) {
+        return;
+    }
+    if (finding->remark ||
+        (lq_finding_mender(finding) & ~(unsigned)LILYQ_MENDS_PRUNE)) {
+        /* for the case that no command covers it after all */
+        finding->advice = "sync is refused for another reason: resolve that "
+                          "first, then compare again";
+    } else if (lq_is_unwanted(finding)) {
+        finding->advice = advice_on_kept(
+            it->advice, finding, lq_map_get(&it->left_out, finding->name));
+    }
+}
+
+/* Counts the steps, and tells each finding whether the command ends it. */
+static void account(struct adviser *it)
+{
+    const struct lq_rename *const renames = it->renames.items;
+    struct lq_finding *const findings = it->diff->findings.items;
+    struct lq_map deleted = {.arena = it->arena}; /* set of deletion ids */
+    struct lq_map retained = deleted;             /* the same */
+    struct lq_map renamed = deleted;              /* set of old names */
+
+    it->work.steps = it->steps.items.count;
+    for (size_t i = 0; i < it->steps.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&it->steps, i);
+
+        it->work.queues += step->kind == LQ_STEP_DELETE_QUEUE;
+        it->work.deletions += lq_step_deletes(step->kind);
+        lq_map_keep(&deleted, deletion_id(*step, it->arena), it);
+    }
+    for (size_t i = 0; i < it->renames.count; ++i) {
+        lq_map_keep(&renamed, renames[i].old_name, it);
+    }
+    for (size_t i = 0; i < it->retained.items.count; ++i) {
+        lq_map_keep(&retained,
+                    deletion_id(*lq_step_at(&it->retained, i), it->arena), it);
+    }
+    for (size_t i = 0; i < it->diff->findings.count; ++i) {
+        struct lq_finding *const at = &findings[i];
+
+        if (at->resource == LQ_VHOST || (at->reason && !at->suggests_rename)) {
+            continue;
+        }
+        const char *const id = deletion_id(lq_deletion_of(at, NULL), it->arena);
+        const bool is_renamed =
+            lq_map_get(&renamed, at->name) ||
+            lq_map_get(&renamed, lq_name_entry(at->name, it->arena));
+        const bool retires = at->is_listed && lq_map_get(&retained, id);
+        const bool ends =
+            is_deployed(it, at) || lq_map_get(&deleted, id) || retires;
+
+        it->work.retires |= retires;
+        if (ends && !is_renamed) {
+            at->remark = remark_on(it, at);
+        } else if (is_renamed || ends_too(it, at, &deleted)) {
+            at->remark = "";
+        }
+        complete_advice(it, at);
+    }
+}
+
+/* Reading leaves a stream full, so no sync deletes it, with any option. */
+static void advise_on_streams(const struct lq_advice *advice,
+                              const struct lq_live *live, struct lq_diff *diff)
+{
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        struct lq_finding *const at = lq_array_at(&diff->findings, i);
+
+        if ((lq_is_unwanted(at) || at->code == LQ_QUEUE_RETIRED ||
+             at->code == LQ_OBJECT_NEEDED) &&
+            at->resource == LQ_QUEUE &&
+            lq_live_is_stream(lq_live_queue(live, at->name))) {
+            at->advice = lq_format(
+                advice->arena,
+                "a stream cannot be proven empty, so it stays: delete it by "
+                "hand, or to keep it, add its name to %s",
+                lq_removal_key(advice->vhost->all, LQ_FORGET));
+        }
+    }
+}
+
+/* Says why what is left over has stayed, for the comparison after a sync. */
+static void advise_on_remains(const struct lq_advice *advice,
+                              struct lq_diff *diff)
+{
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        struct lq_finding *const at = lq_array_at(&diff->findings, i);
+
+        if (!at->advice && lq_is_unwanted(at)) {
+            at->advice = advice_on_kept(advice, at, false);
+        }
+    }
+}
+
+/* Says how to delete a binding at an entry that no file is known to have had.
+ */
+static void advise_on_strays(struct lq_diff *diff, struct lq_arena *arena)
+{
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        struct lq_finding *const at = lq_array_at(&diff->findings, i);
+
+        if (at->binding && lq_needs_claim(at) && !lq_finding_is_of_gone(at) &&
+            !at->advice && !at->remark) {
+            at->advice = lq_format(
+                arena, "%s; 'lilyq sync --owns-vhost --only %s' deletes it",
+                at->code == LQ_BINDING_LEFT
+                    ? "messages with this routing key reach the queue, and an "
+                      "application may have made the binding"
+                    : lq_finding_advice(at),
+                lq_shown(arena,
+                         lq_shell_quoted(arena, at->logical->entry->name)));
+        }
+    }
+}
+
+bool lq_advice_has_prune(const struct lq_diff *diff, bool owns_vhost)
+{
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        const struct lq_finding *const finding = lq_diff_at(diff, i);
+
+        if (finding->code == LQ_BINDING_EXTRA || finding->is_listed ||
+            (owns_vhost &&
+             (lq_needs_claim(finding) || (lq_finding_is_undefined(finding) &&
+                                          lq_finding_mender(finding))))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * Chooses what the command covers: everything, or else what nothing blocks.
+ * False if prune would refuse even that; it then has no steps.
+ */
+static bool choose_part(struct adviser *it, const struct lq_live *live)
+{
+    const bool has_conflict = it->left_out.count > 0;
+    const bool prunes = it->diff->counts[LILYQ_UNEXPECTED] > 0;
+
+    if ((!prunes || plan_prune(it, it->advice->vhost->plan, live)) &&
+        !has_conflict) {
+        return true;
+    }
+    const struct lq_topology *const part = narrow(it);
+    if (part && (!prunes || plan_prune(it, part, live))) {
+        return true;
+    }
+    it->steps.items.count = 0;
+    it->only = has_conflict ? it->only : NULL;
+    it->work.menders = has_conflict && !part ? 0 : it->work.menders;
+    return false;
+}
+
+void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
+{
+    const struct lq_topology *const plan = advice->vhost->plan;
+    const struct lq_live *live = advice->live;
+    struct lq_work *const total = &advice->total;
+    const bool is_emptied = advice->vhost->name && lq_topology_is_empty(plan);
+    struct lq_live assumed;
+
+    if (drift->diff.findings.count == 0) {
+        return;
+    }
+    if (!live) {
+        live = &assumed;
+        if (lq_live_of(advice->before ? advice->before : plan, advice->arena,
+                       &assumed) != LQ_OK) {
+            return;
+        }
+    }
+    lq_diff_advise(plan, live, advice->arena, &drift->diff);
+    advise_on_streams(advice, live, &drift->diff);
+    if (advice->is_of_sync) {
+        advise_on_remains(advice, &drift->diff);
+    }
+    if (!advice->commands && !advice->before) {
+        advise_on_strays(&drift->diff, advice->arena);
+    }
+    /* only the whole file, with an earlier file or an owner, empties a vhost */
+    if (!advice->commands || (is_emptied && !advice->before &&
+                              !lq_owner_list_of(live, plan->owner))) {
+        return;
+    }
+    struct adviser it = begin(advice, &drift->diff);
+    /* an export or an earlier file may be all that names the vhost */
+    if (!it.vhost && plan->entries && !plan->vhost &&
+        !lq_str_equal_or_null(live->vhost, "/")) {
+        it.vhost = live->vhost;
+    }
+    it.renames = lq_suggest_renames(drift, live, it.arena);
+    const bool syncs = choose_part(&it, live);
+    account(&it);
+    if (!advice->before) {
+        advise_on_strays(&drift->diff, it.arena);
+    }
+    total->menders |= it.work.menders;
+    total->by_name |= it.work.by_name;
+    total->live |= it.work.live;
+    total->claims |= it.work.claims;
+    total->retires |= it.work.retires;
+    total->is_partial |= it.work.is_partial;
+    total->steps += it.work.steps;
+    total->deletions += it.work.deletions;
+    total->queues += it.work.queues;
+    /* for a whole file, a rename would also apply to other vhosts */
+    advice->is_split |= !syncs || it.only || suggests_rename(&it);
+    if (advice->is_missing || is_emptied) {
+        return;
+    }
+    /* apply is the only command that can do without the management API */
+    if (syncs && (drift->kind != LILYQ_SOURCE_AMQP ||
+                  (it.work.menders & LILYQ_MENDS_MIGRATE))) {
+        add_sync(&it);
+    } else {
+        add_deploy(&it);
+    }
+}
+
+void lq_advise_whole_file(struct lq_advice *advice,
+                          struct lq_diff_document *drift)
+{
+    const struct lq_record_finding *const records = drift->records.items;
+    struct adviser it = {.advice = advice,
+                         .arena = advice->arena,
+                         .diff = &drift->diff,
+                         .drift = drift,
+                         .work = advice->total};
+
+    if (advice->is_split || !advice->commands) {
+        return;
+    }
+    for (size_t i = 0; i < drift->records.count; ++i) {
+        const struct lq_record_finding *const at = &records[i];
+        const bool is_deleted =
+            at->kind == LILYQ_UNEXPECTED && at->record->kind != LQ_RECORD_VHOST;
+
+        it.work.menders |= at->kind <= LILYQ_DIFFERENT ? LILYQ_MENDS_APPLY : 0U;
+        it.work.passwords |= at->kind == LILYQ_DIFFERENT &&
+                             lq_str_equal_or_null(at->field, "password");
+        it.work.is_partial |= at->kind == LILYQ_UNEXPECTED && !is_deleted;
+        it.work.steps += is_deleted;
+        it.work.deletions += is_deleted;
+    }
+    advice->commands->count = 0;
+    add_sync(&it);
+}
+
+void lq_advice_withdraw(const struct lq_array *commands,
+                        struct lq_diff_document *drift)
+{
+    const struct lilyq_command *const first = commands->items;
+
+    if (commands->count > 0 && !lq_has_prefix(first->name, "dlq ")) {
+        return;
+    }
+    for (size_t i = 0; i < drift->diff.findings.count; ++i) {
+        ((struct lq_finding *)drift->diff.findings.items)[i].command = NULL;
+    }
+}
+
+void lq_advise_apply(struct lq_advice *advice, bool whole_file,
+                     bool updates_policies)
+{
+    const struct lq_topology *const plan = advice->vhost->plan;
+    const struct lq_live *const live = advice->live;
+    struct lq_diff diff;
+
+    if (lq_diff(plan, live, advice->arena, &diff) != LQ_OK) {
+        return;
+    }
+    lq_diff_defined_policies(plan, live, advice->arena, &diff);
+    lq_diff_advise(plan, live, advice->arena, &diff);
+    struct adviser it = begin(advice, &diff);
+    if (it.left_out.count > 0 && !narrow(&it)) {
+        return;
+    }
+    /* any other command would be the one that was just refused */
+    if ((it.work.menders & LILYQ_MENDS_MIGRATE) ||
+        (!whole_file && (it.only || ((it.work.menders & LILYQ_MENDS_POLICIES) &&
+                                     !updates_policies)))) {
+        add_deploy(&it);
+    }
+}

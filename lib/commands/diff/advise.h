@@ -1,0 +1,64 @@
+/* Finds the command that ends the drift, and that will not refuse. */
+#ifndef LQ_DIFF_ADVISE_H
+#define LQ_DIFF_ADVISE_H
+
+#include "compare/vhosts/wanted.h"
+#include "output/diff.h"
+
+/* What a command has to do, in one virtual host or in several. */
+struct lq_work {
+    unsigned menders; /* enum lilyq_mender, without LILYQ_MENDS_PRUNE */
+    bool by_name;     /* the publishers of what is replaced must stop */
+    bool live;        /* it finishes a run with '--live' */
+    bool passwords;   /* it changes some */
+    bool claims;      /* it needs '--owns-vhost' for leftovers of entries */
+    bool retires;     /* a queue that has left the files, even without a step */
+    bool is_partial;  /* it does not end all drift */
+    size_t steps;     /* of prune */
+    size_t deletions; /* the steps that delete or unbind */
+    size_t queues;    /* the steps that delete a queue */
+};
+
+/* What the advice depends on, and where it goes. */
+struct lq_advice {
+    /* These five change with each virtual host. */
+    const struct lq_vhost *vhost;
+    const struct lq_live *live;       /* NULL: only AMQP, or `before` */
+    const struct lq_topology *before; /* an earlier plan, or NULL */
+    bool is_missing;                  /* the broker lacks the virtual host */
+    bool owns_vhost;
+    bool is_of_sync; /* the comparison is part of a sync */
+    const struct lilyq_policy_options *policies; /* of entries; or NULL */
+    struct lq_map accepting;   /* see lq_accepting_entries() */
+    struct lq_arena *arena;    /* notes a lack of memory */
+    struct lq_array *commands; /* struct lilyq_command, in the order to run */
+    /* Private and zero at first. */
+    struct lq_work total;
+    bool is_split; /* a virtual host needs a command of its own */
+};
+
+/* Whether the advice may have a prune, which depends on counts and shovels. */
+bool lq_advice_has_prune(const struct lq_diff *diff, bool owns_vhost);
+
+/* Completes the advice of one virtual host's findings, and adds its command. */
+void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift);
+
+/*
+ * After all virtual hosts of a whole file, replaces their commands by one for
+ * the file, with its records, unless that would be refused.
+ */
+void lq_advise_whole_file(struct lq_advice *advice,
+                          struct lq_diff_document *drift);
+
+/* Takes the advised command from the findings, once `commands` has lost it. */
+void lq_advice_withdraw(const struct lq_array *commands,
+                        struct lq_diff_document *drift);
+
+/*
+ * Adds a command that deletes nothing after an apply, with or without policies,
+ * had conflicts. `whole_file`: that apply covered every virtual host.
+ */
+void lq_advise_apply(struct lq_advice *advice, bool whole_file,
+                     bool updates_policies);
+
+#endif

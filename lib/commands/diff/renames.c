@@ -1,0 +1,156 @@
+#include "commands/diff/renames.h"
+
+#include "change/migrate/rename.h"
+#include "core/base/buffer.h"
+#include "core/base/pattern.h"
+#include "core/base/shell.h"
+#include "core/base/text.h"
+#include "core/state/planned.h"
+#include "core/state/system.h"
+
+enum queue_state { LEFT_OVER, MISSING, STATE_COUNT };
+
+/* The queues that have the same bindings. */
+struct bound_alike {
+    const char *name[STATE_COUNT]; /* of the last queue in each state */
+    size_t count[STATE_COUNT];
+    bool may_be_foreign; /* a leftover may be another team's */
+};
+
+/* Both maps have struct bound_alike. */
+struct groups {
+    struct lq_map by_bindings;
+    struct lq_map by_queue;
+};
+
+/*
+ * Leaves out a queue without bindings, one that cannot be moved, and one that
+ * has a group already.
+ */
+static void add_queue(struct groups *groups, const struct lq_live *live,
+                      const char *name, enum queue_state state,
+                      bool may_be_foreign)
+{
+    struct lq_arena *const arena = groups->by_queue.arena;
+    const struct lq_live_queue *const queue = lq_live_queue(live, name);
+    struct lq_array ids = {.item_size = sizeof(const char *)};
+    struct lq_buffer key = {.arena = arena};
+    struct bound_alike *group = lq_alloc(arena, sizeof(*group));
+
+    for (const struct lq_live_binding *at = lq_live_bindings_to(live, name); at;
+         at = at->next) {
+        struct lq_live_binding route = *at;
+
+        route.destination = "";
+        const char *id = lq_live_binding_id(&route, arena);
+        /* a migration leaves a binding from its transfer exchange */
+        if (!lq_is_system_binding(live, at)) {
+            lq_array_add(&ids, &id, arena);
+        }
+    }
+    if (!group || !queue || ids.count == 0 ||
+        lq_map_get(&groups->by_queue, name) ||
+        queue->auto_delete == LQ_LIVE_YES || lq_live_is_stream(queue)) {
+        return;
+    }
+    lq_token_sort(ids.items, ids.count, LQ_GRAIN_CHARACTERS);
+    for (size_t i = 0; i < ids.count; ++i) {
+        lq_buffer_add(&key, lq_array_pointer(&ids, i));
+        lq_buffer_add(&key, "\n");
+    }
+    group = lq_map_keep(&groups->by_bindings, lq_buffer_text(&key), group);
+    if (group) {
+        group->name[state] = name;
+        group->may_be_foreign |= may_be_foreign;
+        ++group->count[state];
+        lq_map_keep(&groups->by_queue, name, group);
+    }
+}
+
+static void add_leftovers(struct groups *groups, const struct lq_live *live,
+                          const struct lq_diff *diff, bool may_be_foreign)
+{
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(diff, i);
+
+        if (at->resource == LQ_QUEUE && at->role == LQ_ROLE_MAIN &&
+            lq_finding_mender(at) == LILYQ_MENDS_PRUNE) {
+            add_queue(groups, live, at->name, LEFT_OVER, may_be_foreign);
+        }
+    }
+}
+
+/* Advises the rename, if the group is one old queue and one new queue. */
+static void suggest(const struct bound_alike *group, struct lq_finding *finding,
+                    struct lq_arena *arena, struct lq_array *renames)
+{
+    const struct lq_rename pair = {group->name[LEFT_OVER], group->name[MISSING],
+                                   false};
+
+    /* a neighbour's queue has no finding to carry the advice */
+    if (group->count[LEFT_OVER] != 1 || group->count[MISSING] != 1 ||
+        !lq_str_equal(finding->name,
+                      group->may_be_foreign ? pair.new_name : pair.old_name)) {
+        return;
+    }
+    finding->suggests_rename = true;
+    finding->advice = lq_format(
+        arena,
+        "queue '%s' has the bindings of queue '%s': if that was its name, "
+        "give it 'renamed_from' or sync with --rename %s, which moves the "
+        "messages%s",
+        lq_shown(arena, pair.new_name), lq_shown(arena, pair.old_name),
+        lq_shell_quoted(
+            arena, lq_format(arena, "%s=%s", pair.old_name, pair.new_name)),
+        group->may_be_foreign ? "" : "; otherwise leave that out");
+    if (!group->may_be_foreign) {
+        lq_array_add(renames, &pair, arena);
+    }
+}
+
+struct lq_array lq_suggest_renames(struct lq_diff_document *drift,
+                                   const struct lq_live *live,
+                                   struct lq_arena *arena)
+{
+    const struct lq_topology *const plan = lq_whole(drift->plan);
+    struct lq_finding *const findings = drift->diff.findings.items;
+    struct lq_array renames = {.item_size = sizeof(struct lq_rename)};
+    struct groups groups = {{.arena = arena}, {.arena = arena}};
+    struct bound_alike settled = {.may_be_foreign = false}; /* has no pair */
+    struct lq_live planned;
+
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        const struct lq_rename pair = {plan->queues[i].renamed_from,
+                                       plan->queues[i].name, true};
+
+        if (pair.old_name && lq_live_queue(live, pair.old_name)) {
+            lq_array_add(&renames, &pair, arena);
+            lq_map_keep(&groups.by_queue, pair.old_name, &settled);
+            lq_map_keep(&groups.by_queue, pair.new_name, &settled);
+        }
+    }
+    add_leftovers(&groups, live, &drift->diff, false);
+    add_leftovers(&groups, live, &drift->neighbours, true);
+    if (groups.by_queue.count == 0 ||
+        lq_live_of(plan, arena, &planned) != LQ_OK) {
+        return renames;
+    }
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        const struct lq_queue *const queue = &plan->queues[i];
+
+        /* one that exists may be a subscriber that has had every message */
+        if (queue->ownership != LQ_EXTERNAL && queue->role == LQ_ROLE_MAIN &&
+            !lq_live_queue(live, queue->name)) {
+            add_queue(&groups, &planned, queue->name, MISSING, false);
+        }
+    }
+    for (size_t i = 0; i < drift->diff.findings.count; ++i) {
+        const struct bound_alike *const group =
+            lq_map_get(&groups.by_queue, findings[i].name);
+
+        if (group && findings[i].resource == LQ_QUEUE) {
+            suggest(group, &findings[i], arena, &renames);
+        }
+    }
+    return renames;
+}

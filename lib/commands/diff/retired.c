@@ -1,0 +1,270 @@
+#include "commands/diff/retired.h"
+
+#include "change/prune/find.h"
+#include "change/prune/retire.h"
+#include "change/prune/unwanted.h"
+#include "change/steps/change.h"
+#include "compare/findings/listed.h"
+#include "core/base/shell.h"
+#include "core/base/text.h"
+
+#include <inttypes.h>
+
+/* What a prune would do with the objects that have left the files. */
+struct prune_forecast {
+    struct lq_prune_case about;
+    struct lq_map retained; /* struct lq_step by lq_step_id() */
+    struct lq_map unbound;  /* set of the queues that would lose a binding */
+};
+
+static enum lq_status forecast_prune(struct prune_forecast *out)
+{
+    struct lq_arena *const arena = out->about.live->arena;
+    struct lq_steps steps = {.items.item_size = sizeof(struct lq_step)};
+    struct lq_steps retained = steps;
+    struct lq_diags refusals; /* lq_left_queue_is_refused() tells them */
+    struct lq_diff files;
+    struct lq_diff entries;
+    struct lq_live after;
+
+    lq_diags_init(&refusals, arena);
+    out->about.retained = &retained;
+    enum lq_status status =
+        lq_unwanted_find(&out->about, arena, &files, &entries);
+    if (status == LQ_OK) {
+        status =
+            lq_unwanted_steps(&out->about, &files, &refusals, &steps, &after);
+    }
+    out->about.retained = NULL;
+    for (size_t i = 0; i < retained.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&retained, i);
+
+        lq_map_keep(&out->retained, lq_step_id(step, arena), step);
+    }
+    for (size_t i = 0; i < steps.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&steps, i);
+
+        if (step->binding && !step->binding->to_exchange) {
+            lq_map_keep(&out->unbound, step->name, step);
+        }
+    }
+    return status;
+}
+
+/* Makes a note of a finding whose object a sync has left as it is by now. */
+static void excuse(const struct prune_forecast *forecast, struct lq_diff *diff,
+                   struct lq_finding *finding)
+{
+    const struct lq_live *const live = forecast->about.live;
+    const struct lq_step deletion = lq_deletion_of(finding, NULL);
+    const struct lq_step *const step =
+        lq_map_get(&forecast->retained, lq_step_id(&deletion, live->arena));
+    const struct lq_live_queue *const queue =
+        finding->resource == LQ_QUEUE ? lq_live_queue(live, finding->name)
+                                      : NULL;
+
+    if (!step ||
+        (queue && (lq_map_get(&forecast->unbound, queue->name) ||
+                   lq_left_queue_is_refused(&forecast->about, queue)))) {
+        return;
+    }
+    finding->role = queue ? step->role : finding->role;
+    if (queue && lq_str_equal(step->why, LQ_RETIRED)) {
+        /* the API may have the messages of a queue, but not its consumers */
+        lq_diff_make_note(
+            diff, finding, LQ_QUEUE_RETIRED,
+            queue->counted || queue->messages == 0
+                ? "retired"
+                : lq_format(
+                      live->arena, "retired; %s",
+                      lq_counted(live->arena, queue->messages, "message")));
+    } else {
+        lq_diff_make_note(diff, finding, LQ_OBJECT_NEEDED,
+                          lq_format(live->arena, "is not deleted: %s",
+                                    lq_shown(live->arena, step->why)));
+    }
+}
+
+static void drop_known_neighbours(const char *owner, const struct lq_live *live,
+                                  struct lq_diff *neighbours)
+{
+    const struct lq_diff all = *neighbours;
+
+    *neighbours = (struct lq_diff){.counts = {0}};
+    for (size_t i = 0; i < all.findings.count; ++i) {
+        if (!lq_finding_other_owner(lq_diff_at(&all, i), live, owner)) {
+            lq_diff_add(neighbours, lq_diff_at(&all, i), live->arena);
+        }
+    }
+}
+
+enum lq_status lq_diff_settle_owners(const struct lq_vhost *vhost,
+                                     const struct lq_live *live,
+                                     bool owns_vhost,
+                                     struct lq_diff_document *drift)
+{
+    struct lq_diff *const diff = &drift->diff;
+    struct prune_forecast forecast = {{.plan = lq_whole(vhost->plan),
+                                       .live = live,
+                                       .owns_vhost = owns_vhost,
+                                       .predicts = true},
+                                      {.arena = live->arena},
+                                      {.arena = live->arena}};
+    const char *const owner = vhost->plan->owner;
+    bool has_left = false;
+
+    lq_diff_spare_others(forecast.about.plan, live, diff);
+    if (owner) {
+        drop_known_neighbours(owner, live, &drift->neighbours);
+    }
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        has_left |= lq_diff_at(diff, i)->is_listed;
+    }
+    const enum lq_status status = has_left ? forecast_prune(&forecast) : LQ_OK;
+    for (size_t i = 0; forecast.retained.count > 0 && i < diff->findings.count;
+         ++i) {
+        struct lq_finding *const at = lq_array_at(&diff->findings, i);
+
+        if (lq_finding_mender(at) == LILYQ_MENDS_PRUNE) {
+            excuse(&forecast, diff, at);
+        }
+    }
+    return lq_arena_status(live->arena, status);
+}
+
+void lq_advise_retired(const struct lq_live *live, const char *name,
+                       struct lq_array *commands)
+{
+    enum { QUEUE_AT = 2, AGREEMENT_AT = 7 };
+    struct lq_arena *const arena = live->arena;
+    const struct lq_live_queue *const queue = lq_live_queue(live, name);
+    size_t number = 1; /* of the export, which needs a file of its own */
+
+    if (!queue || lq_live_is_stream(queue) ||
+        (queue->counted && queue->messages == 0)) {
+        return;
+    }
+    for (size_t i = 0; i < commands->count; ++i) {
+        number += lq_str_equal(
+            ((struct lilyq_command *)commands->items)[i].name, "dlq export");
+    }
+    const char *const words[] = {
+        "--output-file",
+        number > 1 ? lq_format(arena, "retired-%zu.jsonl", number)
+                   : "retired.jsonl",
+        "--dlq",
+        queue->name,
+        "--vhost",
+        live->vhost,
+        NULL,
+        "--expect",
+        lq_format(arena, "%" PRIu64, queue->messages),
+        NULL};
+    const char *const *const kept = lq_clone(arena, words, sizeof(words));
+
+    if (kept) {
+        lq_array_add(commands,
+                     &(struct lilyq_command){"to export the messages",
+                                             "dlq export", kept, NULL},
+                     arena);
+        lq_array_add(commands,
+                     &(struct lilyq_command){
+                         "to discard them", "dlq discard", kept + QUEUE_AT,
+                         queue->messages > 0 ? kept + AGREEMENT_AT : NULL},
+                     arena);
+    }
+}
+
+const char *lq_retired_hint(const struct lq_live *live,
+                            const struct lq_step *step)
+{
+    struct lq_arena *const arena = live->arena;
+    const char *const name = lq_shown(arena, step->name);
+    const char *const word =
+        lq_shown(arena, lq_shell_quoted(arena, step->name));
+    const struct lq_live_queue *const queue = lq_live_queue(live, step->name);
+
+    if (lq_live_is_stream(queue)) {
+        return lq_format(
+            arena,
+            "stream '%s' is retired; it cannot be proven empty, so "
+            "delete it by hand",
+            name);
+    }
+    if (step->messages == 0) {
+        return NULL;
+    }
+    const char *const messages = lq_counted(arena, step->messages, "message");
+    return step->role == LQ_ROLE_RETRY
+               ? lq_format(arena,
+                           "retired queue '%s' has yet to return %s, so its "
+                           "route stays bound: sync again when it is empty",
+                           name, messages)
+               : lq_format(arena,
+                           "retired queue '%s' keeps %s: 'lilyq dlq export "
+                           "--dlq %s' prints %s, and 'lilyq dlq discard --dlq "
+                           "%s' empties the queue",
+                           name, messages, word, lq_it_or_them(step->messages),
+                           word);
+}
+
+void lq_advise_owner(const struct lq_owner_job *job,
+                     const struct lq_diff_document *drift,
+                     struct lq_array *commands)
+{
+    const struct lq_survey *const survey = job->survey;
+    struct lq_diags *const diags = survey->records.diags;
+    struct lq_array renamed = {.item_size = sizeof(const char *)};
+
+    for (size_t i = 0; i < drift->diff.findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(&drift->diff, i);
+
+        if (at->suggests_rename) {
+            lq_array_add(&renamed, &at->name, diags->arena);
+        }
+    }
+    lq_owner_warn_spared(job);
+    const char *const mismatch = lq_owner_mismatch(job, &renamed);
+    if (mismatch) {
+        lq_warning(diags, NULL, "sync refuses this input: %s", mismatch);
+        commands->count = 0;
+    }
+    for (size_t i = 0; i < drift->diff.findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(&drift->diff, i);
+
+        if (at->code == LQ_QUEUE_RETIRED && at->role != LQ_ROLE_RETRY) {
+            lq_advise_retired(lq_map_get(&survey->readings,
+                                         at->vhost ? at->vhost : survey->home),
+                              at->name, commands);
+        }
+    }
+}
+
+void lq_describe_owners(const struct lq_live *live, struct lq_buffer *out)
+{
+    struct lq_arena *const arena = out->arena;
+    struct lq_array texts = {.item_size = sizeof(const char *)};
+
+    for (size_t i = 0; i < live->lists.count; ++i) {
+        const struct lq_owner_list *const list = lq_owner_list_at(live, i);
+        size_t count = 0;
+
+        for (size_t k = 0; k < list->lines.items.count; ++k) {
+            count += lq_line_is_object(lq_line_at(&list->lines, k));
+        }
+        const char *const text = lq_format(
+            arena, "owner '%s' lists %s in vhost '%s'%s\n",
+            lq_shown(arena, list->owner),
+            list->fault ? "an unknown number of objects"
+                        : lq_counted(arena, count, "object"),
+            lq_shown(arena, live->vhost),
+            list->is_copy
+                ? "; a list that was copied from another vhost does not count"
+                : "");
+        lq_array_add(&texts, &text, arena);
+    }
+    lq_array_sort(&texts, lq_compare_names);
+    for (size_t i = 0; i < texts.count; ++i) {
+        lq_buffer_add(out, lq_array_pointer(&texts, i));
+    }
+}

@@ -1,0 +1,400 @@
+/* What a run leaves behind. */
+#include "commands/sync/run.h"
+
+#include "change/prune/retire.h"
+#include "change/prune/unwanted.h"
+#include "change/steps/deployed.h"
+#include "commands/diff/retired.h"
+#include "compare/findings/chosen.h"
+#include "compare/findings/defined.h"
+#include "compare/findings/listed.h"
+#include "compare/findings/skipped.h"
+#include "core/base/text.h"
+
+struct lq_steps lq_part_first_steps(const struct lq_run_part *part)
+{
+    struct lq_steps first = part->steps;
+
+    first.items.count = 0;
+    while (!part->migration && first.items.count < part->steps.items.count &&
+           lq_step_at(&first, first.items.count)->policy) {
+        ++first.items.count;
+    }
+    return first;
+}
+
+void lq_run_list_steps(struct lq_steps_run *run, const struct lq_run_part *part)
+{
+    struct lq_arena *const arena = run->diags->arena;
+    struct lq_steps *const all = &run->plan.steps;
+    const struct lq_steps earlier = *all;
+    const struct lq_steps first = lq_part_first_steps(part);
+
+    if (first.items.count > 0) {
+        lq_array_init(&all->items, sizeof(struct lq_step));
+        lq_steps_add_all(all, &first, arena);
+        lq_steps_add_all(all, &earlier, arena);
+    }
+    lq_steps_add_all(all, &part->binds, arena);
+    for (size_t i = first.items.count; i < part->steps.items.count; ++i) {
+        lq_steps_add(all, lq_step_at(&part->steps, i), arena);
+    }
+}
+
+/*
+ * Whether a finding only says that another team's object is not planned. Once
+ * the owner has a list, an object that it lacks has never been in the files.
+ */
+static bool is_neighbour(const struct lq_finding *finding,
+                         const struct lq_live *live, const char *owner)
+{
+    return lq_finding_mender(finding) == LILYQ_MENDS_PRUNE &&
+           (lq_finding_other_owner(finding, live, owner) ||
+            (lq_finding_is_undefined(finding) && !finding->is_listed &&
+             lq_owner_list_of(live, owner)));
+}
+
+/* Lists what differs in a vhost once all steps are taken. */
+static void list_differences(struct lq_steps_run *run,
+                             const struct lq_vhost *vhost)
+{
+    struct lq_arena *const arena = run->diags->arena;
+    struct lq_live after = *lq_run_reading(run, vhost);
+    struct lq_diff diff;
+
+    if (lq_live_take_steps(&after, &run->plan.steps) != LQ_OK ||
+        lq_diff_all(lq_whole(vhost->plan), &after, NULL, arena, &diff) !=
+            LQ_OK ||
+        lq_diff_listed(lq_whole(vhost->plan), &after, NULL, &diff) != LQ_OK) {
+        return;
+    }
+    if (run->wanted.owner) {
+        lq_diff_spare_skipped(lq_whole(vhost->plan), &after, &diff);
+    }
+    if (vhost->plan->whole) {
+        lq_diff_keep_part(vhost->plan, NULL, arena, &diff);
+    }
+    for (size_t i = 0; i < diff.findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(&diff, i);
+        const char *const detail = lq_finding_detail(at, arena);
+
+        /* the queue or exchange of a neighbour stands for its bindings */
+        if (lq_finding_kind(at->code) < LILYQ_UNVERIFIED &&
+            at->resource != LQ_VHOST && at->code != LQ_BINDING_UNDEFINED &&
+            at->code != LQ_BINDING_OF_GONE_ENTRY &&
+            !(run->wanted.owner &&
+              is_neighbour(at, &after, vhost->all->owner))) {
+            const struct lq_step step = lq_deletion_of(at, vhost->name);
+
+            lq_changes_keep(&run->plan.changes, &step,
+                            lq_format(arena, "leave %s%s%s",
+                                      lq_finding_subject(at, arena),
+                                      *detail ? ": " : "", detail));
+        }
+    }
+}
+
+/* Passes on what diff would suggest, unless the run renames or retires. */
+static void warn_of_renames(const struct lq_steps_run *run)
+{
+    const struct lq_steps *const steps = &run->plan.steps;
+    const struct lq_diff *const diff = &run->drift->diff;
+
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(diff, i);
+        bool warns = at->suggests_rename && !run->prune->retire;
+
+        for (size_t k = 0; warns && k < steps->items.count; ++k) {
+            warns = !lq_step_renames(lq_step_at(steps, k)) ||
+                    !lq_str_equal(lq_step_at(steps, k)->name, at->name);
+        }
+        if (warns) {
+            lq_warning(run->diags, NULL, "%s",
+                       lq_in_vhost(run->diags->arena, at->vhost, at->advice));
+        }
+    }
+}
+
+/* Retired queues that somebody must empty share one item of the review. */
+static struct lq_review_brief retired_brief(const struct lq_run_part *part,
+                                            const struct lq_step *step,
+                                            const char *hint)
+{
+    struct lq_arena *const arena = part->about.live->arena;
+    const struct lq_live_queue *const queue =
+        lq_live_queue(part->about.live, step->name);
+
+    if (step->role == LQ_ROLE_RETRY || lq_live_is_stream(queue)) {
+        return (struct lq_review_brief){LQ_HARM_OTHER, "", "", .object = hint};
+    }
+    return (struct lq_review_brief){
+        LQ_HARM_OTHER, "the run keeps ",
+        ": see 'lilyq dlq export' and 'lilyq dlq discard'",
+        .object = lq_format(arena, "%s in retired queue '%s'",
+                            lq_counted(arena, step->messages, "message"),
+                            lq_shown(arena, step->name))};
+}
+
+/* Whether an earlier run has retired the queue of a step, or of its binding. */
+static bool is_of_retired(const struct lq_run_part *part,
+                          const struct lq_step *step)
+{
+    return (step->kind == LQ_STEP_DELETE_QUEUE ||
+            (step->binding && !step->binding->to_exchange)) &&
+           lq_was_retired(&part->about, step->name);
+}
+
+/*
+ * Whether the line of a queue that an earlier run has retired stands for an
+ * object too: its route, an empty queue on that route, or their exchange.
+ */
+static bool is_implied(const struct lq_run_part *part,
+                       const struct lq_step *step)
+{
+    const struct lq_live *const live = part->about.live;
+    size_t bindings = 0;
+
+    if (step->kind != LQ_STEP_DELETE_EXCHANGE) {
+        return is_of_retired(part, step) && step->messages == 0 &&
+               !lq_str_equal(step->why, LQ_RETIRED);
+    }
+    for (size_t i = 0; i < live->bindings.count; ++i) {
+        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
+
+        if (lq_str_equal(at->source, step->name)) {
+            if (!lq_was_retired(&part->about, at->destination)) {
+                return false;
+            }
+            ++bindings;
+        }
+    }
+    return bindings > 0;
+}
+
+/*
+ * Lists what stays for a retired queue or another owner. Only the run that
+ * retires a queue explains it; later runs give it one line.
+ */
+static void list_retained(struct lq_steps_run *run,
+                          const struct lq_run_part *part)
+{
+    struct lq_arena *const arena = run->diags->arena;
+    bool shows_retired = false; /* some line stands for the implied ones */
+
+    for (size_t i = 0; i < part->retained.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&part->retained, i);
+
+        shows_retired |= is_of_retired(part, step) && !is_implied(part, step);
+    }
+    run->plan.implied.arena = arena;
+    for (size_t i = 0; i < part->retained.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&part->retained, i);
+        const char *const hint = step->kind == LQ_STEP_DELETE_QUEUE
+                                     ? lq_retired_hint(part->about.live, step)
+                                     : NULL;
+        const bool is_known = is_of_retired(part, step);
+
+        lq_changes_keep(
+            &run->plan.changes, step,
+            lq_format(
+                arena, "do not %s: %s%s", lq_step_text(step, arena),
+                lq_shown(arena, step->why),
+                is_known && step->messages > 0
+                    ? lq_format(arena, ", and keeps %s",
+                                lq_counted(arena, step->messages, "message"))
+                    : ""));
+        if (shows_retired && is_implied(part, step)) {
+            lq_map_keep(&run->plan.implied, lq_step_id(step, arena), step);
+        }
+        if (hint) {
+            const char *const text = lq_text_in_vhost(hint, step->vhost, arena);
+
+            lq_array_add(&run->plan.risks,
+                         &(struct lq_risk){"queue-retired", text,
+                                           retired_brief(part, step, hint),
+                                           step->vhost},
+                         arena);
+            /* the route of a retry queue still brings messages */
+            if (is_known && step->role != LQ_ROLE_RETRY) {
+                lq_map_keep(&run->plan.implied, text, step);
+            }
+        }
+    }
+}
+
+/* Says which retired queues among `staying` lose their messages, and when. */
+static void list_lapses(struct lq_steps_run *run,
+                        const struct lq_steps *staying)
+{
+    struct lq_arena *const arena = run->diags->arena;
+
+    for (size_t i = 0; i < staying->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(staying, i);
+
+        if (step->lapse) {
+            const struct lq_review_brief brief = {
+                LQ_HARM_LOSS, "the messages of retired queue ",
+                lq_format(arena, " are lost %s", lq_shown(arena, step->lapse)),
+                .object =
+                    lq_format(arena, "'%s'", lq_shown(arena, step->name))};
+
+            lq_array_add(&run->plan.risks,
+                         &(struct lq_risk){
+                             "retired-messages-expire",
+                             lq_format(arena, "%s%s%s", brief.before,
+                                       lq_text_in_vhost(brief.object,
+                                                        step->vhost, arena),
+                                       brief.after),
+                             brief, step->vhost},
+                         arena);
+        }
+    }
+}
+
+/* Lists the records that have left the files, but that something needs. */
+static void list_needed_records(struct lq_steps_run *run)
+{
+    struct lq_arena *const arena = run->diags->arena;
+
+    for (size_t i = 0; i < run->drift->records.count; ++i) {
+        const struct lq_record_finding *const at =
+            lq_array_at(&run->drift->records, i);
+
+        if (at->is_needed) {
+            const struct lq_step step = {.kind = LQ_STEP_DELETE_RECORD,
+                                         .name =
+                                             lq_record_label(at->record, arena),
+                                         .record = at->record};
+
+            lq_changes_keep(&run->plan.changes, &step,
+                            lq_format(arena, "leave %s", at->text));
+            ++run->plan.staying_count;
+        }
+    }
+}
+
+/* Lists what may have left the files, but stays since a file is skipped. */
+static void list_skipped(struct lq_steps_run *run)
+{
+    struct lq_arena *const arena = run->diags->arena;
+
+    for (size_t i = 0; i < run->drift->diff.findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(&run->drift->diff, i);
+
+        if (at->code == LQ_OBJECT_SKIPPED && at->is_listed) {
+            const struct lq_step step = lq_deletion_of(at, at->vhost);
+
+            lq_changes_keep(&run->plan.changes, &step,
+                            lq_format(arena, "leave %s: %s",
+                                      lq_finding_subject(at, arena),
+                                      at->reason));
+            ++run->plan.staying_count;
+        }
+    }
+}
+
+void lq_run_list_left(struct lq_steps_run *run)
+{
+    struct lq_arena *const arena = run->diags->arena;
+
+    for (size_t i = 0; i < run->parts.count; ++i) {
+        const struct lq_steps *const kept = &lq_part_at(run, i)->kept;
+
+        list_lapses(run, kept);
+        list_lapses(run, &lq_part_at(run, i)->retained);
+        list_retained(run, lq_part_at(run, i));
+        run->plan.staying_count += lq_part_at(run, i)->retained.items.count +
+                                   (run->wanted.owner ? kept->items.count : 0);
+        for (size_t k = 0; k < kept->items.count; ++k) {
+            const struct lq_step *const step = lq_step_at(kept, k);
+
+            lq_changes_keep(
+                &run->plan.changes, step,
+                lq_format(arena, "do not %s", lq_step_text(step, arena)));
+        }
+    }
+    if (!run->apply) {
+        return;
+    }
+    list_needed_records(run);
+    list_skipped(run);
+    warn_of_renames(run);
+    if (run->refused || run->plan.steps.items.count +
+                                lq_diff_drift(&run->drift->diff) +
+                                run->drift->neighbours.findings.count ==
+                            0) {
+        return;
+    }
+    const struct lq_array pairs =
+        lq_survey_pairs(&run->survey, &run->wanted, NULL);
+    for (size_t i = 0; i < pairs.count; ++i) {
+        const struct lq_vhost_pair *const pair = lq_array_at(&pairs, i);
+
+        if (!pair->now.name || !lq_topology_is_empty(pair->now.plan)) {
+            list_differences(run, &pair->now);
+        }
+    }
+}
+
+size_t lq_run_list_retiring(const struct lq_steps_run *run,
+                            struct lq_array *commands)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < run->parts.count; ++i) {
+        const struct lq_run_part *const part = lq_part_at(run, i);
+        const struct lq_prune_case *const about = &part->about;
+
+        for (size_t k = 0; k < part->retained.items.count; ++k) {
+            const struct lq_step *const step = lq_step_at(&part->retained, k);
+
+            if (step->kind == LQ_STEP_DELETE_QUEUE &&
+                step->role != LQ_ROLE_RETRY && !is_of_retired(part, step)) {
+                lq_advise_retired(about->live, step->name, commands);
+            }
+        }
+        /* the part has read its vhost again after its deletions */
+        for (size_t k = 0; about->plan && k < about->live->queues.count; ++k) {
+            const struct lq_live_queue *const queue =
+                lq_live_queue_at(about->live, k);
+
+            if (lq_is_retired(about, queue->name) &&
+                !lq_queue_has_left(about->plan, about->live, queue->name)) {
+                ++count;
+                lq_advise_retired(about->live, queue->name, commands);
+            }
+        }
+    }
+    return count;
+}
+
+size_t lq_run_count_drift(const struct lq_steps_run *run)
+{
+    const struct lq_diff *const diff = &run->drift->diff;
+    struct lq_arena *const arena = run->diags->arena;
+    struct lq_map found = {.arena = arena};
+    size_t count = lq_diff_drift(diff);
+
+    /* only the earlier file tells that what has stayed is no neighbour's */
+    if (!run->plan.against) {
+        return count;
+    }
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(diff, i);
+
+        if (lq_finding_kind(at->code) == LILYQ_UNEXPECTED) {
+            const struct lq_step step = lq_deletion_of(at, at->vhost);
+
+            lq_map_keep(&found, lq_step_id(&step, arena), at);
+        }
+    }
+    for (size_t i = 0; i < run->parts.count; ++i) {
+        const struct lq_steps *const kept = &lq_part_at(run, i)->kept;
+
+        for (size_t k = 0; k < kept->items.count; ++k) {
+            count +=
+                !lq_map_get(&found, lq_step_id(lq_step_at(kept, k), arena));
+        }
+    }
+    return count;
+}

@@ -1,0 +1,150 @@
+#include "compare/findings/advice.h"
+
+#include "compare/findings/index.h"
+#include "compare/findings/unfinished.h"
+#include "core/base/buffer.h"
+#include "core/base/text.h"
+#include "core/model/names.h"
+#include "core/policy/exchange.h"
+#include "core/policy/replaceable.h"
+#include "core/policy/transition.h"
+#include "core/state/planned.h"
+
+const char *lq_lost_bindings_text(const struct lq_topology *plan,
+                                  const struct lq_live *live,
+                                  const struct lq_finding *about,
+                                  struct lq_arena *arena)
+{
+    const struct lq_plan_index planned = lq_plan_index_of(plan, arena);
+    struct lq_buffer lost = {.arena = arena};
+    size_t count = 0;
+
+    for (const struct lq_live_binding *at =
+             lq_live_bindings_to(live, about->name);
+         at; at = at->next) {
+        if (*at->source && !lq_name_is_road(at->source) &&
+            !lq_map_get(&planned.maps[LQ_BINDING],
+                        lq_live_binding_id(at, arena))) {
+            lq_buffer_add(
+                &lost,
+                lq_format(arena, "%sexchange '%s' to queue '%s' with key '%s'",
+                          count++ > 0 ? ", " : "", at->source, at->destination,
+                          at->routing_key));
+        }
+    }
+    return count == 0
+               ? ""
+               : lq_format(arena,
+                           "; deleting it also deletes %s that apply does not "
+                           "bring back: %s",
+                           lq_counted(arena, count, "binding"),
+                           lq_shown(arena, lq_buffer_text(&lost)));
+}
+
+const char *lq_finding_planned_name(const struct lq_finding *finding,
+                                    struct lq_arena *arena)
+{
+    return finding->code == LQ_QUEUE_STAND_IN
+               ? lq_original_name(finding->name, arena)
+               : finding->name;
+}
+
+static void advise_on_queue(const struct lq_topology *plan,
+                            struct lq_replace_query *query,
+                            struct lq_finding *finding)
+{
+    struct lq_arena *const arena = query->arena;
+    const struct lq_queue *const queue =
+        finding->declared
+            ? finding->declared
+            : lq_managed_queue(plan, lq_finding_planned_name(finding, arena));
+    /* the live queue of a rename has another name */
+    const char *const old_name = lq_str_equal_or_null(finding->field, "name") &&
+                                         queue && queue->renamed_from
+                                     ? queue->renamed_from
+                                     : lq_finding_planned_name(finding, arena);
+    const struct lq_array found =
+        queue ? lq_rename_obstacles(query, queue, old_name, false)
+              : (struct lq_array){0};
+    const struct lq_obstacle *const obstacles = found.items;
+
+    for (size_t i = 0; i < found.count && !finding->irreplaceable; ++i) {
+        const struct lq_obstacle *const at = &obstacles[i];
+
+        if (at->kind == LQ_OBSTACLE_BY_NAME) {
+            finding->by_name = true;
+            finding->advice =
+                lq_format(arena, "the queue can be replaced, but it %s: %s",
+                          at->reason, at->advice);
+        } else if (at->refuses) {
+            finding->irreplaceable = true;
+            finding->advice = lq_format(
+                arena,
+                "a queue cannot be changed in place, and this one cannot be "
+                "replaced, as it %s: change the file to match, %s%s",
+                at->reason,
+                at->advice
+                    ? lq_format(arena, "use a new name, or %s", at->advice)
+                    : "or use a new name",
+                at->deletes
+                    ? lq_lost_bindings_text(plan, query->live, finding, arena)
+                    : "");
+        }
+    }
+}
+
+static void advise_on_exchange(const struct lq_topology *plan,
+                               const struct lq_policies *policies,
+                               struct lq_finding *finding,
+                               struct lq_arena *arena)
+{
+    const struct lq_exchange *const planned =
+        lq_managed_exchange(plan, finding->name);
+    const char *const obstacle =
+        planned && lq_live_exchange(policies->live, planned->name)
+            ? lq_exchange_obstacle(policies, planned, arena)
+            : NULL;
+
+    finding->by_name = !obstacle;
+    finding->irreplaceable = obstacle != NULL;
+    if (obstacle && lq_finding_remedy(finding->code) == LQ_REMEDY_NONE) {
+        finding->advice = lq_format(
+            arena,
+            "an exchange cannot be changed in place, and this one cannot be "
+            "replaced, as it %s: change the file to match, or use a new name",
+            obstacle);
+    }
+}
+
+void lq_diff_advise(const struct lq_topology *plan, const struct lq_live *live,
+                    struct lq_arena *arena, struct lq_diff *diff)
+{
+    struct lq_finding *const findings = diff->findings.items;
+    struct lq_policies before;
+    struct lq_policies after;
+    struct lq_replace_query query = {
+        .live = live, .before = &before, .after = &after, .arena = arena};
+
+    /* most runs have no conflict, and need not compile the policies */
+    if (diff->counts[LILYQ_DIFFERENT] + diff->counts[LILYQ_UNEXPECTED] == 0) {
+        return;
+    }
+    struct lq_live future =
+        lq_live_with_policies(live, plan->policies, plan->policy_count, arena);
+    const enum lq_status status =
+        lq_worse(lq_policies_init(&before, live, arena),
+                 lq_policies_init(&after, &future, arena));
+    for (size_t i = 0; status == LQ_OK && i < diff->findings.count; ++i) {
+        struct lq_finding *const at = &findings[i];
+
+        if (lq_finding_mender(at) != LILYQ_MENDS_MIGRATE || at->policy) {
+            continue;
+        }
+        if (at->resource == LQ_EXCHANGE && at->field) {
+            advise_on_exchange(plan, &before, at, arena);
+        } else if (at->resource == LQ_QUEUE) {
+            advise_on_queue(plan, &query, at);
+        }
+    }
+    lq_arena_note(arena, status);
+}

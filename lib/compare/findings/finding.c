@@ -1,0 +1,657 @@
+#include "compare/findings/finding.h"
+
+#include "compare/findings/compare.h"
+#include "compare/findings/defined.h"
+#include "core/base/text.h"
+#include "core/policy/during.h"
+#include "core/routing/worker.h"
+#include "core/state/planned.h"
+
+enum finding_class {
+    TO_CREATE,
+    AWAITED,
+    OWNERS_TO_CREATE,
+    TO_UPDATE,
+    CONFLICT,
+    TO_REPLACE,
+    MAY_BE_REPLACED,
+    TOLERATED,
+    EXTRA,
+    TO_PRUNE,
+    TEMPORARY,
+    SHADOWED,
+    UNVERIFIED,
+    NOTE
+};
+
+static const struct {
+    enum lilyq_finding kind;
+    enum lq_remedy remedy;
+    unsigned mender; /* unless that is apply */
+} classes[] = {
+    [TO_CREATE] = {LILYQ_MISSING, LQ_REMEDY_APPLY, 0},
+    [AWAITED] = {LILYQ_MISSING, LQ_REMEDY_NONE, 0},
+    [OWNERS_TO_CREATE] = {LILYQ_MISSING, LQ_REMEDY_LEAVE, 0},
+    [TO_UPDATE] = {LILYQ_DIFFERENT, LQ_REMEDY_APPLY, 0},
+    [CONFLICT] = {LILYQ_DIFFERENT, LQ_REMEDY_NONE, 0},
+    [TO_REPLACE] = {LILYQ_DIFFERENT, LQ_REMEDY_NONE, LILYQ_MENDS_MIGRATE},
+    [MAY_BE_REPLACED] = {LILYQ_DIFFERENT, LQ_REMEDY_LEAVE, LILYQ_MENDS_MIGRATE},
+    [TOLERATED] = {LILYQ_DIFFERENT, LQ_REMEDY_LEAVE, 0},
+    [EXTRA] = {LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, 0},
+    [TO_PRUNE] = {LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, LILYQ_MENDS_PRUNE},
+    [TEMPORARY] = {LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, LILYQ_MENDS_MIGRATE},
+    [SHADOWED] = {LILYQ_SHADOWED, LQ_REMEDY_LEAVE, 0},
+    [UNVERIFIED] = {LILYQ_UNVERIFIED, LQ_REMEDY_LEAVE, 0},
+    [NOTE] = {LILYQ_NOTE, LQ_REMEDY_LEAVE, 0},
+};
+
+struct finding_row {
+    const char *code;
+    enum finding_class class;
+    const char *advice; /* NULL: see lq_finding_advice() */
+};
+
+#define SYNC "run 'lilyq sync'"
+
+/* Only that file tells such an entry from one of another file. */
+#define SYNC_GONE                                                             \
+    "run 'lilyq sync --against FILE' with the file that had the entry"
+
+#define V1_LEFT "once no release that uses topology v1 runs, "
+#define V1_MOVE                                                                \
+    V1_LEFT "run 'lilyq sync --move-letters', which keeps the messages"
+
+/* What shows more than AMQP and exported definitions. */
+#define API "the management API ('--management-url')"
+
+/* For a binding that may be meant. */
+#define ACCEPT                                                                 \
+    "accept the binding with a comment above the entry: '; lilyq:ignore "      \
+    "LQ036 REASON'"
+
+#define UNSEEN "to verify, use " API
+
+#define DECLARE "declare with 'lilyq apply'"
+
+#define OUTRANK                                                                \
+    "use a higher '--priority', or exclude those queues from the other "       \
+    "policy's pattern"
+
+/* For a policy of lilyq that is not shown, or may not be in force. */
+static const char *advise_on_unseen_policy(const struct lq_finding *finding)
+{
+    if (finding->policy) {
+        return "lilyq's policy may not be in force: " OUTRANK;
+    }
+    return finding->field
+               ? "the value depends on the version of the broker; " UNSEEN
+               : UNSEEN;
+}
+
+#define WANTED                                                                 \
+    "apply ends with exit status 4 and writes nothing until the owner has "    \
+    "declared the external resource"
+
+#define DROPPED                                                                \
+    "apply no longer checks the external resource; its owner decides whether " \
+    "to delete it"
+
+#define REPLACE "'lilyq migrate', which keeps its messages"
+
+#define DIFFERENT                                                              \
+    "a queue cannot be changed in place: change the file to match, or "        \
+    "replace the queue with " REPLACE
+
+#define CHANGED                                                                \
+    "apply ends with a conflict, exit status 4, and writes nothing: keep the " \
+    "old value, or replace the queue with " REPLACE
+
+#define UNDEFINED                                                              \
+    "add to the definitions file, or delete with 'lilyq sync --owns-vhost'"
+#define UNBIND                                                                 \
+    "messages still take this route: add the binding to the file, or delete "  \
+    "it with 'lilyq sync'"
+#define UPDATE "update with 'lilyq apply --policies'"
+#define REPLACE_EXCHANGE                                                       \
+    "an exchange cannot be changed in place: change the file to match, or "    \
+    "stop its publishers and replace it with 'lilyq migrate "                  \
+    "--publishers-stopped', which keeps its bindings"
+#define BOUND                                                                  \
+    "a binding needs it: add it to the file, or have its owner declare it"
+#define UNPLANNED                                                              \
+    "no entry has it, which is not counted as drift: add it to a definitions " \
+    "file, or delete it by hand"
+#define REWEIGHT                                                               \
+    "a consistent-hash exchange ignores a second binding to a destination, "   \
+    "and stops routing there when either is deleted: stop the publishers, "    \
+    "delete every binding between the two, then sync"
+#define LEFT                                                                   \
+    "once it is no longer in use, run 'lilyq sync --against FILE' with the "   \
+    "file that had it"
+
+#define NOT_AS_DEFINED                                                         \
+    "what is in force is not what the file says: exclude it from that "        \
+    "policy, or add the policy to the file"
+
+/* For objects of a definitions file, where it differs from that for entries. */
+static const char *const defined_advice[LQ_FINDING_CODE_COUNT] = {
+    [LQ_EXTERNAL_EXCHANGE_MISSING] = BOUND,
+    [LQ_EXTERNAL_QUEUE_MISSING] = BOUND,
+    [LQ_QUEUE_NEAR_BOUND] =
+        "a full queue rejects publishes or drops its oldest "
+        "messages: check the consumers",
+    [LQ_EXCHANGE_SHADOWED] = NOT_AS_DEFINED,
+    [LQ_QUEUE_SHADOWED] = NOT_AS_DEFINED,
+    [LQ_EXCHANGE_ORPHANED] = LEFT,
+    [LQ_QUEUE_ORPHANED] = LEFT,
+    [LQ_QUEUE_STAND_IN] = "it may hold messages: run 'lilyq migrate' again",
+};
+
+static const struct finding_row rows[] = {
+    [LQ_EXCHANGE_MISSING] = {"exchange-missing", TO_CREATE,
+                             DECLARE},
+    [LQ_QUEUE_MISSING] = {"queue-missing", TO_CREATE,
+                          DECLARE},
+    [LQ_BINDING_MISSING] = {"binding-missing", TO_CREATE,
+                            DECLARE},
+    [LQ_EXTERNAL_EXCHANGE_MISSING] =
+        {"external-exchange-missing", AWAITED,
+         "ask the owner to declare the external resource"},
+    [LQ_EXTERNAL_QUEUE_MISSING] =
+        {"external-queue-missing", AWAITED,
+         "ask the owner to declare the external resource"},
+    [LQ_EXTERNAL_BINDING_MISSING] =
+        {"external-binding-missing", OWNERS_TO_CREATE,
+         "ask the owner to bind the external queue"},
+    [LQ_EXCHANGE_PROPERTY_DIFFERENT] = {"exchange-property-different",
+                                        TO_REPLACE,
+                                        REPLACE_EXCHANGE},
+    [LQ_EXCHANGE_ARGUMENT_DIFFERENT] = {"exchange-argument-different",
+                                        TO_REPLACE,
+                                        REPLACE_EXCHANGE},
+    [LQ_QUEUE_PROPERTY_DIFFERENT] = {"queue-property-different",
+                                     TO_REPLACE,
+                                     DIFFERENT},
+    [LQ_QUEUE_ARGUMENT_DIFFERENT] = {"queue-argument-different",
+                                     TO_REPLACE,
+                                     DIFFERENT},
+    [LQ_EXCHANGE_ARGUMENT_EXTRA] =
+        {"exchange-argument-extra", MAY_BE_REPLACED,
+         "the broker does not compare this argument: declarations succeed, so "
+         "it may stay until the exchange is next created"},
+    [LQ_QUEUE_ARGUMENT_EXTRA] =
+        {"queue-argument-extra", MAY_BE_REPLACED,
+         "the broker does not compare this argument: declarations succeed, so "
+         "it may stay until the queue is next created"},
+    [LQ_EXCHANGE_NOT_SEEN] = {"exchange-unverified", UNVERIFIED, UNSEEN},
+    [LQ_QUEUE_NOT_SEEN] = {"queue-unverified", UNVERIFIED, UNSEEN},
+    [LQ_BINDING_NOT_SEEN] = {"binding-unverified", UNVERIFIED, UNSEEN},
+    [LQ_PROPERTY_NOT_SEEN] = {"property-unverified", UNVERIFIED, UNSEEN},
+    [LQ_ARGUMENT_ROUNDED] =
+        {"argument-rounded", UNVERIFIED,
+         "a tool such as jq seems to have rounded a large integer in the file: "
+         "compare with an unedited export"},
+    [LQ_EXCHANGE_CREATED] = {"exchange-created", TO_CREATE,
+                             DECLARE},
+    [LQ_QUEUE_CREATED] = {"queue-created", TO_CREATE,
+                          DECLARE},
+    [LQ_BINDING_CREATED] = {"binding-created", TO_CREATE,
+                            DECLARE},
+    [LQ_EXTERNAL_EXCHANGE_WANTED] = {"external-exchange-wanted", AWAITED, WANTED},
+    [LQ_EXTERNAL_QUEUE_WANTED] = {"external-queue-wanted", AWAITED, WANTED},
+    [LQ_EXTERNAL_BINDING_WANTED] = {"external-binding-wanted", OWNERS_TO_CREATE,
+                                    "ask the owner to bind the external queue"},
+    [LQ_QUEUE_PROPERTY_CHANGED] = {"queue-property-changed", TO_REPLACE, CHANGED},
+    [LQ_QUEUE_ARGUMENT_CHANGED] = {"queue-argument-changed", TO_REPLACE, CHANGED},
+    [LQ_OWNER_ENTERS] =
+        {"owner-enters", TOLERATED,
+         "apply declares the resource from now on, and ends with a conflict, "
+         "exit status 4, if the former owner declared it differently"},
+    [LQ_OWNER_LEAVES] = {"owner-leaves", TOLERATED,
+                         "apply only checks from now on that the resource "
+                         "exists: the new owner must keep it as planned"},
+    [LQ_EXCHANGE_ORPHANED] = {"exchange-orphaned", TO_PRUNE, NULL},
+    [LQ_QUEUE_ORPHANED] = {"queue-orphaned", TO_PRUNE,
+                           NULL},
+    [LQ_BINDING_ORPHANED] =
+        {"binding-orphaned", TO_PRUNE,
+         "the binding is deleted with its queue"},
+    [LQ_BINDING_LEFT] =
+        {"binding-left", TO_PRUNE,
+         "messages with this routing key still reach the queue; to unbind, run "
+         "'lilyq sync --against FILE' with the file that had the binding"},
+    [LQ_EXTERNAL_EXCHANGE_DROPPED] = {"external-exchange-dropped",
+                                      EXTRA,
+                                      DROPPED},
+    [LQ_EXTERNAL_QUEUE_DROPPED] = {"external-queue-dropped", EXTRA, DROPPED},
+    [LQ_EXTERNAL_BINDING_DROPPED] = {"external-binding-dropped",
+                                     EXTRA,
+                                     DROPPED},
+    [LQ_EXTRAS_NOT_SEEN] = {"extras-unverified", UNVERIFIED, UNSEEN},
+    [LQ_QUEUE_OF_GONE_ENTRY] = {"queue-of-gone-entry", TO_PRUNE, NULL},
+    [LQ_BINDING_OF_GONE_ENTRY] = {"binding-of-gone-entry", TO_PRUNE, NULL},
+    [LQ_EXCHANGE_OF_V1] = {"exchange-of-v1", TO_PRUNE,
+                           V1_LEFT SYNC},
+    [LQ_QUEUE_OF_V1] = {"queue-of-v1", TO_PRUNE, NULL},
+    [LQ_EXCHANGE_UNFINISHED] =
+        {"exchange-unfinished", MAY_BE_REPLACED,
+         "it may lack bindings, other teams' too: unless "
+         "'lilyq migrate' is still running, run it again"},
+    [LQ_QUEUE_STAND_IN] = {"queue-stand-in", TEMPORARY,
+                           "unless 'lilyq migrate' is still running, run it "
+                           "again to resume the migration"},
+    [LQ_MAIN_KEY_SHARED] =
+        {"main-key-shared", EXTRA,
+         "the destination gets every message of the main queue, and a "
+         "duplicate with each retry: unbind it, give it an exchange or routing "
+         "key of its own, or " ACCEPT},
+    [LQ_RETRY_SHARED] = {"retry-shared", EXTRA,
+                         "retries with this routing key also go to the "
+                         "destination: delete the binding"},
+    [LQ_DEAD_LETTERS_SHARED] =
+        {"dead-letters-shared", EXTRA,
+         "dead-lettered messages with this routing key also go to the "
+         "destination: unbind it, unless another file has it, or " ACCEPT},
+    [LQ_RETRY_FED] =
+        {"retry-fed", EXTRA,
+         "messages routed into a retry bucket reach the main queue after the "
+         "delay, as if they were retries: delete the binding"},
+    [LQ_DEAD_LETTERS_FED] = {"dead-letters-fed", EXTRA,
+                             "messages routed this way fill the dead-letter "
+                             "queue: delete the binding, or " ACCEPT},
+    [LQ_BINDING_DUPLICATE] =
+        {"binding-duplicate", EXTRA,
+         "a direct exchange ignores arguments, so this binding keeps routing "
+         "when the planned one is removed"},
+    [LQ_QUEUE_LEADERLESS] =
+        {"queue-leaderless", CONFLICT,
+         "a quorum queue without a leader accepts and delivers nothing: start "
+         "the nodes that 'rabbitmq-queues quorum_status' lists; if all are "
+         "running, see lilyq-diff(1)"},
+    [LQ_BUCKET_CONSUMED] = {"bucket-consumed", NOTE,
+                            "a message consumed from a retry bucket is not "
+                            "retried: stop the bucket's consumers"},
+    [LQ_QUEUE_NEAR_BOUND] = {"queue-near-bound", NOTE,
+                             NULL},
+    [LQ_EXCHANGE_SHADOWED] = {"exchange-shadowed", SHADOWED, NULL},
+    [LQ_QUEUE_SHADOWED] = {"queue-shadowed", SHADOWED,
+                           NULL},
+    [LQ_POLICIES_NOT_SEEN] = {"policies-unverified", UNVERIFIED, UNSEEN},
+    [LQ_OPERATOR_POLICIES_NOT_SEEN] = {"operator-policies-unverified",
+                                       UNVERIFIED,
+                                       UNSEEN},
+    [LQ_POLICY_DOUBTFUL] =
+        {"policy-unverified", UNVERIFIED,
+         "its pattern and keys leave open whether the policy is in force: make "
+         "the pattern simpler, or ask the broker which it applies"},
+    [LQ_POLICY_TIED] =
+        {"policy-tie-unverified", UNVERIFIED,
+         "another policy of the same priority matches too, and the broker "
+         "alone decides which is in force: give them different priorities"},
+    [LQ_POLICY_KEY_NOT_KNOWN] =
+        {"policy-key-unverified", UNVERIFIED,
+         "lilyq does not know what this key of the policy does: make sure that "
+         "it is meant for what the plan has"},
+    [LQ_OWN_POLICY_MISSING] = {"own-policy-missing", TO_CREATE,
+                               "set with 'lilyq apply --policies'"},
+    [LQ_OWN_POLICY_DIFFERENT] = {"own-policy-different", TO_UPDATE,
+                                 "update with 'lilyq apply --policies'"},
+    [LQ_OWN_POLICY_SHARED] =
+        {"own-policy-shared", CONFLICT,
+         "the policy may belong to another topology, so apply does not change "
+         "it: use '--policy-name', or delete the queue first"},
+    [LQ_OWN_POLICY_ORPHANED] =
+        {"own-policy-orphaned", EXTRA,
+         "the policy stays in force: pass the options that it was set with, or "
+         "if no other topology shares the vhost, delete it with 'lilyq sync "
+         "--policies --owns-vhost'"},
+    [LQ_OWN_POLICY_SHADOWED] =
+        {"own-policy-shadowed", SHADOWED,
+         "only one policy is in force for a queue: " OUTRANK},
+    [LQ_POLICY_NOT_IN_FORCE] =
+        {"policy-not-in-force", SHADOWED,
+         "its policy is listed, but not in force: raise the policy's priority "
+         "by one and lower it again, so that the queue applies it"},
+    [LQ_OWN_POLICY_NOT_SEEN] = {"own-policy-unverified", UNVERIFIED, NULL},
+    [LQ_OWN_POLICY_CREATED] = {"own-policy-created", TO_CREATE,
+                               "set with 'lilyq apply --policies'"},
+    [LQ_OWN_POLICY_CHANGED] =
+        {"own-policy-changed", TO_UPDATE,
+         "update with 'lilyq apply --policies', which keeps former retry "
+         "buckets in the policy until they are pruned"},
+    [LQ_EXCHANGE_PROPERTY_CHANGED] = {"exchange-property-changed",
+                                      TO_REPLACE,
+                                      REPLACE_EXCHANGE},
+    [LQ_EXCHANGE_ARGUMENT_CHANGED] = {"exchange-argument-changed",
+                                      TO_REPLACE,
+                                      REPLACE_EXCHANGE},
+    [LQ_BINDING_EXTRA] = {"binding-extra", TO_PRUNE,
+                          UNBIND},
+    [LQ_POLICY_MISSING] = {"policy-missing", TO_CREATE,
+                           DECLARE},
+    [LQ_POLICY_DIFFERENT] = {"policy-different", TO_UPDATE, UPDATE},
+    [LQ_POLICY_CREATED] = {"policy-created", TO_CREATE,
+                           DECLARE},
+    [LQ_POLICY_CHANGED] = {"policy-changed", TO_UPDATE,
+                           UPDATE},
+    [LQ_POLICY_ORPHANED] = {"policy-orphaned", TO_PRUNE, LEFT},
+    [LQ_POLICY_SHADOWED] =
+        {"policy-shadowed", SHADOWED,
+         "only one policy is in force for an object: raise the priority in the "
+         "file, or narrow the other policy's pattern"},
+    [LQ_EXCHANGE_UNDEFINED] = {"exchange-undefined", TO_PRUNE, UNDEFINED},
+    [LQ_QUEUE_UNDEFINED] = {"queue-undefined", TO_PRUNE, UNDEFINED},
+    [LQ_BINDING_UNDEFINED] = {"binding-undefined", TO_PRUNE, UNDEFINED},
+    [LQ_POLICY_UNDEFINED] = {"policy-undefined", TO_PRUNE, UNDEFINED},
+    [LQ_EXCHANGE_UNPLANNED] = {"exchange-unplanned", NOTE, UNPLANNED},
+    [LQ_QUEUE_UNPLANNED] = {"queue-unplanned", NOTE,
+                            UNPLANNED},
+    [LQ_BINDING_UNPLANNED] = {"binding-unplanned", NOTE,
+                              UNPLANNED},
+    [LQ_POLICY_UNPLANNED] = {"policy-unplanned", NOTE,
+                             UNPLANNED},
+    [LQ_DEFAULT_TYPE_DIFFERENT] =
+        {"default-queue-type-different", NOTE,
+         "the broker refuses an application that declares a queue of the "
+         "file's default type without x-queue-type (406): set the default with "
+         "'rabbitmqctl update_vhost_metadata VHOST --default-queue-type TYPE'"
+         ", but " LQ_DEFAULT_TYPE_HAZARD},
+    [LQ_OPERATOR_POLICY_IN_FORCE] =
+        {"operator-policy-in-force", NOTE,
+         "the file gives no value for this, so it is not counted as drift: "
+         "ask the broker's operator if the value does not suit the queue"},
+    [LQ_QUEUE_RETIRED] =
+        {"queue-retired", NOTE,
+         "a retired queue keeps its messages, and a later sync deletes it once "
+         "it is empty; to put it back in service, add it to the file"},
+    [LQ_OBJECT_NEEDED] = {"object-still-needed", NOTE,
+                          "it has left the file, and a later sync deletes it "
+                          "once nothing needs it"},
+    [LQ_OBJECT_RELEASED] = {"object-released", NOTE,
+                            "sync only takes it off the owner's list; to have "
+                            "it deleted, first remove what uses it"},
+    [LQ_OBJECT_SKIPPED] = {"object-of-skipped-file", NOTE,
+                           "name the files that are meant; sync then deletes "
+                           "what they lack"},
+    [LQ_OBJECT_OF_OTHER] = {"object-of-other-owner", NOTE,
+                            "only a deployment of that owner deletes it"},
+};
+
+/* The advice that depends on the role of a resource: main, retry, DLQ. */
+static const char *const role_advice[LQ_FINDING_CODE_COUNT][3] = {
+    [LQ_EXCHANGE_ORPHANED] =
+        {"the exchange still routes messages to the queues bound to it; "
+         "once nothing publishes there, " SYNC,
+         "consumers of the old plan still publish retries to the "
+         "exchange; once they are gone, " SYNC
+         ", unless another file has the exchange",
+         "queues of the old plan still dead-letter to the exchange; once "
+         "they are gone, " SYNC ", unless another file has the exchange"},
+    [LQ_QUEUE_ORPHANED] =
+        {"the queue stays bound, and still fills; stop the publishers, "
+         "let the consumers empty the queue and its retry buckets, "
+         "then " SYNC,
+         "messages in the bucket still return when their delay is over; "
+         "once no consumer of the old plan runs, " SYNC,
+         "the dead-letter queue keeps its messages: empty it with 'lilyq "
+         "dlq', then " SYNC},
+    [LQ_QUEUE_OF_GONE_ENTRY] =
+        {"add the file that has this entry; or stop the publishers, let "
+         "the consumers empty the main queue and the retry buckets, "
+         "then " SYNC_GONE,
+         "messages in the bucket still go to the main exchange: add the "
+         "file that has this entry; or, once the bucket is "
+         "empty, " SYNC_GONE,
+         "add the file that has this entry; or replay, export or discard the "
+         "messages with 'lilyq dlq', then " SYNC_GONE},
+    [LQ_BINDING_OF_GONE_ENTRY] =
+        {"messages with this routing key still reach the queue: add the "
+         "file that has this entry, or unbind the queue once nothing "
+         "publishes with the key",
+         "add the file that has this entry, or keep the binding until "
+         "the bucket is deleted: running consumers need it for retries",
+         "add the file that has this entry, or keep the binding until the "
+         "dead-letter queue is deleted: the main queue needs it for "
+         "dead-lettering"},
+    [LQ_QUEUE_NEAR_BOUND] =
+        {"a full main queue rejects publishes and may lose returning "
+         "retries: check the consumers",
+         "a full retry bucket stops the consumer at the next failed "
+         "message: find out why so many fail",
+         "a full dead-letter queue stops the consumer at the next final "
+         "failure: replay, export or discard messages with 'lilyq dlq'"},
+    [LQ_QUEUE_OF_V1] = {V1_MOVE, V1_LEFT SYNC, V1_MOVE},
+};
+
+struct lq_finding lq_about_exchange(const struct lq_exchange *exchange)
+{
+    return (struct lq_finding){.resource = LQ_EXCHANGE,
+                               .name = exchange->name,
+                               .logical = exchange->logical,
+                               .role = exchange->role,
+                               .place = exchange->place};
+}
+
+struct lq_finding lq_about_queue(const struct lq_queue *queue)
+{
+    return (struct lq_finding){.resource = LQ_QUEUE,
+                               .name = queue->name,
+                               .declared = queue,
+                               .logical = queue->logical,
+                               .role = queue->role,
+                               .place = queue->place};
+}
+
+struct lq_finding lq_about_binding(const struct lq_binding *binding)
+{
+    return (struct lq_finding){.resource = LQ_BINDING,
+                               .name = binding->destination,
+                               .binding = binding,
+                               .logical = binding->logical,
+                               .role = binding->role,
+                               .to_exchange = binding->to_exchange,
+                               .place = binding->place};
+}
+
+const struct lq_place *lq_finding_place(const struct lq_finding *finding)
+{
+    static const struct lq_place nowhere;
+
+    if (finding->logical) {
+        return &finding->logical->entry->place;
+    }
+    return finding->place ? finding->place : &nowhere;
+}
+
+enum lq_finding_code lq_shared_code(enum lq_role role)
+{
+    return LQ_MAIN_KEY_SHARED + role;
+}
+
+const char *lq_finding_code(enum lq_finding_code code)
+{
+    return rows[code].code;
+}
+
+enum lilyq_finding lq_finding_kind(enum lq_finding_code code)
+{
+    return classes[rows[code].class].kind;
+}
+
+const char *lq_finding_kind_name(enum lilyq_finding kind)
+{
+    switch (kind) {
+    case LILYQ_MISSING:
+        return "missing";
+    case LILYQ_DIFFERENT:
+        return "different";
+    case LILYQ_UNEXPECTED:
+        return "unexpected";
+    case LILYQ_SHADOWED:
+        return "shadowed";
+    case LILYQ_UNVERIFIED:
+        return "unverified";
+    case LILYQ_NOTE:
+        break;
+    }
+    return "note";
+}
+
+enum lq_remedy lq_finding_remedy(enum lq_finding_code code)
+{
+    return classes[rows[code].class].remedy;
+}
+
+unsigned lq_finding_mender(const struct lq_finding *finding)
+{
+    if (lq_is_migration_policy(finding->policy)) {
+        return LILYQ_MENDS_MIGRATE;
+    }
+    if (finding->code == LQ_POLICY_MISSING ||
+        finding->code == LQ_POLICY_CREATED) {
+        return LILYQ_MENDS_APPLY;
+    }
+    if (lq_finding_remedy(finding->code) == LQ_REMEDY_APPLY) {
+        return finding->resource == LQ_POLICY ? LILYQ_MENDS_POLICIES
+                                              : LILYQ_MENDS_APPLY;
+    }
+    return finding->reweights || finding->irreplaceable ? 0
+                                                        : classes[rows[finding->code].class].mender;
+}
+
+bool lq_finding_is_of_gone(const struct lq_finding *finding)
+{
+    return finding->code == LQ_QUEUE_OF_GONE_ENTRY ||
+           finding->code == LQ_BINDING_OF_GONE_ENTRY || !finding->logical;
+}
+
+bool lq_finding_is_foreign(const struct lq_finding *finding)
+{
+    return finding->code >= LQ_MAIN_KEY_SHARED &&
+           finding->code <= LQ_DEAD_LETTERS_FED;
+}
+
+bool lq_finding_in_place(enum lq_finding_code code)
+{
+    const enum finding_class class = rows[code].class;
+
+    return classes[class].kind == LILYQ_MISSING || class == SHADOWED ||
+           class == TO_UPDATE || code == LQ_OWNER_ENTERS ||
+           code == LQ_OWNER_LEAVES;
+}
+
+const char *lq_finding_advice(const struct lq_finding *finding)
+{
+    const struct finding_row *const row = &rows[finding->code];
+
+    if (finding->code == LQ_QUEUE_PROPERTY_DIFFERENT &&
+        lq_str_equal_or_null(finding->field, "exclusive")) {
+        return "another connection owns an exclusive queue of this name: close "
+               "that connection, or use another name";
+    }
+    if (lq_is_migration_policy(finding->policy)) {
+        return LQ_FINISH_MIGRATION;
+    }
+    if (finding->retired || lq_is_retirement_policy(finding->policy)) {
+        return "the queue is no longer retired: sync deletes lilyq's "
+               "policy, if the user has the tag 'policymaker'";
+    }
+    if (finding->advice) {
+        return finding->advice;
+    }
+    if (finding->reweights) {
+        return REWEIGHT;
+    }
+    if (finding->is_listed && !finding->reason) {
+        return "add to the file what is to stay; 'lilyq sync --dry-run' says "
+               "why the rest is not deleted";
+    }
+    if (defined_advice[finding->code] && lq_finding_is_outside_v2(finding)) {
+        return defined_advice[finding->code];
+    }
+    if (finding->code == LQ_EXCHANGE_ORPHANED &&
+        lq_finding_is_of_gone(finding)) {
+        return "add the file that has this exchange, or " SYNC_GONE;
+    }
+    if (finding->code == LQ_OWN_POLICY_NOT_SEEN) {
+        return advise_on_unseen_policy(finding);
+    }
+    if (finding->code == LQ_EXCHANGE_SHADOWED ||
+        finding->code == LQ_QUEUE_SHADOWED) {
+        return lq_shadow_advice(finding);
+    }
+    return row->advice ? row->advice
+                       : role_advice[finding->code][finding->role];
+}
+
+const struct lq_finding *lq_diff_at(const struct lq_diff *diff, size_t index)
+{
+    return (const struct lq_finding *)diff->findings.items + index;
+}
+
+void lq_diff_add(struct lq_diff *diff, const struct lq_finding *finding,
+                 struct lq_arena *arena)
+{
+    diff->findings.item_size = sizeof(*finding);
+    if (lq_array_add(&diff->findings, finding, arena)) {
+        ++diff->counts[lq_finding_kind(finding->code)];
+    }
+}
+
+/* Adds a finding about the resource as a whole. */
+void lq_differ_add(const struct lq_differ *differ, enum lq_finding_code code)
+{
+    lq_differ_add_field(differ, code, NULL, lq_no_value, lq_no_value);
+}
+
+/* Adds a finding about a field of the resource. */
+void lq_differ_add_field(const struct lq_differ *differ,
+                         enum lq_finding_code code, const char *field,
+                         struct lq_side_value planned,
+                         struct lq_side_value actual)
+{
+    struct lq_finding finding = differ->about;
+
+    finding.code = code;
+    finding.field = field;
+    finding.planned = planned;
+    finding.actual = actual;
+    lq_diff_add(differ->diff, &finding, differ->arena);
+}
+
+struct lq_side_value lq_text_value(const char *text)
+{
+    return (struct lq_side_value){text, "string"};
+}
+
+struct lq_side_value lq_truth_value(bool value)
+{
+    return (struct lq_side_value){value ? "true" : "false", "boolean"};
+}
+
+struct lq_side_value lq_integer_value(int64_t number, struct lq_arena *arena)
+{
+    const struct lq_argument argument = {.type = LQ_INT64, .number = number};
+
+    return lq_planned_value(&argument, arena);
+}
+
+struct lq_side_value lq_planned_value(const struct lq_argument *argument,
+                                      struct lq_arena *arena)
+{
+    const struct lq_live_argument value = lq_live_value_of(argument, arena);
+
+    return lq_actual_value(&value);
+}
+
+struct lq_side_value lq_actual_value(const struct lq_live_argument *value)
+{
+    static const char *const types[] = {
+        [LQ_LIVE_STRING] = "string", [LQ_LIVE_INTEGER] = "integer",
+        [LQ_LIVE_NUMBER] = "number", [LQ_LIVE_BOOL] = "boolean",
+        [LQ_LIVE_NULL] = "null",     [LQ_LIVE_LIST] = "list",
+        [LQ_LIVE_TABLE] = "table",
+    };
+
+    return (struct lq_side_value){value->text, types[value->type]};
+}

@@ -1,0 +1,480 @@
+#include "compare/findings/listed.h"
+
+#include "compare/findings/compare.h"
+#include "compare/findings/defined.h"
+#include "compare/findings/unfinished.h"
+#include "core/base/text.h"
+#include "core/model/names.h"
+#include "core/model/own.h"
+#include "core/model/removal.h"
+#include "core/policy/own_policies.h"
+#include "core/state/owners.h"
+#include "core/state/planned.h"
+
+struct listed_search {
+    const struct lq_topology *plan;
+    const struct lq_live *live;
+    struct lq_arena *arena;
+    struct lq_diff *diff;
+    struct lq_map left;  /* set of the listed lines that the plan lacks */
+    struct lq_map known; /* by line, what lq_diff_all() calls unplanned */
+    struct lq_line_set external;  /* in the plan: such an object stays */
+    struct lq_line_set forgotten; /* a part of `external` */
+    struct lq_own entries;
+    struct lq_map old_names; /* of renamed queues, by their new names */
+    struct lq_map moving;    /* set of those old names: a rename ends them */
+    struct lq_map renamed;   /* struct lq_logical, by its former name */
+    /* By its source: a binding that an entry which stays has left behind. */
+    struct lq_map entry_sources;
+    struct lq_array found; /* struct listed_finding */
+};
+
+struct listed_finding {
+    const char *line; /* first, to sort by */
+    struct lq_finding finding;
+};
+
+const char *lq_finding_line(const struct lq_finding *finding,
+                            struct lq_arena *arena)
+{
+    static const char *const kinds[LQ_VHOST + 1] = {
+        [LQ_EXCHANGE] = LQ_LINE_EXCHANGE,
+        [LQ_QUEUE] = LQ_LINE_QUEUE,
+        [LQ_POLICY] = LQ_LINE_POLICY};
+
+    if (finding->binding) {
+        return lq_binding_line(finding->binding, arena);
+    }
+    return kinds[finding->resource]
+               ? lq_line_of(kinds[finding->resource], finding->name, arena)
+               : "";
+}
+
+/* Fills in `left`, `external` and `planned`. */
+static void find_left_lines(struct listed_search *search,
+                            const struct lq_owner_list *list,
+                            struct lq_line_set *planned)
+{
+    const struct lq_topology *const plan = search->plan;
+
+    lq_plan_lines(plan, planned);
+    lq_external_lines(plan, search->live, &search->external);
+    for (size_t i = 0; list && i < list->lines.items.count; ++i) {
+        const char *const line = lq_array_pointer(&list->lines.items, i);
+
+        if (!lq_line_set_has(planned, line)) {
+            lq_map_keep(&search->left, line, line);
+        }
+    }
+}
+
+/*
+ * Adds the finding for an object that has left. What an entry that stays has
+ * left keeps its `logical`, so that its buckets first return their messages.
+ * Everything else is judged by its routes alone, as a definitions file's is.
+ */
+static void add_left(struct listed_search *search, struct lq_finding finding,
+                     const char *line)
+{
+    /* a line of the present file would mislead */
+    static const struct lq_place removed;
+    const struct lq_keeper keeper = {
+        lq_other_owner(search->live, search->plan->owner, line), NULL};
+
+    if ((finding.resource == LQ_QUEUE ||
+         (finding.binding && !finding.to_exchange)) &&
+        lq_map_get(&search->moving, finding.name)) {
+        return;
+    }
+    finding.place = finding.logical ? NULL : &removed;
+    finding.is_listed =
+        !keeper.owner && !lq_line_set_has(&search->external, line);
+    if (lq_line_set_has(&search->forgotten, line)) {
+        finding.code = LQ_OBJECT_RELEASED;
+        finding.reason = LQ_FORGOTTEN;
+        finding.advice = "sync only takes it off the owner's list";
+    } else if (!finding.is_listed) {
+        finding.code = LQ_OBJECT_RELEASED;
+        finding.reason = lq_release_reason(keeper, search->arena);
+        finding.advice =
+            keeper.owner ? lq_keeper_advice(keeper, search->arena) : NULL;
+    }
+    /* the files may retire a queue without an owner */
+    finding.is_listed &= search->plan->owner != NULL;
+    lq_array_add(&search->found, &(struct listed_finding){line, finding},
+                 search->arena);
+}
+
+static void add_rename(struct listed_search *search, const char *old_name,
+                       const char *new_name)
+{
+    lq_map_keep(&search->old_names, new_name, old_name);
+    lq_map_keep(&search->moving, old_name, new_name);
+}
+
+/* Fills in `old_names`, `moving` and `renamed`. */
+static void find_renames(struct listed_search *search,
+                         const struct lq_map *renames)
+{
+    for (size_t i = 0; i < search->plan->queue_count; ++i) {
+        const struct lq_queue *const at = &search->plan->queues[i];
+        const char *const old_name = lq_former_name(at, renames);
+
+        if (old_name) {
+            add_rename(search, old_name, at->name);
+        }
+        if (old_name && at->logical && at->role == LQ_ROLE_MAIN) {
+            lq_map_keep(&search->renamed, old_name, at->logical);
+            add_rename(search,
+                       lq_name_join(search->arena, old_name,
+                                    LQ_DEAD_LETTER_QUEUE_SUFFIX),
+                       at->logical->dead_letter_queue);
+        }
+    }
+}
+
+/* The entry that stays, renamed or not, and had a bucket; or NULL. */
+static const struct lq_logical *entry_of_bucket(struct listed_search *search,
+                                                const char *queue)
+{
+    const struct lq_logical *logical = NULL;
+    size_t length = 0;
+    uint64_t delay = 0;
+
+    if (!lq_name_is_bucket(queue, &length, &delay)) {
+        return NULL;
+    }
+    return lq_own_entry(&search->entries, queue, length, &logical) ==
+                   LQ_OWN_ENTRY
+               ? logical
+               : lq_map_get(&search->renamed,
+                            lq_strndup(search->arena, queue, length));
+}
+
+/* Gives a binding the `logical` and `role` of its queue, if an entry has it. */
+static void find_entry(struct listed_search *search, struct lq_binding *binding)
+{
+    const struct lq_binding *const planned =
+        lq_own_binding_to(&search->entries, binding->destination);
+
+    if (binding->to_exchange || binding->argument_count > 0) {
+        return;
+    }
+    if (planned && planned->ownership != LQ_EXTERNAL) {
+        binding->logical = planned->logical;
+        binding->role = planned->role;
+    } else if ((binding->logical =
+                    entry_of_bucket(search, binding->destination))) {
+        binding->role = LQ_ROLE_RETRY;
+    }
+    if (binding->logical) {
+        lq_map_keep(&search->entry_sources, binding->source, binding);
+    }
+}
+
+/* Whether a binding has left, under its queue's name or under the former. */
+static bool binding_has_left(const struct listed_search *search,
+                             const struct lq_live_binding *binding,
+                             const char *line)
+{
+    struct lq_live_binding former = *binding;
+
+    former.destination =
+        binding->to_exchange
+            ? NULL
+            : lq_map_get(&search->old_names, binding->destination);
+    const char *const former_line =
+        former.destination ? lq_live_binding_line(&former, search->arena) : "";
+    return lq_map_get(&search->left, line) ||
+           (lq_map_get(&search->left, former_line) &&
+            !lq_other_owner(search->live, search->plan->owner, former_line));
+}
+
+static void find_bindings(struct listed_search *search,
+                          const struct lq_line_set *planned)
+{
+    for (size_t i = 0; i < search->live->bindings.count; ++i) {
+        const struct lq_live_binding *const at =
+            lq_live_binding_at(search->live, i);
+        const char *const line = lq_live_binding_line(at, search->arena);
+        struct lq_binding *const binding =
+            binding_has_left(search, at, line) &&
+                    !lq_line_set_has(planned, line)
+                ? lq_planned_binding_of(at, search->arena)
+                : NULL;
+
+        if (!binding) {
+            continue;
+        }
+        find_entry(search, binding);
+        struct lq_finding finding = lq_about_binding(binding);
+        finding.code =
+            at->to_exchange || lq_queue_named(search->plan, at->destination)
+                ? LQ_BINDING_LEFT
+                : LQ_BINDING_ORPHANED;
+        add_left(search, finding, line);
+    }
+}
+
+static void find_exchanges_and_queues(struct listed_search *search)
+{
+    const struct lq_live *const live = search->live;
+
+    for (size_t i = 0; i < live->exchanges.count; ++i) {
+        const char *const name = lq_live_exchange_at(live, i)->name;
+        const char *const line =
+            lq_line_of(LQ_LINE_EXCHANGE, name, search->arena);
+        const struct lq_binding *const bound =
+            lq_map_get(&search->entry_sources, name);
+
+        if (lq_map_get(&search->left, line)) {
+            add_left(
+                search,
+                (struct lq_finding){.code = LQ_EXCHANGE_ORPHANED,
+                                    .resource = LQ_EXCHANGE,
+                                    .name = name,
+                                    .logical = bound ? bound->logical : NULL,
+                                    .role = bound ? bound->role : LQ_ROLE_MAIN},
+                line);
+        }
+    }
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        const struct lq_live_queue *const at = lq_live_queue_at(live, i);
+        const char *const line =
+            lq_line_of(LQ_LINE_QUEUE, at->name, search->arena);
+
+        if (lq_map_get(&search->left, line) ||
+            lq_files_retire(search->plan, live, at->name)) {
+            const struct lq_logical *const entry =
+                entry_of_bucket(search, at->name);
+
+            add_left(search,
+                     (struct lq_finding){.code = LQ_QUEUE_ORPHANED,
+                                         .logical = entry,
+                                         .role = entry ? LQ_ROLE_RETRY
+                                                       : LQ_ROLE_MAIN,
+                                         .resource = LQ_QUEUE,
+                                         .name = at->name,
+                                         .counted = at->counted,
+                                         .messages = at->messages,
+                                         .consumers = at->consumers},
+                     line);
+        }
+    }
+}
+
+/* No plan has the policies of entries: only a finding says that one has left.
+ */
+static void find_policies(struct listed_search *search)
+{
+    const struct lq_topology *const plan = search->plan;
+    const struct lq_array *const policies = &search->live->policies;
+
+    for (size_t i = 0; !plan->skips_policies && i < policies->count; ++i) {
+        const char *const name = lq_live_policy_at(policies, i)->name;
+        const char *const line =
+            lq_line_of(LQ_LINE_POLICY, name, search->arena);
+        const struct lq_finding *const known = lq_map_get(&search->known, line);
+        const bool may_be_wanted = (lq_has_v2_part(plan) || plan->spared) &&
+                                   lq_has_prefix(name, LQ_OWN_POLICY_PREFIX);
+
+        if (lq_map_get(&search->left, line) &&
+            (!may_be_wanted ||
+             (known && known->code == LQ_OWN_POLICY_ORPHANED &&
+              !known->serves_others))) {
+            add_left(search,
+                     (struct lq_finding){.code = LQ_POLICY_ORPHANED,
+                                         .resource = LQ_POLICY,
+                                         .name = name},
+                     line);
+        }
+    }
+}
+
+/* Whether a finding says that an object is there, but not planned. */
+static bool is_unplanned(const struct lq_finding *finding)
+{
+    return lq_finding_kind(finding->code) == LILYQ_UNEXPECTED ||
+           lq_finding_is_undefined(finding);
+}
+
+/* Drops the findings that say that an object of `lines` is not planned. */
+static void drop_unplanned(const struct lq_line_set *lines,
+                           struct lq_diff *diff)
+{
+    struct lq_arena *const arena = lines->index.arena;
+    const struct lq_diff before = *diff;
+
+    *diff = (struct lq_diff){.counts = {0}};
+    for (size_t i = 0; i < before.findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(&before, i);
+
+        if (!is_unplanned(at) ||
+            !lq_line_set_has(lines, lq_finding_line(at, arena))) {
+            lq_diff_add(diff, at, arena);
+        }
+    }
+}
+
+void lq_diff_drop_forgotten(const struct lq_topology *plan,
+                            const struct lq_live *live, struct lq_diff *diff)
+{
+    struct lq_line_set lines = lq_line_set_new(live->arena);
+
+    lq_forgotten_lines(plan, live, &lines);
+    drop_unplanned(&lines, diff);
+}
+
+/*
+ * Puts the findings that were `found` in place of those about their objects. A
+ * forgotten object is not left over, whether it is listed or not.
+ */
+static void replace_findings(struct listed_search *search)
+{
+    struct lq_line_set replaced = lq_line_set_new(search->arena);
+
+    /* a broker lists its objects in no particular order */
+    lq_array_sort(&search->found, lq_compare_names);
+    const struct listed_finding *const found = search->found.items;
+    for (size_t i = 0; i < search->found.count; ++i) {
+        lq_line_set_add(&replaced, found[i].line);
+    }
+    lq_line_set_add_all(&replaced, &search->forgotten);
+    drop_unplanned(&replaced, search->diff);
+    for (enum lq_resource kind = 0; kind < LQ_VHOST; ++kind) {
+        for (size_t i = 0; i < search->found.count; ++i) {
+            if (found[i].finding.resource == kind) {
+                lq_diff_add(search->diff, &found[i].finding, search->arena);
+            }
+        }
+    }
+}
+
+enum lq_status lq_diff_listed(const struct lq_topology *plan,
+                              const struct lq_live *live,
+                              const struct lq_map *renames,
+                              struct lq_diff *diff)
+{
+    struct lq_arena *const arena = live->arena;
+    const struct lq_owner_list *const list = lq_list_of_plan(plan, live);
+    struct listed_search search = {.plan = plan,
+                                   .live = live,
+                                   .arena = arena,
+                                   .diff = diff,
+                                   .old_names.arena = arena,
+                                   .moving.arena = arena,
+                                   .renamed.arena = arena,
+                                   .left.arena = arena,
+                                   .known.arena = arena,
+                                   .external = lq_line_set_new(arena),
+                                   .forgotten = lq_line_set_new(arena),
+                                   .entry_sources.arena = arena,
+                                   .found.item_size =
+                                       sizeof(struct listed_finding)};
+    struct lq_line_set planned = lq_line_set_new(arena);
+
+    if (!list && !lq_has_removals(plan)) {
+        return LQ_OK;
+    }
+    find_left_lines(&search, list, &planned);
+    lq_forgotten_lines(plan, live, &search.forgotten);
+    if ((search.left.count == 0 && !lq_has_removals(plan)) ||
+        lq_own_init(&search.entries, lq_v2_part(plan), arena) != LQ_OK) {
+        return lq_arena_status(arena, LQ_OK);
+    }
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(diff, i);
+
+        if (is_unplanned(at)) {
+            lq_map_keep(&search.known, lq_finding_line(at, arena), at);
+        }
+    }
+    find_renames(&search, renames ? renames : &(struct lq_map){0});
+    find_bindings(&search, &planned);
+    find_exchanges_and_queues(&search);
+    find_policies(&search);
+    replace_findings(&search);
+    return lq_diff_order(plan, arena, diff);
+}
+
+const char *lq_finding_other_owner(const struct lq_finding *finding,
+                                   const struct lq_live *live,
+                                   const char *owner)
+{
+    return live->lists.count > 0
+               ? lq_other_owner(live, owner,
+                                lq_finding_line(finding, live->arena))
+               : NULL;
+}
+
+void lq_diff_make_note(struct lq_diff *diff, struct lq_finding *finding,
+                       enum lq_finding_code code, const char *reason)
+{
+    --diff->counts[lq_finding_kind(finding->code)];
+    ++diff->counts[LILYQ_NOTE];
+    finding->code = code;
+    finding->reason = reason;
+    finding->advice = NULL;
+}
+
+/* Whether a binding of others takes or brings messages of the plan's entries.
+ */
+static bool meets_entry(const struct lq_topology *plan,
+                        const struct lq_finding *finding)
+{
+    bool meets =
+        finding->code == LQ_RETRY_FED || finding->code == LQ_DEAD_LETTERS_FED;
+
+    for (size_t i = 0;
+         !meets && lq_finding_is_foreign(finding) && i < plan->binding_count;
+         ++i) {
+        meets =
+            lq_str_equal(plan->bindings[i].source, finding->binding->source) &&
+            lq_str_equal(plan->bindings[i].routing_key,
+                         finding->binding->routing_key);
+    }
+    return meets;
+}
+
+void lq_diff_spare_others(const struct lq_topology *plan,
+                          const struct lq_live *live, struct lq_diff *diff)
+{
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        struct lq_finding *const at = lq_array_at(&diff->findings, i);
+        const char *const other =
+            lq_finding_kind(at->code) == LILYQ_UNEXPECTED
+                ? lq_finding_other_owner(at, live, plan->owner)
+                : NULL;
+
+        if (other && !meets_entry(plan, at)) {
+            lq_diff_make_note(diff, at, LQ_OBJECT_OF_OTHER,
+                              lq_format(live->arena, "owner '%s' lists it",
+                                        lq_shown(live->arena, other)));
+        }
+    }
+}
+
+const char *lq_former_name(const struct lq_queue *queue,
+                           const struct lq_map *renames)
+{
+    return queue->renamed_from ? queue->renamed_from
+                               : lq_map_get(renames, queue->name);
+}
+
+bool lq_queue_has_left(const struct lq_topology *plan,
+                       const struct lq_live *live, const char *queue)
+{
+    const struct lq_topology *const whole = lq_whole(plan);
+    const struct lq_owner_list *const list = lq_list_of_plan(whole, live);
+    const char *const line = lq_line_of(LQ_LINE_QUEUE, queue, live->arena);
+    bool has_left = (list && lq_line_set_has(&list->lines, line) &&
+                     !lq_other_owner(live, plan->owner, line) &&
+                     !lq_queue_removal(whole, LQ_FORGET, live->vhost, queue)) ||
+                    (plan->owner && lq_files_retire(plan, live, queue));
+
+    for (size_t i = 0; has_left && i < whole->queue_count; ++i) {
+        has_left = !lq_str_equal(whole->queues[i].name, queue) &&
+                   !lq_str_equal_or_null(whole->queues[i].renamed_from, queue);
+    }
+    return has_left;
+}

@@ -1,0 +1,576 @@
+#include "compare/findings/compare.h"
+
+#include "core/base/text.h"
+#include "core/model/arguments.h"
+#include "core/policy/own_policies.h"
+#include "core/policy/settings.h"
+#include "core/state/planned.h"
+
+#include <string.h>
+
+/*
+ * Whether `lilyq policies` made it for a queue like a DLQ, which has no
+ * dead-letter exchange among its arguments. It makes no operator policies.
+ */
+static bool is_own(const struct lq_queue_facts *facts,
+                   const struct lq_setting *value)
+{
+    return value->source == LQ_SET_BY_POLICY &&
+           lq_has_prefix(value->policy->name, LQ_OWN_POLICY_PREFIX) &&
+           !lq_argument_of_key(facts->planned, "dead-letter-exchange");
+}
+
+static bool is_foreign(const struct lq_queue_facts *facts,
+                       const struct lq_setting *value)
+{
+    return !is_own(facts, value);
+}
+
+static bool is_other_overflow(const struct lq_queue_facts *facts,
+                              const struct lq_setting *value)
+{
+    const struct lq_argument *const argument =
+        lq_argument_of_key(facts->planned, "overflow");
+
+    return !argument || !lq_is_same_value(argument, value->value);
+}
+
+/* Without a dead-letter exchange, the routing key has no effect. */
+static bool is_key_in_use(const struct lq_queue_facts *facts,
+                          const struct lq_setting *value)
+{
+    (void)value;
+    return lq_setting_of(facts, "x-dead-letter-exchange").policy != NULL;
+}
+
+static bool is_stricter_limit(const struct lq_queue_facts *facts,
+                              const struct lq_setting *value)
+{
+    const int64_t usual =
+        lq_broker_default(facts->broker, LQ_DEFAULT_OF_DELIVERY_LIMIT);
+
+    return value->number >= 0 && (usual < 0 || value->number < usual) &&
+           !is_own(facts, value);
+}
+
+static bool is_too_short_for_work(const struct lq_queue_facts *facts,
+                                  const struct lq_setting *value)
+{
+    const struct lq_queue *const queue = facts->planned;
+
+    return queue->max_work_millis > 0 &&
+           value->value->type == LQ_LIVE_INTEGER &&
+           (value->value->number < 0 ||
+            (uint64_t)value->value->number < queue->max_work_millis);
+}
+
+/* When the broker deletes a queue, or messages that the plan keeps. */
+enum removal {
+    NEVER,
+    ALWAYS,
+    IF_DROPS_HEAD, /* a full queue that refuses nothing drops what it holds */
+    IN_DLQ         /* which has no target for what comes back too often */
+};
+
+/* What a key does to a queue, without and with advice. */
+struct effect_words {
+    const char *effect;
+    const char *advice;
+};
+
+/* A key that matters to a plan. */
+struct key {
+    const char *name;
+    /* whether a value that a policy puts in force counts; NULL: any does */
+    bool (*shadows)(const struct lq_queue_facts *facts,
+                    const struct lq_setting *value);
+    enum removal removes;
+    struct effect_words words[3]; /* by role: main, bucket, DLQ */
+};
+
+#define WORDS(effect, remedy)                                                  \
+    {                                                                          \
+        effect, effect ": " remedy                                             \
+    }
+
+#define SAME(effect, remedy)                                                   \
+    {                                                                          \
+        WORDS(effect, remedy), WORDS(effect, remedy), WORDS(effect, remedy)    \
+    }
+
+#define KEEP_OFF "exclude the queue from the policy"
+#define KEEP_OFF_OR_PLAN KEEP_OFF ", or plan that value"
+#define KEEP_OFF_OR_RAISE KEEP_OFF ", or raise the value"
+#define KEEP_OFF_OR_REFUSE KEEP_OFF ", or set reject-publish"
+
+/* The words for a key that is IF_DROPS_HEAD, in a queue that does. */
+static const struct effect_words drops[] = {
+    WORDS("the broker drops the oldest messages above that bound, which become "
+          "dead letters untried",
+          KEEP_OFF_OR_REFUSE),
+    WORDS("the broker drops the oldest messages above that bound, which return "
+          "at once",
+          KEEP_OFF_OR_REFUSE),
+    WORDS("the broker deletes the oldest dead letters above that bound",
+          KEEP_OFF_OR_REFUSE)};
+
+/* The last is for exchanges, and the others are for queues. */
+static const struct key keys[] = {
+    {"message-ttl", is_foreign, ALWAYS,
+     {WORDS("messages that wait longer are dead-lettered unhandled, and a "
+            "classic queue deletes those that the DLQ has no room for",
+            KEEP_OFF_OR_PLAN),
+      WORDS("retries come back sooner than planned, and a classic bucket "
+            "deletes those that the main queue has no room for",
+            KEEP_OFF),
+      WORDS("the broker deletes dead letters that wait longer", KEEP_OFF)}},
+    {"expires", NULL, ALWAYS,
+     {WORDS("the broker deletes the queue with its messages once it has had no "
+            "consumer for that long",
+            KEEP_OFF),
+      WORDS("a bucket never has a consumer, so the broker deletes it with the "
+            "retries that wait in it",
+            KEEP_OFF),
+      WORDS("the broker deletes the queue with its dead letters once nobody "
+            "has read it for that long",
+            KEEP_OFF)}},
+    {"max-length", NULL, IF_DROPS_HEAD,
+     SAME("the queue is full sooner than planned", KEEP_OFF_OR_PLAN)},
+    {"max-length-bytes", NULL, IF_DROPS_HEAD,
+     SAME("the queue is full sooner than planned", KEEP_OFF_OR_PLAN)},
+    {"max-age", NULL, ALWAYS,
+     SAME("the value in force is not as planned", KEEP_OFF)},
+    {"overflow", is_other_overflow, ALWAYS,
+     {WORDS("a full queue drops its oldest messages, which become dead letters "
+            "untried, instead of refusing new ones, and at-least-once "
+            "dead-lettering is off",
+            KEEP_OFF_OR_REFUSE),
+      WORDS("a full bucket drops its oldest messages, which return at once, "
+            "instead of refusing new ones, and at-least-once dead-lettering is "
+            "off",
+            KEEP_OFF_OR_REFUSE),
+      WORDS("a full DLQ deletes its oldest dead letters instead of refusing "
+            "new ones",
+            KEEP_OFF_OR_REFUSE)}},
+    {"dead-letter-exchange", NULL, NEVER,
+     SAME("what is rejected or expires leaves the DLQ for that exchange",
+          KEEP_OFF)},
+    {"dead-letter-routing-key", is_key_in_use, NEVER,
+     SAME("what leaves the DLQ does so with that key", KEEP_OFF)},
+    {"delivery-limit", is_stricter_limit, IN_DLQ,
+     {WORDS("a message that is requeued that often is dead-lettered, even if "
+            "retries are left",
+            KEEP_OFF_OR_RAISE),
+      WORDS(
+          "a message that is requeued that often leaves the bucket before its "
+          "delay is over",
+          KEEP_OFF_OR_RAISE),
+      WORDS("the broker deletes a dead letter that was read that often",
+            KEEP_OFF_OR_RAISE)}},
+    {"consumer-timeout", is_too_short_for_work, NEVER,
+     SAME("work within delivery_execution_timeout_millis may take longer, and "
+          "is then delivered once more",
+          "raise consumer-timeout or lower that timeout")},
+    {"alternate-exchange", NULL, NEVER,
+     SAME("messages that no queue is bound for go there, and their publisher "
+          "does not learn of it",
+          "exclude the exchange from the policy")},
+};
+
+static const struct key *key_named(const char *name)
+{
+    for (size_t i = 0; i < LQ_COUNT_OF(keys); ++i) {
+        if (lq_str_equal_or_null(keys[i].name, name)) {
+            return &keys[i];
+        }
+    }
+    return NULL;
+}
+
+/* Whether a key is one of these, or never shadows anything. */
+static bool is_known(const char *key)
+{
+    return key_named(key) ||
+           lq_is_listed(
+               "consumer-disconnected-timeout, dead-letter-strategy, "
+               "delayed-retry-max, delayed-retry-min, delayed-retry-type, "
+               "ha-mode, ha-params, ha-promote-on-failure, "
+               "ha-promote-on-shutdown, ha-sync-batch-size, ha-sync-mode, "
+               "initial-cluster-size, max-in-memory-bytes, "
+               "max-in-memory-length, queue-leader-locator, "
+               "queue-master-locator, queue-mode, queue-version, "
+               "stream-filter-size-bytes, stream-max-segment-size-bytes, "
+               "target-group-size", key);
+}
+
+static const struct effect_words *words_of(const struct lq_finding *finding)
+{
+    const struct key *key = key_named(finding->field);
+
+    key = key ? key : key_named("max-age"); /* its words fit any key */
+    return key->removes == IF_DROPS_HEAD && finding->removes
+               ? &drops[finding->role]
+               : &key->words[finding->role];
+}
+
+const char *lq_shadow_effect(const struct lq_finding *finding)
+{
+    return words_of(finding)->effect;
+}
+
+const char *lq_shadow_advice(const struct lq_finding *finding)
+{
+    return words_of(finding)->advice;
+}
+
+/* What was already said of a policy. */
+struct said {
+    const struct lq_live_policy *policy;
+    enum lq_finding_code code;
+};
+
+/* A plan while it is checked; the finding is about the resource at hand. */
+struct shadow {
+    struct lq_differ differ;
+    const struct lq_topology *plan;
+    struct lq_policies policies;
+    struct lq_array said;       /* struct said */
+    struct lq_policies defined; /* those that the plan has */
+    struct lq_policies meant;   /* the same, as if every type of queue supported
+                                   those with a dead-letter exchange */
+    struct lq_map defined_names;
+    const struct lq_topology *input; /* lq_input_of() the resource */
+};
+
+/* Whether the input of the resource at hand has a policy too. */
+static bool is_defined(const struct shadow *shadow,
+                       const struct lq_live_policy *policy, bool by_operator)
+{
+    const struct lq_topology *const input = shadow->input;
+
+    for (size_t i = 0;
+         policy && by_operator && i < input->operator_policy_count; ++i) {
+        if (lq_str_equal(input->operator_policies[i].name, policy->name)) {
+            return true;
+        }
+    }
+    return policy && !by_operator && input->policy_count > 0 &&
+           lq_map_get(&shadow->defined_names, policy->name);
+}
+
+/* Whether there is a policy, and this was not yet said of it. */
+static bool is_news(struct shadow *shadow, const struct lq_live_policy *policy,
+                    enum lq_finding_code code)
+{
+    const struct said *const items = shadow->said.items;
+
+    for (size_t i = 0; i < shadow->said.count; ++i) {
+        if (items[i].policy == policy && items[i].code == code) {
+            return false;
+        }
+    }
+    if (policy) {
+        lq_array_add(&shadow->said, &(struct said){policy, code},
+                     shadow->differ.arena);
+        shadow->differ.about.policy = policy;
+    }
+    return policy != NULL;
+}
+
+/* What is not certain about the policy in force. */
+static void add_doubts(struct shadow *shadow, const struct lq_winner *winner,
+                       bool by_operator)
+{
+    const bool expected = is_defined(shadow, winner->policy, by_operator);
+
+    shadow->differ.about.by_operator = by_operator;
+    if (!is_defined(shadow, winner->doubtful, by_operator) &&
+        is_news(shadow, winner->doubtful, LQ_POLICY_DOUBTFUL)) {
+        lq_differ_add(&shadow->differ, LQ_POLICY_DOUBTFUL);
+    }
+    if (!((expected || !winner->policy) &&
+          is_defined(shadow, winner->rival, by_operator)) &&
+        is_news(shadow, winner->rival, LQ_POLICY_TIED)) {
+        lq_differ_add(&shadow->differ, LQ_POLICY_TIED);
+    }
+    if (!expected && is_news(shadow, winner->policy, LQ_POLICY_KEY_NOT_KNOWN)) {
+        const struct lq_live_arguments *const definition =
+            &winner->policy->definition;
+
+        for (size_t i = 0; i < definition->count; ++i) {
+            if (!is_known(definition->items[i].key)) {
+                lq_differ_add_field(&shadow->differ, LQ_POLICY_KEY_NOT_KNOWN,
+                                    definition->items[i].key, lq_no_value,
+                                    lq_actual_value(&definition->items[i]));
+            }
+        }
+    }
+}
+
+/*
+ * Begins the check of a resource. Completes `actual` with the policies in
+ * force, and `expected` with those of its input; adds what is not certain.
+ * False if there is nothing to compare.
+ */
+static bool find_in_force(struct shadow *shadow, struct lq_finding about,
+                          struct lq_queue_facts *actual,
+                          struct lq_queue_facts *expected)
+{
+    struct lq_in_force *const found = &actual->in_force;
+
+    *expected = *actual;
+    shadow->differ.about = about;
+    shadow->input = lq_input_of(shadow->plan, about.logical);
+    /* without its policies, nothing says what an input's objects should have */
+    if (shadow->input->skips_policies) {
+        return false;
+    }
+    *found = lq_policies_find(&shadow->policies, actual->target, about.name);
+    add_doubts(shadow, &found->policy, false);
+    add_doubts(shadow, &found->operator_policy, true);
+    if (shadow->input->policy_count + shadow->input->operator_policy_count >
+        0) {
+        expected->in_force =
+            lq_policies_find(&shadow->defined, actual->target, about.name);
+    }
+    return found->policy.policy || found->operator_policy.policy;
+}
+
+static void add(struct shadow *shadow, enum lq_finding_code code,
+                const char *key, struct lq_side_value wanted,
+                struct lq_side_value found, const struct lq_setting *value)
+{
+    shadow->differ.about.policy = value->policy;
+    shadow->differ.about.by_operator =
+        value->source == LQ_SET_BY_OPERATOR_POLICY;
+    lq_differ_add_field(&shadow->differ, code, key, wanted, found);
+}
+
+/*
+ * Whether a policy puts another value in force than the expected one. Where a
+ * file's own policy differs, that has a finding of its own.
+ */
+static bool is_changed(const struct shadow *shadow,
+                       const struct lq_setting *value,
+                       const struct lq_setting *expected)
+{
+    return value->policy &&
+           !(value->source == LQ_SET_BY_POLICY &&
+             is_defined(shadow, value->policy, false)) &&
+           !(expected->value &&
+             lq_str_equal(expected->value->text, value->value->text));
+}
+
+static void check_key(struct shadow *shadow, const struct key *key,
+                      const struct lq_queue_facts *actual,
+                      const struct lq_queue_facts *expected)
+{
+    const struct lq_argument *const argument =
+        lq_argument_of_key(actual->planned, key->name);
+    const struct lq_setting value = lq_setting_of(actual, key->name);
+    const struct lq_setting meant = lq_setting_of(expected, key->name);
+    const bool stated = meant.policy || (argument && !value.text);
+    struct lq_side_value wanted = lq_no_value;
+    struct lq_side_value found;
+
+    if (!is_changed(shadow, &value, &meant) ||
+        !(stated || !key->shadows || key->shadows(actual, &value))) {
+        return;
+    }
+    if (meant.policy) {
+        wanted = lq_actual_value(meant.value);
+    } else if (argument) {
+        wanted = lq_planned_value(argument, shadow->differ.arena);
+    }
+    found = lq_actual_value(value.value);
+    /* a quorum queue does not know that value */
+    if (actual->target == LQ_TARGET_QUORUM &&
+        lq_str_equal_or_null(wanted.text, "reject-publish") &&
+        lq_str_equal(found.text, "reject-publish-dlx")) {
+        found.text = "drop-head";
+    }
+    shadow->differ.about.removes =
+        key->removes == ALWAYS ||
+        (key->removes == IF_DROPS_HEAD && lq_limits_of(actual).drops_head) ||
+        (key->removes == IN_DLQ &&
+         actual->planned->role == LQ_ROLE_DEAD_LETTER);
+    add(shadow,
+        value.source == LQ_SET_BY_OPERATOR_POLICY && !meant.policy &&
+                !argument && shadow->input->allows_operator_policies
+            ? LQ_OPERATOR_POLICY_IN_FORCE
+            : LQ_QUEUE_SHADOWED,
+        key->name, wanted, found, &value);
+}
+
+/*
+ * Adds a finding if the files give a queue no dead-letter route only because
+ * its type ignores their policy.
+ */
+static void check_ignored_route(const struct shadow *shadow,
+                                const struct lq_queue_facts *expected)
+{
+    static const char key[] = "dead-letter-exchange";
+    struct lq_differ differ = shadow->differ;
+    const struct lq_live_policy *policy = NULL;
+    const struct lq_live_argument *route = NULL;
+    const char *keys_in_the_way = NULL;
+    const struct lq_in_force meant =
+        lq_policies_find(&shadow->meant, expected->target, differ.about.name);
+
+    if (!meant.policy.policy || lq_setting_of(expected, key).text) {
+        return;
+    }
+    policy = lq_map_get(&shadow->defined_names, meant.policy.policy->name);
+    route = lq_live_argument(&policy->definition, key);
+    keys_in_the_way = lq_unsupported_keys(policy, expected->target,
+                                          expected->broker, differ.arena);
+    if (route && *keys_in_the_way) {
+        differ.about = lq_about_queue(expected->planned);
+        differ.about.advice = lq_format(
+            differ.arena,
+            "its type ignores all of policy '%s' because of %s, so its dead "
+            "letters are deleted: take that out of the policy, or set apply-to "
+            "to the type of queue that the policy is for",
+            lq_shown(differ.arena, policy->name), keys_in_the_way);
+        lq_differ_add_field(&differ, LQ_POLICY_NOT_IN_FORCE, key,
+                            lq_actual_value(route), lq_no_value);
+    }
+}
+
+static void check_queue(struct shadow *shadow, const struct lq_queue *queue)
+{
+    const struct lq_live *const live = shadow->policies.live;
+    const char *const type = lq_queue_type_name(queue);
+    struct lq_queue_facts actual = {.broker = lq_version_of(live->version),
+                                    .planned = queue,
+                                    .target = type ? lq_target_of_type(type)
+                                                   : lq_target_on(live, queue)};
+    struct lq_queue_facts expected;
+
+    if (queue->ownership == LQ_EXTERNAL) {
+        return;
+    }
+    if (find_in_force(shadow, lq_about_queue(queue), &actual, &expected)) {
+        for (size_t i = 0; i < LQ_COUNT_OF(keys) - 1; ++i) {
+            check_key(shadow, &keys[i], &actual, &expected);
+        }
+    }
+    /* a stream has no dead letters */
+    if (shadow->input->policy_count > 0 && actual.target != LQ_TARGET_STREAM) {
+        check_ignored_route(shadow, &expected);
+    }
+}
+
+static void check_exchange(struct shadow *shadow,
+                           const struct lq_exchange *exchange)
+{
+    static const char key[] = "alternate-exchange";
+    const struct lq_live_arguments arguments = lq_live_table_of(
+        exchange->arguments, exchange->argument_count, shadow->differ.arena);
+    struct lq_queue_facts actual = {.target = LQ_TARGET_EXCHANGE,
+                                    .arguments = &arguments};
+    struct lq_queue_facts expected;
+
+    if (exchange->ownership != LQ_EXTERNAL &&
+        find_in_force(shadow, lq_about_exchange(exchange), &actual,
+                      &expected)) {
+        const struct lq_setting value = lq_setting_of(&actual, key);
+        const struct lq_setting meant = lq_setting_of(&expected, key);
+
+        if (is_changed(shadow, &value, &meant)) {
+            add(shadow, LQ_EXCHANGE_SHADOWED, key,
+                meant.value ? lq_actual_value(meant.value) : lq_no_value,
+                lq_actual_value(value.value), &value);
+        }
+    }
+}
+
+/* Adds the policies of the files that another one outranks. */
+static void add_outranked(struct lq_differ differ,
+                          const struct lq_topology *plan)
+{
+    const struct lq_array meetings =
+        lq_meetings_outranked(plan, differ.live, differ.arena);
+
+    for (size_t i = 0; i < meetings.count; ++i) {
+        const struct lq_meeting *const met =
+            (const struct lq_meeting *)meetings.items + i;
+
+        differ.about =
+            (struct lq_finding){.resource = LQ_POLICY,
+                                .name = plan->policies[met->own].name,
+                                .place = plan->policies[met->own].place,
+                                .policy = met->other,
+                                .queue = met->queue,
+                                .queue_count = met->count,
+                                .to_exchange = met->of_exchanges};
+        if (met->kind == LQ_POLICY_RIVAL) {
+            lq_differ_add(&differ, LQ_POLICY_SHADOWED);
+        }
+    }
+}
+
+static bool manages_entries(const struct lq_topology *plan)
+{
+    for (size_t i = 0; i < plan->logical_count; ++i) {
+        if (lq_owner(&plan->logicals[i]) != LQ_EXTERNAL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* One finding for each kind of policies that the source does not show. */
+static void add_unseen(struct lq_differ *differ, bool operator_too)
+{
+    const struct lq_live *const live = differ->live;
+
+    differ->about =
+        (struct lq_finding){.resource = LQ_VHOST, .name = live->vhost};
+    if (!lq_live_has(live, LQ_LIVE_HAS_POLICIES)) {
+        lq_differ_add(differ, LQ_POLICIES_NOT_SEEN);
+    }
+    if (operator_too && !lq_live_has(live, LQ_LIVE_HAS_OPERATOR_POLICIES)) {
+        lq_differ_add(differ, LQ_OPERATOR_POLICIES_NOT_SEEN);
+    }
+}
+
+enum lq_status lq_diff_shadowed(const struct lq_topology *plan,
+                                const struct lq_live *live,
+                                struct lq_arena *arena, struct lq_diff *diff)
+{
+    struct shadow shadow = {
+        .differ = {.live = live, .arena = arena, .diff = diff}, .plan = plan};
+    const struct lq_live defined = lq_live_as_defined(live, plan, arena);
+    const struct lq_live meant = lq_live_as_defined(live, plan, arena);
+    struct lq_live_policy *const *const copies = meant.policies.items;
+
+    lq_array_init(&shadow.said, sizeof(struct said));
+    if (manages_entries(plan) || plan->policy_count > 0) {
+        add_unseen(&shadow.differ,
+                   manages_entries(plan) || plan->operator_policy_count > 0);
+    }
+    if (live->policies.count + live->operator_policies.count == 0) {
+        return lq_arena_status(arena, LQ_OK);
+    }
+    shadow.defined_names = lq_policy_index(&defined, arena);
+    lq_arena_note(arena, lq_policies_init(&shadow.policies, live, arena));
+    lq_arena_note(arena, lq_policies_init(&shadow.defined, &defined, arena));
+    /* without its keys, a policy applies by pattern and apply-to alone */
+    for (size_t i = 0; i < meant.policies.count; ++i) {
+        if (lq_live_argument(&copies[i]->definition, "dead-letter-exchange")) {
+            copies[i]->definition.count = 0;
+        }
+    }
+    lq_arena_note(arena, lq_policies_init(&shadow.meant, &meant, arena));
+    for (size_t i = 0; i < plan->exchange_count && !arena->failed; ++i) {
+        check_exchange(&shadow, &plan->exchanges[i]);
+    }
+    for (size_t i = 0; i < plan->queue_count && !arena->failed; ++i) {
+        check_queue(&shadow, &plan->queues[i]);
+    }
+    if (!arena->failed) {
+        add_outranked(shadow.differ, plan);
+    }
+    return lq_arena_status(arena, LQ_OK);
+}

@@ -1,0 +1,52 @@
+/* Recognizes the temporary queues and backup exchanges that a migration left.
+ */
+#ifndef LQ_COMPARE_UNFINISHED_H
+#define LQ_COMPARE_UNFINISHED_H
+
+#include "broker/broker.h"
+#include "compare/findings/finding.h"
+
+/* The queue of that name, or NULL. `plan` may be NULL. */
+const struct lq_queue *lq_queue_named(const struct lq_topology *plan,
+                                      const char *name);
+
+/* The queue of that name that a plan manages, or NULL. Takes linear time. */
+const struct lq_queue *lq_managed_queue(const struct lq_topology *plan,
+                                        const char *name);
+
+/* The same for an exchange. */
+const struct lq_exchange *lq_managed_exchange(const struct lq_topology *plan,
+                                              const char *name);
+
+/* Warns that the temporary queue of `queue` exists. */
+void lq_warn_temporary(const char *queue, struct lq_diags *diags);
+
+/* Adds a finding for each exchange of the plan that has a backup. */
+void lq_diff_unfinished(const struct lq_topology *plan,
+                        const struct lq_live *live, struct lq_arena *arena,
+                        struct lq_diff *diff);
+
+/*
+ * Warns of each temporary queue in `live` whose queue the plan manages, and of
+ * every backup exchange.
+ */
+void lq_warn_unfinished(const struct lq_topology *plan,
+                        const struct lq_live *live, struct lq_diags *diags);
+
+/* Warns of both kinds for what the plan lacks, which may be another team's. */
+void lq_warn_unplanned_temporaries(const struct lq_topology *plan,
+                                   const struct lq_live *live,
+                                   struct lq_diags *diags);
+
+/*
+ * lq_warn_unfinished() over AMQP, by passive declarations. Each miss closes a
+ * channel, so this leaves out retry buckets, whose messages return by
+ * themselves. A failure is not reported, and may leave the connection unusable:
+ * call this last.
+ */
+void lq_probe_unfinished(const struct lq_topology *plan,
+                         struct lq_broker *broker,
+                         const struct lilyq_hooks *hooks,
+                         struct lq_diags *diags);
+
+#endif

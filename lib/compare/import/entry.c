@@ -1,0 +1,126 @@
+#include "compare/import/entry.h"
+
+#include "core/base/text.h"
+#include "core/model/schema.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+struct lq_import_entry *lq_import_add(struct lq_import *import,
+                                      const char *queue)
+{
+    struct lq_import_entry *const entry =
+        lq_alloc(import->arena, sizeof(*entry));
+
+    if (!entry || !lq_array_add(&import->entries, &entry, import->arena)) {
+        return NULL;
+    }
+    lq_array_init(&entry->remarks, sizeof(const char *));
+    entry->values[LQ_NAME].text = queue;
+    return entry;
+}
+
+void lq_import_set(struct lq_import_entry *entry, enum lq_entry_field field,
+                   const char *text, const char *note)
+{
+    const char *const usual = lq_key_of(field)->default_text;
+
+    if (text && (note || !usual || !lq_str_equal(text, usual))) {
+        entry->values[field] = (struct lq_import_value){text, note};
+    }
+}
+
+void lq_import_remark(struct lq_array *remarks, struct lq_arena *arena,
+                      const char *format, ...)
+{
+    const char *text = NULL;
+    va_list args;
+
+    va_start(args, format);
+    text = lq_shown(arena, lq_vformat(arena, format, args));
+    va_end(args);
+    lq_array_add(remarks, &text, arena);
+}
+
+/* An argument as INI has it; NULL: the queue has none. */
+static const char *argument_text(const struct lq_live_queue *queue,
+                                 const char *key)
+{
+    const struct lq_live_argument *const argument =
+        queue ? lq_live_argument(&queue->arguments, key) : NULL;
+
+    return argument ? argument->text : NULL;
+}
+
+void lq_import_set_main(struct lq_import_entry *entry,
+                        const struct lq_live_queue *queue)
+{
+    lq_import_set(entry, LQ_QUEUE_TYPE, queue->type, NULL);
+    lq_import_set(entry, LQ_DURABLE,
+                  queue->durable == LQ_LIVE_NO ? "false" : NULL, NULL);
+    lq_import_set(entry, LQ_AUTO_DELETE,
+                  queue->auto_delete == LQ_LIVE_YES ? "true" : NULL, NULL);
+    lq_import_set(entry, LQ_SINGLE_ACTIVE_CONSUMER,
+                  argument_text(queue, "x-single-active-consumer"), NULL);
+    lq_import_set(entry, LQ_MAX_PRIORITY,
+                  argument_text(queue, "x-max-priority"), NULL);
+    lq_import_set(entry, LQ_MESSAGE_TTL_MS,
+                  argument_text(queue, "x-message-ttl"), NULL);
+    lq_import_set_limits(entry, LQ_MAIN_MAX_MESSAGES, queue);
+}
+
+/* The example of a key, which has to do where the broker shows no limit. */
+static void set_limit(struct lq_import_entry *entry, enum lq_entry_field field,
+                      const struct lq_live_queue *queue, const char *key)
+{
+    const char *const text = argument_text(queue, key);
+
+    if (text) {
+        lq_import_set(entry, field, text, NULL);
+    } else {
+        lq_import_set(entry, field, lq_key_of(field)->example,
+                      queue ? "suggested: no limit so far"
+                            : "suggested: no such queue so far");
+    }
+}
+
+void lq_import_set_limits(struct lq_import_entry *entry,
+                          enum lq_entry_field messages,
+                          const struct lq_live_queue *queue)
+{
+    set_limit(entry, messages, queue, "x-max-length");
+    set_limit(entry, messages + 1, queue, "x-max-length-bytes");
+}
+
+int lq_import_order(const struct lq_live_binding *a,
+                    const struct lq_live_binding *b)
+{
+    const int order = strcmp(a->source, b->source);
+
+    return order ? order : strcmp(a->routing_key, b->routing_key);
+}
+
+const char *lq_import_number(struct lq_import *import, uint64_t number)
+{
+    return lq_format(import->arena, "%" PRIu64, number);
+}
+
+void lq_import_set_backoff(struct lq_import *import,
+                           struct lq_import_entry *entry,
+                           const struct lq_entry *solved)
+{
+    const double ratio = solved->retry_jitter_ratio;
+
+    lq_import_set(entry, LQ_RETRY_ATTEMPTS,
+                  lq_import_number(import, solved->retry_attempts),
+                  lq_backoff_is_settled(solved)
+                      ? "or more: the delays stay the same"
+                      : NULL);
+    lq_import_set(entry, LQ_RETRY_BACKOFF_MILLIS,
+                  lq_import_number(import, solved->retry_backoff_millis), NULL);
+    lq_import_set(entry, LQ_MAX_RETRY_BACKOFF_MILLIS,
+                  lq_import_number(import, solved->max_retry_backoff_millis),
+                  NULL);
+    lq_import_set(entry, LQ_RETRY_JITTER_RATIO,
+                  lq_ratio_between(ratio, ratio, import->arena), NULL);
+}

@@ -1,0 +1,47 @@
+/* Puts an entry together, value by value. */
+#ifndef LQ_IMPORT_ENTRY_H
+#define LQ_IMPORT_ENTRY_H
+
+#include "compare/import/import.h"
+#include "compare/import/solve.h"
+
+/* A new entry for a queue, among the others; NULL: out of memory. */
+struct lq_import_entry *lq_import_add(struct lq_import *import,
+                                      const char *queue);
+
+/* Sets a value, unless it is the default. A NULL text sets nothing. */
+void lq_import_set(struct lq_import_entry *entry, enum lq_entry_field field,
+                   const char *text, const char *note);
+
+const char *lq_import_number(struct lq_import *import, uint64_t number);
+
+/* Adds a remark, for which `format` makes a text, and makes that printable. */
+void lq_import_remark(struct lq_array *remarks, struct lq_arena *arena,
+                      const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
+/*
+ * Sets what the declaration of a queue says about the entry: its type, flags,
+ * limits and times.
+ */
+void lq_import_set_main(struct lq_import_entry *entry,
+                        const struct lq_live_queue *queue);
+
+/*
+ * Sets two limits, that of messages and, with the next field, that of bytes, to
+ * those of a queue. Where it has none, or there is no queue, it suggests one.
+ */
+void lq_import_set_limits(struct lq_import_entry *entry,
+                          enum lq_entry_field messages,
+                          const struct lq_live_queue *queue);
+
+/* Sets the backoff of a solved entry. */
+void lq_import_set_backoff(struct lq_import *import,
+                           struct lq_import_entry *entry,
+                           const struct lq_entry *solved);
+
+/* Compares bindings by source, then by routing key, as strcmp() does. */
+int lq_import_order(const struct lq_live_binding *a,
+                    const struct lq_live_binding *b);
+
+#endif

@@ -1,0 +1,174 @@
+#include "compare/import/text.h"
+
+#include "core/base/buffer.h"
+#include "core/base/text.h"
+#include "core/model/names.h"
+#include "core/model/schema.h"
+
+#include <string.h>
+
+#define WIDTH ((size_t)80)
+
+static const struct lq_import_entry *entry_at(const struct lq_import *import,
+                                              size_t index)
+{
+    return lq_array_pointer(&import->entries, index);
+}
+
+/* Adds a text in lines that begin with '#', broken between words. */
+static void add_comment(struct lq_buffer *buffer, const char *text)
+{
+    size_t column = 0;
+
+    while (*text) {
+        const size_t length = strcspn(text, " ");
+        /* a part of a name must not start a line as a directive */
+        const bool fits =
+            column > 0 && (column + 1 + length <= WIDTH ||
+                           lq_has_prefix(text + strspn(text, "#; "), "lilyq:"));
+
+        lq_buffer_add(buffer, fits ? " " : column > 0 ? "\n# " : "# ");
+        column = (fits ? column + 1 : 2) + length;
+        lq_buffer_add_bytes(buffer, text, length);
+        text += length + (text[length] != '\0');
+    }
+    lq_buffer_add(buffer, "\n");
+}
+
+/* A file being written. */
+struct file {
+    struct lq_buffer buffer;
+    const struct lq_import *import;
+    /* the values that all entries have; NULL: they differ */
+    const struct lq_import_value *common[LQ_FIELD_COUNT];
+};
+
+/* Adds a line; `mark` makes it a comment. */
+static void add_value(struct file *file, const char *mark,
+                      enum lq_entry_field field,
+                      const struct lq_import_value *value)
+{
+    struct lq_buffer *const buffer = &file->buffer;
+    /* a name that no entry can have may hold line breaks */
+    const char *const text =
+        *mark ? lq_shown(buffer->arena, value->text) : value->text;
+
+    /* after a blank, a semicolon would begin a comment */
+    lq_buffer_add(buffer,
+                  lq_format(buffer->arena, "%s%s =%s%s%s%s\n", mark,
+                            lq_field_name(field), *text == ';' ? "" : " ", text,
+                            value->note ? " ; " : "",
+                            value->note ? value->note : ""));
+}
+
+static void add_entry(struct file *file, const struct lq_import_entry *entry)
+{
+    const char *const mark = entry->obstacle ? ";" : "";
+    const char *const name = entry->values[LQ_NAME].text;
+    struct lq_buffer *const buffer = &file->buffer;
+
+    lq_buffer_add(buffer,
+                  lq_format(buffer->arena, "%s[queue:%s]\n", mark,
+                            *mark ? lq_shown(buffer->arena, name) : name));
+    for (unsigned i = LQ_NAME + 1; i < LQ_FIELD_COUNT; ++i) {
+        if (entry->values[i].text && !file->common[i]) {
+            add_value(file, mark, (enum lq_entry_field)i, &entry->values[i]);
+        }
+    }
+}
+
+const char *lq_import_entry_text(const struct lq_import_entry *entry,
+                                 struct lq_arena *arena)
+{
+    struct file file = {.common = {NULL}};
+
+    lq_buffer_init(&file.buffer, arena);
+    add_entry(&file, entry);
+    return lq_buffer_text(&file.buffer);
+}
+
+static bool is_common(const struct lq_import *import, enum lq_entry_field field,
+                      const struct lq_import_value *wanted)
+{
+    for (size_t i = 0; i < import->entries.count; ++i) {
+        const struct lq_import_value *const value =
+            &entry_at(import, i)->values[field];
+
+        if (!lq_str_equal_or_null(value->text, wanted->text) ||
+            !lq_str_equal_or_null(value->note, wanted->note)) {
+            return false;
+        }
+    }
+    return wanted->text != NULL;
+}
+
+/*
+ * Writes once what all entries have, except for names. If v2 can have none of
+ * them, it is a comment, too: a value may be what v2 cannot have.
+ */
+static void add_defaults(struct file *file)
+{
+    const struct lq_import *const import = file->import;
+    const char *const mark =
+        import->obstacles == import->entries.count ? ";" : "";
+    bool any = false;
+
+    for (unsigned i = 0; i < LQ_FIELD_COUNT && import->entries.count > 1; ++i) {
+        const enum lq_entry_field field = (enum lq_entry_field)i;
+        const struct lq_import_value *const value =
+            &entry_at(import, 0)->values[i];
+
+        if (lq_key_of(field)->type != LQ_KEY_IDENTITY &&
+            is_common(import, field, value)) {
+            if (!any) {
+                lq_buffer_add(&file->buffer,
+                              *mark ? "\n;[defaults]\n" : "\n[defaults]\n");
+            }
+            add_value(file, mark, field, value);
+            file->common[i] = value;
+            any = true;
+        }
+    }
+}
+
+static void add_comments(struct lq_buffer *buffer, const struct lq_array *texts)
+{
+    for (size_t i = 0; i < texts->count; ++i) {
+        add_comment(buffer, lq_array_pointer(texts, i));
+    }
+}
+
+const char *lq_import_text(const struct lq_import *import)
+{
+    struct file file = {.import = import};
+    const struct lq_live *const live = import->live;
+
+    lq_buffer_init(&file.buffer, import->arena);
+    add_comment(&file.buffer,
+                lq_format(import->arena, "imported from %s, vhost '%s'",
+                          live->source, lq_shown(import->arena, live->vhost)));
+    add_defaults(&file);
+    for (size_t i = 0; i < import->entries.count; ++i) {
+        const struct lq_import_entry *const entry = entry_at(import, i);
+        struct lq_buffer *const buffer = &file.buffer;
+
+        lq_buffer_add(buffer, "\n");
+        if (entry->obstacle) {
+            add_comment(buffer,
+                        lq_format(buffer->arena, "not possible in v2: %s",
+                                  entry->obstacle));
+        }
+        add_comments(buffer, &entry->remarks);
+        for (size_t k = 0; k < entry->dlqs.count; ++k) {
+            lq_buffer_add(
+                buffer, lq_format(buffer->arena, "# lilyq:dlq %s\n",
+                                  ((const char *const *)entry->dlqs.items)[k]));
+        }
+        add_entry(&file, entry);
+    }
+    if (import->remarks.count > 0) {
+        lq_buffer_add(&file.buffer, "\n");
+        add_comments(&file.buffer, &import->remarks);
+    }
+    return lq_buffer_text(&file.buffer);
+}

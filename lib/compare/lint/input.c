@@ -1,0 +1,393 @@
+#include "compare/lint/input.h"
+
+#include "broker/read/source.h"
+#include "compare/findings/compare.h"
+#include "compare/findings/unfinished.h"
+#include "compare/lint/vhost.h"
+#include "core/base/text.h"
+#include "core/model/names.h"
+#include "core/policy/conflict.h"
+#include "core/policy/meeting.h"
+#include "core/policy/options.h"
+#include "core/state/planned.h"
+
+/* What the lints of all vhosts of a run share. */
+struct lint_input {
+    const struct lq_lint_request *request;
+    struct lq_diags *diags;
+    struct lq_arena *arena;
+    struct lq_version version; /* that the user names */
+    struct lq_array accepted;  /* struct lq_accepted */
+    struct lq_map warnings;    /* struct lq_array of struct lq_diag, by vhost */
+    struct lq_array general;   /* those that name no vhost */
+    bool is_export;
+    struct lq_live
+        exported; /* the first file, as an export of the first vhost */
+};
+
+/* Reads the source, which must show a broker as a whole. */
+static enum lq_status read_live(const struct lq_lint_request *request,
+                                struct lq_live *out)
+{
+    const bool all = request->all_queues;
+    const struct lq_live_wants wants = {.policies = true,
+                                        .exclusive = true,
+                                        .limits = !all,
+                                        .sums = all,
+                                        .figures = all};
+    const struct lilyq_source *const source = request->options->source;
+
+    if (source && source->definitions && !source->connection &&
+        !source->earlier) {
+        return lq_live_from_definitions(source->definitions, request->diags,
+                                        out);
+    }
+    if (!source || !source->connection ||
+        !lq_has_management(source->connection) || source->definitions ||
+        source->earlier) {
+        return lq_error(
+            request->diags, NULL,
+            "checking a broker needs its definitions or its management API: "
+            "use '--definitions' or '--management-url'");
+    }
+    return lq_live_from_connection(source->connection, &wants, request->hooks,
+                                   request->diags, out);
+}
+
+/* Warns about what the source does not show and so cannot be judged. */
+static void warn_unseen(struct lq_diags *diags, const struct lq_live *live)
+{
+    static const struct {
+        enum lq_live_part part;
+        const char *what;
+    } parts[] = {
+        {LQ_LIVE_HAS_BINDINGS, "bindings"},
+        {LQ_LIVE_HAS_POLICIES, "policies"},
+        {LQ_LIVE_HAS_OPERATOR_POLICIES, "operator policies"},
+    };
+
+    for (size_t i = 0; i < LQ_COUNT_OF(parts); ++i) {
+        if (!lq_live_has(live, parts[i].part)) {
+            lq_warning(diags, NULL,
+                       "%s shows no %s: their effects are not checked",
+                       live->source, parts[i].what);
+        }
+    }
+}
+
+/* For each entry whether it is chosen; NULL if all are. */
+static const bool *mark_chosen(const struct lq_vhost *vhost,
+                               struct lq_arena *arena)
+{
+    const struct lq_topology *const plan = vhost->plan;
+    bool *const marks =
+        plan->whole
+            ? lq_alloc_array(arena, vhost->all->logical_count, sizeof(*marks))
+            : NULL;
+
+    /* the part has its entries in the same order */
+    for (size_t i = 0, next = 0; marks && next < plan->logical_count; ++i) {
+        marks[i] = vhost->all->logicals[i].entry == plan->logicals[next].entry;
+        next += marks[i];
+    }
+    return marks;
+}
+
+/*
+ * Lints entries. Their policies count as set on the source, or, without one, on
+ * a broker that has no others.
+ */
+static enum lq_status lint_entries(const struct lint_input *input,
+                                   const struct lq_vhost *vhost,
+                                   struct lq_lint_report *out)
+{
+    const struct lilyq_lint_options *const options = input->request->options;
+    const struct lq_config *const config = input->request->wanted->config;
+    struct lq_lint_settings settings = {
+        .version = input->version,
+        .max_window_millis = options->max_window_millis,
+        .max_disk_bytes = options->max_disk_bytes,
+        .remarks = config->remarks.items,
+        .remark_count = config->remarks.count,
+        .broker = &config->broker,
+        .chosen = mark_chosen(vhost, input->arena)};
+    const struct lq_own_policies *own = NULL;
+    struct lq_live live;
+    struct lq_diff diff;
+    enum lq_status status = LQ_OK;
+
+    lq_live_init(&live, NULL, input->arena);
+    if (options->source) {
+        status = read_live(input->request, &live);
+    }
+    if (status == LQ_OK) {
+        status = lq_own_policies_at(vhost->entries,
+                                    live.version ? live.version
+                                                 : options->broker_version,
+                                    options->policies, input->diags, &own);
+    }
+    if (status == LQ_OK && own) {
+        const struct lq_live before = live;
+
+        status = lq_policy_future_live(&before, own, input->arena, &live);
+    }
+    settings.live = own || options->source ? &live : NULL;
+    if (status == LQ_OK && options->source) {
+        settings.diff = &diff;
+        settings.version = settings.version.known ? settings.version
+                                                  : lq_version_of(live.version);
+        warn_unseen(input->diags, &live);
+        lq_warn_unfinished(lq_v2_part(vhost->plan), &live, input->diags);
+        status = lq_diff_all(vhost->entries, &live, NULL, input->arena, &diff);
+    }
+    return status == LQ_OK
+               ? lq_lint(vhost->entries, &settings, input->arena, out)
+               : status;
+}
+
+/* Definitions without a section have no such objects; a broker may hide them.
+ */
+static void warn_hidden(struct lq_diags *diags,
+                        const struct lq_queue_graph *graph)
+{
+    size_t uncounted = 0;
+
+    warn_unseen(diags, graph->live);
+    for (size_t i = 0; i < graph->count; ++i) {
+        uncounted += graph->nodes[i].purpose == LQ_PURPOSE_WAITING &&
+                     !graph->nodes[i].queue->counted;
+    }
+    if (uncounted > 0) {
+        lq_warning(
+            diags, NULL,
+            "the consumers of %s are unknown: %s has no statistics for %s",
+            lq_counted(diags->arena, uncounted, "waiting queue"),
+            graph->live->source, lq_it_or_them(uncounted));
+    }
+}
+
+/*
+ * The vhost that the input describes. An export also has a version and operator
+ * policies, which a plan leaves out.
+ */
+static enum lq_status read_input(const struct lint_input *input,
+                                 const struct lq_topology *plan,
+                                 struct lq_live *out)
+{
+    const struct lq_wanted *const wanted = input->request->wanted;
+    const enum lq_status status = lq_live_of(plan, input->arena, out);
+
+    out->source = lq_wanted_file(wanted);
+    /* Of an exchange that a file only binds to, the type is not known. */
+    for (size_t i = 0; i < plan->exchange_count; ++i) {
+        const struct lq_exchange *const exchange = &plan->exchanges[i];
+        struct lq_live_exchange *const item =
+            lq_map_get(&out->exchange_index, exchange->name);
+
+        if (item && !exchange->logical && exchange->ownership == LQ_EXTERNAL &&
+            !lq_name_is_reserved(exchange->name)) {
+            item->type = "unknown";
+        }
+    }
+    if (!input->is_export) {
+        return status;
+    }
+    out->version = input->exported.version;
+    if (wanted->definitions.count == 1) {
+        /* a file of several vhosts is the broker's: it lists no exchanges
+         * because it has none */
+        const bool has_none =
+            wanted->first.next &&
+            !lq_live_has(&input->exported, LQ_LIVE_HAS_EXCHANGES);
+        const unsigned routes =
+            LQ_LIVE_HAS_EXCHANGES | LQ_LIVE_HAS_RESERVED | LQ_LIVE_HAS_BINDINGS;
+
+        out->parts &= input->exported.parts | (has_none ? routes : 0);
+    }
+    out->operator_policies =
+        wanted->first.name
+            ? lq_live_as_defined(out, plan, input->arena).operator_policies
+            : input->exported.operator_policies;
+    return lq_arena_status(input->arena, status);
+}
+
+/* The warnings about a vhost, or about none; NULL when out of memory. */
+static struct lq_array *warnings_of(struct lint_input *input, const char *vhost)
+{
+    struct lq_array *list =
+        vhost ? lq_map_get(&input->warnings, vhost) : &input->general;
+
+    if (!list && (list = lq_alloc(input->warnings.arena, sizeof(*list)))) {
+        lq_array_init(list, sizeof(struct lq_diag));
+        lq_map_keep(&input->warnings, vhost, list);
+    }
+    return list;
+}
+
+/* Reads the warnings of the plan at lines of the files, and the first file. */
+static void read_files(struct lint_input *input)
+{
+    const struct lq_wanted *const wanted = input->request->wanted;
+    const struct lq_json_source *const files = wanted->definitions.files;
+    const char *const from = wanted->definitions.from_vhost;
+    const struct lilyq_definitions first = {
+        files->file, files->text, files->length,
+        from ? from : wanted->first.plan->vhost};
+    struct lq_diags ignored;
+    struct lq_map names = {.arena = input->arena};
+
+    for (size_t i = 0; i < wanted->definitions.count; ++i) {
+        lq_map_keep(&names, files[i].file, input);
+    }
+    for (size_t i = 0; i < input->diags->items.count; ++i) {
+        const struct lq_diag *const diag = lq_diags_at(input->diags, i);
+        struct lq_array *const list = warnings_of(input, diag->vhost);
+
+        if (list && diag->severity == LQ_WARNING && diag->place.line > 0 &&
+            lq_map_get(&names, diag->place.file)) {
+            lq_array_add(list, diag, input->arena);
+        }
+    }
+    lq_diags_init(&ignored, input->arena);
+    input->is_export =
+        lq_live_from_any_export(&first, &ignored, &input->exported) == LQ_OK;
+}
+
+/*
+ * Lints all queues: those of a vhost of definitions files, with its entries, or
+ * those of the source if `vhost` is NULL.
+ */
+static enum lq_status lint_queues(struct lint_input *input,
+                                  const struct lq_vhost *vhost,
+                                  struct lq_lint_report *out)
+{
+    const char *const name = vhost ? vhost->name : NULL;
+    const struct lq_array *const warnings = warnings_of(input, name);
+    struct lq_live *const live = lq_alloc(input->arena, sizeof(*live));
+    struct lq_queue_graph *const graph = lq_alloc(input->arena, sizeof(*graph));
+    struct lq_vhost_lint check = {.graph = graph,
+                                  .version = input->version,
+                                  .asked = input->version,
+                                  .input = vhost ? vhost->plan : NULL,
+                                  .accepted = input->accepted,
+                                  .is_part = name != NULL};
+    struct lq_lint_report entries;
+
+    if (!live || !graph || !warnings) {
+        return LQ_NOMEM;
+    }
+    enum lq_status status = vhost ? read_input(input, vhost->plan, live)
+                                  : read_live(input->request, live);
+    if (status != LQ_OK) {
+        return status;
+    }
+    check.warnings = *warnings;
+    check.file = vhost || input->request->options->source->definitions
+                     ? live->source
+                     : NULL;
+    if (check.version.known) {
+        live->version = lq_format(input->arena, "%u.%u", check.version.major,
+                                  check.version.minor);
+    } else {
+        check.version = lq_version_of(live->version);
+    }
+    if (live->queues.count == 0 && !input->request->wanted->first.name) {
+        lq_warning(input->diags, NULL,
+                   "%s has no queues to check in this vhost", live->source);
+    }
+    status = lq_queue_graph_build(live, input->arena, graph);
+    if (status == LQ_OK) {
+        status = lq_lint_vhost(&check, out);
+    }
+    if (status == LQ_OK && !check.file) {
+        warn_hidden(input->diags, graph);
+    }
+    if (status != LQ_OK || !vhost || vhost->entries->logical_count == 0) {
+        return status;
+    }
+    status = lint_entries(input, vhost, &entries);
+    return status == LQ_OK ? lq_lint_merge(&entries, out) : status;
+}
+
+/* Lints each vhost. A last part without objects has what is about the files. */
+static enum lq_status lint_vhosts(struct lint_input *input,
+                                  struct lq_lint_report *all)
+{
+    static const struct lq_topology no_entries;
+    static const struct lq_topology nothing = {.entries = &no_entries};
+    const struct lq_vhost files = lq_vhost_of(&nothing, NULL);
+    struct lq_array parts = {.item_size = sizeof(*all)};
+    enum lq_status status = LQ_OK;
+
+    *all = (struct lq_lint_report){.findings.item_size =
+                                       sizeof(struct lq_lint_finding)};
+    for (const struct lq_vhost *at = &input->request->wanted->first;
+         at && status == LQ_OK;
+         at = at->next || at == &files ? at->next : &files) {
+        struct lq_lint_report *const part = lq_array_push(&parts, input->arena);
+
+        input->diags->vhost = at->name;
+        status = part ? lint_queues(input, at, part) : LQ_NOMEM;
+        if (status == LQ_OK) {
+            struct lq_lint_finding *const findings = part->findings.items;
+
+            part->vhost = at->name;
+            for (size_t i = 0; i < part->findings.count; ++i) {
+                findings[i].vhost = at->name;
+                lq_array_add(&all->findings, &findings[i], input->arena);
+            }
+            all->graph = part->graph;
+            all->version = part->version;
+            all->file = part->file;
+        }
+    }
+    input->diags->vhost = NULL;
+    all->parts = parts.items;
+    all->part_count = parts.count;
+    lq_lint_count(all);
+    return status;
+}
+
+enum lq_status lq_lint_input(const struct lq_lint_request *request,
+                             struct lq_lint_report *out)
+{
+    const struct lq_vhost *const first = &request->wanted->first;
+    const bool has_files = first->plan && first->plan->entries;
+    const bool all_queues = request->all_queues;
+    struct lq_diags *const diags = request->diags;
+    struct lint_input input = {.request = request,
+                               .diags = diags,
+                               .arena = diags->arena,
+                               .warnings.arena = diags->arena,
+                               .general.item_size = sizeof(struct lq_diag)};
+    enum lq_status status = LQ_OK;
+
+    if (has_files && first->plan->whole) {
+        return lq_wanted_need_entries(request->wanted, "'--only'", diags);
+    }
+    if (has_files && request->options->source) {
+        return lq_error(diags, NULL,
+                        "lint checks either a definitions file or a broker: "
+                        "leave out one of them");
+    }
+    if (!first->plan && !all_queues) {
+        return lq_error(diags, NULL, "there is no plan to judge");
+    }
+    if (has_files || all_queues) {
+        status = lq_accepted_parse(request->accepted, diags, &input.accepted);
+    }
+    if (status == LQ_OK) {
+        status = lq_read_broker_version(request->options->broker_version, diags,
+                                        &input.version);
+    }
+    if (status != LQ_OK) {
+        return status;
+    }
+    if (!has_files) {
+        return all_queues ? lint_queues(&input, NULL, out)
+                          : lint_entries(&input, first, out);
+    }
+    read_files(&input);
+    return first->name ? lint_vhosts(&input, out)
+                       : lint_queues(&input, first, out);
+}

@@ -1,0 +1,25 @@
+/* The command lint: chooses the checks for the input, and reads their source.
+ */
+#ifndef LQ_LINT_INPUT_H
+#define LQ_LINT_INPUT_H
+
+#include "compare/lint/lint.h"
+#include "compare/vhosts/wanted.h"
+
+struct lq_lint_request {
+    const struct lq_wanted *wanted;
+    const struct lilyq_lint_options *options;
+    const struct lilyq_hooks *hooks; /* may be NULL */
+    bool all_queues;                 /* of the source, whoever declared them */
+    const char *accepted;            /* see lq_accepted_parse() */
+    struct lq_diags *diags;
+};
+
+/*
+ * Lints the entries, each vhost of the definitions files, or all queues of the
+ * source. LQ_OK, also with findings; otherwise as reading the source.
+ */
+enum lq_status lq_lint_input(const struct lq_lint_request *request,
+                             struct lq_lint_report *out) LQ_CHECK;
+
+#endif

@@ -1,0 +1,195 @@
+#include "compare/findings/compare.h"
+#include "compare/lint/run.h"
+#include "core/base/text.h"
+#include "core/state/live.h"
+
+#include <string.h>
+
+/* Policies of the broker that are in force against the plan. */
+
+/* What one key of a policy changes for queues or exchanges of an entry. */
+struct effect {
+    const struct lq_finding *first;
+    size_t others; /* other findings like the first */
+};
+
+static bool is_alike(const struct lq_finding *a, const struct lq_finding *b)
+{
+    return a->policy == b->policy && a->by_operator == b->by_operator &&
+           a->resource == b->resource && strcmp(a->field, b->field) == 0 &&
+           strcmp(a->actual.text, b->actual.text) == 0 &&
+           a->removes == b->removes && (!a->removes || a->role == b->role);
+}
+
+/* Reports one key, with what it does to the entry. */
+static void report_effect(struct lq_lint_run *run, const struct effect *effect)
+{
+    static const char *const when_full[] = {
+        [LQ_ROLE_MAIN] =
+            "drops its oldest messages, which become dead letters untried",
+        [LQ_ROLE_RETRY] = "drops its oldest messages, which return at once",
+        [LQ_ROLE_DEAD_LETTER] = "deletes its oldest messages"};
+    struct lq_arena *const arena = run->arena;
+    const struct lq_finding *const finding = effect->first;
+    const char *const planned = finding->planned.text;
+    const char *const what =
+        lq_format(arena, "%spolicy '%s' puts %s = %s in force for '%s'",
+                  finding->by_operator ? "operator " : "",
+                  lq_shown(arena, finding->policy->name), finding->field,
+                  lq_shown(arena, finding->actual.text), finding->name);
+    const char *const more =
+        effect->others > 0
+            ? lq_format(arena, " and %zu more of the entry", effect->others)
+            : "";
+
+    if (lq_str_equal(finding->field, "overflow")) {
+        lq_lint_found(
+            run, LQ_LINT_OVERFLOW_POLICY, finding->logical, LQ_FIELD_COUNT,
+            "%s%s: when full, it still confirms what is published, and %s",
+            what, more, when_full[finding->role]);
+    } else {
+        lq_lint_found(
+            run,
+            finding->removes ? LQ_LINT_POLICY_DELETES : LQ_LINT_POLICY_IN_FORCE,
+            finding->logical, LQ_FIELD_COUNT, "%s (planned: %s)%s%s%s", what,
+            planned ? lq_shown(arena, planned) : "none", more,
+            finding->removes ? ": " : "",
+            finding->removes ? lq_shadow_effect(finding) : "");
+    }
+}
+
+void lq_lint_policies(struct lq_lint_run *run)
+{
+    const struct lq_diff *const diff = run->settings->diff;
+    struct effect *const effects =
+        diff ? lq_alloc_array(run->arena, diff->counts[LILYQ_SHADOWED],
+                              sizeof(*effects))
+             : NULL;
+    size_t count = 0;
+
+    for (size_t i = 0; effects && i < diff->findings.count; ++i) {
+        const struct lq_finding *const finding = lq_diff_at(diff, i);
+        size_t alike = count;
+
+        if (finding->code != LQ_QUEUE_SHADOWED &&
+            finding->code != LQ_EXCHANGE_SHADOWED) {
+            continue;
+        }
+        /* the findings of an entry follow each other */
+        for (size_t at = count;
+             at-- > 0 && effects[at].first->logical == finding->logical;) {
+            alike = is_alike(effects[at].first, finding) ? at : alike;
+        }
+        if (alike < count) {
+            ++effects[alike].others;
+        } else {
+            effects[count++].first = finding;
+        }
+    }
+    for (size_t i = 0; i < count; ++i) {
+        report_effect(run, &effects[i]);
+    }
+}
+
+/* Policies that match queues of the wrong type. */
+
+const char *lq_lint_unsupported(const struct lq_live *live,
+                                const struct lq_live_policy *policy,
+                                enum lq_target target)
+{
+    struct lq_live_policy scope = *policy;
+    const char *keys = lq_unsupported_keys(
+        policy, target, lq_version_of(live->version), live->arena);
+
+    scope.definition.count = 0;
+    return *keys && lq_policy_applies(live, &scope, target) == LQ_MATCH_YES
+               ? lq_next_part(&keys, ",", live->arena)
+               : NULL;
+}
+
+/* Reports the first queue of each entry that a policy matches in vain. */
+static void check_policy(struct lq_lint_run *run,
+                         const struct lq_live_policy *policy, bool by_operator,
+                         enum lq_queue_type type)
+{
+    const char *const key =
+        lq_lint_unsupported(run->settings->live, policy, lq_target_of(type));
+    const struct lq_logical *reported = NULL;
+    struct lq_regex *const pattern =
+        key ? lq_regex_compile(policy->pattern, run->arena) : NULL;
+
+    for (size_t i = 0; pattern && i < run->topology->queue_count; ++i) {
+        const struct lq_queue *const queue = &run->topology->queues[i];
+        enum lq_match matches = LQ_MATCH_NO;
+
+        if (queue->logical != reported && queue->ownership != LQ_EXTERNAL &&
+            queue->logical->entry->queue_type == type) {
+            matches = lq_regex_match(pattern, queue->name);
+        }
+        if (matches == LQ_MATCH_YES) {
+            reported = queue->logical;
+            lq_lint_found(
+                run, LQ_LINT_POLICY_NOT_APPLIED, reported, LQ_FIELD_COUNT,
+                "%spolicy '%s' matches '%s', but is not applied to it: %s "
+                "queues do not support %s, so none of its keys is in force",
+                by_operator ? "operator " : "",
+                lq_shown(run->arena, policy->name), queue->name,
+                lq_queue_type_word(type), lq_shown(run->arena, key));
+        }
+    }
+}
+
+void lq_lint_unapplied(struct lq_lint_run *run)
+{
+    const struct lq_live *const live = run->settings->live;
+
+    for (int by_operator = 0; live && by_operator < 2; ++by_operator) {
+        const struct lq_array *const policies =
+            by_operator ? &live->operator_policies : &live->policies;
+
+        for (size_t i = 0; i < policies->count; ++i) {
+            check_policy(run, lq_live_policy_at(policies, i), by_operator,
+                         LQ_CLASSIC);
+            check_policy(run, lq_live_policy_at(policies, i), by_operator,
+                         LQ_QUORUM);
+        }
+    }
+}
+
+/* What a version of the broker lacks, or may do differently. */
+
+const char *lq_lint_unverified(struct lq_version version,
+                               struct lq_arena *arena)
+{
+    return !lq_broker_may(version, LQ_DOES_TESTED)
+               ? lq_format(arena,
+                           "the findings were verified on RabbitMQ 3.10, 4.0 "
+                           "and 4.3, and may not hold on %u.%u",
+                           version.major, version.minor)
+               : NULL;
+}
+
+void lq_lint_versions(struct lq_lint_run *run)
+{
+    const struct lq_version version = run->settings->version;
+    const char *const unverified = lq_lint_unverified(version, run->arena);
+
+    if (!version.known || run->topology->logical_count == 0) {
+        return;
+    }
+    for (size_t i = 0; i < run->topology->logical_count; ++i) {
+        const struct lq_logical *const logical = &run->topology->logicals[i];
+
+        if (lq_lint_is_quorum(logical) && logical->bucket_count > 0) {
+            lq_lint_found(
+                run, LQ_LINT_QUORUM_TTL_VERSION, logical, LQ_QUEUE_TYPE,
+                "the %zu buckets are quorum queues with a message TTL, "
+                "which RabbitMQ has from 3.10 on",
+                logical->bucket_count);
+        }
+    }
+    if (unverified) {
+        lq_lint_found_at(run, LQ_LINT_VERSION_NOT_SHOWN, NULL, "%s",
+                         unverified);
+    }
+}

@@ -1,0 +1,73 @@
+/* What the checks of lint share. */
+#ifndef LQ_LINT_RUN_H
+#define LQ_LINT_RUN_H
+
+#include "compare/lint/lint.h"
+#include "core/policy/settings.h"
+
+#include <stdbool.h>
+
+/* A run of all checks; these may ignore a lack of memory. */
+struct lq_lint_run {
+    const struct lq_topology *topology;
+    const struct lq_lint_settings *settings;
+    struct lq_arena *arena;
+    struct lq_array findings;           /* struct lq_lint_finding */
+    const struct lq_lint_guard *guards; /* one for each entry; NULL: unknown */
+};
+
+/* What policies of the broker do for an entry. */
+struct lq_lint_guard {
+    const struct lq_live_policy *at_least_once; /* keeps what its buckets cannot
+                                                   deliver; NULL: not in all
+                                                   buckets */
+    const struct lq_live_policy *main_keeper; /* the same for the main queue */
+    struct lq_setting main_limit;             /* its delivery limit */
+    struct lq_setting dead_limit; /* the same for the dead-letter queue */
+    bool bare; /* a bucket has no policy that keeps its messages */
+};
+
+/*
+ * Adds a finding with the rule's advice, unless the rule does not hold for the
+ * version of the broker. `field` is LQ_FIELD_COUNT for the entry as a whole.
+ */
+void lq_lint_found(struct lq_lint_run *run, enum lq_lint_code code,
+                   const struct lq_logical *logical, enum lq_entry_field field,
+                   const char *format, ...)
+    __attribute__((format(printf, 5, 6)));
+
+/* The same for a finding that belongs to no entry; `place` may be NULL. */
+void lq_lint_found_at(struct lq_lint_run *run, enum lq_lint_code code,
+                      const struct lq_place *place, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
+
+/* What policies do for the entry, as far as known. */
+const struct lq_lint_guard *lq_lint_guard(const struct lq_lint_run *run,
+                                          const struct lq_logical *logical);
+
+static inline bool lq_lint_is_quorum(const struct lq_logical *logical)
+{
+    return logical->entry->queue_type == LQ_QUORUM;
+}
+
+/* The checks of one entry, each in the file of its subject. */
+void lq_lint_loss(struct lq_lint_run *run, const struct lq_logical *logical);
+void lq_lint_times(struct lq_lint_run *run, const struct lq_logical *logical);
+void lq_lint_lifetime(struct lq_lint_run *run,
+                      const struct lq_logical *logical);
+void lq_lint_names(struct lq_lint_run *run, const struct lq_logical *logical);
+void lq_lint_bounds(struct lq_lint_run *run, const struct lq_logical *logical);
+void lq_lint_idle(struct lq_lint_run *run, const struct lq_logical *logical);
+
+/* The checks of the whole plan. */
+void lq_lint_routes(struct lq_lint_run *run);
+void lq_lint_limits(struct lq_lint_run *run);
+void lq_lint_versions(struct lq_lint_run *run);
+void lq_lint_policies(struct lq_lint_run *run);
+void lq_lint_unapplied(struct lq_lint_run *run);
+void lq_lint_bindings(struct lq_lint_run *run);
+
+/* Applies the ignore comments to all findings, and checks the comments too. */
+void lq_lint_ignores(struct lq_lint_run *run);
+
+#endif

@@ -1,0 +1,262 @@
+/*
+ * Finds topologies that the broker runs without complaint, but that do not do
+ * what their names and arguments show was intended.
+ */
+#include "compare/lint/vhost.h"
+
+#include "compare/lint/spelling.h"
+#include "core/base/text.h"
+
+#include <string.h>
+
+/* Edges of one queue that a nested loop looks at, to stay linear. */
+#define EDGES_MAX 64
+
+/* Whether a dead-letter queue is named after a queue, or bound with its key. */
+static bool is_dlq_of(const struct lq_queue_graph *graph,
+                      const struct lq_queue_node *dlq,
+                      const struct lq_queue_node *node)
+{
+    const struct lq_live_binding *binding =
+        lq_live_bindings_to(graph->live, dlq->queue->name);
+
+    for (size_t i = 0;
+         !dlq->named_after && node->key && binding && i < EDGES_MAX;
+         ++i, binding = binding->next) {
+        if (lq_str_equal(binding->routing_key, node->key) &&
+            lq_str_equal(binding->source, node->exchange)) {
+            return true;
+        }
+    }
+    return dlq->named_after == node;
+}
+
+/* Whether a dead-letter queue belongs to one of the queues that feed it. */
+static bool has_owner(const struct lq_queue_graph *graph,
+                      const struct lq_queue_node *dlq)
+{
+    const struct lq_queue_edge *edge = dlq->in;
+
+    for (size_t i = 0; edge && i < EDGES_MAX; ++i, edge = edge->next_in) {
+        if (is_dlq_of(graph, dlq, edge->from)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void check_copies(struct lq_vhost_lint *lint,
+                         const struct lq_queue_node *node)
+{
+    bool own = false;
+    bool foreign = false;
+
+    for (const struct lq_queue_edge *edge = node->out; edge;
+         edge = edge->next_out) {
+        if (!edge->certain || edge->to->purpose != LQ_PURPOSE_DLQ) {
+            continue;
+        }
+        if (is_dlq_of(lint->graph, edge->to, node)) {
+            own = true;
+        } else if (!foreign && node->out->next_out) {
+            foreign = has_owner(lint->graph, edge->to);
+        }
+    }
+    if (own && foreign) {
+        lq_vhost_report(lint, node, LQ_LINT_DEAD_LETTER_COPIES,
+                        "exchange '%s' also copies its dead letters to the "
+                        "dead-letter queues of other queues",
+                        node->exchange);
+    }
+}
+
+/* Whether a name is like "orders.delay" beside "orders". */
+static bool extends(const char *name, const char *stem)
+{
+    const size_t length = strlen(stem);
+
+    return strncmp(name, stem, length) == 0 && name[length] &&
+           strchr("._-:/", name[length]);
+}
+
+static void check_return(struct lq_vhost_lint *lint,
+                         const struct lq_queue_node *node)
+{
+    const struct lq_queue_edge *own = node->out;
+
+    /* A queue that is named after the exchange delays for all subscribers. */
+    if (extends(node->queue->name, node->exchange) ||
+        lq_vhost_reported(lint, node, LQ_LINT_SHARED_ROUTING_KEY)) {
+        return;
+    }
+    while (own && !(own->certain &&
+                    extends(node->queue->name, own->to->queue->name))) {
+        own = own->next_out;
+    }
+    for (const struct lq_queue_edge *edge = node->out; own && edge;
+         edge = edge->next_out) {
+        if (edge != own && edge->certain && edge->key.text == own->key.text &&
+            edge->to->purpose == LQ_PURPOSE_WORK &&
+            edge->to->queue->exclusive != LQ_LIVE_YES) {
+            lq_vhost_report(lint, node, LQ_LINT_DELAY_FANS_OUT,
+                            "a message that waits here for '%s' is also "
+                            "delivered to '%s', through exchange '%s'",
+                            own->to->queue->name, edge->to->queue->name,
+                            node->exchange);
+        }
+    }
+}
+
+static bool is_transient(const struct lq_queue_node *node)
+{
+    return node->queue->durable == LQ_LIVE_NO ||
+           node->queue->auto_delete == LQ_LIVE_YES ||
+           node->queue->exclusive == LQ_LIVE_YES;
+}
+
+static void report_transient(struct lq_vhost_lint *lint,
+                             const struct lq_queue_node *node)
+{
+    if (node->purpose != LQ_PURPOSE_WORK &&
+        node->queue->durable == LQ_LIVE_NO) {
+        lq_vhost_report(
+            lint, node, LQ_LINT_TRANSIENT_DLQ,
+            "this queue gets the failed messages of a durable queue, but is "
+            "not durable: a restart of the broker deletes them");
+    } else if (node->purpose == LQ_PURPOSE_DLQ && is_transient(node)) {
+        lq_vhost_report(lint, node, LQ_LINT_TRANSIENT_DLQ,
+                        "this dead-letter queue is deleted with its messages "
+                        "when its last consumer leaves");
+    }
+}
+
+/* A transient queue beside a durable one only watches the dead letters. */
+static void check_durable(struct lq_vhost_lint *lint,
+                          const struct lq_queue_node *node)
+{
+    const struct lq_queue_edge *edge = node->out;
+
+    if (!node->in && node->named_after && !is_transient(node->named_after)) {
+        report_transient(lint, node);
+    }
+    while (edge && is_transient(edge->to)) {
+        edge = edge->next_out;
+    }
+    if (!edge && node->out && !is_transient(node)) {
+        report_transient(lint, node->out->to);
+    }
+}
+
+static void note_values(struct lq_map *used,
+                        const struct lq_live_arguments *values)
+{
+    for (size_t i = 0; i < values->count; ++i) {
+        if (strstr(values->items[i].key, "exchange")) {
+            lq_map_keep(used, values->items[i].text, used);
+        }
+    }
+}
+
+/* The exchanges that an argument, a policy or a binding leads to. */
+static void find_used(const struct lq_live *live, struct lq_map *used)
+{
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        note_values(used, &lq_live_queue_at(live, i)->arguments);
+    }
+    for (size_t i = 0; i < live->exchanges.count; ++i) {
+        note_values(used, &lq_live_exchange_at(live, i)->arguments);
+    }
+    for (size_t i = 0; i < live->policies.count; ++i) {
+        note_values(used, &lq_live_policy_at(&live->policies, i)->definition);
+    }
+    for (size_t i = 0; i < live->bindings.count; ++i) {
+        const struct lq_live_binding *const binding =
+            lq_live_binding_at(live, i);
+
+        if (binding->to_exchange) {
+            lq_map_keep(used, binding->destination, used);
+        }
+    }
+}
+
+/* An exchange that is named "errors" is one that consumers publish to. */
+static void check_fed(struct lq_vhost_lint *lint,
+                      const struct lq_queue_node *node,
+                      const struct lq_map *used)
+{
+    const char *unused = NULL;
+    char letters[LQ_LETTERS_SIZE];
+
+    for (const struct lq_live_binding *binding =
+             lq_live_bindings_to(lint->graph->live, node->queue->name);
+         binding; binding = binding->next) {
+        const char *const source = binding->source;
+
+        if (!*source) {
+            continue;
+        }
+        (void)lq_name_letters(source, letters);
+        if (lq_map_get(used, source) ||
+            !(lq_name_hints(source) & LQ_HINT_DLQ) ||
+            !(strstr(letters, "dl") || strstr(letters, "dead"))) {
+            return;
+        }
+        unused = unused && strcmp(unused, source) < 0 ? unused : source;
+    }
+    if (unused) {
+        lq_vhost_report(
+            lint, node, LQ_LINT_DLQ_UNFED,
+            "no queue has '%s' as its dead-letter exchange: rejected and "
+            "expired messages are deleted instead of arriving here",
+            unused);
+    }
+}
+
+/* Whether it is a work queue that deletes what is rejected. */
+static bool drops_failures(const struct lq_queue_node *node)
+{
+    return node->purpose == LQ_PURPOSE_WORK && !node->exchange &&
+           !lq_queue_is(node, "stream") &&
+           node->queue->exclusive != LQ_LIVE_YES;
+}
+
+static void check_all_fed(struct lq_vhost_lint *lint)
+{
+    const struct lq_queue_graph *const graph = lint->graph;
+    struct lq_map used = {.arena = graph->arena};
+    bool any_drops = false;
+
+    find_used(graph->live, &used);
+    for (size_t i = 0; i < graph->count; ++i) {
+        any_drops |= drops_failures(&graph->nodes[i]);
+    }
+    for (size_t i = 0; i < graph->count; ++i) {
+        const struct lq_queue_node *const node = &graph->nodes[i];
+
+        if (node->purpose == LQ_PURPOSE_DLQ && !node->in &&
+            (node->named_after ? drops_failures(node->named_after)
+                               : any_drops)) {
+            check_fed(lint, node, &used);
+        }
+    }
+}
+
+void lq_vhost_check_intent(struct lq_vhost_lint *lint)
+{
+    for (size_t i = 0; i < lint->graph->count; ++i) {
+        const struct lq_queue_node *const node = &lint->graph->nodes[i];
+
+        if (!lq_vhost_is_known(node)) {
+            continue;
+        }
+        check_copies(lint, node);
+        check_durable(lint, node);
+        if (node->purpose == LQ_PURPOSE_WAITING) {
+            check_return(lint, node);
+        }
+    }
+    /* A broker may hide its policies; a file without any has none. */
+    if (lint->file || lq_live_has(lint->graph->live, LQ_LIVE_HAS_POLICIES)) {
+        check_all_fed(lint);
+    }
+}

@@ -1,0 +1,287 @@
+/*
+ * Checks each exchange, queue, binding and policy by itself: what a version of
+ * RabbitMQ refuses or ignores, and what the plan of a file warned of.
+ */
+#include "compare/lint/vhost.h"
+
+#include "compare/lint/spelling.h"
+#include "core/base/text.h"
+#include "core/model/violations.h"
+#include "core/state/planned.h"
+
+#include <string.h>
+
+struct object_lint {
+    struct lq_vhost_lint *lint;
+    struct lq_arena *arena;
+    struct lq_version broker; /* that was asked for, or else the newest */
+    struct lq_map warned;     /* the texts of the plan's warnings */
+    struct lq_map refused;    /* the same of LQ063 */
+};
+
+/* What a finding is about. */
+struct lint_subject {
+    const char *label;            /* "policy 'p'" */
+    const struct lq_place *place; /* NULL: it is not from the input */
+    const char *queue;            /* that gets the finding, or NULL */
+    bool is_queue;                /* the label is that queue's */
+};
+
+static void report(const struct object_lint *check,
+                   const struct lint_subject *subject, enum lq_lint_code code,
+                   const char *text)
+{
+    const struct lq_queue_node *const node =
+        subject->queue ? lq_graph_node(check->lint->graph, subject->queue)
+                       : NULL;
+
+    if (!subject->is_queue) {
+        text = lq_format(check->arena, "%s: %s", subject->label, text);
+    }
+    lq_vhost_add(
+        check->lint,
+        (struct lq_lint_finding){
+            .code = code,
+            .place = subject->place
+                         ? *subject->place
+                         : (struct lq_place){.file = check->lint->file},
+            .queue = node ? node->queue->name : NULL,
+            .text = lq_shown(check->arena, text)});
+}
+
+static void report_violation(struct object_lint *check,
+                             const struct lint_subject *subject,
+                             const struct lq_violation *violation)
+{
+    const char *const as_warning =
+        lq_shown(check->arena, lq_format(check->arena, "%s: %s", subject->label,
+                                         violation->text));
+    const char *const text =
+        lq_is_certain(violation)
+            ? violation->text
+            : lq_format(
+                  check->arena, "%s, which RabbitMQ %u.%u denies by default",
+                  violation->text, check->broker.major, check->broker.minor);
+
+    if (check->lint->asked.known) {
+        lq_map_keep(&check->refused, as_warning, check);
+        report(check, subject, LQ_LINT_REFUSED, text);
+    } else if (!lq_map_get(&check->warned, as_warning)) {
+        report(check, subject, LQ_LINT_REFUSED_BY_NEWEST, text);
+    }
+}
+
+static void report_violations(struct object_lint *check,
+                              const struct lint_subject *subject,
+                              struct lq_array violations)
+{
+    /* a running broker has taken what it holds */
+    if (!check->lint->asked.known && !check->lint->input) {
+        return;
+    }
+    for (size_t i = 0; i < violations.count; ++i) {
+        const struct lq_violation *const violation =
+            lq_violation_at(&violations, i);
+
+        if (lq_is_certain(violation) ||
+            (violation->kind != LQ_MAY_ACCEPT &&
+             lq_broker_does(check->broker, LQ_DOES_DENIES_DEPRECATED))) {
+            report_violation(check, subject, violation);
+        }
+    }
+}
+
+static void check_spelling(const struct object_lint *check,
+                           const struct lint_subject *subject,
+                           const struct lq_spelt *object)
+{
+    for (size_t i = 0; i < object->count; ++i) {
+        const char *const text =
+            lq_misspelling(check->lint, object, object->arguments[i].key);
+
+        if (text) {
+            report(check, subject, LQ_LINT_MISSPELT_ARGUMENT, text);
+        }
+    }
+}
+
+static void check_exchange(struct object_lint *check,
+                           const struct lq_exchange *exchange)
+{
+    const struct lint_subject subject = {
+        .label = lq_format(check->arena, "exchange '%s'", exchange->name),
+        .place = exchange->place};
+
+    report_violations(
+        check, &subject,
+        lq_exchange_violations(check->broker, exchange, check->arena));
+    check_spelling(check, &subject,
+                   &(struct lq_spelt){exchange->name, true, NULL,
+                                      exchange->arguments,
+                                      exchange->argument_count});
+}
+
+static void check_queue(struct object_lint *check, const struct lq_queue *queue,
+                        const char *type)
+{
+    const struct lint_subject subject = {
+        lq_format(check->arena, "queue '%s'", queue->name), queue->place,
+        queue->name, true};
+    const struct lq_queue_node *const node =
+        lq_graph_node(check->lint->graph, queue->name);
+
+    report_violations(
+        check, &subject,
+        lq_queue_violations(check->broker, queue, type, check->arena));
+    check_spelling(check, &subject,
+                   &(struct lq_spelt){queue->name, false,
+                                      node ? node->type : type,
+                                      queue->arguments, queue->argument_count});
+}
+
+/* Federation marks its own bindings with x-bound-from. */
+static void check_headers(const struct object_lint *check,
+                          const struct lint_subject *subject,
+                          const struct lq_binding *binding)
+{
+    const char *const match = lq_argument_text(
+        binding->arguments, binding->argument_count, "x-match");
+
+    if (match && strstr(match, "-with-x")) {
+        return;
+    }
+    for (size_t i = 0; i < binding->argument_count; ++i) {
+        const char *const key = binding->arguments[i].key;
+
+        if (lq_has_prefix(key, "x-") && !lq_str_equal(key, "x-match") &&
+            !lq_str_equal(key, "x-bound-from")) {
+            report(check, subject, LQ_LINT_HEADER_IGNORED,
+                   lq_format(check->arena,
+                             "with x-match = %s, the header '%s' is not "
+                             "compared",
+                             match ? match : "all", key));
+        }
+    }
+}
+
+static void check_binding(struct object_lint *check,
+                          const struct lq_binding *binding)
+{
+    const struct lq_live_exchange *const source =
+        lq_live_exchange(check->lint->graph->live, binding->source);
+    const char *const type =
+        source ? source->type : lq_predeclared_type(binding->source);
+    const struct lint_subject subject = {
+        lq_binding_subject(binding, check->arena), binding->place,
+        binding->to_exchange ? NULL : binding->destination, false};
+
+    report_violations(
+        check, &subject,
+        lq_binding_violations(check->broker, binding, type, check->arena));
+    if (lq_str_equal_or_null(type, "headers")) {
+        check_headers(check, &subject, binding);
+    }
+}
+
+static void check_policy(struct object_lint *check,
+                         const struct lq_policy *policy)
+{
+    const struct lint_subject subject = {
+        .label = lq_format(check->arena, "policy '%s'", policy->name),
+        .place = policy->place};
+
+    report_violations(
+        check, &subject,
+        lq_policy_violations(check->broker, policy, check->arena));
+}
+
+/* The objects of entries have rules of their own. */
+static void check_input(struct object_lint *check,
+                        const struct lq_topology *plan)
+{
+    for (size_t i = 0; i < plan->exchange_count; ++i) {
+        check_exchange(check, &plan->exchanges[i]);
+    }
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        const struct lq_queue *const queue = &plan->queues[i];
+        const char *const type = lq_queue_type_name(queue);
+
+        if (!queue->logical) {
+            check_queue(check, queue, type ? type : plan->default_queue_type);
+        }
+    }
+    for (size_t i = 0; i < plan->binding_count; ++i) {
+        check_binding(check, &plan->bindings[i]);
+    }
+    for (size_t i = 0; i < plan->policy_count; ++i) {
+        check_policy(check, &plan->policies[i]);
+    }
+}
+
+static void check_live(struct object_lint *check, const struct lq_live *live)
+{
+    for (size_t i = 0; i < live->exchanges.count; ++i) {
+        const struct lq_exchange exchange =
+            lq_planned_exchange_of(lq_live_exchange_at(live, i), check->arena);
+
+        if (exchange.arguments) {
+            check_exchange(check, &exchange);
+        }
+    }
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        const struct lq_live_queue *const found = lq_live_queue_at(live, i);
+        struct lq_queue queue = lq_planned_queue_of(found, check->arena);
+
+        /* these flags are right for a queue that the broker has */
+        queue.durable |= found->exclusive == LQ_LIVE_YES;
+        queue.auto_delete = false;
+        if (queue.arguments) {
+            check_queue(check, &queue, found->type);
+        }
+    }
+    for (size_t i = 0; i < live->bindings.count; ++i) {
+        const struct lq_binding *const binding =
+            lq_planned_binding_of(lq_live_binding_at(live, i), check->arena);
+
+        if (binding) {
+            check_binding(check, binding);
+        }
+    }
+    for (size_t i = 0; i < live->policies.count; ++i) {
+        const struct lq_live_policy *const found =
+            lq_live_policy_at(&live->policies, i);
+        struct lq_policy policy = lq_planned_policy_of(found, check->arena);
+
+        policy.apply_to =
+            found->scope == LQ_LIVE_OTHERS ? "all" : policy.apply_to;
+        check_policy(check, &policy);
+    }
+}
+
+void lq_vhost_check_objects(struct lq_vhost_lint *lint)
+{
+    struct lq_diag *const warnings = lint->warnings.items;
+    struct object_lint check = {
+        .lint = lint,
+        .arena = lint->graph->arena,
+        .broker = lint->asked.known ? lint->asked : lq_newest_version()};
+
+    lq_map_init(&check.warned, check.arena);
+    lq_map_init(&check.refused, check.arena);
+    for (size_t i = 0; i < lint->warnings.count; ++i) {
+        lq_map_keep(&check.warned, warnings[i].text, &check);
+    }
+    if (lint->input) {
+        check_input(&check, lint->input);
+    } else {
+        check_live(&check, lint->graph->live);
+    }
+    for (size_t i = 0; i < lint->warnings.count; ++i) {
+        if (!lq_map_get(&check.refused, warnings[i].text)) {
+            lq_vhost_add(lint,
+                         (struct lq_lint_finding){.code = LQ_LINT_FILE_WARNING,
+                                                  .place = warnings[i].place,
+                                                  .text = warnings[i].text});
+        }
+    }
+}

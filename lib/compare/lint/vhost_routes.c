@@ -1,0 +1,368 @@
+/* Checks where the dead letters of each queue of a virtual host go. */
+#include "compare/lint/vhost.h"
+
+#include "core/base/text.h"
+#include "core/routing/follow.h"
+
+#include <string.h>
+
+/* So many narrower keys are tried for one retry. */
+#define KEYS_MAX 64
+
+static const char *name_of(const struct lq_queue_node *node)
+{
+    return node->queue->name;
+}
+
+static const char *key_text(struct lq_arena *arena, struct lq_routing_key key)
+{
+    if (key.is_pattern && lq_str_equal(key.text, "#")) {
+        return "the message's own key";
+    }
+    return lq_format(arena, "%s '%s'", key.is_pattern ? "a key like" : "key",
+                     key.text);
+}
+
+/* "exchange 'dlx'", with the policy that sets it. */
+static const char *exchange_text(struct lq_arena *arena,
+                                 const struct lq_queue_node *node)
+{
+    const struct lq_live_policy *const policy =
+        lq_setting_of(&node->facts, "x-dead-letter-exchange").policy;
+    const char *const text =
+        *node->exchange ? lq_format(arena, "exchange '%s'", node->exchange)
+                        : "the default exchange";
+
+    return policy ? lq_format(arena, "%s (policy '%s')", text, policy->name)
+                  : text;
+}
+
+static const char *why_unroutable(const struct lq_queue_graph *graph,
+                                  const struct lq_queue_node *node)
+{
+    const char *const exchange = exchange_text(graph->arena, node);
+    const char *const key = key_text(graph->arena, node->worst_key);
+
+    if (!*node->exchange) {
+        return lq_format(graph->arena,
+                         "they go to %s with %s, and no queue has that name",
+                         exchange, key);
+    }
+    if (!lq_live_exchange(graph->live, node->exchange)) {
+        return lq_format(graph->arena, "%s does not exist", exchange);
+    }
+    if (!lq_live_is_source(graph->live, node->exchange)) {
+        return lq_format(graph->arena, "nothing is bound to %s", exchange);
+    }
+    const char *const wildcard = lq_router_literal_wildcard(
+        graph->router, node->exchange, node->worst_key);
+    if (wildcard) {
+        return lq_format(graph->arena,
+                         "%s is direct, so its binding '%s' is no wildcard and "
+                         "does not match %s",
+                         exchange, wildcard, key);
+    }
+    return lq_format(graph->arena, "%s routes %s to no queue%s", exchange, key,
+                     node->key ? ""
+                               : " (without a dead-letter routing key, a "
+                                 "message keeps its own)");
+}
+
+/*
+ * rascal sends retries to a shared waiting queue with a second key in the CC
+ * header, "QUEUE.KEY". That one leads them back to the queue.
+ */
+static bool may_return_by_cc(const struct lq_queue_graph *graph,
+                             const struct lq_queue_node *node)
+{
+    struct lq_routing any = {.count = 0};
+
+    if (node->purpose == LQ_PURPOSE_WAITING && !node->key && !node->in &&
+        *node->exchange) {
+        any = lq_router_route(graph->router, node->exchange, LQ_ANY_KEY);
+    }
+    for (size_t i = 0; i < any.count; ++i) {
+        const struct lq_live_binding *const binding = any.items[i].binding;
+        const char *const queue = any.items[i].queue->name;
+
+        if (binding && lq_has_prefix(binding->routing_key, queue) &&
+            binding->routing_key[strlen(queue)] == '.' &&
+            !lq_has_prefix(name_of(node), queue)) {
+            return true;
+        }
+    }
+    return any.partial;
+}
+
+/* Whether a policy for the work queues also matches their dead-letter queue. */
+static bool inherits_exchange(const struct lq_queue_node *node)
+{
+    return node->purpose == LQ_PURPOSE_DLQ &&
+           lq_setting_of(&node->facts, "x-dead-letter-exchange").policy;
+}
+
+static const char *why_unknown(const struct lq_queue_graph *graph,
+                               const struct lq_queue_node *node)
+{
+    const struct lq_live_exchange *const exchange =
+        lq_live_exchange(graph->live, node->exchange);
+
+    if (!exchange || !lq_live_has(graph->live, LQ_LIVE_HAS_BINDINGS)) {
+        return "the definitions are incomplete";
+    }
+    if (node->routed == LQ_MATCH_NO) {
+        return "that depends on a second key in the CC header";
+    }
+    if (lq_str_equal(exchange->type, "headers")) {
+        return "that depends on the headers of the message";
+    }
+    return node->worst_key.is_pattern
+               ? "that depends on the routing key of the message"
+               : "the route cannot be followed to its end";
+}
+
+static void check_routed(struct lq_vhost_lint *lint,
+                         const struct lq_queue_node *node)
+{
+    const struct lq_queue_graph *const graph = lint->graph;
+
+    /* Celery and NServiceBus build keys that fit their delay levels. */
+    if (node->routed == LQ_MATCH_YES || inherits_exchange(node) ||
+        ((node->hints & LQ_HINT_LEVEL) &&
+         lq_live_exchange(graph->live, node->exchange))) {
+        return;
+    }
+    if (node->routed == LQ_MATCH_NO && !may_return_by_cc(graph, node)) {
+        lq_vhost_report(lint, node, LQ_LINT_UNROUTABLE, "%s %s: %s",
+                        node->purpose == LQ_PURPOSE_WAITING ? "delayed messages"
+                                                            : "dead letters",
+                        lq_vhost_at_least_once(node) ? "cannot leave the queue"
+                                                     : "are lost",
+                        why_unroutable(graph, node));
+    } else {
+        lq_vhost_report(lint, node, LQ_LINT_UNKNOWN,
+                        "it is unknown whether %s routes all dead letters: %s",
+                        exchange_text(graph->arena, node),
+                        why_unknown(graph, node));
+    }
+}
+
+static bool is_waiting(const struct lq_queue_node *node)
+{
+    return node->purpose == LQ_PURPOSE_WAITING;
+}
+
+static bool is_known_waiting(const struct lq_queue_node *node)
+{
+    return is_waiting(node) && lq_vhost_is_known(node);
+}
+
+static bool expires_messages(const struct lq_queue_node *node)
+{
+    return node->exchange && node->ttl >= 0 && lq_vhost_is_known(node);
+}
+
+/* Returns the next work queue from `first` on that a waiting queue feeds. */
+static const struct lq_hop *next_subscriber(const struct lq_walk *trace,
+                                            const struct lq_hop *first)
+{
+    for (const struct lq_hop *hop = first; hop < trace->hops + trace->count;
+         ++hop) {
+        if (hop->node->purpose == LQ_PURPOSE_WORK && hop->previous &&
+            !hop->repeats && is_waiting(hop->previous->node)) {
+            return hop;
+        }
+    }
+    return NULL;
+}
+
+/* Reports a retry with that key that reaches two work queues. */
+static bool check_retry(struct lq_vhost_lint *lint,
+                        const struct lq_queue_node *node,
+                        struct lq_routing_key key)
+{
+    struct lq_arena *const arena = lint->graph->arena;
+    const struct lq_queue_node *owner = NULL;
+    const struct lq_walk trace =
+        lq_follow(lint->graph, node, key, is_known_waiting, true);
+    const struct lq_hop *other = next_subscriber(&trace, trace.hops);
+    if (other && is_waiting(node)) {
+        owner = other->node;
+        other = next_subscriber(&trace, other + 1);
+    } else if (trace.closing) {
+        owner = node;
+    }
+    if (!owner || !other) {
+        return false;
+    }
+    const struct lq_queue_node *const waiting = other->previous->node;
+    if (!lq_vhost_reported(lint, waiting, LQ_LINT_SHARED_ROUTING_KEY)) {
+        lq_vhost_report(lint, waiting, LQ_LINT_SHARED_ROUTING_KEY,
+                        "one retry is delivered to both '%s' and '%s', through "
+                        "%s with %s",
+                        name_of(owner), name_of(other->node),
+                        exchange_text(arena, waiting),
+                        key_text(arena, other->key));
+    }
+    return true;
+}
+
+/*
+ * Tries the narrower keys that subscribers are bound with, for a waiting queue
+ * that returns messages with any key of a pattern.
+ */
+static void check_narrower(struct lq_vhost_lint *lint,
+                           const struct lq_queue_node *node,
+                           const struct lq_queue_node *waiting,
+                           struct lq_routing_key key)
+{
+    struct lq_router *const router = lint->graph->router;
+    const struct lq_routing routing =
+        lq_router_route(router, waiting->exchange, key);
+    struct lq_routing_key keys[KEYS_MAX];
+    size_t count = 0;
+
+    for (size_t i = 0; i < routing.count && count < KEYS_MAX; ++i) {
+        if (!routing.items[i].certain && routing.items[i].binding) {
+            keys[count] = lq_binding_keys(router, routing.items[i].binding);
+            count += lq_topic_match(key.text, keys[count]) == LQ_MATCH_YES;
+        }
+    }
+    for (size_t i = 0; i < count; ++i) {
+        if (check_retry(lint, node, keys[i])) {
+            return;
+        }
+    }
+}
+
+/* Whether an edge is the first of those that share its key. */
+static bool has_new_key(const struct lq_queue_edge *edge, const char **last)
+{
+    const bool is_new = edge->key.text != *last;
+
+    *last = edge->key.text;
+    return is_new;
+}
+
+static void check_retries(struct lq_vhost_lint *lint,
+                          const struct lq_queue_node *node)
+{
+    const char *last = NULL;
+
+    /* A delayed first publish is meant for all subscribers. */
+    if (is_waiting(node) && !(node->hints & LQ_HINT_RETRY)) {
+        return;
+    }
+    for (const struct lq_queue_edge *edge = node->out; edge;
+         edge = edge->next_out) {
+        const struct lq_queue_node *const waiting =
+            is_waiting(node) ? node : edge->to;
+
+        if (is_waiting(waiting) && has_new_key(edge, &last) &&
+            !check_retry(lint, node, edge->key) && edge->key.is_pattern &&
+            !waiting->key) {
+            check_narrower(lint, node, waiting, edge->key);
+        }
+    }
+}
+
+/* "'a' -> 'b' -> 'a'" */
+static const char *cycle_text(struct lq_arena *arena,
+                              const struct lq_walk *trace)
+{
+    const char *text = lq_format(arena, "'%s'", name_of(trace->hops[0].node));
+
+    for (const struct lq_hop *hop = trace->closing; hop; hop = hop->previous) {
+        text = lq_format(arena, "'%s' -> %s", name_of(hop->node), text);
+    }
+    return text;
+}
+
+/* A cycle of TTLs is reported once, for a queue with consumers if it has one.
+ */
+static bool belongs_elsewhere(const struct lq_vhost_lint *lint,
+                              const struct lq_walk *trace)
+{
+    const struct lq_queue_node *const start = trace->hops[0].node;
+
+    for (const struct lq_hop *hop = trace->closing; hop && start->ttl >= 0;
+         hop = hop->previous) {
+        if (lq_vhost_reported(lint, hop->node, LQ_LINT_CYCLE) ||
+            (is_waiting(start) && !is_waiting(hop->node))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The argument that dead-letters messages without a rejection, or NULL. */
+static const char *automatic_cause(const struct lq_queue_node *node)
+{
+    if (node->ttl >= 0) {
+        return "x-message-ttl";
+    }
+    if (!is_waiting(node) &&
+        lq_setting_of(&node->facts, "x-delivery-limit").value &&
+        lq_queue_number(node, "x-delivery-limit") >= 0) {
+        return "x-delivery-limit";
+    }
+    return lq_vhost_drops_head(node);
+}
+
+static void report_cycle(struct lq_vhost_lint *lint,
+                         const struct lq_queue_node *node,
+                         const struct lq_walk *trace)
+{
+    struct lq_arena *const arena = lint->graph->arena;
+    const char *const cause = automatic_cause(node);
+    const char *const limit = lq_vhost_delivery_limit(lint, node);
+    const char *const outcome = lq_vhost_at_least_once(trace->closing->node)
+                                    ? "never returns"
+                                    : "is dropped";
+
+    if (cause) {
+        lq_vhost_report(lint, node, LQ_LINT_CYCLE,
+                        "a message that is dead-lettered because of %s %s: %s "
+                        "is a cycle without a rejection",
+                        lq_vhost_setting(lint, node, cause), outcome,
+                        cycle_text(arena, trace));
+    } else if (limit && !is_waiting(node)) {
+        lq_vhost_report(lint, node, LQ_LINT_DELIVERY_LIMIT_DROPS,
+                        "a message that exceeds the delivery limit (%s) %s: %s "
+                        "is a cycle without a rejection",
+                        limit, outcome, cycle_text(arena, trace));
+    }
+}
+
+static void check_cycles(struct lq_vhost_lint *lint,
+                         const struct lq_queue_node *node)
+{
+    const char *last = NULL;
+
+    for (const struct lq_queue_edge *edge = node->out; edge;
+         edge = edge->next_out) {
+        if (!(edge->to == node || expires_messages(edge->to)) ||
+            !has_new_key(edge, &last)) {
+            continue;
+        }
+        const struct lq_walk trace =
+            lq_follow(lint->graph, node, edge->key, expires_messages, true);
+
+        /* What a DLQ drops by dead-lettering to itself is its retention. */
+        if (trace.closing && !belongs_elsewhere(lint, &trace) &&
+            !(trace.closing->node == node && inherits_exchange(node))) {
+            report_cycle(lint, node, &trace);
+            return;
+        }
+    }
+}
+
+void lq_vhost_check_routes(struct lq_vhost_lint *lint,
+                           const struct lq_queue_node *node)
+{
+    check_routed(lint, node);
+    check_retries(lint, node);
+    if (node->in) {
+        check_cycles(lint, node);
+    }
+}

@@ -1,0 +1,450 @@
+/* Checks the arguments and policies of each queue of a virtual host. */
+#include "compare/lint/vhost.h"
+
+#include "core/base/pattern_index.h"
+#include "core/base/text.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#define DEFAULT_SEGMENT_BYTES 500000000
+
+const char *lq_vhost_setting(const struct lq_vhost_lint *lint,
+                             const struct lq_queue_node *node,
+                             const char *argument)
+{
+    const struct lq_setting set = lq_setting_of(&node->facts, argument);
+
+    if (!set.value) {
+        return "";
+    }
+    return set.policy
+               ? lq_format(lint->graph->arena, "%s = %s in %spolicy '%s'",
+                           set.value->key, set.value->text,
+                           set.source == LQ_SET_BY_OPERATOR_POLICY ? "operator "
+                                                                   : "",
+                           set.policy->name)
+               : lq_format(lint->graph->arena, "%s = %s", argument,
+                           set.value->text);
+}
+
+static bool is_set_to(const struct lq_queue_node *node, const char *argument,
+                      const char *value)
+{
+    return lq_str_equal_or_null(lq_queue_text(node, argument), value);
+}
+
+/* The argument of a length limit that is in force, or NULL. */
+static const char *length_limit(const struct lq_queue_node *node)
+{
+    static const char *const limits[] = {"x-max-length", "x-max-length-bytes"};
+
+    for (size_t i = 0; i < LQ_COUNT_OF(limits); ++i) {
+        if (lq_queue_number(node, limits[i]) >= 0) {
+            return limits[i];
+        }
+    }
+    return NULL;
+}
+
+const char *lq_vhost_drops_head(const struct lq_queue_node *node)
+{
+    return lq_limits_of(&node->facts).drops_head ? length_limit(node) : NULL;
+}
+
+static bool wants_at_least_once(const struct lq_queue_node *node)
+{
+    return node->exchange && lq_queue_is(node, "quorum") &&
+           is_set_to(node, "x-dead-letter-strategy", "at-least-once");
+}
+
+bool lq_vhost_at_least_once(const struct lq_queue_node *node)
+{
+    return node->exchange && lq_limits_of(&node->facts).at_least_once;
+}
+
+const char *lq_vhost_delivery_limit(const struct lq_vhost_lint *lint,
+                                    const struct lq_queue_node *node)
+{
+    static const char argument[] = "x-delivery-limit";
+    const struct lq_setting limit = lq_setting_of(&node->facts, argument);
+
+    if (limit.source == LQ_SET_BY_DEFAULT) {
+        return lq_format(lint->graph->arena,
+                         "%" PRId64 " by default from RabbitMQ 4.0",
+                         limit.number);
+    }
+    return limit.number < 0 ? NULL : lq_vhost_setting(lint, node, argument);
+}
+
+/* Whether a policy sets a key that the checks read. */
+static bool is_relevant(const struct lq_live_policy *policy)
+{
+    static const char *const prefixes[] = {"dead-letter-", "delivery-limit",
+                                           "expires",      "max-length",
+                                           "message-ttl",  "overflow"};
+
+    for (size_t i = 0; policy && i < policy->definition.count; ++i) {
+        for (size_t j = 0; j < LQ_COUNT_OF(prefixes); ++j) {
+            if (lq_has_prefix(policy->definition.items[i].key, prefixes[j])) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static bool is_open(const struct lq_winner *winner)
+{
+    return winner->doubtful || (winner->rival && (is_relevant(winner->policy) ||
+                                                  is_relevant(winner->rival)));
+}
+
+bool lq_vhost_is_known(const struct lq_queue_node *node)
+{
+    return !is_open(&node->facts.in_force.policy) &&
+           !is_open(&node->facts.in_force.operator_policy) &&
+           (node->type || !node->facts.in_force.policy.policy);
+}
+
+static void report_unknown(struct lq_vhost_lint *lint,
+                           const struct lq_queue_node *node)
+{
+    const struct lq_winner *const winner =
+        is_open(&node->facts.in_force.policy)
+            ? &node->facts.in_force.policy
+            : &node->facts.in_force.operator_policy;
+
+    if (!is_open(winner)) {
+        lq_vhost_report(lint, node, LQ_LINT_UNKNOWN,
+                        "the queue type is unknown: the queue has no "
+                        "x-queue-type, and may be older than the default type "
+                        "of the virtual host");
+    } else if (winner->doubtful) {
+        lq_vhost_report(
+            lint, node, LQ_LINT_UNKNOWN,
+            "not checked: it is unknown whether policy '%s' applies",
+            winner->doubtful->name);
+    } else {
+        lq_vhost_report(lint, node, LQ_LINT_UNKNOWN,
+                        "not checked: policies '%s' and '%s' have the same "
+                        "priority, and it is unknown which one applies",
+                        winner->policy->name, winner->rival->name);
+    }
+}
+
+/* Whether no other queue gets what this one dead-letters. */
+static bool is_last_stop(const struct lq_queue_node *node)
+{
+    for (const struct lq_queue_edge *edge = node->out; edge;
+         edge = edge->next_out) {
+        if (edge->to != node) {
+            return false;
+        }
+    }
+    return node->out || node->routed != LQ_MATCH_UNKNOWN;
+}
+
+static void check_delivery_limit(struct lq_vhost_lint *lint,
+                                 const struct lq_queue_node *node)
+{
+    const bool is_dlq = node->purpose == LQ_PURPOSE_DLQ;
+    const char *const limit = (is_dlq ? is_last_stop(node) : !node->exchange)
+                                  ? lq_vhost_delivery_limit(lint, node)
+                                  : NULL;
+
+    if (limit && is_dlq &&
+        lq_broker_may(lint->version, LQ_DOES_NEGATIVE_LIMIT_IS_NONE)) {
+        lq_vhost_report(lint, node, LQ_LINT_DELIVERY_LIMIT_DLQ,
+                        "this quorum dead-letter queue deletes a message that "
+                        "is read and requeued beyond the delivery limit (%s)",
+                        limit);
+    } else if (limit) {
+        lq_vhost_report(lint, node, LQ_LINT_DELIVERY_LIMIT_DROPS,
+                        "a message that exceeds the delivery limit (%s) is "
+                        "deleted: this quorum queue has no dead-letter %s",
+                        limit, node->exchange ? "queue" : "exchange");
+    }
+}
+
+/* Only a limit that somebody has set shows that consumers rely on it. */
+static void check_nack(struct lq_vhost_lint *lint,
+                       const struct lq_queue_node *node)
+{
+    const struct lq_setting limit =
+        lq_setting_of(&node->facts, "x-delivery-limit");
+
+    if (limit.value && limit.number >= 0 && node->purpose == LQ_PURPOSE_WORK &&
+        lq_broker_may(lint->version, LQ_DOES_NACK_IS_FREE)) {
+        lq_vhost_report(lint, node, LQ_LINT_NACK_NOT_COUNTED,
+                        "from RabbitMQ 4.3 on, a nack does not count towards "
+                        "the delivery limit (%s): a message that is always "
+                        "requeued with basic.nack returns without end",
+                        lq_vhost_setting(lint, node, "x-delivery-limit"));
+    }
+}
+
+static void check_strategy(struct lq_vhost_lint *lint,
+                           const struct lq_queue_node *node)
+{
+    const struct lq_setting overflow =
+        lq_setting_of(&node->facts, "x-overflow");
+
+    if (wants_at_least_once(node) && !lq_vhost_at_least_once(node)) {
+        lq_vhost_report(
+            lint, node, LQ_LINT_AT_LEAST_ONCE_IGNORED,
+            "%s has no effect with %s: dead-lettering is at most once",
+            lq_vhost_setting(lint, node, "x-dead-letter-strategy"),
+            overflow.value ? lq_vhost_setting(lint, node, "x-overflow")
+                           : "the default overflow, drop-head");
+    }
+}
+
+static void check_expires(struct lq_vhost_lint *lint,
+                          const struct lq_queue_node *node, const char *kind)
+{
+    const struct lq_setting expires = lq_setting_of(&node->facts, "x-expires");
+
+    if (expires.value) {
+        lq_vhost_report(
+            lint, node,
+            expires.policy ? LQ_LINT_POLICY_DELETES : LQ_LINT_QUEUE_EXPIRES,
+            "the broker deletes this %s queue with its messages when it is "
+            "unused (%s); arriving messages do not count as use",
+            kind, lq_vhost_setting(lint, node, "x-expires"));
+    }
+}
+
+static void check_dlq(struct lq_vhost_lint *lint,
+                      const struct lq_queue_node *node)
+{
+    const char *const limit = lq_vhost_drops_head(node);
+    struct lq_arena *const arena = lint->graph->arena;
+
+    check_expires(lint, node, "dead-letter");
+    if ((node->ttl < 0 && !limit) || !is_last_stop(node)) {
+        return;
+    }
+    lq_vhost_report(
+        lint, node, LQ_LINT_MESSAGES_DISCARDED,
+        "this dead-letter queue deletes %s%s%s",
+        node->ttl >= 0
+            ? lq_format(arena, "messages that expire (%s)",
+                        lq_vhost_setting(lint, node, "x-message-ttl"))
+            : "",
+        node->ttl >= 0 && limit ? ", and " : "",
+        limit ? lq_format(arena, "its oldest messages when it is full (%s)",
+                          lq_vhost_setting(lint, node, limit))
+              : "");
+}
+
+static void check_full_target(struct lq_vhost_lint *lint,
+                              const struct lq_queue_node *node)
+{
+    for (const struct lq_queue_edge *edge = node->out; edge;
+         edge = edge->next_out) {
+        const char *const limit = length_limit(edge->to);
+
+        if (edge->certain && limit && lq_queue_is(edge->to, "classic") &&
+            is_set_to(edge->to, "x-overflow", "reject-publish")) {
+            lq_vhost_report(lint, node, LQ_LINT_LOSS_FULL_MAIN,
+                            "a message whose delay ends while '%s' is full "
+                            "(%s, reject-publish) is lost",
+                            edge->to->queue->name,
+                            lq_vhost_setting(lint, edge->to, limit));
+            return;
+        }
+    }
+}
+
+static void check_waiting(struct lq_vhost_lint *lint,
+                          const struct lq_queue_node *node)
+{
+    const char *const limit = lq_vhost_drops_head(node);
+
+    check_expires(lint, node, "waiting");
+    if (!lq_vhost_at_least_once(node)) {
+        check_full_target(lint, node);
+    }
+    if (limit) {
+        lq_vhost_report(lint, node, LQ_LINT_WAITING_DROPS_HEAD,
+                        "when this waiting queue is full (%s), its oldest "
+                        "messages leave before their delay ends",
+                        lq_vhost_setting(lint, node, limit));
+    }
+    if (node->queue->consumed || node->queue->consumers > 0) {
+        lq_vhost_report(lint, node, LQ_LINT_WAITING_CONSUMED,
+                        "this waiting queue has consumers, which get its "
+                        "messages before their delay ends");
+    }
+}
+
+static void check_delayed_retry(struct lq_vhost_lint *lint,
+                                const struct lq_queue_node *node)
+{
+    static const char *const arguments[] = {
+        "x-delayed-retry-type", "x-delayed-retry-min", "x-delayed-retry-max"};
+    const char *setting = "";
+
+    if (lq_broker_does(lint->version, LQ_DOES_DELAYED_RETRY) ||
+        is_set_to(node, arguments[0], "disabled")) {
+        return;
+    }
+    for (size_t i = 0; i < LQ_COUNT_OF(arguments) && !*setting; ++i) {
+        setting = lq_vhost_setting(lint, node, arguments[i]);
+    }
+    if (*setting && lint->version.known) {
+        lq_vhost_report(lint, node, LQ_LINT_DELAYED_RETRY_IGNORED,
+                        "%s has no effect on RabbitMQ %u.%u: a requeued "
+                        "message is delivered again at once",
+                        setting, lint->version.major, lint->version.minor);
+    } else if (*setting) {
+        lq_vhost_report(lint, node, LQ_LINT_UNKNOWN,
+                        "%s needs RabbitMQ 4.3, and the broker's version is "
+                        "unknown: use '--broker-version'",
+                        setting);
+    }
+}
+
+void lq_vhost_check_settings(struct lq_vhost_lint *lint,
+                             const struct lq_queue_node *node)
+{
+    if (!lq_vhost_is_known(node) || !node->type) {
+        report_unknown(lint, node);
+    }
+    if (!lq_vhost_is_known(node)) {
+        return;
+    }
+    check_delivery_limit(lint, node);
+    check_nack(lint, node);
+    check_strategy(lint, node);
+    check_delayed_retry(lint, node);
+    if (node->purpose == LQ_PURPOSE_DLQ) {
+        check_dlq(lint, node);
+    } else if (node->purpose == LQ_PURPOSE_WAITING) {
+        check_waiting(lint, node);
+    } else if ((node->hints & LQ_HINT_RETRY) && node->ttl >= 0 &&
+               !node->exchange) {
+        lq_vhost_report(lint, node, LQ_LINT_MESSAGES_DISCARDED,
+                        "messages that expire (%s) are deleted, not retried: "
+                        "the queue has no dead-letter exchange",
+                        lq_vhost_setting(lint, node, "x-message-ttl"));
+    }
+}
+
+void lq_vhost_check_stream(struct lq_vhost_lint *lint,
+                           const struct lq_queue_node *node)
+{
+    /* the graph knows no policies of streams */
+    struct lq_queue_node stream = *node;
+
+    stream.facts.target = LQ_TARGET_STREAM;
+    stream.facts.in_force = lq_policies_find(
+        &lint->graph->policies, LQ_TARGET_STREAM, node->queue->name);
+    const char *const age = lq_vhost_setting(lint, &stream, "x-max-age");
+    const int64_t segment =
+        lq_queue_number(&stream, "x-stream-max-segment-size-bytes");
+
+    /* whoever chose smaller segments knows */
+    if (*age && (segment < 0 || segment >= DEFAULT_SEGMENT_BYTES)) {
+        lq_vhost_report(
+            lint, node, LQ_LINT_AGE_BY_SEGMENT,
+            "the age limit (%s) deletes only whole segments: older messages "
+            "stay at least until their segment of %" PRId64 " MB is full",
+            age, (segment < 0 ? DEFAULT_SEGMENT_BYTES : segment) / 1000000);
+    }
+}
+
+/* Temporary queues are often kept out of a general policy on purpose. */
+static void report_outranked(struct lq_vhost_lint *lint,
+                             const struct lq_queue_node *node,
+                             const struct lq_live_policy *policy)
+{
+    const struct lq_live_policy *const winner =
+        node->facts.in_force.policy.policy;
+
+    if (winner && winner->priority > policy->priority &&
+        lq_vhost_is_known(node) && node->queue->exclusive != LQ_LIVE_YES &&
+        node->queue->auto_delete != LQ_LIVE_YES) {
+        lq_vhost_report(lint, node, LQ_LINT_POLICY_OUTRANKED,
+                        "the queue has no dead-letter exchange: policy '%s' "
+                        "sets one, but only '%s', of higher priority, applies",
+                        policy->name, winner->name);
+    }
+}
+
+/* A policy that sets a dead-letter exchange. */
+struct dead_letter_policy {
+    const struct lq_live_policy *policy;
+    struct lq_regex *pattern;
+};
+
+/* Reports a queue that a policy is for, but is not applied to. */
+static void check_policy(struct lq_vhost_lint *lint,
+                         const struct dead_letter_policy *item,
+                         const struct lq_queue_node *node)
+{
+    const struct lq_live *const live = lint->graph->live;
+    const bool is_quorum = lq_queue_is(node, "quorum");
+    const enum lq_target target =
+        is_quorum ? LQ_TARGET_QUORUM : LQ_TARGET_CLASSIC;
+    const char *const key = lq_lint_unsupported(live, item->policy, target);
+    enum lq_match match = LQ_MATCH_NO;
+
+    if (key || lq_policy_applies(live, item->policy, target) == LQ_MATCH_YES) {
+        match = lq_regex_match(item->pattern, node->queue->name);
+    }
+    if (match == LQ_MATCH_YES && !key) {
+        report_outranked(lint, node, item->policy);
+    } else if (match == LQ_MATCH_YES) {
+        lq_vhost_report(lint, node, LQ_LINT_POLICY_NOT_APPLIED,
+                        "the queue has no dead-letter exchange: policy "
+                        "'%s' matches, but is not applied, as %s queues do "
+                        "not support %s",
+                        item->policy->name, is_quorum ? "quorum" : "classic",
+                        key);
+    }
+}
+
+void lq_vhost_check_policies(struct lq_vhost_lint *lint)
+{
+    const struct lq_queue_graph *const graph = lint->graph;
+    const struct lq_array *const policies = &graph->live->policies;
+    const size_t most = policies->count;
+    size_t indexed = 0;
+    struct dead_letter_policy *const items =
+        lq_alloc_array(graph->arena, most, sizeof(*items));
+    struct lq_pattern_index *const index =
+        lq_pattern_index_new(most, graph->arena);
+
+    if (!items || !index) {
+        return;
+    }
+    for (size_t i = 0; i < most; ++i) {
+        const struct lq_live_policy *const policy =
+            lq_live_policy_at(policies, i);
+        struct lq_regex *const pattern =
+            lq_live_argument(&policy->definition, "dead-letter-exchange")
+                ? lq_regex_compile(policy->pattern, graph->arena)
+                : NULL;
+
+        if (pattern) {
+            items[indexed++] = (struct dead_letter_policy){policy, pattern};
+            lq_pattern_index_add(index, policy->pattern);
+        }
+    }
+    for (size_t i = 0; i < graph->count; ++i) {
+        const struct lq_queue_node *const node = &graph->nodes[i];
+        const size_t *found = NULL;
+        const size_t count =
+            !node->exchange && node->purpose != LQ_PURPOSE_DLQ &&
+                    (lq_queue_is(node, "classic") ||
+                     lq_queue_is(node, "quorum"))
+                ? lq_pattern_index_find(index, node->queue->name, &found)
+                : 0;
+
+        for (size_t j = 0; j < count; ++j) {
+            check_policy(lint, &items[found[j]], node);
+        }
+    }
+}

@@ -1,0 +1,228 @@
+#include "compare/vhosts/earlier.h"
+
+#include "core/base/encoding.h"
+#include "core/base/file.h"
+#include "core/base/text.h"
+#include "core/json/parse.h"
+#include "plan/entries/directory.h"
+#include "plan/v2/plan.h"
+
+#include <string.h>
+#include <sys/stat.h>
+
+/* Copies errors, but no warnings. */
+static void hand_on_errors(const struct lq_diags *from, struct lq_diags *diags)
+{
+    for (size_t i = 0; i < from->items.count; ++i) {
+        const struct lq_diag *const diag = lq_diags_at(from, i);
+
+        if (diag->severity == LQ_ERROR) {
+            lq_error(diags, &diag->place, "%s", diag->text);
+        }
+    }
+    if (from->error_count > LQ_ERRORS_MAX) {
+        lq_diags_count(diags, from->error_count - LQ_ERRORS_MAX);
+    }
+}
+
+/* Adds former definitions, of the same virtual host as the present ones. */
+static enum lq_status add_definitions(struct lq_earlier *earlier,
+                                      const struct lq_json_source *files,
+                                      size_t count)
+{
+    const struct lq_wanted *const wanted = earlier->wanted;
+    const struct lq_topology *const present = wanted->first.all;
+    struct lq_json_source *const kept =
+        lq_alloc_array(earlier->diags->arena, count, sizeof(*kept));
+    struct lq_definitions_input input = wanted->definitions;
+    struct lq_diags own;
+
+    if (!kept) {
+        return LQ_NOMEM;
+    }
+    earlier->records.files = input.files =
+        memcpy(kept, files, count * sizeof(*kept));
+    earlier->records.count = input.count = count;
+    input.vhost = present->listed ? wanted->home_vhost : present->vhost;
+    input.all_vhosts &= present->vhost != NULL;
+    input.listed = present->listed;
+    input.records = false;
+    input.earlier = true;
+    lq_diags_init(&own, earlier->diags->arena);
+    const enum lq_status status =
+        lq_definitions_plan(&input, earlier->plan, &own, &earlier->plan);
+    lq_diags_sort(&own);
+    hand_on_errors(&own, earlier->diags);
+    return status;
+}
+
+static enum lq_status plan_entries(struct lq_earlier *earlier,
+                                   const struct lq_document *document)
+{
+    struct lq_diags own;
+    struct lq_config config;
+
+    lq_diags_init(&own, earlier->diags->arena);
+    lq_config_init(&config);
+    config.toml_parser = earlier->wanted->config->toml_parser;
+    config.environment = earlier->wanted->config->environment;
+    enum lq_status status =
+        document->text
+            ? lq_load_text(&config, document, &own)
+            : lq_load_file(&config, document->name, document->input, &own);
+    if (status != LQ_NOMEM) {
+        status = lq_worse(status, lq_plan_build(config.entries.items,
+                                                config.entries.count, &own,
+                                                &earlier->plan));
+    }
+    lq_diags_sort(&own);
+    hand_on_errors(&own, earlier->diags);
+    return status == LQ_OK && config.definitions.count > 0
+               ? add_definitions(earlier, config.definitions.items,
+                                 config.definitions.count)
+               : status;
+}
+
+/*
+ * The plan of a document: entries, in any form, or a plan saved as JSON.
+ * What begins with '{' is JSON, whatever its name. Its errors are added to
+ * the run, but not its warnings: they are about a plan that is being left.
+ */
+static enum lq_status read_plan(struct lq_earlier *earlier,
+                                struct lq_document document)
+{
+    const struct lq_json_source source = {earlier->name, document.text,
+                                          document.length};
+    struct lq_diags unheard;
+    json_t *root = NULL;
+
+    if (!lq_looks_like_json(document.text, document.length)) {
+        return plan_entries(earlier, &document);
+    }
+    if (lq_looks_like_definitions(document.text, document.length)) {
+        /* with entries alone, '--definitions' is the likely intent */
+        return lq_wanted_file(earlier->wanted)
+                   ? plan_entries(earlier, &document)
+                   : lq_error(earlier->diags,
+                              &(struct lq_place){.file = earlier->name},
+                              "document is a broker's definitions, not queue "
+                              "entries or a plan");
+    }
+    lq_diags_init(&unheard, earlier->diags->arena);
+    if (lq_json_parse(&source, LQ_JSON_EXACT, &unheard, &root) != LQ_OK ||
+        !lq_plan_is_saved(root)) {
+        document.input = LILYQ_INPUT_JSON;
+        return plan_entries(earlier, &document);
+    }
+    /* a plan with definitions lists every object as definitions do */
+    if (json_is_true(json_object_get(root, "definitions"))) {
+        return add_definitions(earlier, &source, 1);
+    }
+    earlier->saved.document = root;
+    earlier->saved.file = earlier->name;
+    return lq_plan_read(&earlier->saved, earlier->diags, &unheard,
+                        &earlier->plan);
+}
+
+enum lq_status lq_earlier_read(struct lq_earlier *earlier,
+                               const struct lilyq_earlier *source)
+{
+    struct lq_diags *const diags = earlier->diags;
+    struct lq_document document = {source->name, source->text, source->length,
+                                   LILYQ_INPUT_AUTO};
+    struct lq_file_text text = {0};
+    enum lq_status status = LQ_OK;
+
+    earlier->name = lq_shown(diags->arena, source->name);
+    earlier->records = (struct lq_records_input){NULL, 0, LQ_RECORDS_EARLIER,
+                                                 earlier->wanted->home_vhost};
+    if (document.text) {
+        document.text =
+            lq_decode_text(diags->arena, document.text, &document.length);
+    } else if (lq_is_directory(document.name)) {
+        return plan_entries(earlier, &document);
+    } else {
+        status = lq_read_file(source->name, LQ_FILE_MAX_BYTES, diags, &text);
+        document.text = text.bytes;
+        document.length = text.length;
+    }
+    return status == LQ_OK ? read_plan(earlier, document) : status;
+}
+
+struct lq_array lq_vhost_pairs(const struct lq_wanted *wanted,
+                               const struct lq_earlier *earlier,
+                               struct lq_arena *arena)
+{
+    const char *const home = wanted->home_vhost;
+    const struct lq_topology *const before = earlier ? earlier->plan : NULL;
+    const bool several =
+        before && (before->listed || wanted->first.plan->listed);
+    struct lq_topology *const nothing =
+        several ? lq_alloc(arena, sizeof(*nothing)) : NULL;
+    struct lq_array pairs = {.item_size = sizeof(struct lq_vhost_pair)};
+    struct lq_map index = {.arena = arena};
+
+    for (const struct lq_vhost *at = &wanted->first; at; at = at->next) {
+        lq_array_add(
+            &pairs,
+            &(struct lq_vhost_pair){*at, several ? nothing : before, false},
+            arena);
+    }
+    if (!nothing) {
+        return pairs;
+    }
+    *nothing = lq_wanted_nothing(wanted, NULL);
+    for (size_t i = 0; i < pairs.count; ++i) {
+        struct lq_vhost *const now =
+            &((struct lq_vhost_pair *)pairs.items)[i].now;
+
+        now->name = now->plan->vhost ? now->plan->vhost : home;
+        lq_map_keep(&index, now->name, lq_array_at(&pairs, i));
+    }
+    for (const struct lq_topology *at = before; at; at = at->next) {
+        struct lq_vhost_pair *const pair =
+            lq_map_get(&index, at->vhost ? at->vhost : home);
+
+        if (pair) {
+            pair->before = at;
+        }
+    }
+    for (const struct lq_topology *at = before; at; at = at->next) {
+        const char *const name = at->vhost ? at->vhost : home;
+
+        if (!lq_map_get(&index, name)) {
+            lq_array_add(
+                &pairs,
+                &(struct lq_vhost_pair){lq_vhost_of(nothing, name), at, false},
+                arena);
+        }
+    }
+    return pairs;
+}
+
+static enum lq_status skip(void *data, const struct lq_json_element *element)
+{
+    (void)data;
+    (void)element;
+    return LQ_OK;
+}
+
+bool lq_is_saved_plan(const char *path, struct lq_arena *arena)
+{
+    struct lq_diags unheard;
+    struct lq_file_text text;
+    struct stat about;
+
+    lq_diags_init(&unheard, arena);
+    /* a pipe would be empty for whoever reads it next */
+    if (stat(path, &about) != 0 || !S_ISREG(about.st_mode) ||
+        lq_read_file(path, LQ_FILE_MAX_BYTES, &unheard, &text) != LQ_OK ||
+        !lq_looks_like_json(text.bytes, text.length) ||
+        lq_looks_like_definitions(text.bytes, text.length)) {
+        return false;
+    }
+    json_t *const root = lq_json_stream_text(
+        &(struct lq_json_source){path, text.bytes, text.length}, 0,
+        (struct lq_json_handler){skip, NULL}, &unheard);
+    return root && lq_plan_is_saved(root);
+}

@@ -1,0 +1,16 @@
+/* Reads the files that a run sees, but does not deploy. */
+#ifndef LQ_VHOSTS_SKIPPED_H
+#define LQ_VHOSTS_SKIPPED_H
+
+#include "compare/vhosts/wanted.h"
+
+/*
+ * Plans each file of `paths`, which has one on each line or is NULL, with the
+ * settings of `wanted`. Reports nothing. Returns the first of the files that
+ * are about queues, or NULL. A lack of memory is noted in the arena.
+ */
+const struct lq_skipped_file *lq_skipped_read(const struct lq_wanted *wanted,
+                                              const char *paths,
+                                              struct lq_arena *arena);
+
+#endif

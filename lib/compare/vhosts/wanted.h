@@ -1,0 +1,82 @@
+/* What the input of a run wants, as a list of virtual hosts. */
+#ifndef LQ_VHOSTS_WANTED_H
+#define LQ_VHOSTS_WANTED_H
+
+#include "compare/records/records.h"
+#include "plan/definitions/definitions.h"
+#include "plan/entries/load.h"
+
+/* Entries give exactly one, and definitions files may give several. */
+struct lq_vhost {
+    /* Set if the files are planned for all their vhosts; problems name it. */
+    const char *name;
+    const struct lq_topology *all;     /* of entries and definitions files */
+    const struct lq_topology *entries; /* the part of `all` that is v2 */
+    const struct lq_topology *plan;    /* the part that is chosen, or `all` */
+    const struct lq_vhost *next;
+};
+
+/* It lives in the arena of the run. */
+struct lq_wanted {
+    /* Set by the caller. */
+    const struct lq_config *config;
+    /* Names the deployment, and so goes into each plan; or NULL. */
+    const char *owner;
+    const struct lq_skipped_file *skipped; /* for each plan too; or NULL */
+    /* How to read the definitions files; `files`, `count` and `spared` are
+     * filled in. */
+    struct lq_definitions_input definitions;
+    /* Set by lq_wanted_plan(). The `plan` of each vhost leads to that of the
+     * next, so that the first stands for all in a document. */
+    struct lq_vhost first;              /* zeroed without a plan */
+    const struct lq_removals *removals; /* each plan has them too */
+    const char *home_vhost; /* of objects that name none, among several */
+    const struct lq_records *records; /* NULL without the whole file */
+};
+
+/* Plans entries and definitions files. LQ_OK, LQ_INVALID or LQ_NOMEM. */
+enum lq_status lq_wanted_plan(struct lq_wanted *wanted,
+                              struct lq_diags *diags) LQ_CHECK;
+
+/* Whether the record of a vhost, which may be NULL, has a default queue type.
+ */
+bool lq_wanted_lists_default_type(const struct lq_wanted *wanted,
+                                  const char *vhost);
+
+/* The name of the first definitions file, or NULL. */
+const char *lq_wanted_file(const struct lq_wanted *wanted);
+
+/* A plan without objects, for a vhost that only records or an earlier plan
+ * name. */
+struct lq_topology lq_wanted_nothing(const struct lq_wanted *wanted,
+                                     const char *vhost);
+
+/* Copies a plan and its v2 part, with that owner; NULL when out of memory. */
+struct lq_topology *lq_plan_with_owner(const struct lq_topology *plan,
+                                       const char *owner,
+                                       struct lq_arena *arena);
+
+/* A vhost of which all is chosen. `name` may be NULL. */
+struct lq_vhost lq_vhost_of(const struct lq_topology *plan, const char *name);
+
+/*
+ * Gives a vhost copies of its plans, in which queues have the `renamed_from`
+ * that lq_find_reverts() has found. A lack of memory is noted in the arena.
+ */
+void lq_vhost_revert(struct lq_vhost *vhost, const struct lq_map *reverts);
+
+/* Whether a vhost is to have no exchange, queue or policy. */
+bool lq_topology_is_empty(const struct lq_topology *plan);
+
+/* LQ_INVALID with an error unless the plan is for this one vhost (NULL: "/").
+ */
+enum lq_status lq_wanted_check_vhost(const struct lq_wanted *wanted,
+                                     const char *vhost,
+                                     struct lq_diags *diags) LQ_CHECK;
+
+/* LQ_INVALID with an error about `what` if there is a definitions file. */
+enum lq_status lq_wanted_need_entries(const struct lq_wanted *wanted,
+                                      const char *what,
+                                      struct lq_diags *diags) LQ_CHECK;
+
+#endif

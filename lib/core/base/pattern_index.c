@@ -1,0 +1,374 @@
+#include "core/base/pattern_index.h"
+
+#include "core/base/ascii.h"
+#include "core/base/map.h"
+#include "core/base/quantity.h"
+#include "core/base/text.h"
+
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* So few patterns are matched faster than they are looked up. */
+#define UNINDEXED_MAX 32
+#define LITERAL_MAX 64 /* bytes; longer ones are cut in pieces */
+#define DEPTH_MAX 16   /* of groups */
+
+/* The patterns that are filed under one literal. */
+struct posting {
+    size_t pattern;
+    size_t count; /* of this one and all that follow */
+    struct posting *next;
+};
+
+struct literal_bucket {
+    struct posting *first;
+};
+
+struct lq_pattern_index {
+    struct lq_arena *arena;
+    size_t capacity;
+    size_t count;
+    struct lq_map buckets; /* struct literal_bucket, by literal */
+    bool has_length[LITERAL_MAX + 1];
+    size_t *unfiled; /* the patterns without literals, ascending */
+    size_t unfiled_count;
+    size_t *found; /* the last answer */
+    bool *is_found;
+};
+
+struct required_literal {
+    const char *text;
+    struct required_literal *next;
+};
+
+/* Literals of which each match contains one. Without any, nothing is known. */
+struct literal_set {
+    struct required_literal *first;
+    struct required_literal *last;
+    size_t load;     /* patterns that are filed under them already */
+    size_t shortest; /* bytes */
+};
+
+struct pattern_reader {
+    const struct lq_pattern_index *index;
+    const char *at;
+    unsigned depth;
+    bool failed; /* the pattern has syntax that is not understood here */
+};
+
+/*
+ * Literals and names are compared in one letter case, so that (?i) needs no
+ * index of its own. The broker also folds the bytes of Latin-1 letters.
+ */
+static char fold(char c)
+{
+    return (char)((unsigned char)c < 0x80 ? lq_ascii_lower(c) : c | 0x20);
+}
+
+/* The rarest literals tell a pattern from the others best. */
+static void keep_better(struct literal_set *best, struct literal_set other)
+{
+    if (other.first &&
+        (!best->first || other.load < best->load ||
+         (other.load == best->load && other.shortest > best->shortest))) {
+        *best = other;
+    }
+}
+
+static void offer(const struct pattern_reader *reader, const char *text,
+                  size_t length, struct literal_set *best)
+{
+    struct lq_arena *const arena = reader->index->arena;
+    struct required_literal *const literal =
+        length > 0 ? lq_alloc(arena, sizeof(*literal)) : NULL;
+
+    if (literal) {
+        literal->text = lq_strndup(arena, text, length);
+        const struct literal_bucket *const bucket =
+            lq_map_get(&reader->index->buckets, literal->text);
+        keep_better(best, (struct literal_set){
+                              literal, literal,
+                              bucket ? bucket->first->count : 0, length});
+    }
+}
+
+static bool is_one_of(char c, const char *set)
+{
+    return c && strchr(set, c);
+}
+
+static bool is_quantifier(char c)
+{
+    return is_one_of(c, "?*+{");
+}
+
+/* Bytes of the literal character at `at`: 1, 2 if escaped, or 0 for none. */
+static size_t literal_width(const char *at)
+{
+    if (*at == '\\') {
+        return is_one_of(at[1], "\\^$.[]|()?*+{}-/:_#@ ") ? 2 : 0;
+    }
+    return *at && !is_one_of(*at, "^$.[|()?*+{}") ? 1 : 0;
+}
+
+/* Reads literal characters, of which a quantifier takes the last. */
+static void read_run(struct pattern_reader *reader, struct literal_set *best)
+{
+    char run[LITERAL_MAX];
+    size_t length = 0;
+
+    while (length < LITERAL_MAX && literal_width(reader->at) > 0) {
+        reader->at += literal_width(reader->at);
+        run[length++] = fold(reader->at[-1]);
+    }
+    offer(reader, run, length - is_quantifier(*reader->at), best);
+}
+
+/* Reads \Q...\E in the same way; of a long text, only its beginning. */
+static void read_quoted(struct pattern_reader *reader, struct literal_set *best)
+{
+    const char *const text = reader->at + 2;
+    const char *const end = strstr(text, "\\E");
+    char run[LITERAL_MAX];
+    size_t length = 0;
+
+    /* after an empty text, a quantifier would take what came before it */
+    reader->failed = !end || end == text;
+    if (reader->failed) {
+        return;
+    }
+    for (; length < LITERAL_MAX && text + length < end; ++length) {
+        run[length] = fold(text[length]);
+    }
+    reader->at = end + 2;
+    offer(reader, run, length - is_quantifier(*reader->at), best);
+}
+
+/* Bytes of a name such as [:alpha:] at `at`, or 0 for none. */
+static size_t named_class_width(const char *at)
+{
+    const char *const end =
+        at[1] == ':' ? at + 2 + strspn(at + 2, "^abcdefghijklmnopqrstuvwxyz")
+                     : at;
+
+    return lq_has_prefix(end, ":]") ? (size_t)(end - at) + 2 : 0;
+}
+
+static void skip_class(struct pattern_reader *reader)
+{
+    const char *at = reader->at + 1;
+
+    at += *at == '^';
+    at += *at == ']';
+    while (*at && *at != ']' && (*at != '[' || named_class_width(at) > 0) &&
+           !(*at == '\\' && (!at[1] || is_one_of(at[1], "cEQ")))) {
+        at += *at == '[' ? named_class_width(at) : *at == '\\' ? 2 : 1;
+    }
+    reader->failed = *at != ']';
+    reader->at = at + !reader->failed;
+}
+
+/* Skips what stands for no certain text. */
+static void skip_other(struct pattern_reader *reader)
+{
+    const char first = *reader->at;
+
+    if (first == '[') {
+        skip_class(reader);
+    } else if (first == '\\') {
+        reader->failed = !is_one_of(reader->at[1], "AbBdDhHsSvVwWzZ");
+        reader->at += reader->failed ? 0 : 2;
+    } else {
+        ++reader->at;
+        reader->at += first == '{' ? strspn(reader->at, "0123456789, \t") : 0;
+    }
+}
+
+static struct literal_set read_alternatives(struct pattern_reader *reader);
+
+/* NOLINTNEXTLINE(misc-no-recursion): up to DEPTH_MAX */
+static void read_group(struct pattern_reader *reader, struct literal_set *best)
+{
+    const char *const open = reader->at++;
+    bool is_matched = true; /* not a lookahead or lookbehind */
+
+    if (open[1] == '?') {
+        const char *const flags = open + 2 + strspn(open + 2, "ims-");
+        const char *const look = open + 2 + (open[2] == '<');
+
+        if (is_one_of(*flags, ":)")) {
+            reader->at = flags + (*flags == ':');
+        } else if (is_one_of(*look, "=!")) {
+            reader->at = look + 1;
+            is_matched = false;
+        }
+    }
+    if (is_one_of(*reader->at, "?*") || reader->depth == DEPTH_MAX) {
+        reader->failed = true;
+        return;
+    }
+    ++reader->depth;
+    const struct literal_set inner = read_alternatives(reader);
+    --reader->depth;
+    reader->failed = reader->failed || *reader->at != ')';
+    if (!reader->failed && !is_quantifier(*++reader->at) && is_matched) {
+        keep_better(best, inner);
+    }
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): up to DEPTH_MAX */
+static struct literal_set read_sequence(struct pattern_reader *reader)
+{
+    struct literal_set best = {0};
+
+    while (!reader->failed && *reader->at && !is_one_of(*reader->at, "|)")) {
+        if (literal_width(reader->at) > 0) {
+            read_run(reader, &best);
+        } else if (lq_has_prefix(reader->at, "\\Q")) {
+            read_quoted(reader, &best);
+        } else if (*reader->at == '(') {
+            read_group(reader, &best);
+        } else {
+            skip_other(reader);
+        }
+    }
+    return best;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): up to DEPTH_MAX */
+static struct literal_set read_alternatives(struct pattern_reader *reader)
+{
+    struct literal_set all = read_sequence(reader);
+
+    while (!reader->failed && *reader->at == '|') {
+        ++reader->at;
+        const struct literal_set next = read_sequence(reader);
+        if (!all.first || !next.first) {
+            all.first = NULL;
+            continue;
+        }
+        all.last->next = next.first;
+        all.last = next.last;
+        all.load += next.load;
+        all.shortest = lq_min_size(next.shortest, all.shortest);
+    }
+    return all;
+}
+
+struct lq_pattern_index *lq_pattern_index_new(size_t capacity,
+                                              struct lq_arena *arena)
+{
+    struct lq_pattern_index *const index = lq_alloc(arena, sizeof(*index));
+
+    if (index) {
+        index->arena = arena;
+        index->capacity = capacity;
+        index->unfiled = lq_alloc_array(arena, capacity, sizeof(size_t));
+        index->found = lq_alloc_array(arena, capacity, sizeof(size_t));
+        index->is_found = lq_alloc_array(arena, capacity, sizeof(bool));
+        lq_map_init(&index->buckets, arena);
+    }
+    return arena->failed ? NULL : index;
+}
+
+static void file_under(struct lq_pattern_index *index, const char *literal)
+{
+    struct posting *const posting = lq_alloc(index->arena, sizeof(*posting));
+    struct literal_bucket *const fresh = lq_alloc(index->arena, sizeof(*fresh));
+    struct literal_bucket *const bucket =
+        posting && fresh ? lq_map_keep(&index->buckets, literal, fresh) : NULL;
+
+    if (bucket) {
+        *posting = (struct posting){
+            index->count, bucket->first ? bucket->first->count + 1 : 1,
+            bucket->first};
+        bucket->first = posting;
+        index->has_length[strlen(literal)] = true;
+    }
+}
+
+void lq_pattern_index_add(struct lq_pattern_index *index, const char *pattern)
+{
+    struct pattern_reader reader = {.index = index, .at = pattern};
+    const struct required_literal *literal = NULL;
+
+    if (pattern && index->capacity > UNINDEXED_MAX) {
+        literal = read_alternatives(&reader).first;
+        literal = reader.failed || *reader.at ? NULL : literal;
+    }
+    /* "(?!)" matches nothing, and stands for a policy that is deleted */
+    if (!literal && !lq_str_equal_or_null(pattern, "(?!)")) {
+        index->unfiled[index->unfiled_count++] = index->count;
+    }
+    for (; literal; literal = literal->next) {
+        file_under(index, literal->text);
+    }
+    ++index->count;
+}
+
+/* Appends to `count` patterns those under a literal; returns the new count. */
+static size_t collect(struct lq_pattern_index *index, const char *literal,
+                      size_t count)
+{
+    const struct literal_bucket *const bucket =
+        lq_map_get(&index->buckets, literal);
+
+    for (const struct posting *at = bucket ? bucket->first : NULL; at;
+         at = at->next) {
+        if (!index->is_found[at->pattern]) {
+            index->is_found[at->pattern] = true;
+            index->found[count++] = at->pattern;
+        }
+    }
+    return count;
+}
+
+static int compare_numbers(const void *left, const void *right)
+{
+    const size_t a = *(const size_t *)left;
+    const size_t b = *(const size_t *)right;
+
+    return (a > b) - (a < b);
+}
+
+/* Merges from the back, so that no further room is needed. */
+static void merge_unfiled(struct lq_pattern_index *index, size_t filed)
+{
+    size_t unfiled = index->unfiled_count;
+
+    while (unfiled > 0) {
+        size_t *const slot = &index->found[filed + unfiled - 1];
+
+        *slot =
+            filed > 0 && index->found[filed - 1] > index->unfiled[unfiled - 1]
+                ? index->found[--filed]
+                : index->unfiled[--unfiled];
+    }
+}
+
+size_t lq_pattern_index_find(struct lq_pattern_index *index, const char *name,
+                             const size_t **out)
+{
+    char part[LITERAL_MAX + 1];
+    size_t count = 0;
+
+    for (; index->buckets.count > 0 && *name; ++name) {
+        for (size_t i = 0; i < LITERAL_MAX && name[i]; ++i) {
+            part[i] = fold(name[i]);
+            part[i + 1] = '\0';
+            if (index->has_length[i + 1]) {
+                count = collect(index, part, count);
+            }
+        }
+    }
+    for (size_t i = 0; i < count; ++i) {
+        index->is_found[index->found[i]] = false;
+    }
+    if (count > 1) {
+        qsort(index->found, count, sizeof(size_t), compare_numbers);
+    }
+    merge_unfiled(index, count);
+    *out = index->found;
+    return count + index->unfiled_count;
+}

@@ -1,0 +1,45 @@
+#include "core/model/removal.h"
+
+#include "core/base/text.h"
+#include "core/model/names.h"
+
+const char *const lq_removal_members[LQ_REMOVAL_KINDS] = {"lilyq_retire",
+                                                          "lilyq_forget"};
+
+const struct lq_removal *lq_removal_of(const struct lq_topology *plan,
+                                       enum lq_removal_kind kind,
+                                       const char *vhost, const char *name)
+{
+    const struct lq_removal *at =
+        plan->removals ? lq_map_get(&plan->removals->by_name, name) : NULL;
+
+    while (at && (at->kind != kind ||
+                  (at->vhost && !lq_str_equal_or_null(at->vhost, vhost)))) {
+        at = at->next;
+    }
+    return at;
+}
+
+const struct lq_removal *lq_queue_removal(const struct lq_topology *plan,
+                                          enum lq_removal_kind kind,
+                                          const char *vhost, const char *queue)
+{
+    const struct lq_removal *const own =
+        lq_removal_of(plan, kind, vhost, queue);
+
+    return own || !lq_has_removals(plan)
+               ? own
+               : lq_removal_of(
+                     plan, kind, vhost,
+                     lq_name_entry(queue, plan->removals->by_name.arena));
+}
+
+const char *lq_removal_key(const struct lq_topology *plan,
+                           enum lq_removal_kind kind)
+{
+    static const char *const keys[][LQ_REMOVAL_KINDS] = {
+        {"'retire' of [broker]", "'forget' of [broker]"},
+        {"'lilyq_retire'", "'lilyq_forget'"}};
+
+    return keys[plan->removals && plan->removals->is_json][kind];
+}

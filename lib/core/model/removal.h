@@ -1,0 +1,48 @@
+/* The names that the files retire or forget: see lilyq-owner(7). */
+#ifndef LQ_MODEL_REMOVAL_H
+#define LQ_MODEL_REMOVAL_H
+
+#include "core/base/map.h"
+#include "core/model/topology.h"
+
+enum lq_removal_kind { LQ_RETIRE, LQ_FORGET, LQ_REMOVAL_KINDS };
+
+/* "lilyq_retire", "lilyq_forget": the members of a JSON document. */
+extern const char *const lq_removal_members[LQ_REMOVAL_KINDS];
+
+struct lq_removal {
+    enum lq_removal_kind kind;
+    const char *name;
+    const char *vhost; /* NULL: every vhost of the run */
+    const char *key;   /* as its file spells it */
+    struct lq_place place;
+    struct lq_removal *next; /* with the same name */
+};
+
+/* Those of all files of a run. They live in its arena. */
+struct lq_removals {
+    struct lq_array items; /* struct lq_removal */
+    struct lq_map by_name;
+    bool is_json; /* advice names the members, not the keys of [broker] */
+};
+
+static inline bool lq_has_removals(const struct lq_topology *plan)
+{
+    return plan->removals && plan->removals->items.count > 0;
+}
+
+/* Where the files of a plan have a name for a vhost; or NULL. */
+const struct lq_removal *lq_removal_of(const struct lq_topology *plan,
+                                       enum lq_removal_kind kind,
+                                       const char *vhost, const char *name);
+
+/* The same for the name of a queue, or else for that of its entry. */
+const struct lq_removal *lq_queue_removal(const struct lq_topology *plan,
+                                          enum lq_removal_kind kind,
+                                          const char *vhost, const char *queue);
+
+/* "'lilyq_retire'" or "'retire' of [broker]", as suits the files of a plan. */
+const char *lq_removal_key(const struct lq_topology *plan,
+                           enum lq_removal_kind kind);
+
+#endif

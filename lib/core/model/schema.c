@@ -1,0 +1,143 @@
+#include "core/model/schema.h"
+
+#include "core/base/quantity.h"
+#include "core/base/text.h"
+#include "core/model/names.h"
+
+#include <string.h>
+
+static const char *const exchange_kinds[] = {"direct", NULL};
+static const char *const queue_types[] = {"classic", "quorum", NULL};
+static const char *const ownerships[] = {"framework_managed", "external", NULL};
+/* each second word means yes */
+static const char *const answers[] = {"no", "yes", "false", "true", NULL};
+
+const struct lq_key lq_keys[] = {
+#define BROKER_KEY(ctype, member, ...)                                         \
+    {.section = LQ_SECTION_BROKER,                                             \
+     .name = #member,                                                          \
+     .offset = offsetof(struct lq_broker_settings, member),                    \
+     __VA_ARGS__},
+#include "core/model/keys.def"
+#define QUEUE_KEY(id, key, ctype, member, ...)                                 \
+    {.section = LQ_SECTION_QUEUE,                                              \
+     .field = (id),                                                            \
+     .name = (key),                                                            \
+     .offset = offsetof(struct lq_entry, member),                              \
+     __VA_ARGS__},
+#include "core/model/keys.def"
+};
+
+const size_t lq_key_count = LQ_COUNT_OF(lq_keys);
+
+const struct lq_key *lq_key_find(enum lq_section section, const char *name)
+{
+    for (size_t i = 0; i < lq_key_count; ++i) {
+        if (lq_keys[i].section == section &&
+            lq_str_equal(lq_keys[i].name, name)) {
+            return &lq_keys[i];
+        }
+    }
+    return NULL;
+}
+
+const struct lq_key *lq_key_of(enum lq_entry_field field)
+{
+    return &lq_keys[LQ_BROKER_KEY_COUNT + (size_t)field];
+}
+
+const char *lq_ownership_word(enum lq_ownership ownership)
+{
+    return ownerships[ownership];
+}
+
+const char *lq_queue_type_word(enum lq_queue_type type)
+{
+    return queue_types[type];
+}
+
+bool lq_unit_read(enum lq_unit unit, const char *text, uint64_t *out)
+{
+    switch (unit) {
+    case LQ_UNIT_MILLIS:
+        return lq_parse_span(text, UINT64_MAX, out);
+    case LQ_UNIT_BYTES:
+        return lq_parse_bytes(text, out);
+    case LQ_UNIT_MESSAGES:
+    case LQ_UNIT_NONE:
+        break;
+    }
+    return false;
+}
+
+/* The name without the prefix, or NULL when it does not begin with it. */
+static const char *short_name(const struct lq_keys *keys,
+                              const struct lq_key *key)
+{
+    const size_t skip = strlen(keys->prefix);
+
+    return key->section == keys->section &&
+                   strncmp(key->name, keys->prefix, skip) == 0
+               ? key->name + skip
+               : NULL;
+}
+
+/* A key of [broker] is also found as its option spells it, with dashes. */
+static void add_name(struct lq_keys *keys, const char *name,
+                     const struct lq_key *key, struct lq_arena *arena)
+{
+    char *const dashed = keys->section == LQ_SECTION_BROKER && strchr(name, '_')
+                             ? lq_alloc(arena, strlen(name) + 1)
+                             : NULL;
+
+    (void)lq_map_keep(&keys->rows, name, key);
+    if (dashed) {
+        for (size_t i = 0; name[i]; ++i) {
+            dashed[i] = (char)(name[i] == '_' ? '-' : name[i]);
+        }
+        (void)lq_map_keep(&keys->rows, dashed, key);
+    }
+}
+
+void lq_keys_init(struct lq_keys *keys, enum lq_section section,
+                  const char *prefix, struct lq_arena *arena)
+{
+    keys->section = section;
+    keys->prefix = prefix;
+    lq_map_init(&keys->rows, arena);
+    for (size_t i = 0; i < lq_key_count; ++i) {
+        const char *const name = short_name(keys, &lq_keys[i]);
+
+        if (name) {
+            add_name(keys, name, &lq_keys[i], arena);
+        }
+        if (name && lq_keys[i].alias) {
+            add_name(keys, lq_keys[i].alias, &lq_keys[i], arena);
+        }
+    }
+}
+
+const struct lq_key *lq_keys_get(const struct lq_keys *keys, const char *name)
+{
+    return lq_map_get(&keys->rows, name);
+}
+
+#define WORDS_MAX 64
+
+const struct lq_key *lq_keys_suggest(const struct lq_keys *keys,
+                                     const char *name)
+{
+    const char *words[WORDS_MAX];
+    size_t count = 0;
+    const char *word = NULL;
+
+    for (size_t i = 0; i < lq_key_count && count + 1 < WORDS_MAX; ++i) {
+        const char *const known = short_name(keys, &lq_keys[i]);
+
+        if (known) {
+            words[count++] = known;
+        }
+    }
+    word = lq_suggest(name, words, count);
+    return word ? lq_keys_get(keys, word) : NULL;
+}

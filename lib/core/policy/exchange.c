@@ -1,0 +1,39 @@
+#include "core/policy/exchange.h"
+
+#include "core/model/arguments.h"
+#include "core/model/names.h"
+
+bool lq_exchange_is_federated(const struct lq_policies *policies,
+                              const char *exchange)
+{
+    const struct lq_winner found =
+        lq_policies_find(policies, LQ_TARGET_EXCHANGE, exchange).policy;
+
+    return lq_policy_federates(found.policy) ||
+           lq_policy_federates(found.doubtful);
+}
+
+const char *lq_exchange_obstacle(const struct lq_policies *policies,
+                                 const struct lq_exchange *planned,
+                                 struct lq_arena *arena)
+{
+    const char *const name = planned->name;
+
+    if (lq_name_is_reserved(name)) {
+        return "is the broker's own";
+    }
+    if (!lq_is_builtin_exchange_type(lq_exchange_type(planned)) ||
+        !lq_is_builtin_exchange_type(
+            lq_live_exchange(policies->live, name)->type)) {
+        return "has or would get the type of a plugin, which may hold messages "
+               "or route by the order of its bindings";
+    }
+    if (lq_exchange_is_federated(policies, name)) {
+        return "is federated, so its deletion can delete the messages that "
+               "wait upstream";
+    }
+    return lq_exchange_is_federated(policies, lq_backup_name(name, arena))
+               ? "needs a backup exchange '" LQ_BACKUP_PREFIX
+                 "*', which a policy would federate"
+               : NULL;
+}

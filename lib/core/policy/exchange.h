@@ -1,0 +1,20 @@
+/* Whether a migration can replace an exchange. Does no I/O. */
+#ifndef LQ_POLICY_EXCHANGE_H
+#define LQ_POLICY_EXCHANGE_H
+
+#include "core/policy/in_force.h"
+
+/* Whether the policy in force for an exchange of that name federates it. */
+bool lq_exchange_is_federated(const struct lq_policies *policies,
+                              const char *exchange);
+
+/*
+ * Why an exchange cannot be replaced by `planned` even when all clients have
+ * stopped, printable and to follow "it"; or NULL. The exchange must exist in
+ * the virtual host of `policies`.
+ */
+const char *lq_exchange_obstacle(const struct lq_policies *policies,
+                                 const struct lq_exchange *planned,
+                                 struct lq_arena *arena);
+
+#endif

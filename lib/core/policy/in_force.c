@@ -1,0 +1,333 @@
+#include "core/policy/in_force.h"
+
+#include "core/base/pattern_index.h"
+#include "core/base/text.h"
+#include "core/base/version.h"
+#include "core/model/arguments.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* Policy keys that a type of queue does not support, from RabbitMQ's lists. */
+static const struct {
+    const char *key;
+    bool classic; /* supports it, on brokers that do `needs` */
+    bool quorum;
+    enum lq_behaviour needs;
+} restricted[] = {
+    {"dead-letter-strategy", false, true, LQ_DOES_ALWAYS},
+    {"delivery-limit", false, true, LQ_DOES_ALWAYS},
+    {"ha-mode", true, false, LQ_DOES_ALWAYS},
+    {"ha-params", true, false, LQ_DOES_ALWAYS},
+    {"ha-promote-on-failure", true, false, LQ_DOES_ALWAYS},
+    {"ha-promote-on-shutdown", true, false, LQ_DOES_ALWAYS},
+    {"ha-sync-mode", true, false, LQ_DOES_ALWAYS},
+    {"initial-cluster-size", false, false, LQ_DOES_ALWAYS},
+    {"max-age", false, false, LQ_DOES_ALWAYS},
+    {"max-in-memory-bytes", true, true, LQ_DOES_CLASSIC_IN_MEMORY_POLICY},
+    {"max-in-memory-length", true, true, LQ_DOES_CLASSIC_IN_MEMORY_POLICY},
+    {"queue-leader-locator", true, true, LQ_DOES_CLASSIC_LEADER_LOCATOR},
+    {"queue-master-locator", true, false, LQ_DOES_ALWAYS},
+    {"queue-mode", true, false, LQ_DOES_ALWAYS},
+    {"stream-max-segment-size-bytes", false, false, LQ_DOES_ALWAYS},
+    {"target-group-size", false, true, LQ_DOES_ALWAYS},
+};
+
+enum lq_target lq_target_of_type(const char *type)
+{
+    if (lq_str_equal_or_null(type, "stream")) {
+        return LQ_TARGET_STREAM;
+    }
+    return lq_str_equal_or_null(type, "quorum") ? LQ_TARGET_QUORUM
+                                                : LQ_TARGET_CLASSIC;
+}
+
+/* The versions agree on these keys of a stream's policy. */
+static enum lq_match is_supported_by_streams(const char *key)
+{
+    if (lq_is_listed("initial-cluster-size, max-age, max-length-bytes, "
+                     "queue-leader-locator, stream-filter-size-bytes, "
+                     "stream-max-segment-size-bytes",
+                     key)) {
+        return LQ_MATCH_YES;
+    }
+    return lq_is_listed("dead-letter-exchange, dead-letter-routing-key, "
+                        "delivery-limit, expires, ha-mode, max-length, "
+                        "message-ttl, overflow, queue-mode",
+                        key)
+               ? LQ_MATCH_NO
+               : LQ_MATCH_UNKNOWN;
+}
+
+static enum lq_match is_supported(const char *key, enum lq_target target,
+                                  struct lq_version broker)
+{
+    if (target == LQ_TARGET_STREAM) {
+        return is_supported_by_streams(key);
+    }
+    for (size_t i = 0; i < LQ_COUNT_OF(restricted); ++i) {
+        const enum lq_behaviour needs = restricted[i].needs;
+
+        if (!lq_str_equal(restricted[i].key, key)) {
+            continue;
+        }
+        if (target == LQ_TARGET_QUORUM) {
+            return restricted[i].quorum ? LQ_MATCH_YES : LQ_MATCH_NO;
+        }
+        if (!restricted[i].classic || !lq_broker_may(broker, needs)) {
+            return LQ_MATCH_NO;
+        }
+        return broker.known || needs == LQ_DOES_ALWAYS ? LQ_MATCH_YES
+                                                       : LQ_MATCH_UNKNOWN;
+    }
+    return LQ_MATCH_YES;
+}
+
+static bool is_in_scope(enum lq_live_scope scope, enum lq_target target)
+{
+    switch (scope) {
+    case LQ_LIVE_ALL:
+        return true;
+    case LQ_LIVE_EXCHANGES:
+        return target == LQ_TARGET_EXCHANGE;
+    case LQ_LIVE_QUEUES:
+        return target != LQ_TARGET_EXCHANGE;
+    case LQ_LIVE_CLASSIC_QUEUES:
+        return target == LQ_TARGET_CLASSIC;
+    case LQ_LIVE_QUORUM_QUEUES:
+        return target == LQ_TARGET_QUORUM;
+    case LQ_LIVE_STREAMS:
+        return target == LQ_TARGET_STREAM;
+    case LQ_LIVE_OTHERS:
+        break;
+    }
+    return false;
+}
+
+enum lq_match lq_policy_applies(const struct lq_live *live,
+                                const struct lq_live_policy *policy,
+                                enum lq_target target)
+{
+    const struct lq_version broker = lq_version_of(live->version);
+    enum lq_match answer = LQ_MATCH_YES;
+
+    if (!is_in_scope(policy->scope, target)) {
+        return LQ_MATCH_NO;
+    }
+    if (target == LQ_TARGET_EXCHANGE) {
+        return LQ_MATCH_YES;
+    }
+    for (size_t i = 0; i < policy->definition.count; ++i) {
+        const enum lq_match supported =
+            is_supported(policy->definition.items[i].key, target, broker);
+
+        if (supported == LQ_MATCH_NO) {
+            return LQ_MATCH_NO;
+        }
+        if (supported == LQ_MATCH_UNKNOWN) {
+            answer = LQ_MATCH_UNKNOWN;
+        }
+    }
+    return answer;
+}
+
+struct lq_ready_policy {
+    const struct lq_live_policy *policy;
+    size_t index;  /* among those of the broker */
+    struct lq_regex *pattern; /* NULL: it cannot be matched */
+    enum lq_match applies[LQ_TARGET_COUNT];
+};
+
+static int compare(const void *left, const void *right)
+{
+    const struct lq_ready_policy *const a = left;
+    const struct lq_ready_policy *const b = right;
+
+    if (a->policy->priority != b->policy->priority) {
+        return a->policy->priority > b->policy->priority ? -1 : 1;
+    }
+    return a->index < b->index ? -1 : a->index > b->index;
+}
+
+static void make_ready(const struct lq_live *live,
+                       const struct lq_array *policies, struct lq_arena *arena,
+                       struct lq_ready_policies *out)
+{
+    if (policies->count == 0) {
+        return;
+    }
+    out->items = lq_alloc_array(arena, policies->count, sizeof(*out->items));
+    out->index = lq_pattern_index_new(policies->count, arena);
+    if (!out->items || !out->index) {
+        return;
+    }
+    for (size_t i = 0; i < policies->count; ++i) {
+        struct lq_ready_policy *const item = &out->items[out->count++];
+
+        item->policy = lq_live_policy_at(policies, i);
+        item->index = i;
+        for (int target = 0; target < LQ_TARGET_COUNT; ++target) {
+            item->applies[target] =
+                lq_policy_applies(live, item->policy, (enum lq_target)target);
+        }
+        item->pattern = lq_regex_compile(item->policy->pattern, arena);
+    }
+    qsort(out->items, out->count, sizeof(*out->items), compare);
+    for (size_t i = 0; i < out->count; ++i) {
+        const struct lq_ready_policy *const item = &out->items[i];
+
+        lq_pattern_index_add(out->index,
+                             item->pattern ? item->policy->pattern : NULL);
+    }
+}
+
+enum lq_status lq_policies_init(struct lq_policies *policies,
+                                const struct lq_live *live,
+                                struct lq_arena *arena)
+{
+    *policies = (struct lq_policies){.live = live};
+    make_ready(live, &live->policies, arena, &policies->policies);
+    make_ready(live, &live->operator_policies, arena,
+               &policies->operator_policies);
+    return lq_arena_status(arena, LQ_OK);
+}
+
+const struct lq_live_policy *lq_policy_named(const struct lq_policies *policies,
+                                             const char *name)
+{
+    for (size_t i = 0; policies && i < policies->policies.count; ++i) {
+        if (lq_str_equal(policies->policies.items[i].policy->name, name)) {
+            return policies->policies.items[i].policy;
+        }
+    }
+    return NULL;
+}
+
+bool lq_policy_federates(const struct lq_live_policy *policy)
+{
+    for (size_t i = 0; policy && i < policy->definition.count; ++i) {
+        if (lq_has_prefix(policy->definition.items[i].key,
+                          "federation-upstream")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *lq_unsupported_keys(const struct lq_live_policy *policy,
+                                enum lq_target target, struct lq_version broker,
+                                struct lq_arena *arena)
+{
+    const char *keys = "";
+
+    for (size_t i = 0; i < policy->definition.count; ++i) {
+        const char *const key = policy->definition.items[i].key;
+
+        if (is_supported(key, target, broker) == LQ_MATCH_NO) {
+            keys = lq_format(arena, "%s%s%s", keys, *keys ? ", " : "", key);
+        }
+    }
+    return keys;
+}
+
+/* Whether a policy would be in force if it were the only one. */
+static enum lq_match match(const struct lq_ready_policy *item,
+                           enum lq_target target, const char *name)
+{
+    const enum lq_match applies = item->applies[target];
+    const enum lq_match found = applies == LQ_MATCH_NO
+                                    ? LQ_MATCH_NO
+                                    : lq_regex_match(item->pattern, name);
+
+    return found == LQ_MATCH_YES ? applies : found;
+}
+
+static void find(const struct lq_ready_policies *policies,
+                 enum lq_target target, const char *name, struct lq_winner *out)
+{
+    const size_t *candidates = NULL;
+    const size_t count =
+        policies->index
+            ? lq_pattern_index_find(policies->index, name, &candidates)
+            : 0;
+
+    for (size_t i = 0; i < count && !out->rival; ++i) {
+        const struct lq_ready_policy *const item =
+            &policies->items[candidates[i]];
+        const struct lq_live_policy *const first =
+            out->policy ? out->policy : out->doubtful;
+        enum lq_match found = LQ_MATCH_NO;
+
+        if (first && item->policy->priority < first->priority) {
+            break;
+        }
+        if (first && lq_live_arguments_equal(&first->definition,
+                                             &item->policy->definition)) {
+            continue; /* no rival, whether it matches or not */
+        }
+        found = match(item, target, name);
+        if (found != LQ_MATCH_NO && first) {
+            out->rival = item->policy;
+        } else if (found == LQ_MATCH_UNKNOWN) {
+            out->doubtful = item->policy;
+        } else if (found == LQ_MATCH_YES) {
+            out->policy = item->policy;
+        }
+    }
+}
+
+struct lq_in_force lq_policies_find(const struct lq_policies *policies,
+                                    enum lq_target target, const char *name)
+{
+    struct lq_in_force found = {0};
+
+    find(&policies->policies, target, name, &found.policy);
+    find(&policies->operator_policies, target, name, &found.operator_policy);
+    return found;
+}
+
+const struct lq_argument *lq_argument_of_key(const struct lq_queue *queue,
+                                             const char *key)
+{
+    for (size_t i = 0; i < queue->argument_count; ++i) {
+        const struct lq_argument *const argument = &queue->arguments[i];
+
+        if (lq_has_prefix(argument->key, "x-") &&
+            lq_str_equal(argument->key + 2, key)) {
+            return argument;
+        }
+    }
+    return NULL;
+}
+
+struct lq_array lq_policies_possible(const struct lq_policies *policies,
+                                     bool of_operator,
+                                     const struct lq_live_queue *queue,
+                                     struct lq_arena *arena)
+{
+    const struct lq_ready_policies *const all =
+        of_operator ? &policies->operator_policies : &policies->policies;
+    const size_t *numbers = NULL;
+    const size_t count =
+        all->index ? lq_pattern_index_find(all->index, queue->name, &numbers)
+                   : 0;
+    struct lq_array found = {.item_size = sizeof(void *)};
+    const struct lq_live_policy *sure = NULL;
+
+    for (size_t i = 0; i < count; ++i) {
+        const struct lq_ready_policy *const item = &all->items[numbers[i]];
+        const enum lq_match matches =
+            sure && item->policy->priority < sure->priority
+                ? LQ_MATCH_NO
+                : match(item, lq_target_of_type(queue->type), queue->name);
+
+        if (matches != LQ_MATCH_NO) {
+            lq_array_add(&found, &item->policy, arena);
+        }
+        sure = matches == LQ_MATCH_YES ? item->policy : sure;
+    }
+    if (!sure) {
+        lq_array_add(&found, &sure, arena);
+    }
+    return found;
+}

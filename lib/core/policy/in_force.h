@@ -1,0 +1,112 @@
+/* Which policies are in force for a queue or an exchange. */
+#ifndef LQ_POLICY_IN_FORCE_H
+#define LQ_POLICY_IN_FORCE_H
+
+#include "core/base/version.h"
+#include "core/policy/pcre.h"
+#include "core/state/live.h"
+
+/* What a policy may apply to. */
+enum lq_target {
+    LQ_TARGET_EXCHANGE,
+    LQ_TARGET_CLASSIC,
+    LQ_TARGET_QUORUM,
+    LQ_TARGET_STREAM
+};
+
+#define LQ_TARGET_COUNT 4
+
+/* For a queue of a type such as "quorum"; NULL counts as classic. */
+enum lq_target lq_target_of_type(const char *type);
+
+static inline enum lq_target lq_target_of(enum lq_queue_type type)
+{
+    return type == LQ_QUORUM ? LQ_TARGET_QUORUM : LQ_TARGET_CLASSIC;
+}
+
+/*
+ * Whether a broker applies a policy to what its pattern matches: its scope must
+ * fit, and a queue must be of a type that supports all of its keys. Where the
+ * versions differ, the answer is unknown for a broker of unknown version.
+ */
+enum lq_match lq_policy_applies(const struct lq_live *live,
+                                const struct lq_live_policy *policy,
+                                enum lq_target target);
+
+/* The policies or operator policies of a virtual host, ready to match. */
+struct lq_ready_policies {
+    struct lq_ready_policy *items; /* the greatest priority first */
+    size_t count;
+    struct lq_pattern_index *index; /* of `items`; NULL: there are none */
+};
+
+struct lq_policies {
+    const struct lq_live *live;
+    struct lq_ready_policies policies;
+    struct lq_ready_policies operator_policies;
+};
+
+/*
+ * The policy that is in force. Among those of the greatest priority, a broker
+ * takes the first in its own order, in which it also exports them.
+ */
+struct lq_winner {
+    const struct lq_live_policy *policy;   /* NULL: none, or unknown */
+    const struct lq_live_policy *doubtful; /* may be in force: it is unknown
+                                              whether it matches; or NULL */
+    const struct lq_live_policy *rival;    /* matches, or may, with the same
+                                              priority and another definition;
+                                              or NULL */
+};
+
+/* A policy and an operator policy can be in force together. */
+struct lq_in_force {
+    struct lq_winner policy;
+    struct lq_winner operator_policy;
+};
+
+/*
+ * Prepares the policies in `live`, compiling each pattern once. `live` must
+ * outlive `policies`. LQ_OK or LQ_NOMEM.
+ */
+enum lq_status lq_policies_init(struct lq_policies *policies,
+                                const struct lq_live *live,
+                                struct lq_arena *arena) LQ_CHECK;
+
+/* The policy, not operator policy, of that name; NULL also for no `policies`.
+ */
+const struct lq_live_policy *lq_policy_named(const struct lq_policies *policies,
+                                             const char *name);
+
+/* Whether a policy, which may be NULL, has a key that names upstreams. */
+bool lq_policy_federates(const struct lq_live_policy *policy);
+
+/*
+ * The keys for which a type of queue ignores the whole of a policy, such as
+ * "ha-mode, queue-mode"; "" if there are none.
+ */
+const char *lq_unsupported_keys(const struct lq_live_policy *policy,
+                                enum lq_target target, struct lq_version broker,
+                                struct lq_arena *arena);
+
+/*
+ * Finds what is in force for a queue or exchange of that name, whether the
+ * broker has it or not. The arena of `policies` notes a lack of memory.
+ */
+struct lq_in_force lq_policies_find(const struct lq_policies *policies,
+                                    enum lq_target target, const char *name);
+
+/* The argument of a planned queue that matches a policy key, or NULL. */
+const struct lq_argument *lq_argument_of_key(const struct lq_queue *queue,
+                                             const char *key);
+
+/*
+ * Lists the policies, or operator policies, that may be in force for a queue:
+ * all of a tie, and the doubtful above them. NULL among them stands for none.
+ */
+struct lq_array lq_policies_possible(const struct lq_policies *policies,
+                                     bool of_operator,
+                                     const struct lq_live_queue *queue,
+                                     struct lq_arena *arena);
+
+#endif

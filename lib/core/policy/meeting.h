@@ -1,0 +1,74 @@
+/* Where a wanted policy meets another one that matches the same objects. */
+#ifndef LQ_POLICY_MEETING_H
+#define LQ_POLICY_MEETING_H
+
+#include "core/base/diag.h"
+#include "core/policy/transition.h"
+
+enum lq_meeting_kind {
+    LQ_POLICY_RIVAL,     /* the other will be in force for a planned object */
+    LQ_POLICY_MAYBE,     /* the other may be in force for one */
+    LQ_POLICY_STRANGER,  /* it has our name, for a queue that is not planned */
+    LQ_POLICY_LEFTOVER,  /* the same, but the plan once had that queue */
+    LQ_POLICY_DISPLACED, /* the other will no longer be in force */
+};
+
+struct lq_meeting {
+    enum lq_meeting_kind kind;
+    const struct lq_live_policy *other;
+    size_t own;        /* the index of the wanted policy */
+    const char *queue; /* the first object where they meet */
+    size_t count;      /* of objects */
+    bool of_exchanges; /* these are exchanges */
+};
+
+/* Counts one more object where two policies meet, in an array of meetings. */
+void lq_meet(struct lq_array *meetings, const struct lq_meeting *met,
+             struct lq_arena *arena);
+
+/* "queue 'q' and 3 others", printable */
+const char *lq_meeting_objects(const struct lq_meeting *met,
+                               struct lq_arena *arena);
+
+/* Warns that a policy takes the place of the other one of a meeting, or may. */
+void lq_warn_displaced(const struct lq_policy *wanted,
+                       const struct lq_meeting *met, struct lq_diags *diags);
+
+/*
+ * Which of the `others` keeps a wanted policy from being in force, or may; NULL
+ * if none does.
+ */
+const struct lq_live_policy *lq_rival_of(const struct lq_winner *others,
+                                         const struct lq_live_policy *wanted,
+                                         enum lq_meeting_kind *kind);
+
+/* Whether the definitions of both are known and equal. */
+bool lq_policy_is_same(const struct lq_live_policy *a,
+                       const struct lq_live_policy *b);
+
+/* Whether another policy, or none, is in force; operator policies aside. */
+bool lq_policy_changes(const struct lq_queue_facts *before,
+                       const struct lq_queue_facts *after);
+
+/* What a planned queue is, or will be, to a policy of that broker. */
+enum lq_target lq_target_on(const struct lq_live *live,
+                            const struct lq_queue *queue);
+
+/*
+ * A broker like `live` that has only the policies and operator policies of the
+ * plan's definitions files, in their order.
+ */
+struct lq_live lq_live_as_defined(const struct lq_live *live,
+                                  const struct lq_topology *plan,
+                                  struct lq_arena *arena);
+
+/*
+ * Lists where a policy that the definitions files lack outranks one of theirs,
+ * or may, on an object that they define. `own` is an index into the plan's
+ * policies. A lack of memory is noted in `arena`.
+ */
+struct lq_array lq_meetings_outranked(const struct lq_topology *plan,
+                                      const struct lq_live *live,
+                                      struct lq_arena *arena);
+
+#endif

@@ -1,0 +1,23 @@
+/* Queues that keep one of the plan's policies although it no longer lists them.
+ */
+#ifndef LQ_POLICY_RETAINED_H
+#define LQ_POLICY_RETAINED_H
+
+#include "core/policy/own_policies.h"
+#include "core/state/live.h"
+
+/*
+ * Like lq_own_policies_build(), for a broker that holds `live`. A quorum queue
+ * of one of the plan's entries keeps the policy that it has for as long as it
+ * exists: a former retry bucket, a migration's temporary queue, a queue that is
+ * now planned as classic, or one that only the owner's list still has. RabbitMQ
+ * discards the dead letters that a queue holds for a full target as soon as
+ * at-least-once stops applying to it.
+ */
+enum lq_status lq_own_policies_for(const struct lq_topology *plan,
+                                   const struct lq_policy_wants *wants,
+                                   const struct lq_live *live,
+                                   struct lq_diags *diags,
+                                   struct lq_own_policies *out) LQ_CHECK;
+
+#endif

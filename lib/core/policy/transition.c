@@ -1,0 +1,366 @@
+#include "core/policy/transition.h"
+
+#include "core/base/pattern_index.h"
+#include "core/state/planned.h"
+
+#include <math.h>
+
+/* Adds the policies of `from` that are not among `names`. */
+static void add_policies(struct lq_live *to, const struct lq_live *from,
+                         const struct lq_map *names)
+{
+    struct lq_live_policy *const *const items = from->policies.items;
+
+    for (size_t i = 0; i < from->policies.count; ++i) {
+        if (!lq_map_get(names, items[i]->name)) {
+            lq_array_add(&to->policies, &items[i], to->arena);
+        }
+    }
+}
+
+struct lq_live lq_live_without_policies(const struct lq_live *live,
+                                        const struct lq_map *names,
+                                        struct lq_arena *arena)
+{
+    struct lq_live out = *live;
+
+    out.arena = arena;
+    lq_array_init(&out.policies, sizeof(struct lq_live_policy *));
+    add_policies(&out, live, names);
+    return out;
+}
+
+struct lq_live lq_live_with_policies(const struct lq_live *live,
+                                     const struct lq_policy *list, size_t count,
+                                     struct lq_arena *arena)
+{
+    const struct lq_topology policies = {.policies = list,
+                                         .policy_count = count};
+    struct lq_live defined;
+    struct lq_live future = *live;
+
+    lq_arena_note(arena, lq_live_of(&policies, arena, &defined));
+    struct lq_map names = lq_policy_index(&defined, arena);
+    future.arena = arena;
+    future.policies = defined.policies;
+    add_policies(&future, live, &names);
+    return future;
+}
+
+/* An empty virtual host with the version, defaults and policies of `model`. */
+static void init_like(struct lq_live *live, const struct lq_live *model,
+                      struct lq_arena *arena)
+{
+    lq_live_init(live, model->vhost, arena);
+    live->version = model->version;
+    live->default_queue_type = model->default_queue_type;
+    live->parts = model->parts;
+    live->policies = model->policies;
+    live->operator_policies = model->operator_policies;
+    live->lists = model->lists;
+}
+
+/*
+ * Adds the exchanges and queues that `to` lacks, and all bindings: a binding
+ * that both have does no harm twice. The arena of `to` notes a lack of memory.
+ */
+static void add_missing(struct lq_live *to, const struct lq_live *from)
+{
+    struct lq_live_exchange *const *const exchanges = from->exchanges.items;
+    struct lq_live_queue *const *const queues = from->queues.items;
+
+    for (size_t i = 0; i < from->exchanges.count; ++i) {
+        if (!lq_live_exchange(to, exchanges[i]->name)) {
+            lq_arena_note(to->arena, lq_live_add_exchange(to, exchanges[i]));
+        }
+    }
+    for (size_t i = 0; i < from->queues.count; ++i) {
+        if (!lq_live_queue(to, queues[i]->name)) {
+            lq_arena_note(to->arena, lq_live_add_queue(to, queues[i]));
+        }
+    }
+    for (size_t i = 0; i < from->bindings.count; ++i) {
+        struct lq_live_binding *const copy =
+            lq_clone(to->arena, lq_live_binding_at(from, i), sizeof(*copy));
+
+        if (copy) {
+            copy->next = NULL;
+            lq_arena_note(to->arena, lq_live_add_binding(to, copy));
+        }
+    }
+}
+
+/* As lq_live_of(); a queue without a type gets the default type of `live`. */
+static enum lq_status planned_in(const struct lq_topology *plan,
+                                 const struct lq_live *live,
+                                 struct lq_arena *arena, struct lq_live *out)
+{
+    if (lq_live_of(plan, arena, out) != LQ_OK) {
+        return LQ_NOMEM;
+    }
+    for (size_t i = 0; live->default_queue_type && i < plan->queue_count; ++i) {
+        if (!lq_queue_type_name(&plan->queues[i])) {
+            lq_live_queue(out, plan->queues[i].name)->type =
+                live->default_queue_type;
+        }
+    }
+    return LQ_OK;
+}
+
+enum lq_status lq_live_as_planned(const struct lq_topology *plan,
+                                  const struct lq_live *live,
+                                  struct lq_arena *arena, struct lq_live *out)
+{
+    const struct lq_live model =
+        lq_live_with_policies(live, plan->policies, plan->policy_count, arena);
+    struct lq_live planned;
+
+    init_like(out, &model, arena);
+    if (planned_in(plan, live, arena, &planned) != LQ_OK) {
+        return LQ_NOMEM;
+    }
+    for (size_t i = 0; i < plan->exchange_count; ++i) {
+        if (plan->exchanges[i].ownership != LQ_EXTERNAL) {
+            lq_live_add_planned_exchange(out, &plan->exchanges[i]);
+        }
+    }
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        const char *const name = plan->queues[i].name;
+
+        if (plan->queues[i].ownership != LQ_EXTERNAL) {
+            lq_arena_note(
+                arena, lq_live_add_queue(out, lq_live_queue(&planned, name)));
+        }
+    }
+    /* the plan does not know the types and arguments of external objects */
+    add_missing(out, live);
+    add_missing(out, &planned);
+    return lq_arena_status(arena, LQ_OK);
+}
+
+static void find_after(struct lq_transition *transition,
+                       const struct lq_topology *plan)
+{
+    const struct lq_live *const before = transition->before;
+    struct lq_arena *const arena = transition->arena;
+    struct lq_policy *const list =
+        lq_alloc_array(arena, transition->write_count, sizeof(*list));
+    struct lq_live planned;
+    struct lq_live all;
+
+    if (planned_in(plan, before, arena, &planned) != LQ_OK) {
+        return;
+    }
+    for (size_t i = 0; i < transition->write_count; ++i) {
+        list[i] = *transition->writes[i].wanted;
+    }
+    init_like(&all, before, arena);
+    add_missing(&all, before);
+    add_missing(&all, &planned);
+    transition->after =
+        lq_live_with_policies(&all, list, transition->write_count, arena);
+}
+
+/* A policy of some state, ready to match. */
+struct compiled_policy {
+    const struct lq_live_policy *policy;
+    struct lq_policy_write *write;
+    bool is_new;
+    struct lq_regex *pattern; /* NULL: it cannot be matched */
+};
+
+struct candidate_search {
+    struct lq_transition *transition;
+    struct lq_policies present;
+    /* struct compiled_policy; those of writes first */
+    struct lq_array compiled;
+    struct lq_pattern_index *index; /* of their patterns */
+    struct lq_array found; /* struct lq_candidate, of the current object */
+};
+
+static void compile(struct candidate_search *search,
+                    struct compiled_policy item)
+{
+    struct lq_arena *const arena = search->transition->arena;
+
+    if (item.policy) {
+        item.pattern = lq_regex_compile(item.policy->pattern, arena);
+        lq_array_add(&search->compiled, &item, arena);
+        lq_pattern_index_add(search->index,
+                             item.pattern ? item.policy->pattern : NULL);
+    }
+}
+
+static void compile_all(struct candidate_search *search)
+{
+    struct lq_transition *const transition = search->transition;
+    const struct lq_array *const present = &transition->before->policies;
+    const struct lq_map index =
+        lq_policy_index(transition->before, transition->arena);
+    struct lq_map written;
+
+    search->index = lq_pattern_index_new(
+        present->count + 2 * transition->write_count, transition->arena);
+    if (!search->index) {
+        return;
+    }
+    lq_map_init(&written, transition->arena);
+    for (size_t i = 0; i < transition->write_count; ++i) {
+        struct lq_policy_write *const write = &transition->writes[i];
+
+        write->replaced = lq_map_get(&index, write->wanted->name);
+        write->set_in = write->replaced_in = LQ_FINAL_STATE;
+        lq_array_init(&write->objects, sizeof(struct lq_affected *));
+        lq_map_keep(&written, write->wanted->name, write);
+        compile(search, (struct compiled_policy){
+                            lq_live_policy_of(write->wanted, transition->arena),
+                            write, true, NULL});
+        compile(search,
+                (struct compiled_policy){write->replaced, write, false, NULL});
+    }
+    for (size_t i = 0; i < present->count; ++i) {
+        const struct lq_live_policy *const policy =
+            lq_live_policy_at(present, i);
+
+        if (!lq_map_get(&written, policy->name)) {
+            compile(search, (struct compiled_policy){.policy = policy});
+        }
+    }
+}
+
+/* Adds the policies that may match an object, if one of a write is among them.
+ */
+static void match(struct candidate_search *search,
+                  const struct lq_affected *object)
+{
+    const struct lq_transition *const transition = search->transition;
+    const struct compiled_policy *const items = search->compiled.items;
+    const size_t *numbers = NULL;
+    const size_t count =
+        lq_pattern_index_find(search->index, object->name, &numbers);
+
+    for (size_t i = 0;
+         i < count && (items[numbers[i]].write || search->found.count > 0);
+         ++i) {
+        const struct compiled_policy *const item = &items[numbers[i]];
+        const enum lq_match found = lq_regex_match(item->pattern, object->name);
+        const enum lq_match applies =
+            found == LQ_MATCH_NO
+                ? LQ_MATCH_NO
+                : lq_policy_applies(transition->before, item->policy,
+                                    object->facts.target);
+
+        if (applies != LQ_MATCH_NO) {
+            lq_array_add(&search->found,
+                         &(struct lq_candidate){
+                             item->policy, item->write, item->is_new,
+                             applies == LQ_MATCH_YES && found == LQ_MATCH_YES},
+                         search->transition->arena);
+        }
+    }
+}
+
+/* Stores an object with its candidates, if it has any. */
+static void check_object(struct candidate_search *search, const char *name,
+                         enum lq_target target,
+                         const struct lq_live_arguments *arguments)
+{
+    struct lq_affected object = {
+        .name = name,
+        .facts = {.broker = lq_version_of(search->present.live->version),
+                  .target = target,
+                  .arguments = arguments,
+                  .policies_known = true}};
+    struct lq_arena *const arena = search->transition->arena;
+    const struct lq_candidate *found = NULL;
+
+    lq_array_init(&search->found, sizeof(struct lq_candidate));
+    match(search, &object);
+    if (search->found.count == 0) {
+        return;
+    }
+    lq_array_add(&search->found, &(struct lq_candidate){.certain = true},
+                 arena);
+    object.facts.in_force = lq_policies_find(&search->present, target, name);
+    object.candidates = found = search->found.items;
+    object.candidate_count = search->found.count;
+    struct lq_affected *kept = lq_clone(arena, &object, sizeof(object));
+    if (arena->failed) {
+        return;
+    }
+    lq_array_add(&search->transition->objects, &kept, arena);
+    for (size_t i = 0; found[i].write; ++i) {
+        if (i == 0 || found[i].write != found[i - 1].write) {
+            lq_array_add(&found[i].write->objects, &kept, arena);
+        }
+    }
+}
+
+enum lq_status lq_transition_init(struct lq_transition *transition,
+                                  const struct lq_topology *plan)
+{
+    const struct lq_live *const live = transition->before;
+    struct lq_arena *const arena = transition->arena;
+    struct candidate_search search = {.transition = transition};
+
+    lq_array_init(&transition->objects, sizeof(struct lq_affected *));
+    lq_array_init(&search.compiled, sizeof(struct compiled_policy));
+    lq_arena_note(arena, lq_policies_init(&search.present, live, arena));
+    compile_all(&search);
+    for (size_t i = 0; i < live->queues.count && !arena->failed; ++i) {
+        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
+
+        check_object(&search, queue->name, lq_target_of_type(queue->type),
+                     &queue->arguments);
+    }
+    /* the default exchange takes no policy */
+    for (size_t i = 0; i < live->exchanges.count && !arena->failed; ++i) {
+        if (*lq_live_exchange_at(live, i)->name) {
+            check_object(&search, lq_live_exchange_at(live, i)->name,
+                         LQ_TARGET_EXCHANGE,
+                         &lq_live_exchange_at(live, i)->arguments);
+        }
+    }
+    transition->after = *live;
+    if (transition->objects.count > 0) {
+        find_after(transition, plan);
+    }
+    return lq_arena_status(arena, LQ_OK);
+}
+
+static bool exists_in(const struct lq_candidate *candidate, size_t state)
+{
+    if (!candidate->write) {
+        return true;
+    }
+    return candidate->is_new ? candidate->write->set_in <= state
+                             : state < candidate->write->replaced_in;
+}
+
+static double priority_of(const struct lq_candidate *candidate)
+{
+    return candidate->policy ? candidate->policy->priority : -HUGE_VAL;
+}
+
+bool lq_may_be_in_force(const struct lq_affected *object,
+                        const struct lq_candidate *candidate, size_t state)
+{
+    bool may = exists_in(candidate, state);
+
+    for (size_t i = 0; may && i < object->candidate_count; ++i) {
+        const struct lq_candidate *const other = &object->candidates[i];
+
+        may = !other->certain || !exists_in(other, state) ||
+              priority_of(other) <= priority_of(candidate);
+    }
+    return may;
+}
+
+struct lq_queue_facts lq_facts_under(const struct lq_affected *object,
+                                     const struct lq_candidate *candidate)
+{
+    struct lq_queue_facts facts = object->facts;
+
+    facts.in_force.policy = (struct lq_winner){.policy = candidate->policy};
+    return facts;
+}

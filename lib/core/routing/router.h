@@ -1,0 +1,60 @@
+/* Predicts which queues a message reaches when it is sent to an exchange. */
+#ifndef LQ_GRAPH_ROUTER_H
+#define LQ_GRAPH_ROUTER_H
+
+#include "core/routing/topic.h"
+
+struct lq_router;
+
+/* A queue that a message reaches, or may reach. */
+struct lq_destination {
+    const struct lq_live_queue *queue;
+    const struct lq_live_binding
+        *binding; /* the last; NULL: default exchange */
+    bool certain; /* false: it depends on the message */
+};
+
+struct lq_routing {
+    const struct lq_destination *items; /* each queue once, by name */
+    size_t count;
+    enum lq_match routed; /* whether the message reaches any queue */
+    bool partial;         /* it may also reach queues that are not listed */
+};
+
+/* Indexes the bindings. Borrows its arguments. NULL: out of memory. */
+struct lq_router *lq_router_new(const struct lq_live *live,
+                                const struct lq_policies *policies,
+                                struct lq_arena *arena);
+
+/*
+ * Follows the default exchange, direct, topic and fanout exchanges, bindings
+ * between exchanges, and alternate exchanges. What headers or a plugin decide
+ * is not certain. The result is valid until the next call.
+ *
+ * All calls together take linear time: once they have examined many times as
+ * many bindings as there are, routes with a wide fan-out become partial.
+ */
+struct lq_routing lq_router_route(struct lq_router *router,
+                                  const char *exchange,
+                                  struct lq_routing_key key);
+
+/* The exchanges that the last route may pass, from 0; NULL after them. */
+const char *lq_router_passed(const struct lq_router *router, size_t index);
+
+/* The alternate exchange in force for an exchange, or NULL. */
+const char *lq_router_alternate(const struct lq_router *router,
+                                const char *exchange);
+
+/* The keys of the messages that can pass a binding. */
+struct lq_routing_key lq_binding_keys(const struct lq_router *router,
+                                      const struct lq_live_binding *binding);
+
+/*
+ * Returns the key of a binding from a direct exchange that has wildcards and
+ * would match if the exchange were a topic exchange, or NULL.
+ */
+const char *lq_router_literal_wildcard(struct lq_router *router,
+                                       const char *exchange,
+                                       struct lq_routing_key key);
+
+#endif

@@ -1,0 +1,530 @@
+#include "messages/dlq/preflight.h"
+
+#include "core/base/quantity.h"
+#include "core/base/shell.h"
+#include "core/base/text.h"
+#include "messages/transfer/inspect.h"
+#include "messages/transfer/room.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#define UNPACED_MOST 100       /* messages that need no rate */
+#define SUGGESTED_RATE 50      /* messages a second */
+#define ADDED_HEADER_BYTES 128 /* by a replay, rounded up */
+
+/* The session counts refusals, so that the checks can go on. */
+#define REFUSE(job, ...)                                                       \
+    (void)lq_session_refuse_unless(&(job)->session, __VA_ARGS__)
+
+static struct lq_arena *arena_of(const struct lq_dlq_job *job)
+{
+    return job->session.diags->arena;
+}
+
+static const char *counted(const struct lq_dlq_job *job, uint64_t messages)
+{
+    return lq_counted(arena_of(job), messages, "message");
+}
+
+/* Completes an option that leaves `count` messages; NULL if it cannot work. */
+static const char *fewer(const struct lq_dlq_job *job, const char *option,
+                         uint64_t count)
+{
+    if (count == 0 || lq_job_has_list(job) || job->verb != LQ_VERB_REPLAY) {
+        return NULL;
+    }
+    return job->options.expected
+               ? lq_format(arena_of(job), "%s --expect %" PRIu64, option, count)
+               : option;
+}
+
+static const char *limit_to(const struct lq_dlq_job *job, uint64_t count)
+{
+    return fewer(job, lq_format(arena_of(job), "--limit %" PRIu64, count),
+                 count);
+}
+
+static void check_count(struct lq_dlq_job *job, size_t count)
+{
+    const size_t *const expected = job->options.expected;
+
+    if (expected && *expected != count &&
+        *expected != count + job->result->done_before) {
+        const char *const option =
+            lq_format(arena_of(job), "--expect %zu", count);
+
+        REFUSE(job, option,
+               "found %s instead of %zu: see what changed, then use '%s'",
+               counted(job, count), *expected, option);
+    }
+}
+
+static void check_messages(struct lq_dlq_job *job, size_t count)
+{
+    if (job->refused > 0 && !job->options.skip_refused) {
+        const char *const words = lq_admission_words(job->reason);
+        const char *const colon = strstr(words, ": ");
+        const char *const skip =
+            fewer(job, "--skip-refused", count - job->refused);
+        const char *const option = skip ? skip : "--allow-refused";
+
+        REFUSE(job, job->allow_refused ? NULL : option,
+               "%zu of %s would be refused again, the first because %s; "
+               "'--skip-refused' leaves %s; if the consumer does "
+               "not use Lily, '--allow-refused' replays %s",
+               job->refused, counted(job, count), colon ? colon + 2 : words,
+               job->refused == 1 ? "it where it is" : "them where they are",
+               lq_it_or_them(job->refused));
+    }
+    if (job->worn > 0) {
+        REFUSE(job,
+               lq_format(arena_of(job), "--max-replays %" PRIu64,
+                         job->most_replays + 1),
+               "%zu of %s failed again after %s or more, so something else is "
+               "wrong; '--max-replays' sets the limit",
+               job->worn, counted(job, count),
+               lq_counted(arena_of(job), lq_job_max_replays(job), "replay"));
+    }
+    if (job->named > 1) {
+        REFUSE(
+            job, limit_to(job, 1),
+            "%zu of %zu messages would get the same x-lily-event-id, and a "
+            "consumer that knows its events takes only one of them; '--limit "
+            "1' replays one at a time",
+            job->named, count);
+    }
+}
+
+static const char *duration(const struct lq_dlq_job *job, uint64_t millis)
+{
+    return millis < 120000
+               ? lq_counted(arena_of(job), millis / 1000, "second")
+               : lq_counted(arena_of(job), millis / 60000, "minute");
+}
+
+static void check_pace(struct lq_dlq_job *job, size_t count)
+{
+    struct lq_pace pace = lq_job_pace(job);
+    const uint64_t millis = lq_pace_millis(&pace, count);
+    const uint64_t hold = lq_queue_hold_millis(&job->queue);
+    const uint64_t needed =
+        (uint64_t)count * 2000 / (hold + 1) + 1; /* for half of it */
+    const uint64_t rate = lq_max(needed, SUGGESTED_RATE);
+    const char *const option =
+        lq_format(arena_of(job), "--rate %" PRIu64 "/s", rate);
+
+    if (count > UNPACED_MOST && pace.per_second <= 0 && !job->options.unpaced) {
+        REFUSE(job, option,
+               "%s at once may overload the consumers: set a pace, such as "
+               "'%s', or use '--rate max'",
+               counted(job, count), option);
+    }
+    pace.per_second = (double)rate;
+    if (millis > hold) {
+        REFUSE(job, lq_pace_millis(&pace, count) <= hold ? option : NULL,
+               "%s would take %s at that pace, but may take only %s, as "
+               "the consumer timeout is %s: use a higher '--rate', no "
+               "'--canary', or '--limit' to replay fewer",
+               counted(job, count), duration(job, millis), duration(job, hold),
+               duration(job, job->queue.consumer_timeout_millis));
+    }
+}
+
+static void report_fan_out(struct lq_dlq_job *job,
+                           const struct lq_destination *other)
+{
+    if (job->verb == LQ_VERB_RESTORE) {
+        lq_warning(
+            job->session.diags, NULL,
+            "'%s' gets the messages as well: it is bound to exchange '%s'",
+            other->queue->name, other->binding->source);
+    } else if (!job->options.allow_fan_out) {
+        REFUSE(
+            job, "--allow-fan-out",
+            "queue '%s' would get the messages as well: it is bound to "
+            "exchange '%s' with the key '%s'; '--allow-fan-out' permits that",
+            other->queue->name, other->binding->source,
+            other->binding->routing_key);
+    }
+}
+
+/* Checks where the exchange and the routing key of an entry lead. */
+static void check_bindings(struct lq_dlq_job *job,
+                           const struct lq_target_queue *target)
+{
+    const struct lq_run *const run = &job->run;
+    const struct lq_routing routing =
+        lq_router_route(job->targets->graph->router, run->exchange,
+                        LQ_EXACT_KEY(run->routing_key));
+    const bool known = lq_live_has(&job->session.live, LQ_LIVE_HAS_BINDINGS);
+    bool bound = !known;
+
+    for (size_t i = 0; i < routing.count; ++i) {
+        if (lq_str_equal(routing.items[i].queue->name, target->queue)) {
+            bound = true;
+        } else if (routing.items[i].binding) {
+            report_fan_out(job, &routing.items[i]);
+        }
+    }
+    if (known && routing.partial && job->verb == LQ_VERB_REPLAY &&
+        !job->options.allow_fan_out) {
+        REFUSE(job, "--allow-fan-out",
+               "exchange '%s' may route the messages to other queues as well, "
+               "such as an exclusive one; '--allow-fan-out' permits that",
+               run->exchange);
+    }
+    if (!bound) {
+        REFUSE(job, NULL,
+               "queue '%s' would get no messages: it is not bound to exchange "
+               "'%s' with the key '%s'; run 'lilyq apply'",
+               target->queue, run->exchange, run->routing_key);
+    }
+}
+
+static void check_consumers(struct lq_dlq_job *job,
+                            const struct lq_target_queue *target)
+{
+    const struct lq_queue_node *const node = target->node;
+
+    if (job->verb != LQ_VERB_REPLAY || target->info.stats.consumers > 0) {
+        return;
+    }
+    ++job->result->no_consumer;
+    if (node && !node->out && node->ttl >= 0 &&
+        node->ttl <= LQ_EXPIRY_HORIZON_MILLIS) {
+        REFUSE(job, NULL,
+               "queue '%s' has no consumer, and deletes messages after %" PRId64
+               " ms: start a consumer first",
+               target->queue, node->ttl);
+    } else if (!job->options.allow_no_consumer) {
+        REFUSE(job, "--allow-no-consumer",
+               "queue '%s' has no consumer, so the messages would only wait "
+               "there; '--allow-no-consumer' permits that",
+               target->queue);
+    }
+}
+
+/* A message that fails again must reach a queue. */
+static void check_second_failure(struct lq_dlq_job *job,
+                                 const struct lq_target_queue *target)
+{
+    if (target->rekeyed > 0 && target->denial) {
+        lq_warning(job->session.diags, NULL,
+                   "messages for queue '%s' cannot keep their routing key, "
+                   "which its dead-letter exchange may need: %s",
+                   target->queue, target->denial);
+    }
+    if (target->unroutable == 0 || job->allow_unroutable) {
+        return;
+    }
+    if (!target->relies_on_dlx && !target->denial && !job->to_queue) {
+        lq_warning(job->session.diags, NULL,
+                   "exchange '%s' would drop messages that are rejected in "
+                   "queue '%s' with the key '%s'",
+                   target->node->exchange, target->queue,
+                   target->unroutable_key);
+    } else {
+        REFUSE(job, "--allow-unroutable",
+               "of %s for queue '%s', exchange '%s' would drop those that fail "
+               "again: bind a queue to it with the key '%s', or accept that "
+               "with '--allow-unroutable'",
+               counted(job, target->unroutable), target->queue,
+               target->node->exchange, target->unroutable_key);
+    }
+}
+
+static struct lq_count bytes_in(const struct lq_target_queue *target)
+{
+    const struct lq_live_queue *const live =
+        target->node ? target->node->queue : NULL;
+    const bool counted = live && live->counted;
+
+    return lq_room_used(target->info.stats.ready, counted ? live->messages : 0,
+                        counted ? live->bytes : 0);
+}
+
+/* Returns how the messages exceed a limit, or NULL; `*fit` of them do fit. */
+static const char *find_excess(const struct lq_dlq_job *job,
+                               const struct lq_target_queue *target,
+                               uint64_t *fit)
+{
+    const struct lq_queue_limits *const limits = &target->info.limits;
+    const uint64_t ready = target->info.stats.ready;
+    const struct lq_count used = bytes_in(target);
+    /* quorum queues may count the properties too */
+    const uint64_t bytes =
+        target->body_bytes +
+        (limits->quorum && limits->drops_head
+             ? target->property_bytes + target->messages * ADDED_HEADER_BYTES
+             : 0);
+
+    if (ready + target->messages > limits->messages) {
+        *fit = limits->messages > ready ? limits->messages - ready : 0;
+        return lq_format(arena_of(job), "has room for %s, not for %zu",
+                         counted(job, *fit), target->messages);
+    }
+    if (used.value + bytes > limits->bytes) {
+        return lq_format(arena_of(job),
+                         "has no room for %" PRIu64 " more bytes", bytes);
+    }
+    return limits->drops_head && limits->bytes != LQ_UNLIMITED && !used.known
+               ? "may be near its byte limit, which only current statistics of "
+                 "the management API show"
+               : NULL;
+}
+
+static void check_room(struct lq_dlq_job *job,
+                       const struct lq_target_queue *target)
+{
+    const struct lq_queue_limits *const limits = &target->info.limits;
+    const bool replays = job->verb == LQ_VERB_REPLAY;
+    uint64_t fit = 0;
+    const char *const excess = find_excess(job, target, &fit);
+
+    if (!excess) {
+        return;
+    }
+    if (limits->drops_head) {
+        REFUSE(job, limit_to(job, fit),
+               "queue '%s' %s, and drops its oldest messages when full%s",
+               target->queue, excess,
+               replays ? "; '--limit' replays fewer" : "");
+    } else if (job->options.continues && !limits->quorum) {
+        /* a bucket confirms what a full classic queue drops after the delay */
+        REFUSE(job, limit_to(job, fit),
+               "queue '%s' has no room for %s, and with '--continue' they pass "
+               "retry buckets, which cannot wait for room; '--limit' replays "
+               "fewer",
+               target->queue, counted(job, target->messages));
+    } else if (replays && !job->options.wait_for_room) {
+        REFUSE(job,
+               target->info.stats.consumers > 0 ? "--wait-for-room"
+                                                : limit_to(job, fit),
+               "queue '%s' %s; '--wait-for-room' waits while it is full, "
+               "'--limit' replays fewer",
+               target->queue, excess);
+    }
+}
+
+static void check_target(struct lq_dlq_job *job,
+                         const struct lq_target_queue *target)
+{
+    if (!target->info.stats.exists) {
+        REFUSE(job, NULL, "the broker has no queue '%s': run 'lilyq apply'",
+               target->queue);
+        return;
+    }
+    if (target == job->targets->planned && job->targets->graph) {
+        check_bindings(job, target);
+    }
+    check_consumers(job, target);
+    check_second_failure(job, target);
+    check_room(job, target);
+}
+
+/*
+ * A quorum queue without a leader answers a declare with 0. Where a wrong
+ * length would push messages out, the management API must confirm it.
+ */
+static enum lq_status confirm_length(struct lq_dlq_job *job,
+                                     struct lq_target_queue *target)
+{
+    const struct lq_queue_limits *const limits = &target->info.limits;
+    struct lq_depth depth = lq_depth_of(target->queue);
+    enum lq_status status = LQ_OK;
+
+    if (!target->node || lq_stats_are_proven(&target->info.stats) ||
+        !limits->quorum || !limits->drops_head ||
+        (limits->messages == LQ_UNLIMITED && limits->bytes == LQ_UNLIMITED)) {
+        return LQ_OK;
+    }
+    status = lq_depth_wait(&job->session, &depth, 1, LQ_DEPTH_DECIDED);
+    target->info.stats.ready = depth.total.value;
+    if (status == LQ_OK && !depth.total.known) {
+        REFUSE(job, NULL,
+               "queue '%s' drops its oldest messages when full, and its length "
+               "is unknown: try again when it has a leader",
+               target->queue);
+    }
+    return status;
+}
+
+static void warn_unchecked(const struct lq_dlq_job *job)
+{
+    const struct lq_queue_graph *const graph = job->targets->graph;
+
+    if (job->targets->planned && job->verb == LQ_VERB_REPLAY &&
+        !job->options.allow_fan_out &&
+        !(graph && lq_live_has(graph->live, LQ_LIVE_HAS_BINDINGS))) {
+        lq_warning(
+            job->session.diags, NULL,
+            "AMQP does not show bindings, so other queues may get the messages "
+            "as well, or instead; to check that, use '--management-url'");
+    } else if (!job->targets->planned &&
+               !(graph && lq_live_has(graph->live, LQ_LIVE_HAS_POLICIES))) {
+        lq_warning(job->session.diags, NULL,
+                   "cannot check whether a length limit makes a destination "
+                   "drop messages: %s",
+                   graph ? "this user sees no policies"
+                         : "only '--management-url' shows policies");
+    }
+}
+
+static enum lq_status verdict(const struct lq_dlq_job *job)
+{
+    return lq_arena_status(arena_of(job),
+                           job->session.refused > 0 ? LQ_REFUSED : LQ_OK);
+}
+
+/* Where no message has an origin, suggests the likely queue and checks it. */
+static enum lq_status refuse_unreturned(struct lq_dlq_job *job)
+{
+    const struct lq_target_queue *const left = job->targets->first;
+    const size_t limit = job->options.letters->limit;
+    struct lq_target_queue likely = {
+        .node = lq_routing_guess(job->graph, job->queue.name),
+        .messages =
+            limit > 0 && limit < left->messages ? limit : left->messages};
+    enum lq_status status = LQ_OK;
+
+    if (!likely.node || left->next || left->obstacle != LQ_OBSTACLE_UNKNOWN) {
+        return lq_session_refuse(&job->session,
+                                 "no matching message can be returned");
+    }
+    likely.queue = likely.node->queue->name;
+    REFUSE(job,
+           lq_format(arena_of(job), "--to-queue %s",
+                     lq_shell_quoted(arena_of(job), likely.queue)),
+           "no matching message can be returned; check whether they belong in "
+           "queue '%s'",
+           likely.queue);
+    check_count(job, likely.messages);
+    check_pace(job, likely.messages);
+    status = lq_queue_info_read(&job->session, likely.queue, LQ_QUORUM,
+                                &likely.info);
+    if (status == LQ_OK) {
+        check_target(job, &likely);
+    }
+    return lq_worse(status, LQ_REFUSED);
+}
+
+enum lq_status lq_preflight(struct lq_dlq_job *job)
+{
+    const size_t count = job->browse.chosen.count;
+    enum lq_status status = LQ_OK;
+
+    if (count == 0 && job->targets &&
+        job->targets->left.count + job->refused > 0) {
+        return refuse_unreturned(job);
+    }
+    if (job->verb == LQ_VERB_REPLAY && job->result->missing > 0 &&
+        job->result->missing == job->result->selected) {
+        return lq_session_refuse(&job->session,
+                                 "queue '%s' has none of the selected messages",
+                                 job->queue.name);
+    }
+    check_count(job, count);
+    if (count == 0 || !job->targets) {
+        return verdict(job);
+    }
+    if (job->verb == LQ_VERB_REPLAY) {
+        check_messages(job, count);
+        check_pace(job, count);
+    }
+    job->result->no_consumer = 0;
+    for (struct lq_target_queue *at = job->targets->first;
+         at && status == LQ_OK; at = at->next) {
+        if (lq_target_is_used(at)) {
+            status = confirm_length(job, at);
+            check_target(job, at);
+        }
+    }
+    if (job->session.refused == 0) {
+        warn_unchecked(job);
+    }
+    return lq_worse(status, verdict(job));
+}
+
+/* How many messages will match; 0 if only reading them shows that. */
+static size_t predict_count(const struct lq_dlq_job *job)
+{
+    static const struct lq_filters none;
+    const struct lilyq_letters *const asked = job->options.letters;
+    const size_t ready = (size_t)job->queue.stats.ready;
+
+    if (lq_job_has_list(job) || job->options.skip_refused || asked->event_ids ||
+        asked->codes || asked->reasons || asked->kinds ||
+        asked->schema_versions || asked->before || asked->after ||
+        asked->min_attempt > 0 || asked->match ||
+        memcmp(&job->filters, &none, sizeof(none)) != 0) {
+        return 0;
+    }
+    return asked->limit > 0 && asked->limit < ready ? asked->limit : ready;
+}
+
+bool lq_preflight_takes_all(const struct lq_dlq_job *job)
+{
+    return predict_count(job) == job->queue.stats.ready;
+}
+
+/* The queues that dead-letter into this one are the likely destinations. */
+static enum lq_status check_likely_targets(struct lq_dlq_job *job)
+{
+    const struct lq_queue_node *const dlq =
+        job->graph ? lq_graph_node(job->graph, job->queue.name) : NULL;
+    enum lq_status status = LQ_OK;
+
+    for (const struct lq_queue_edge *edge = dlq ? dlq->in : NULL;
+         edge && status == LQ_OK && job->result->no_consumer == 0;
+         edge = edge->next_in) {
+        struct lq_target_queue likely = {.queue = edge->from->queue->name};
+
+        if (edge->from->purpose == LQ_PURPOSE_WORK &&
+            edge->from->queue->exclusive != LQ_LIVE_YES) {
+            status = lq_queue_stats_read(&job->session, likely.queue,
+                                         &likely.info.stats);
+        }
+        if (likely.info.stats.exists) {
+            check_consumers(job, &likely);
+        }
+    }
+    return status;
+}
+
+enum lq_status lq_preflight_unread(struct lq_dlq_job *job)
+{
+    const size_t count = predict_count(job);
+    const struct lq_target_queue *const known =
+        job->targets ? job->targets->first : NULL;
+    const bool is_costly = job->queue.cost.kind == LQ_COST_SPENT ||
+                           (job->queue.limits.bytes != LQ_UNLIMITED &&
+                            lq_copies_may_displace(&job->queue));
+    const bool is_due =
+        count > 0 && (is_costly || job->to_queue || !job->targets);
+    enum lq_status status = LQ_OK;
+
+    if (!is_due && job->session.refused == 0) {
+        return LQ_OK;
+    }
+    if (count > 0 && (known || !job->targets)) {
+        job->report->chosen = count;
+        check_count(job, count);
+    }
+    if (!job->targets) {
+        return verdict(job);
+    }
+    if (known && known->obstacle == LQ_OBSTACLE_NONE) {
+        struct lq_target_queue target = *known;
+
+        target.messages = count;
+        check_target(job, &target);
+    }
+    /* without a known target, some messages may turn out to have none */
+    check_pace(job, !known && job->options.expected ? *job->options.expected
+                                                    : count);
+    if (!known && job->session.refused > 0) {
+        status = check_likely_targets(job);
+    }
+    return lq_worse(status, verdict(job));
+}

@@ -1,0 +1,258 @@
+#include "messages/dlq/replay.h"
+
+#include "messages/transfer/mover.h"
+#include "messages/transfer/republish.h"
+
+#define FEW 100 /* letters that go at once */
+/* With more to confirm, a channel of RabbitMQ 3.10 takes a third more of the
+   processor's time for each letter, and none is faster. */
+#define FLIGHT 256
+
+/* A replay or restore under way. */
+struct replaying {
+    struct lq_dlq_job *job;
+    struct lq_mover move;
+    struct lq_browse watcher; /* sees what comes back */
+    size_t bounces;
+    uint64_t earlier; /* messages ahead of those that can come back now */
+};
+
+bool lq_replay_build(const struct lq_dlq_job *job, size_t held,
+                     const struct lq_message *message, struct lq_arena *arena,
+                     struct lq_message *out)
+{
+    const struct lq_republish how = {.user = job->how.user,
+                                     .drop_expiration = true};
+    const struct lq_target_route *const route =
+        lq_targets_route(job->targets, held);
+    bool built = false;
+
+    if (job->verb == LQ_VERB_REPLAY) {
+        built = lq_replay_message(&job->how, message, arena, out);
+    } else {
+        *out = *message;
+        out->exchange = lq_bytes_of(job->logical->dead_letter_exchange);
+        out->routing_key = lq_bytes_of(job->logical->dead_letter_routing_key);
+        built = lq_republish(&how, out, arena);
+    }
+    if (route) {
+        out->exchange = lq_bytes_of(route->exchange);
+        out->routing_key = lq_bytes_of(route->key);
+    }
+    return built;
+}
+
+static enum lq_status make(void *data, size_t letter, struct lq_arena *scratch,
+                           struct lq_message *out)
+{
+    const struct replaying *const replay = data;
+    struct lq_message held;
+    const enum lq_status status =
+        lq_task_read(&replay->job->tasks, letter, &held);
+
+    if (status != LQ_OK) {
+        return status;
+    }
+    /* the letter lives until the next is read */
+    held.body.at = (const uint8_t *)lq_copy(scratch, (const char *)held.body.at,
+                                            held.body.length);
+    if (!held.body.at) {
+        return LQ_NOMEM;
+    }
+    /* what is malformed was refused before */
+    return lq_replay_build(replay->job, replay->job->tasks.items[letter].held,
+                           &held, scratch, out)
+               ? LQ_OK
+               : LQ_NOMEM;
+}
+
+static enum lq_status note(void *data, enum lq_outcome outcome, size_t first,
+                           size_t count)
+{
+    static const enum lq_fate fates[] = {
+        [LQ_OUTCOME_PENDING] = LQ_FATE_INTENDED,
+        [LQ_OUTCOME_CONFIRMED] = LQ_FATE_CONFIRMED,
+        [LQ_OUTCOME_RETURNED] = LQ_FATE_RETURNED,
+        [LQ_OUTCOME_NACKED] = LQ_FATE_NACKED,
+        [LQ_OUTCOME_DOUBTFUL] = LQ_FATE_DOUBTFUL,
+        [LQ_OUTCOME_UNPUBLISHED] = LQ_FATE_LEFT,
+    };
+    const struct replaying *const replay = data;
+
+    return lq_task_note(&replay->job->tasks, fates[outcome], first, count);
+}
+
+static enum lq_status sync(void *data)
+{
+    const struct replaying *const replay = data;
+
+    return lq_ledger_sync(replay->job->tasks.ledger);
+}
+
+static enum lq_status acknowledge(void *data, size_t first, size_t count)
+{
+    const struct replaying *const replay = data;
+
+    return lq_task_ack(&replay->job->tasks, first, count);
+}
+
+static enum lq_status count_bounce(void *data, const struct lq_message *message,
+                                   enum lq_choice *out)
+{
+    struct replaying *const replay = data;
+
+    if (replay->earlier > 0) {
+        --replay->earlier;
+    } else {
+        replay->bounces += lq_replay_is_of_run(message, replay->job->run.id);
+    }
+    *out = LQ_CHOICE_PASS;
+    return LQ_OK;
+}
+
+/* Reads new dead letters, and counts those of this run. */
+static enum lq_status watch(void *data, size_t *bounces)
+{
+    struct replaying *const replay = data;
+    enum lq_status status = lq_browse_keepalive(&replay->job->browse);
+
+    if (status == LQ_OK && replay->watcher.consumer) {
+        status = lq_browse_keepalive(&replay->watcher);
+    }
+    *bounces = replay->bounces;
+    return status;
+}
+
+/* Follows the dead-letter queue on a connection of its own. */
+static enum lq_status begin_watch(struct replaying *replay)
+{
+    struct lq_dlq_job *const job = replay->job;
+    struct lq_session *const session = &job->session;
+    struct lq_queue_stats unread = {.ready = 0};
+    /* earlier runs had the same id, and may have left bounces */
+    enum lq_status status =
+        job->resume.recorded > 0
+            ? lq_queue_stats_read(session, job->queue.name, &unread)
+            : LQ_OK;
+
+    if (status != LQ_OK) {
+        return status;
+    }
+    replay->earlier = unread.ready;
+    replay->watcher = (struct lq_browse){.session = session,
+                                         .queue = &job->queue,
+                                         .choose = count_bounce,
+                                         .data = replay};
+    status = lq_consumer_open(&session->connection, session->diags,
+                              &replay->watcher.consumer);
+    return status == LQ_OK ? lq_browse_follow(&replay->watcher) : status;
+}
+
+static enum lq_status move(struct lq_dlq_job *job, struct lq_mover_counts *out)
+{
+    static const struct lq_mover_callbacks replays = {make, note, sync,
+                                                      acknowledge, watch};
+    static const struct lq_mover_callbacks restores = {make, note, sync, NULL,
+                                                       watch};
+    struct lq_session *const session = &job->session;
+    struct lilyq_dlq_report *const report = job->report;
+    const struct lq_pace pace = lq_job_pace(job);
+    struct replaying replay = {.job = job,
+                               .move = {.callbacks = job->verb == LQ_VERB_REPLAY
+                                                         ? &replays
+                                                         : &restores,
+                                        .data = &replay,
+                                        .hooks = session->hooks,
+                                        .arena = session->diags->arena,
+                                        .count = job->tasks.count,
+                                        .pace = pace}};
+    enum lq_status status = LQ_OK;
+
+    replay.move.pace.flight = FLIGHT;
+    /* only then can messages be back before the last one has gone */
+    if (job->verb == LQ_VERB_REPLAY &&
+        (pace.per_second > 0 || pace.canary > 0 || pace.wait_for_room ||
+         job->tasks.count > FEW)) {
+        status = begin_watch(&replay);
+    }
+    if (status == LQ_OK) {
+        status = lq_publisher_open(&session->connection, session->diags,
+                                   &replay.move.publisher);
+    }
+    if (status == LQ_OK) {
+        status = lq_mover_run(&replay.move);
+    }
+    lq_publisher_close(replay.move.publisher);
+    *out = replay.move.counts;
+    report->stop = replay.move.stop;
+    report->words = replay.move.reason;
+    report->done += out->acked;
+    report->doubtful = out->doubtful;
+    report->doubled = out->confirmed - out->acked;
+    report->bounces = out->bounces;
+    return replay.watcher.consumer
+               ? lq_worse(status,
+                          lq_browse_adopt(&job->browse, &replay.watcher))
+               : status;
+}
+
+/*
+ * Lets go of the letters that the earlier run moved, and whose acknowledgement
+ * was lost; the tasks that are left are those to replay.
+ */
+static enum lq_status finish_moved(struct lq_dlq_job *job)
+{
+    struct lq_tasks *const tasks = &job->tasks;
+    const size_t count = tasks->count;
+    enum lq_status status = LQ_OK;
+
+    tasks->count = 0;
+    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
+        if (lq_resume_is_moved(&job->resume, tasks->items[i].noted)) {
+            status = lq_browse_ack(&job->browse, tasks->items[i].held, 1);
+            ++job->report->done;
+        } else {
+            tasks->items[tasks->count++] = tasks->items[i];
+        }
+    }
+    return status;
+}
+
+enum lq_status lq_replay_run(struct lq_dlq_job *job)
+{
+    struct lq_session *const session = &job->session;
+    const struct lq_target_queue *const target = job->targets->planned;
+    /* A confirm does not say which queue took a message. Where the bindings are
+       not known, a target without consumers shows it by its length. */
+    const bool counts = target && !session->surveyed && !job->options.continues;
+    struct lq_queue_stats before = {.exists = false};
+    struct lq_queue_stats after = {.exists = false};
+    struct lq_mover_counts moved = {0};
+    enum lq_status status = lq_job_has_list(job) && job->verb == LQ_VERB_REPLAY
+                                ? finish_moved(job)
+                                : LQ_OK;
+
+    if (status == LQ_OK) {
+        status = lq_targets_declare(job->targets);
+    }
+    if (status == LQ_OK && counts) {
+        status = lq_queue_stats_read(session, target->queue, &before);
+    }
+    if (status == LQ_OK) {
+        status = move(job, &moved);
+    }
+    if (status == LQ_OK && counts && before.consumers == 0) {
+        status = lq_queue_stats_read(session, target->queue, &after);
+    }
+    if (counts && after.exists && after.consumers == 0 &&
+        after.ready <= before.ready && moved.confirmed > 0) {
+        lq_warning(
+            session->diags, NULL,
+            "queue '%s' has not grown, and has no consumer: the messages "
+            "probably went to another queue or an alternate exchange instead",
+            target->queue);
+        job->report->to = lq_format(session->diags->arena, "exchange '%s'",
+                                    lq_job_shown(job, job->run.exchange));
+    }
+    return status;
+}

@@ -1,0 +1,48 @@
+/* What the management API shows about the routes of a session's vhost. */
+#ifndef LQ_DLQ_ROUTING_H
+#define LQ_DLQ_ROUTING_H
+
+#include "core/routing/graph.h"
+#include "messages/format/letter.h"
+#include "messages/transfer/session.h"
+
+/*
+ * Gives the session its `graph`, unless it has one or lacks the API. LQ_OK or
+ * LQ_NOMEM.
+ */
+enum lq_status lq_routing_open(struct lq_session *session) LQ_CHECK;
+
+/* Whether a route is known to reach that queue alone. `graph` may be NULL. */
+bool lq_routing_reaches_only(const struct lq_queue_graph *graph,
+                             const char *exchange, const char *key,
+                             const char *queue);
+
+/*
+ * Reads a message of a dead-letter queue; `origin_header` may be NULL. Then
+ * completes and checks its origin by the topology: follows a recorded route or
+ * a waiting queue, and compares how the message got into that queue. The queue
+ * may remain unknown, or become so by a conflict. Lily records nothing: its
+ * messages in "Q.dlq.v2" are from Q. The origin may then point into `logical`
+ * or into `graph`, which may be NULL.
+ */
+void lq_routing_read(const struct lq_queue_graph *graph,
+                     const struct lq_logical *logical,
+                     const char *origin_header,
+                     const struct lq_message *message, struct lq_letter *out);
+
+/*
+ * A queue to suggest for messages without an origin: the one that `dlq` is
+ * named after, or the only work queue. NULL: there is none, or no `graph`.
+ */
+const struct lq_queue_node *lq_routing_guess(const struct lq_queue_graph *graph,
+                                             const char *dlq);
+
+/* An AMQP short string, terminated. */
+struct lq_short_text {
+    char text[UINT8_MAX + 1];
+};
+
+/* Longer input is cut. */
+struct lq_short_text lq_short_text_of(struct lq_bytes bytes);
+
+#endif

@@ -1,0 +1,604 @@
+#include "messages/dlq/targets.h"
+
+#include "core/base/buffer.h"
+#include "core/base/sha256.h"
+#include "core/base/text.h"
+#include "core/model/names.h"
+#include "messages/dlq/access.h"
+#include "messages/dlq/queue.h"
+#include "messages/format/digest.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define HANDLING_MILLIS 5000
+#define WARNINGS_MAX 20 /* about messages that are not returned */
+/* A passive declare finds these pseudo-queues, but they store nothing. */
+#define DIRECT_REPLY_TO "amq.rabbitmq.reply-to"
+
+static const struct {
+    const char *code;
+    const char *text; /* follows the name of the queue, if there is one */
+} obstacles[] = {
+    [LQ_OBSTACLE_UNKNOWN] = {"unknown", "the origin is unknown"},
+    [LQ_OBSTACLE_AMBIGUOUS] = {"ambiguous",
+                               "the headers name an exchange, but no queue"},
+    [LQ_OBSTACLE_MALFORMED] = {"malformed", "the headers are malformed"},
+    [LQ_OBSTACLE_CONFLICT] = {"ambiguous", "the origin is either "},
+    [LQ_OBSTACLE_MISSING] = {"missing", "does not exist"},
+    [LQ_OBSTACLE_EXCLUSIVE] = {"exclusive",
+                               "is exclusive to another connection"},
+    [LQ_OBSTACLE_SOURCE] = {"source", "is the dead-letter queue itself"},
+};
+
+const char *lq_obstacle_code(enum lq_obstacle obstacle)
+{
+    return obstacles[obstacle].code;
+}
+
+static struct lq_arena *arena_of(const struct lq_targets *targets)
+{
+    return targets->session->diags->arena;
+}
+
+void lq_targets_init(struct lq_targets *targets, struct lq_session *session,
+                     const char *source)
+{
+    *targets = (struct lq_targets){.session = session,
+                                   .graph = session->graph,
+                                   .source = source,
+                                   .end = &targets->first};
+    lq_map_init(&targets->by_name, arena_of(targets));
+    lq_map_init(&targets->conflicts, arena_of(targets));
+    lq_map_init(&targets->denials, arena_of(targets));
+    lq_map_init(&targets->texts, arena_of(targets));
+    lq_array_init(&targets->routes, sizeof(struct lq_target_route));
+    lq_array_init(&targets->left, sizeof(struct lq_left_message));
+}
+
+/* Returns a lasting copy; "" when out of memory. */
+static const char *intern(struct lq_targets *targets, struct lq_bytes bytes)
+{
+    const struct lq_short_text given = lq_short_text_of(bytes);
+    char *text = lq_map_get(&targets->texts, given.text);
+
+    if (!text) {
+        text = lq_copy(arena_of(targets), given.text, strlen(given.text));
+        text = text ? lq_map_keep(&targets->texts, text, text) : NULL;
+    }
+    return text ? text : "";
+}
+
+/* NULL: out of memory. */
+static struct lq_target_queue *
+append(struct lq_targets *targets, const char *queue, enum lq_obstacle obstacle)
+{
+    struct lq_target_queue *const target =
+        lq_alloc(arena_of(targets), sizeof(*target));
+
+    if (target) {
+        target->queue = queue;
+        target->obstacle = obstacle;
+        target->node = queue && targets->graph
+                           ? lq_graph_node(targets->graph, queue)
+                           : NULL;
+        *targets->end = target;
+        targets->end = &target->next;
+    }
+    return target;
+}
+
+static enum lq_status examine(const struct lq_targets *targets,
+                              struct lq_target_queue *target)
+{
+    const char *const queue = target->queue;
+    struct lq_answer answer;
+    enum lq_status status =
+        lq_access_check_queue(targets->session, queue, &answer);
+
+    if (targets->source && lq_str_equal(queue, targets->source)) {
+        target->obstacle = LQ_OBSTACLE_SOURCE;
+    } else if (answer.code == LQ_RESOURCE_LOCKED) {
+        target->obstacle = LQ_OBSTACLE_EXCLUSIVE;
+    } else if (lq_is_missing_queue(&answer) ||
+               lq_has_prefix(queue, DIRECT_REPLY_TO)) {
+        target->obstacle = LQ_OBSTACLE_MISSING;
+    } else if (status == LQ_OK) {
+        status = lq_queue_info_read(targets->session, queue, LQ_QUORUM,
+                                    &target->info);
+    }
+    return status;
+}
+
+static enum lq_status find_named(struct lq_targets *targets, const char *queue,
+                                 struct lq_target_queue **out)
+{
+    *out = lq_map_get(&targets->by_name, queue);
+    if (*out) {
+        return LQ_OK;
+    }
+    *out = append(targets, queue, LQ_OBSTACLE_NONE);
+    return *out && *queue && lq_map_keep(&targets->by_name, queue, *out)
+               ? examine(targets, *out)
+               : LQ_NOMEM;
+}
+
+static enum lq_status find_conflict(struct lq_targets *targets,
+                                    const struct lq_origin *origin,
+                                    struct lq_target_queue **out)
+{
+    const bool named = origin->candidates[1].length > 0;
+    const char *const first = intern(targets, origin->candidates[0]);
+    const char *const second =
+        intern(targets, named ? origin->candidates[1] : origin->exchange);
+    char text[3 * UINT8_MAX];
+
+    snprintf(text, sizeof(text), "queue '%s', by x-death, or %s '%s'", first,
+             named ? "queue" : "a queue of exchange", second);
+    *out = lq_map_get(&targets->conflicts, text);
+    if (*out) {
+        return LQ_OK;
+    }
+    *out = append(targets, NULL, LQ_OBSTACLE_CONFLICT);
+    if (!*out) {
+        return LQ_NOMEM;
+    }
+    (*out)->candidates[0] = first;
+    (*out)->candidates[1] = named ? second : NULL;
+    (*out)->conflict = lq_strdup(arena_of(targets), text);
+    return lq_map_keep(&targets->conflicts, (*out)->conflict, *out) ? LQ_OK
+                                                                    : LQ_NOMEM;
+}
+
+static enum lq_status find_target(struct lq_targets *targets,
+                                  const struct lq_letter *letter,
+                                  struct lq_target_queue **out)
+{
+    const struct lq_origin *const origin = &letter->origin;
+    enum lq_obstacle obstacle = LQ_OBSTACLE_UNKNOWN;
+
+    if (letter->malformed) {
+        obstacle = LQ_OBSTACLE_MALFORMED;
+    } else if (lq_is_queue_name(origin->queue)) {
+        return find_named(targets, intern(targets, origin->queue), out);
+    } else if (origin->candidates[0].length > 0) {
+        return find_conflict(targets, origin, out);
+    } else if (origin->exchange.length > 0) {
+        obstacle = LQ_OBSTACLE_AMBIGUOUS;
+    }
+    if (!targets->unnamed[obstacle]) {
+        targets->unnamed[obstacle] = append(targets, NULL, obstacle);
+    }
+    *out = targets->unnamed[obstacle];
+    return *out ? LQ_OK : LQ_NOMEM;
+}
+
+enum lq_status lq_targets_plan(struct lq_targets *targets, const char *queue,
+                               const struct lq_entry *entry)
+{
+    struct lq_target_queue *const target =
+        append(targets, queue, LQ_OBSTACLE_NONE);
+    const enum lq_status status =
+        target ? lq_queue_info_read(targets->session, queue, entry->queue_type,
+                                    &target->info)
+               : LQ_NOMEM;
+
+    targets->planned = target;
+    /* a user who can see none of the queue's settings has only the plan */
+    if (status == LQ_OK && targets->source &&
+        target->info.auto_delete == LQ_LIVE_UNKNOWN &&
+        entry->main_max_messages > 0) {
+        target->info.limits.messages = entry->main_max_messages;
+        target->info.limits.bytes =
+            entry->main_max_bytes > 0 ? entry->main_max_bytes : LQ_UNLIMITED;
+        target->info.limits.drops_head = false;
+    }
+    return status;
+}
+
+enum lq_status lq_targets_require(struct lq_targets *targets, const char *queue)
+{
+    struct lq_target_queue *target = NULL;
+    const enum lq_status status = find_named(targets, queue, &target);
+
+    return status == LQ_OK && target->obstacle != LQ_OBSTACLE_NONE
+               ? lq_session_refuse(targets->session, "queue '%s' %s", queue,
+                                   obstacles[target->obstacle].text)
+               : status;
+}
+
+/* As lq_access_publish(), once for each exchange. */
+static enum lq_status check_access(struct lq_targets *targets,
+                                   const struct lq_target_route *route,
+                                   const char **denial)
+{
+    char *known = lq_map_get(&targets->denials, route->exchange);
+
+    if (known) {
+        *denial = *known ? known : NULL;
+        return LQ_OK;
+    }
+    const enum lq_status status = lq_access_publish(
+        targets->session, route->exchange, route->key, denial);
+    known = *denial ? lq_copy(arena_of(targets), *denial, strlen(*denial))
+                    : lq_alloc(arena_of(targets), 1);
+    return known && lq_map_keep(&targets->denials, route->exchange, known)
+               ? status
+               : LQ_NOMEM;
+}
+
+static struct lq_binding binding_of(const struct lq_target_queue *target)
+{
+    return (struct lq_binding){.source = target->exchange,
+                               .destination = target->queue,
+                               .routing_key = ""};
+}
+
+/* Names the replay exchange, and finds out whether it can be used. */
+static enum lq_status plan_exchange(const struct lq_targets *targets,
+                                    struct lq_target_queue *target)
+{
+    const struct lq_queue_graph *const graph = targets->graph;
+    const struct lq_bytes name = lq_bytes_of(target->queue);
+    char digest[LQ_SHA256_TEXT];
+
+    lq_sha256(&name, 1, digest);
+    target->exchange =
+        lq_format(arena_of(targets), LQ_REPLAY_EXCHANGE_PREFIX "%.16s", digest);
+    struct lq_binding binding = binding_of(target);
+    if (graph && lq_live_is_source(graph->live, target->exchange) &&
+        !lq_routing_reaches_only(graph, target->exchange, "", target->queue)) {
+        return lq_session_refuse(targets->session,
+                                 "exchange '%s' must lead to queue '%s' alone: "
+                                 "delete its other bindings",
+                                 target->exchange, target->queue);
+    }
+    return *target->exchange
+               ? lq_access_declare(targets->session, &binding, &target->denial)
+               : LQ_NOMEM;
+}
+
+/* Sets `*found` if the exchange leads to the queue alone, and may be used. */
+static enum lq_status try_exchange(struct lq_targets *targets,
+                                   const char *exchange,
+                                   struct lq_target_route *route, bool *found)
+{
+    const char *denial = NULL;
+    enum lq_status status = LQ_OK;
+
+    if (lq_routing_reaches_only(targets->graph, exchange, route->key,
+                                route->queue)) {
+        route->exchange = exchange;
+        status = check_access(targets, route, &denial);
+        *found = !denial;
+    }
+    return status;
+}
+
+/*
+ * Returns the key with which the target would dead-letter a message of that
+ * key, if it is known to reach no queue; else NULL.
+ */
+static const char *find_unroutable(const struct lq_targets *targets,
+                                   const struct lq_target_queue *target,
+                                   const char *key)
+{
+    const struct lq_queue_node *const node = target->node;
+
+    if (!targets->source || !node || !node->exchange) {
+        return NULL;
+    }
+    key = node->key ? node->key : key;
+    return lq_router_route(targets->graph->router, node->exchange,
+                           LQ_EXACT_KEY(key))
+                       .routed == LQ_MATCH_NO
+               ? key
+               : NULL;
+}
+
+/*
+ * The key of the failed delivery. If no header records it, a consumer that
+ * publishes a failure to an exchange has probably kept it. Otherwise the first
+ * of the queue's name and its binding keys that routes a second failure.
+ */
+static const char *choose_key(struct lq_targets *targets,
+                              const struct lq_target_queue *target,
+                              const struct lq_letter *letter)
+{
+    const struct lq_message *const message = &letter->message;
+    const char *key = target->queue;
+
+    if (letter->origin.has_route) {
+        return intern(targets, letter->origin.routing_key);
+    }
+    if (message->exchange.length > 0 && letter->event_id.length == 0 &&
+        (message->routing_key.length > 0 || letter->origin.frameworks == 0)) {
+        key = intern(targets, message->routing_key);
+    }
+    if (!find_unroutable(targets, target, key)) {
+        return key;
+    }
+    if (!find_unroutable(targets, target, target->queue)) {
+        return target->queue;
+    }
+    for (const struct lq_queue_edge *edge = target->node->out; edge;
+         edge = edge->next_out) {
+        if (edge->certain && !edge->key.is_pattern) {
+            return edge->key.text;
+        }
+    }
+    return key;
+}
+
+/* Prefers the original exchange, then the default, then the replay exchange. */
+static enum lq_status find_route(struct lq_targets *targets,
+                                 struct lq_target_queue *target,
+                                 const struct lq_letter *letter,
+                                 struct lq_target_route *route)
+{
+    const struct lq_origin *const origin = &letter->origin;
+    /* Lily's consumers refuse deliveries from the default exchange */
+    const bool needs_exchange = targets->source && letter->event_id.length > 0;
+    enum lq_status status = LQ_OK;
+    bool found = false;
+
+    route->queue = target->queue;
+    route->key = choose_key(targets, target, letter);
+    if (origin->exchange.length > 0) {
+        status = try_exchange(targets, intern(targets, origin->exchange), route,
+                              &found);
+    }
+    if (status == LQ_OK && !found && !needs_exchange) {
+        status = try_exchange(targets, "", route, &found);
+    }
+    if (status == LQ_OK && !found && !target->exchange) {
+        status = plan_exchange(targets, target);
+    }
+    if (status != LQ_OK || found) {
+        return status;
+    }
+    route->exchange = target->exchange;
+    const char *denial = target->denial;
+    if (denial && !needs_exchange) { /* by name, which loses the routing key */
+        route->exchange = "";
+        route->key = route->queue;
+        status = check_access(targets, route, &denial);
+    }
+    return status == LQ_OK && denial
+               ? lq_session_refuse(targets->session,
+                                   "no permission to publish to queue '%s': %s",
+                                   route->queue, denial)
+               : status;
+}
+
+static void count_key(const struct lq_targets *targets,
+                      struct lq_target_queue *target,
+                      const struct lq_letter *letter, const char *key)
+{
+    const char *const unroutable = find_unroutable(targets, target, key);
+
+    target->rekeyed +=
+        !lq_bytes_equal(lq_bytes_of(key), letter->origin.has_route
+                                              ? letter->origin.routing_key
+                                              : letter->message.routing_key);
+    if (unroutable) {
+        ++target->unroutable;
+        target->unroutable_key = unroutable;
+        target->relies_on_dlx |=
+            letter->origin.newest.rejected ||
+            (letter->origin.frameworks == 0 && letter->event_id.length == 0);
+    }
+}
+
+/* Lists a message as not returned. */
+static enum lq_status leave(struct lq_targets *targets,
+                            const struct lq_target_queue *target,
+                            const struct lq_letter *letter)
+{
+    const struct lq_bytes id =
+        letter->event_id.length > 0 ? letter->event_id : letter->message_id;
+    struct lq_left_message *const left =
+        lq_array_push(&targets->left, arena_of(targets));
+    char *const digest = lq_alloc(arena_of(targets), LQ_SHA256_TEXT);
+
+    if (!left || !digest) {
+        return LQ_NOMEM;
+    }
+    *left = (struct lq_left_message){
+        target, digest,
+        id.length > 0 ? lq_strdup(arena_of(targets), lq_short_text_of(id).text)
+                      : NULL};
+    return lq_digest(&letter->message, arena_of(targets), digest);
+}
+
+enum lq_status lq_targets_add(struct lq_targets *targets,
+                              const struct lq_letter *letter, bool *routed)
+{
+    struct lq_target_queue *target = targets->planned;
+    enum lq_status status =
+        target ? LQ_OK : find_target(targets, letter, &target);
+
+    *routed = false;
+    if (status != LQ_OK) {
+        return status;
+    }
+    ++target->messages;
+    if (target->obstacle != LQ_OBSTACLE_NONE) {
+        return leave(targets, target, letter);
+    }
+    target->body_bytes += letter->message.body.length;
+    target->property_bytes += letter->message.properties.length;
+    if (targets->planned) {
+        *routed = true;
+        return LQ_OK;
+    }
+    target->inferred += letter->origin.inferred;
+    struct lq_target_route *const route =
+        lq_array_push(&targets->routes, arena_of(targets));
+    if (!route) {
+        return LQ_NOMEM;
+    }
+    status = find_route(targets, target, letter, route);
+    count_key(targets, target, letter, route->key);
+    *routed = status == LQ_OK;
+    return lq_arena_status(arena_of(targets), status);
+}
+
+enum lq_status lq_targets_skip(struct lq_targets *targets)
+{
+    static const struct lq_target_route none = {"", "", ""};
+
+    return lq_array_add(&targets->routes, &none, arena_of(targets)) ? LQ_OK
+                                                                    : LQ_NOMEM;
+}
+
+const struct lq_target_route *lq_targets_route(const struct lq_targets *targets,
+                                               size_t index)
+{
+    return targets && !targets->planned ? lq_array_at(&targets->routes, index)
+                                        : NULL;
+}
+
+static enum lq_status declare(struct lq_session *session,
+                              const struct lq_target_queue *target)
+{
+    const struct lq_exchange exchange = {.name = target->exchange,
+                                         .for_replay = true};
+    const struct lq_binding binding = binding_of(target);
+    struct lq_answer answer;
+    enum lq_status status = lq_access_request(
+        session,
+        (struct lq_request){LQ_DECLARE_EXCHANGE, {.exchange = &exchange}},
+        &answer);
+
+    if (status == LQ_OK && answer.kind == LQ_DONE) {
+        status = lq_access_request(
+            session, (struct lq_request){LQ_BIND_QUEUE, {.binding = &binding}},
+            &answer);
+        lq_session_note_bind(session, &binding);
+    }
+    return status == LQ_OK && answer.kind != LQ_DONE
+               ? lq_session_refuse(
+                     session, "cannot bind queue '%s' to exchange '%s': %s",
+                     target->queue, exchange.name,
+                     answer.text ? answer.text : "")
+               : status;
+}
+
+enum lq_status lq_targets_declare(const struct lq_targets *targets)
+{
+    enum lq_status status = LQ_OK;
+
+    for (const struct lq_target_queue *at = targets->first;
+         at && status == LQ_OK; at = at->next) {
+        if (lq_target_exchange(at)) {
+            status = declare(targets->session, at);
+        }
+    }
+    return status;
+}
+
+static const char *describe(const struct lq_target_queue *target,
+                            struct lq_arena *arena)
+{
+    const char *const exchange = lq_target_exchange(target);
+
+    return lq_format(
+        arena, "%s to queue '%s'%s%s%s%s\n",
+        lq_counted(arena, target->messages, "message"),
+        lq_shown(arena, target->queue),
+        target->inferred > 0
+            ? lq_format(arena, " (%zu by an inferred origin)", target->inferred)
+            : "",
+        exchange ? lq_format(arena, " through exchange '%s'", exchange) : "",
+        target->rekeyed > 0
+            ? lq_format(arena, " (%zu with another routing key)",
+                        target->rekeyed)
+            : "",
+        target->info.stats.consumers == 0
+            ? lq_format(
+                  arena,
+                  "; it has no consumer, so %s until one polls or subscribes",
+                  target->messages == 1 ? "the message waits" : "they wait")
+            : "");
+}
+
+static void warn_not_returned(const struct lq_targets *targets)
+{
+    struct lq_arena *const arena = arena_of(targets);
+    size_t rest = targets->left.count;
+    size_t warnings = 0;
+
+    for (const struct lq_target_queue *at = targets->first;
+         at && warnings < WARNINGS_MAX; at = at->next) {
+        if (at->obstacle == LQ_OBSTACLE_NONE) {
+            continue;
+        }
+        lq_warning(targets->session->diags, NULL, "%s not returned: %s%s%s%s",
+                   lq_counted(arena, at->messages, "message"),
+                   at->queue ? lq_format(arena, "queue '%s' ", at->queue) : "",
+                   obstacles[at->obstacle].text,
+                   at->conflict ? at->conflict : "",
+                   !at->queue && at->obstacle != LQ_OBSTACLE_MALFORMED &&
+                           !targets->graph
+                       ? "; with '--management-url', lilyq follows the bindings"
+                       : "");
+        rest -= at->messages;
+        ++warnings;
+    }
+    if (rest > 0) {
+        lq_warning(targets->session->diags, NULL,
+                   "%s not returned: '-o json' lists all origins",
+                   lq_counted(arena, rest, "other message"));
+    }
+}
+
+const char *lq_targets_summarize(struct lq_targets *targets)
+{
+    struct lq_arena *const arena = arena_of(targets);
+    const struct lq_target_queue *last = NULL;
+    struct lq_buffer lines = {.arena = arena};
+    size_t count = 0;
+
+    for (const struct lq_target_queue *at = targets->first; at; at = at->next) {
+        if (lq_target_is_used(at)) {
+            lq_buffer_add(&lines, describe(at, arena));
+            last = at;
+            ++count;
+        }
+        if (at->inferred > 0) {
+            lq_warning(
+                targets->session->diags, NULL,
+                "the origin of %zu of %s for queue '%s' is inferred from "
+                "the topology: no header names that queue",
+                at->inferred, lq_counted(arena, at->messages, "message"),
+                at->queue);
+        }
+    }
+    targets->summary = lq_buffer_text(&lines);
+    warn_not_returned(targets);
+    return count == 1 ? lq_shown(arena, last->queue)
+                      : lq_counted(arena, count, "queue");
+}
+
+uint64_t lq_targets_retry_millis(const struct lq_targets *targets)
+{
+    uint64_t longest = 0;
+
+    for (const struct lq_target_queue *at = targets->first; at; at = at->next) {
+        const struct lq_queue_node *const node =
+            lq_target_is_used(at) ? at->node : NULL;
+        uint64_t sum = 0;
+
+        for (const struct lq_queue_edge *edge = node ? node->in : NULL; edge;
+             edge = edge->next_in) {
+            if (edge->from->purpose == LQ_PURPOSE_WAITING &&
+                edge->from->ttl > 0 &&
+                !(edge->next_in && edge->next_in->from == edge->from)) {
+                sum += (uint64_t)edge->from->ttl;
+            }
+        }
+        longest = sum > longest ? sum : longest;
+    }
+    return HANDLING_MILLIS + longest;
+}

@@ -1,0 +1,141 @@
+/*
+ * The queues that a run publishes to. An entry has one. Without an entry, each
+ * message gets a route that reaches its queue and no other.
+ */
+#ifndef LQ_DLQ_TARGETS_H
+#define LQ_DLQ_TARGETS_H
+
+#include "messages/dlq/routing.h"
+#include "messages/format/letter.h"
+#include "messages/transfer/queue.h"
+
+/* Why messages cannot be sent to a queue. */
+enum lq_obstacle {
+    LQ_OBSTACLE_NONE,
+    LQ_OBSTACLE_UNKNOWN,   /* the headers name no queue */
+    LQ_OBSTACLE_AMBIGUOUS, /* they name a route, which identifies no queue */
+    LQ_OBSTACLE_MALFORMED, /* they cannot be read */
+    LQ_OBSTACLE_CONFLICT,  /* the evidence names two queues */
+    LQ_OBSTACLE_MISSING,
+    LQ_OBSTACLE_EXCLUSIVE,
+    LQ_OBSTACLE_SOURCE /* it is the queue that they are in */
+};
+
+struct lq_target_queue {
+    const char *queue; /* NULL: unknown */
+    enum lq_obstacle obstacle;
+    const char *candidates[2]; /* of a conflict; the second may be NULL */
+    const char *conflict;      /* describes them */
+    size_t messages;
+    struct lq_target_queue *next; /* in the order of their first messages */
+    /* The rest is set only without an obstacle. */
+    const struct lq_queue_node *node; /* NULL: no management API shows it */
+    uint64_t body_bytes;
+    uint64_t property_bytes;
+    size_t inferred;   /* messages whose origin no header names */
+    size_t rekeyed;    /* messages that get another routing key */
+    size_t unroutable; /* those that reach no queue if it dead-letters them */
+    const char *unroutable_key; /* of the last of them, as a dead letter */
+    bool relies_on_dlx; /* no framework publishes their failures itself */
+    struct lq_queue_info info;
+    /*
+     * Its replay exchange, if a message needs it: a fanout exchange for this
+     * queue alone. Clients such as Celery publish to the exchange of a delivery
+     * again, so it stays until the broker deletes it with the queue.
+     */
+    const char *exchange;
+    const char *denial; /* why that exchange cannot be used; or NULL */
+};
+
+/* How one message is published. */
+struct lq_target_route {
+    const char *queue;
+    const char *exchange;
+    const char *key;
+};
+
+/* A message that is not returned. */
+struct lq_left_message {
+    const struct lq_target_queue *target; /* has the obstacle */
+    const char *digest;
+    const char *id; /* its event id or message id; or NULL */
+};
+
+/* Functions return the statuses of transfer/session.h. */
+struct lq_targets {
+    struct lq_session *session;         /* valid during the run only */
+    const struct lq_queue_graph *graph; /* NULL: no management API */
+    const char *source;                 /* the queue that is read; or NULL */
+    struct lq_target_queue *first;
+    struct lq_target_queue *planned; /* the only one, of an entry; or NULL */
+    struct lq_array left; /* struct lq_left_message: those with an obstacle */
+    const char *summary;  /* set by lq_targets_summarize() */
+    /* Private. */
+    struct lq_target_queue **end;
+    struct lq_target_queue *unnamed[LQ_OBSTACLE_CONFLICT]; /* by obstacle */
+    struct lq_map by_name;
+    struct lq_map conflicts; /* by their descriptions */
+    struct lq_map denials;   /* by exchange; "" if the user may publish */
+    struct lq_map texts;     /* one copy of each exchange and key */
+    struct lq_array routes;  /* struct lq_target_route */
+};
+
+/* Allocates in the arena of the session, which must be open. */
+void lq_targets_init(struct lq_targets *targets, struct lq_session *session,
+                     const char *source);
+
+/* Makes a queue of an entry the target of all messages. It may be missing. */
+enum lq_status lq_targets_plan(struct lq_targets *targets, const char *queue,
+                               const struct lq_entry *entry) LQ_CHECK;
+
+/* Refuses unless messages can be sent to that queue. */
+enum lq_status lq_targets_require(struct lq_targets *targets,
+                                  const char *queue) LQ_CHECK;
+
+/*
+ * Appends the route of a message to the queue of its origin, or counts the
+ * message as not returned and clears `*routed`. Changes nothing on the broker.
+ */
+enum lq_status lq_targets_add(struct lq_targets *targets,
+                              const struct lq_letter *letter,
+                              bool *routed) LQ_CHECK;
+
+/* Appends an empty route, for a message that is only acknowledged. */
+enum lq_status lq_targets_skip(struct lq_targets *targets) LQ_CHECK;
+
+/* NULL if `targets` is, or if the entry gives the route. */
+const struct lq_target_route *lq_targets_route(const struct lq_targets *targets,
+                                               size_t index);
+
+/* Whether any message is published to the target. */
+static inline bool lq_target_is_used(const struct lq_target_queue *target)
+{
+    return target->obstacle == LQ_OBSTACLE_NONE && target->messages > 0;
+}
+
+/* The replay exchange that its messages use, or NULL. */
+static inline const char *
+lq_target_exchange(const struct lq_target_queue *target)
+{
+    return target->denial ? NULL : target->exchange;
+}
+
+/* Declares and binds the replay exchanges that the routes use. */
+enum lq_status lq_targets_declare(const struct lq_targets *targets) LQ_CHECK;
+
+/*
+ * Sets `summary`, and warns of the messages that are not returned. Returns the
+ * only destination, printable, or "3 queues".
+ */
+const char *lq_targets_summarize(struct lq_targets *targets);
+
+/* "missing", ... for programs. A constant. */
+const char *lq_obstacle_code(enum lq_obstacle obstacle);
+
+/*
+ * Estimates when a message that fails again is back: a few seconds, and one
+ * pass through each waiting queue that is known to lead to its target.
+ */
+uint64_t lq_targets_retry_millis(const struct lq_targets *targets);
+
+#endif

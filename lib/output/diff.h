@@ -1,0 +1,91 @@
+#ifndef LQ_RENDER_DIFF_H
+#define LQ_RENDER_DIFF_H
+
+#include "compare/findings/compare.h"
+#include "compare/records/records.h"
+#include "lilyq.h"
+#include "output/suite.h"
+
+#include <stdbool.h>
+
+/* A diff, and what it compares. */
+struct lq_diff_document {
+    const struct lq_topology *plan;
+    struct lq_diff diff;       /* by logical queue, in the order of the plan */
+    struct lq_array accepted;  /* struct lq_finding, no longer in `diff` */
+    struct lq_diff neighbours; /* may be another topology's; not in `diff` */
+    struct lq_array records; /* struct lq_record_finding; `diff` counts them */
+    bool has_policies;       /* lilyq's own policies are part of it */
+    bool lacks_policies;     /* they are not, which may matter */
+    bool since_review;       /* LILYQ_OPTION_SINCE_REVIEW */
+    const char *records_command; /* as in a finding, if it covers the records */
+    enum lilyq_source_kind kind;
+    const char *source;  /* an address or a file, printable */
+    const char *vhost;   /* of the source; NULL: it has none */
+    const char *version; /* of the broker, or NULL: unknown */
+    const char *owners;  /* LILYQ_INFO_OWNERS */
+    struct lq_array skipped; /* for Markdown: see lq_session_skipped() */
+};
+
+/*
+ * For people: the findings by logical queue, then what to do about them. If
+ * many findings of a queue are alike, they share a line, unless the style is
+ * `whole`; new queues then have their attributes, too. `arena` is for scratch,
+ * here and below. LQ_OK, LQ_IO (the sink refused) or LQ_NOMEM.
+ */
+enum lq_status lq_diff_text_render(const struct lq_diff_document *about,
+                                   const struct lilyq_diff_style *style,
+                                   struct lq_arena *arena,
+                                   const struct lilyq_sink *sink) LQ_CHECK;
+
+/* The counts, the advice and the findings, in at most 65536 bytes of Markdown. */
+enum lq_status lq_diff_markdown_render(const struct lq_diff_document *about,
+                                       struct lq_arena *arena,
+                                       const struct lilyq_sink *sink) LQ_CHECK;
+
+/* The lilyq-diff document, format_version 1 (lilyq-diff.schema.json). */
+enum lq_status lq_diff_json_render(const struct lq_diff_document *about,
+                                   const struct lilyq_diff_style *style,
+                                   struct lq_arena *arena,
+                                   const struct lilyq_sink *sink) LQ_CHECK;
+
+/*
+ * As lq_junit_render() or lq_github_render() writes it: each logical queue is a
+ * case, even if it is in sync.
+ */
+enum lq_status lq_diff_suite_render(
+    const struct lq_diff_document *about, const struct lilyq_diff_style *style,
+    struct lq_arena *arena, const struct lilyq_sink *sink,
+    enum lq_status (*write)(const struct lq_suite *,
+                            const struct lilyq_sink *)) LQ_CHECK;
+
+/* Findings in words; all texts are printable. */
+
+/*
+ * The one way to end a finding, for every format: a sentence without a full
+ * stop. Unless `names_command`, it leaves out the advised command, which the
+ * reader gets elsewhere, and may be "".
+ */
+const char *lq_finding_way(const struct lq_finding *finding, bool names_command,
+                           struct lq_arena *arena);
+
+/* The same for a record. */
+const char *lq_record_way(const struct lq_diff_document *about,
+                          const struct lq_record_finding *finding,
+                          bool names_command, struct lq_arena *arena);
+
+/* "exchange", "queue", "binding", "policy", "virtual host" */
+const char *lq_resource_word(enum lq_resource resource);
+
+/* "queue 'a'", "binding from exchange 'x' to queue 'a' with key 'k'" */
+const char *lq_finding_subject(const struct lq_finding *finding,
+                               struct lq_arena *arena);
+
+/*
+ * "x-max-length is 1, plan says 2": what follows the subject and a colon; "" if
+ * the kind of the finding says everything.
+ */
+const char *lq_finding_detail(const struct lq_finding *finding,
+                              struct lq_arena *arena);
+
+#endif

@@ -1,0 +1,38 @@
+#ifndef LQ_RENDER_POLICIES_H
+#define LQ_RENDER_POLICIES_H
+
+#include "core/json/write.h"
+#include "core/policy/native_retry.h"
+#include "lilyq.h"
+
+/*
+ * Policies in a virtual host: those for v2 queues, or, if `is_native`, those
+ * for the queues beside them.
+ */
+struct lq_policy_set {
+    const char *vhost; /* UTF-8 */
+    bool is_native;
+    struct lq_own_policies own;
+    struct lq_native_retries native;
+};
+
+/*
+ * The lilyq-policies document, format_version 1
+ * (lilyq-policies.schema.json). It is also a definitions file. LQ_OK, LQ_IO
+ * (the sink refused) or LQ_NOMEM, as for the others.
+ */
+enum lq_status lq_policies_json_render(const struct lq_policy_set *set,
+                                       const struct lilyq_sink *sink) LQ_CHECK;
+
+/* The member "policies" of a definitions file. */
+void lq_json_policies(struct lq_json *json, const struct lq_policy_set *set);
+
+/* A rabbitmqctl command for each policy, to be run by a POSIX shell. */
+enum lq_status lq_policies_shell_render(const struct lq_policy_set *set,
+                                        const struct lilyq_sink *sink) LQ_CHECK;
+
+/* For people: what each policy sets, and for which queues. */
+enum lq_status lq_policies_text_render(const struct lq_policy_set *set,
+                                       const struct lilyq_sink *sink) LQ_CHECK;
+
+#endif

@@ -1,0 +1,226 @@
+#include "output/plan.h"
+
+#include "core/base/buffer.h"
+#include "core/base/text.h"
+#include "output/tool.h"
+
+#include <string.h>
+
+static const struct lq_label_rule labels = {
+    .mark = "__", .most = 255, .dot = '_', .other = '_', .is_word = true};
+
+/* A configuration in the making. */
+struct configuration {
+    struct lq_json json;
+    struct lq_arena *arena;
+    const char *vhost;
+};
+
+/* The first "${" or "%{", which begin what Terraform evaluates, or NULL. */
+static const char *find_template(const char *text)
+{
+    const char *brace = strchr(text, '{');
+
+    while (brace && (brace == text || !strchr("$%", brace[-1]))) {
+        brace = strchr(brace + 1, '{');
+    }
+    return brace ? brace - 1 : NULL;
+}
+
+/* A text that Terraform reads as this one: "$${" stands for "${". */
+static const char *literal(struct lq_arena *arena, const char *text)
+{
+    const char *template = find_template(text);
+    struct lq_buffer buffer;
+
+    if (!template) {
+        return text;
+    }
+    lq_buffer_init(&buffer, arena);
+    for (; template; template = find_template(text)) {
+        lq_buffer_add_bytes(&buffer, text, (size_t)(template - text) + 1);
+        lq_buffer_add_bytes(&buffer, template, 2);
+        text = template + 2;
+    }
+    lq_buffer_add(&buffer, text);
+    return lq_buffer_text(&buffer);
+}
+
+static void write_text(struct configuration *configuration, const char *key,
+                       const char *text)
+{
+    lq_json_text(&configuration->json, key,
+                 literal(configuration->arena, text));
+}
+
+static const char *label_of(const struct configuration *configuration,
+                            const char *name)
+{
+    return lq_label(configuration->arena, &labels, name, NULL);
+}
+
+static void begin_resource(struct configuration *configuration,
+                           const char *type, const char *name)
+{
+    struct lq_json *const json = &configuration->json;
+
+    lq_json_object_begin(json, NULL);
+    lq_json_object_begin(json, type);
+    lq_json_object_begin(json, label_of(configuration, name));
+}
+
+static void begin_named(struct configuration *configuration, const char *type,
+                        const char *name)
+{
+    begin_resource(configuration, type, name);
+    write_text(configuration, "name", name);
+    write_text(configuration, "vhost", configuration->vhost);
+}
+
+static void end_resource(struct configuration *configuration)
+{
+    for (int level = 0; level < 3; ++level) {
+        lq_json_object_end(&configuration->json);
+    }
+}
+
+/* The provider takes the values as texts, and makes numbers of them again. */
+static void write_policy(void *to, const struct lq_policy *policy)
+{
+    struct configuration *const configuration = to;
+    struct lq_json *const json = &configuration->json;
+
+    begin_named(configuration, "rabbitmq_policy", policy->name);
+    lq_json_object_begin(json, "policy");
+    write_text(configuration, "pattern", policy->pattern);
+    lq_json_text(json, "apply_to", "queues");
+    lq_json_count(json, "priority", (uint64_t)policy->priority);
+    lq_json_arguments(json, "definition", policy->keys, policy->key_count);
+    lq_json_object_end(json);
+    end_resource(configuration);
+}
+
+static void write_exchange(void *to, const struct lq_exchange *exchange)
+{
+    struct configuration *const configuration = to;
+
+    begin_named(configuration, "rabbitmq_exchange", exchange->name);
+    lq_json_value(&configuration->json, "settings",
+                  json_pack("{ss sb sb}", "type", "direct", "durable", true,
+                            "auto_delete", false));
+    end_resource(configuration);
+}
+
+/*
+ * Terraform replaces a queue whose arguments change: it would delete the queue
+ * with its messages, unless that is forbidden.
+ */
+static void write_queue(void *to, const struct lq_queue *queue)
+{
+    struct configuration *const configuration = to;
+    struct lq_json *const json = &configuration->json;
+
+    begin_named(configuration, "rabbitmq_queue", queue->name);
+    lq_json_object_begin(json, "settings");
+    lq_json_bool(json, "durable", queue->durable);
+    lq_json_bool(json, "auto_delete", queue->auto_delete);
+    /* as a text: the provider's own map would make texts of all */
+    write_text(configuration, "arguments_json",
+               lq_json_print(
+                   lq_arguments_json(queue->arguments, queue->argument_count),
+                   JSON_COMPACT, configuration->arena));
+    lq_json_object_end(json);
+    lq_json_object_begin(json, "lifecycle");
+    lq_json_bool(json, "prevent_destroy", true);
+    lq_json_object_end(json);
+    end_resource(configuration);
+}
+
+static void write_need(struct configuration *configuration, const char *type,
+                       const char *name)
+{
+    lq_json_text(&configuration->json, NULL,
+                 lq_format(configuration->arena, "%s.%s", type,
+                           label_of(configuration, name)));
+}
+
+/* Each queue has one binding, which therefore shares its label. */
+static void write_binding(void *to, const struct lq_binding *binding)
+{
+    struct configuration *const configuration = to;
+    struct lq_json *const json = &configuration->json;
+
+    begin_resource(configuration, "rabbitmq_binding", binding->destination);
+    write_text(configuration, "source", binding->source);
+    write_text(configuration, "destination", binding->destination);
+    lq_json_text(json, "destination_type", "queue");
+    write_text(configuration, "routing_key", binding->routing_key);
+    write_text(configuration, "vhost", configuration->vhost);
+    lq_json_array_begin(json, "depends_on");
+    write_need(configuration, "rabbitmq_exchange", binding->source);
+    write_need(configuration, "rabbitmq_queue", binding->destination);
+    lq_json_array_end(json);
+    end_resource(configuration);
+}
+
+static const struct lq_tool_format format = {write_policy, write_exchange,
+                                             write_queue, write_binding};
+
+/*
+ * The provider finds a resource again by an identifier such as NAME@VHOST or
+ * VHOST/EXCHANGE/QUEUE, which it splits without regard to what is in a name.
+ */
+static void check_entry(const struct lq_entry *entry, struct lq_diags *diags)
+{
+    const struct {
+        enum lq_entry_field field;
+        const char *name;
+    } parts[] = {{LQ_NAME, entry->name},
+                 {LQ_EXCHANGE_NAME, entry->exchange_name},
+                 {LQ_DEAD_LETTER_EXCHANGE, entry->dead_letter_exchange}};
+
+    for (size_t i = 0; i < LQ_COUNT_OF(parts); ++i) {
+        const char *const name = parts[i].name;
+
+        if (name && strpbrk(name, "@/")) {
+            (void)lq_entry_error(
+                diags, entry, parts[i].field,
+                "'%s' must not contain '@' or '/' for Terraform, whose "
+                "provider cannot manage such a name, but is '%s'",
+                lq_field_name(parts[i].field), name);
+        }
+    }
+}
+
+enum lq_status lq_terraform_render(const struct lq_topology *topology,
+                                   const struct lq_policy_set *set,
+                                   struct lq_diags *diags,
+                                   const struct lilyq_sink *sink)
+{
+    struct configuration configuration = {.arena = diags->arena,
+                                          .vhost = set->vhost};
+    const size_t errors = diags->error_count;
+    enum lq_status status = LQ_OK;
+
+    if (!*set->vhost || strchr(set->vhost, '@')) {
+        return lq_error(diags, NULL,
+                        "vhost must not be empty or contain '@' for "
+                        "Terraform, but is '%s'",
+                        set->vhost);
+    }
+    for (size_t i = 0; i < topology->logical_count; ++i) {
+        if (lq_owner(&topology->logicals[i]) == LQ_FRAMEWORK_MANAGED) {
+            check_entry(topology->logicals[i].entry, diags);
+        }
+    }
+    lq_tool_check(topology, "Terraform", diags);
+    status = lq_diags_status(diags, errors);
+    if (status != LQ_OK) {
+        return status;
+    }
+    lq_json_begin(&configuration.json, sink);
+    lq_json_lines_begin(&configuration.json, "resource");
+    lq_tool_write(&format, &configuration, set, topology);
+    lq_json_lines_end(&configuration.json);
+    return lq_json_end(&configuration.json);
+}

@@ -1,0 +1,760 @@
+#include "plan/entries/load.h"
+
+#include "core/base/ascii.h"
+#include "core/base/excerpt.h"
+#include "core/base/map.h"
+#include "core/base/quantity.h"
+#include "core/base/text.h"
+#include "core/model/owner_name.h"
+#include "plan/entries/ini_lines.h"
+#include "plan/entries/spelling.h"
+#include "plan/entries/value.h"
+
+#include <ini.h>
+#include <stdarg.h>
+#include <stdbool.h>
+#include <string.h>
+
+/* Which section the lines belong to. */
+enum section {
+    OUTSIDE, /* no header yet */
+    SKIPPED, /* its header was reported; its keys are skipped */
+    BROKER,
+    DEFAULTS,
+    CHOSEN_DEFAULTS, /* [defaults:NAME] of the config's environment */
+    OTHER_DEFAULTS,  /* ... of another one: checked, but not used */
+    QUEUE
+};
+
+/* One INI file while it is read: headers and keys in, entries out. */
+struct document {
+    struct lq_config *config;
+    struct lq_diags *diags;
+    const char *file;
+    struct lq_lines lines;
+    struct lq_line line; /* being read */
+    size_t content;      /* of a key line: its bytes without the comment */
+    const char *given;   /* inih's copy of the line, or of its beginning */
+    bool heard;          /* inih has found a key in the line */
+    enum section section;
+    size_t first_entry;                /* of this file, in the config */
+    struct lq_entry blank;             /* the schema's defaults */
+    struct lq_entry defaults;          /* [defaults] */
+    struct lq_entry chosen;            /* CHOSEN_DEFAULTS */
+    struct lq_entry other;             /* the latest OTHER_DEFAULTS */
+    uint64_t other_fields;             /* that any OTHER_DEFAULTS sets */
+    const char *environment;           /* of the latest [defaults:NAME] */
+    struct lq_broker_settings *broker; /* where its values go */
+    struct lq_broker_settings spare;   /* ... in a second one of its name */
+    struct lq_keys broker_keys;
+    struct lq_keys queue_keys;
+    struct lq_keys retention_keys;
+    struct lq_map ignored; /* transactional_inbox keys of the section */
+    size_t open_remarks;   /* those from here on wait for their line */
+    bool stopped;          /* a limit was passed: the rest is not read */
+};
+
+/* The entry whose fields the section's keys set, or NULL. */
+static struct lq_entry *current_entry(struct document *document)
+{
+    struct lq_array *const entries = &document->config->entries;
+
+    if (document->section == QUEUE) {
+        return (struct lq_entry *)entries->items + entries->count - 1;
+    }
+    if (document->section == CHOSEN_DEFAULTS) {
+        return &document->chosen;
+    }
+    if (document->section == OTHER_DEFAULTS) {
+        return &document->other;
+    }
+    return document->section == DEFAULTS ? &document->defaults : NULL;
+}
+
+/* "[queue:orders] ", to begin a message. */
+static const char *label(struct document *document)
+{
+    struct lq_arena *const arena = document->diags->arena;
+    const struct lq_entry *const entry = current_entry(document);
+
+    if (document->section == BROKER) {
+        return lq_format(arena, "%s ",
+                         lq_broker_label(arena, document->broker));
+    }
+    if (document->section == DEFAULTS) {
+        return "[defaults] ";
+    }
+    if (entry && document->section != QUEUE) {
+        return lq_format(arena, "[defaults:%s] ",
+                         lq_shown(arena, document->environment));
+    }
+    return entry ? lq_format(arena, "%s ", lq_entry_label(arena, entry)) : "";
+}
+
+/* Adds the error "[SECTION] text" at the line being read. */
+__attribute__((format(printf, 2, 3))) static void
+report(struct document *document, const char *format, ...)
+{
+    const struct lq_place place = {
+        .file = document->file,
+        .line = document->line.number,
+        .column = document->line.column,
+    };
+    const char *text = NULL;
+    va_list args;
+
+    if (document->diags->error_count >= LQ_ERRORS_MAX) {
+        lq_diags_count(document->diags, 1);
+        return;
+    }
+    va_start(args, format);
+    text = lq_vformat(document->diags->arena, format, args);
+    va_end(args);
+    lq_error(document->diags, &place, "%s%s", label(document), text);
+}
+
+static void report_again(struct document *document,
+                         const struct lq_place *first)
+{
+    report(document, "is already defined at %s",
+           lq_place_text(document->diags->arena, first));
+}
+
+static void limit_environments(struct document *document)
+{
+    if (document->config->environment_count > LQ_ENVIRONMENTS_MAX) {
+        report(document, "environments must be at most %zu in all",
+               LQ_ENVIRONMENTS_MAX);
+        document->stopped = true;
+    }
+}
+
+static void begin_broker(struct document *document,
+                         const struct lq_header *header)
+{
+    struct lq_arena *const arena = document->diags->arena;
+    struct lq_broker_settings *const settings =
+        lq_config_broker(document->config, &header->name, arena);
+
+    document->section = BROKER;
+    document->broker = settings;
+    limit_environments(document);
+    if (!settings->place.file) {
+        settings->place.file = document->file;
+        settings->place.line = document->line.number;
+        if (header->name.text && header->name.length == 0) {
+            report(document, "must name an environment, as [broker:staging]");
+        }
+        return;
+    }
+    report_again(document, &settings->place);
+    if (settings->place.file != document->file) {
+        document->spare =
+            (struct lq_broker_settings){.environment = settings->environment};
+        document->broker = &document->spare;
+    }
+}
+
+static void begin_defaults(struct document *document)
+{
+    struct lq_place *const place = &document->defaults.place;
+
+    document->section = DEFAULTS;
+    if (place->line) {
+        report_again(document, place);
+        return;
+    }
+    place->file = document->file;
+    place->line = document->line.number;
+}
+
+/* [defaults:NAME] adds its environment, which needs no [broker:NAME]. */
+static void begin_named_defaults(struct document *document,
+                                 const struct lq_slice *name)
+{
+    const char *const chosen = document->config->environment;
+    struct lq_broker_settings *const settings =
+        lq_config_broker(document->config, name, document->diags->arena);
+
+    if (!settings->environment) { /* out of memory */
+        return;
+    }
+    document->environment = settings->environment;
+    document->section = chosen && lq_str_equal(chosen, settings->environment)
+                            ? CHOSEN_DEFAULTS
+                            : OTHER_DEFAULTS;
+    document->other = document->blank;
+    limit_environments(document);
+    if (name->length == 0) {
+        report(document, "must name an environment, as [defaults:staging]");
+    } else if (settings->defaults_place.file == document->file) {
+        report_again(document, &settings->defaults_place);
+    } else {
+        settings->defaults_place.file = document->file;
+        settings->defaults_place.line = document->line.number;
+        current_entry(document)->place = settings->defaults_place;
+    }
+}
+
+/* Whoever resolves a reference checks its value. */
+static bool is_wrong_owner(const struct lq_key *key, const char *text)
+{
+    return key == &lq_keys[LQ_BROKER_KEY_owner] &&
+           lq_reference_read(text).kind == LQ_REFERENCE_NONE &&
+           !lq_owner_name_valid(text, strlen(text));
+}
+
+static void set(struct document *document, const struct lq_key *key,
+                const char *text)
+{
+    struct lq_arena *const arena = document->diags->arena;
+    const struct lq_value value = {LQ_VALUE_PLAIN, text, strlen(text)};
+    unsigned *const line = document->section == BROKER
+                               ? &document->broker->lines[key - lq_keys]
+                               : &current_entry(document)->lines[key->field];
+    const char *const comment = lq_spelling_comment(key, text);
+
+    if (*line) {
+        report(document, "'%s' is already set at line %u", key->name, *line);
+        return;
+    }
+    *line = document->line.number;
+    if (document->section == BROKER
+            ? !lq_value_store(key, &value, arena, document->broker)
+            : !lq_fill_set(current_entry(document), key, &value, arena)) {
+        report(document, "%s", lq_value_fault(key, &value, arena));
+    } else if (is_wrong_owner(key, text)) {
+        report(document, "'%s' must be " LQ_OWNER_RULE ", not %s", key->name,
+               lq_value_found(&value, false, arena));
+    } else if (comment) {
+        const struct lq_line tail = {.text = comment,
+                                     .length = strlen(comment),
+                                     .number = document->line.number};
+        struct lq_remark *const remark = lq_config_add_remark(
+            document->config, document->file, &tail, arena);
+
+        /* keeps a "# lilyq:ignore" that follows a number or a fixed word */
+        if (remark) {
+            remark->line = tail.number;
+            document->open_remarks = document->config->remarks.count;
+        }
+    }
+}
+
+static void begin_queue(struct document *document, const struct lq_slice *name)
+{
+    struct lq_arena *const arena = document->diags->arena;
+    struct lq_array *const entries = &document->config->entries;
+    struct lq_entry *entry = NULL;
+
+    document->section = SKIPPED;
+    if (entries->count == LQ_ENTRIES_MAX) {
+        report(document, "queues must be at most %zu in all", LQ_ENTRIES_MAX);
+        document->stopped = true;
+        return;
+    }
+    entry = lq_array_add(entries, &document->blank, arena);
+    if (entry) {
+        entry->place.file = document->file;
+        entry->place.line = document->line.number;
+        document->section = QUEUE;
+        set(document, lq_key_of(LQ_NAME),
+            lq_strndup(arena, name->text, name->length));
+    }
+}
+
+/* Reports an unknown section, and treats it as the one that is likely meant. */
+static void begin_unknown(struct document *document,
+                          const struct lq_header *header)
+{
+    struct lq_arena *const arena = document->diags->arena;
+    const struct lq_slice whole = header->title;
+    const char *const title = lq_excerpt(arena, whole.text, whole.length);
+    const char *const meant = lq_may_hold_secret(whole.text, whole.length)
+                                  ? NULL
+                                  : lq_header_suggest(header, arena);
+
+    document->section = SKIPPED;
+    if (!meant) {
+        report(document,
+               "unknown section '%s'; it must be 'broker', 'broker:NAME', "
+               "'defaults', 'defaults:NAME' or 'queue:NAME'",
+               title);
+        return;
+    }
+    report(document, "unknown section '%s'; did you mean '%s'?", title, meant);
+    if (lq_str_equal(meant, "defaults") && !document->defaults.place.line) {
+        begin_defaults(document);
+    }
+}
+
+/* A line that begins with '['. */
+static void take_header(struct document *document)
+{
+    struct lq_arena *const arena = document->diags->arena;
+    struct lq_header header;
+
+    lq_map_init(&document->ignored, arena);
+    lq_header_read(&document->line, &header);
+    document->section = OUTSIDE; /* a wrong bracket belongs to no section */
+    if (!header.closed) {
+        report(document, "section header '%s' must end in ']'",
+               lq_excerpt(arena, document->line.text, document->line.length));
+    } else if (header.junk.length > 0) {
+        report(document,
+               "section header must end in ']' or a comment, not '%s'",
+               lq_excerpt(arena, header.junk.text, header.junk.length));
+    }
+    /* later messages would quote all of the line as the section's name */
+    if (!header.closed &&
+        lq_may_hold_secret(header.title.text, header.title.length)) {
+        header.kind = LQ_HEADER_UNKNOWN;
+    }
+    switch (header.kind) {
+    case LQ_HEADER_BROKER:
+        begin_broker(document, &header);
+        break;
+    case LQ_HEADER_DEFAULTS:
+        if (header.name.text) {
+            begin_named_defaults(document, &header.name);
+        } else {
+            begin_defaults(document);
+        }
+        break;
+    case LQ_HEADER_QUEUE:
+        begin_queue(document, &header.name);
+        break;
+    case LQ_HEADER_UNKNOWN:
+        document->section = SKIPPED;
+        if (header.closed) {
+            begin_unknown(document, &header);
+        }
+        break;
+    }
+}
+
+static const char inbox[] = "transactional_inbox";
+
+/* Whether it belongs to the framework's inbox policy, which lilyq ignores. */
+static bool is_inbox(const char *name)
+{
+    const size_t length = sizeof(inbox) - 1;
+
+    return lq_ascii_is_word(name, length, inbox) && name[length] == '.' &&
+           name[length + 1];
+}
+
+static void ignore(struct document *document, const char *name)
+{
+    struct lq_arena *const arena = document->diags->arena;
+    const unsigned *const first = lq_map_get(&document->ignored, name);
+    unsigned *line = NULL;
+
+    if (first) {
+        report(document, "'%s' is already set at line %u", name, *first);
+        return;
+    }
+    line = lq_alloc(arena, sizeof(*line));
+    if (line) {
+        *line = document->line.number;
+        (void)lq_map_keep(&document->ignored, lq_strdup(arena, name), line);
+    }
+}
+
+/* The row that the section has under this name, or NULL. */
+static const struct lq_key *find_key(const struct document *document,
+                                     const char *name)
+{
+    char buffer[LQ_SPELLING_SIZE];
+    const struct lq_key *const key =
+        lq_keys_get(document->section == BROKER ? &document->broker_keys
+                                                : &document->queue_keys,
+                    lq_spelling_key(name, buffer));
+
+    /* a queue's name stands in the header */
+    return key == lq_key_of(LQ_NAME) ? NULL : key;
+}
+
+/* The row that a mistyped name means, also without its "retention.". */
+static const struct lq_key *find_meant(const struct document *document,
+                                       const char *name)
+{
+    const struct lq_key *key = NULL;
+
+    if (document->section == BROKER) {
+        return lq_keys_suggest(&document->broker_keys, name);
+    }
+    key = lq_keys_suggest(&document->queue_keys, name);
+    if (!key) {
+        key = lq_keys_suggest(&document->retention_keys, name);
+    }
+    return key == lq_key_of(LQ_NAME) ? NULL : key;
+}
+
+/* Why a key is not where it belongs, to follow its name; NULL: it is unknown.
+ */
+static const char *why_misplaced(const struct document *document,
+                                 const char *name)
+{
+    if (document->section == BROKER) {
+        if (lq_keys_get(&document->queue_keys, name)) {
+            return "belongs in [defaults] or [queue:NAME]";
+        }
+        return lq_str_equal(name, "password")
+                   ? "is not a key: put it in a file and name that with "
+                     "'password_file'"
+                   : NULL;
+    }
+    if (lq_str_equal(name, "name")) {
+        return "must be in the header: [queue:NAME]";
+    }
+    return lq_keys_get(&document->broker_keys, name) ? "belongs in [broker]"
+                                                     : NULL;
+}
+
+/* A key to quote. Where the '=' is missing, it includes part of the value. */
+static const char *quotable(struct document *document, const char *name)
+{
+    struct lq_arena *const arena = document->diags->arena;
+    const struct lq_line *const line = &document->line;
+    const size_t word = strcspn(name, " \t");
+
+    if (line->text[line->length - 1] == '=' && !name[word] &&
+        !current_entry(document)) {
+        return "..."; /* it may be Base64 */
+    }
+    return name[word] && !memchr(name, '@', word) &&
+                   (!current_entry(document) ||
+                    lq_may_hold_secret(line->text, line->length))
+               ? lq_format(arena, "%.*s ...", (int)word, name)
+               : lq_excerpt(arena, name, strlen(name));
+}
+
+static void report_unknown(struct document *document, const char *name)
+{
+    char buffer[LQ_SPELLING_SIZE];
+    const char *const lower = lq_spelling_key(name, buffer);
+    const char *const why = why_misplaced(document, lower);
+    const struct lq_key *const key = why ? NULL : find_meant(document, lower);
+    const char *meant = key ? key->name : NULL;
+
+    if (why) {
+        report(document, "'%s' %s", name, why);
+        return;
+    }
+    if (document->section != BROKER && lq_str_equal(name, inbox)) {
+        meant = "transactional_inbox.KEY";
+    } else if (document->section != BROKER && key) {
+        lq_fill_spoil(current_entry(document), key->field);
+    }
+    if (meant) {
+        report(document, "unknown key '%s'; did you mean '%s'?", name, meant);
+    } else {
+        report(document, "unknown key '%s'; lilyq.ini(5) lists them",
+               quotable(document, name));
+    }
+}
+
+/* A key and its value, trimmed. */
+static void take_key(struct document *document, const char *name,
+                     const char *value)
+{
+    const struct lq_key *key = NULL;
+
+    if (document->section == SKIPPED) {
+        return;
+    }
+    if (!*name) {
+        report(document, "line must have a key before the '='");
+    } else if (document->section == OUTSIDE) {
+        report(document,
+               "'%s' must be below a section header: [broker], [defaults] or "
+               "[queue:NAME]",
+               quotable(document, name));
+    } else if (document->section != BROKER && is_inbox(name)) {
+        ignore(document, name);
+    } else if ((key = find_key(document, name))) {
+        set(document, key, value);
+    } else if (document->diags->error_count >= LQ_SUGGESTIONS_MAX) {
+        lq_diags_count(document->diags, 1);
+    } else {
+        report_unknown(document, name);
+    }
+}
+
+/* A line that cannot be read: the field that it means to set is not missing. */
+static void take_unreadable(struct document *document, const char *why)
+{
+    struct lq_entry *const entry = current_entry(document);
+    const struct lq_line *const line = &document->line;
+    const struct lq_key *key = NULL;
+    size_t length = 0;
+
+    if (line->length > 0 && line->text[0] == '[') {
+        document->section = SKIPPED;
+        report(document, "%s", why);
+        return;
+    }
+    while (length < line->length && line->text[length] != '=' &&
+           line->text[length] != ':') {
+        ++length;
+    }
+    length = lq_trimmed(line->text, length).length;
+    key = entry ? find_key(document, lq_strndup(document->diags->arena,
+                                                line->text, length))
+                : NULL;
+    if (key) {
+        lq_fill_spoil(entry, key->field);
+    }
+    report(document, "%s", why);
+}
+
+/* Keeps the name that follows "lilyq:dlq". */
+static void take_former_dlq(struct document *document, struct lq_slice name)
+{
+    struct lq_arena *const arena = document->diags->arena;
+    const char *kept = NULL;
+
+    name = lq_trimmed(name.text, name.length);
+    if (name.length == 0 || name.length > UINT8_MAX ||
+        !lq_utf8_valid(name.text, name.length)) {
+        report(document, "'lilyq:dlq' needs a queue name of 1 to 255 bytes");
+        return;
+    }
+    kept = lq_strndup(arena, name.text, name.length);
+    lq_array_add(&document->config->former_dlqs, &kept, arena);
+}
+
+/*
+ * Keeps a comment that begins with "lilyq:ignore", and ties those above, and
+ * the line's own, to the line that they are about.
+ */
+static void take_remark(struct document *document)
+{
+    const struct lq_line *const line = &document->line;
+    const struct lq_array *const remarks = &document->config->remarks;
+    struct lq_slice text;
+
+    if (line->length == 0 || line->fault != LQ_LINE_OK) {
+        return;
+    }
+    if (lq_line_directive(line, "lilyq:dlq", &text)) {
+        take_former_dlq(document, text);
+    }
+    lq_config_add_remark(document->config, document->file, line,
+                         document->diags->arena);
+    if (lq_line_is_comment(line)) {
+        return;
+    }
+    for (; document->open_remarks < remarks->count; ++document->open_remarks) {
+        struct lq_remark *const remark =
+            (struct lq_remark *)remarks->items + document->open_remarks;
+
+        remark->line = line->number;
+        remark->for_file = lq_header_kind_of(line) == LQ_HEADER_DEFAULTS;
+    }
+}
+
+/*
+ * Gives inih the line, as its reader: one line each time, so that none
+ * continues another. Its buffer may end before the value does.
+ */
+static char *give_line(char *buffer, int capacity, void *stream)
+{
+    struct document *const document = stream;
+    const size_t room = (size_t)capacity - sizeof("\n");
+    const size_t length = lq_min_size(document->content, room);
+
+    if (document->given) {
+        return NULL;
+    }
+    memcpy(buffer, document->line.text, length);
+    memcpy(buffer + length, "\n", sizeof("\n"));
+    document->given = buffer;
+    return buffer;
+}
+
+/* Takes the key as inih ended it, and the value from where inih found it. */
+static int hear(void *user, const char *section, const char *name,
+                const char *value)
+{
+    struct document *const document = user;
+    const char *const text = document->line.text;
+    char copy[LQ_LINE_MAX_BYTES + 1];
+    struct lq_slice rest;
+    size_t at = 0;
+
+    (void)section;
+    (void)name; /* without a byte order mark that does not belong there */
+    if (!value) {
+        return 1;
+    }
+    document->heard = true;
+    at = (size_t)(value - document->given);
+    rest = lq_trimmed(text + at,
+                      at < document->content ? document->content - at : 0);
+    memcpy(copy, rest.text, rest.length);
+    copy[rest.length] = '\0';
+    take_key(document, document->given, copy);
+    return 1;
+}
+
+/* A line that must be a key and its value. */
+static void take_pair(struct document *document)
+{
+    struct lq_arena *const arena = document->diags->arena;
+    const struct lq_line *const line = &document->line;
+
+    document->content = lq_line_content(line);
+    document->given = NULL;
+    document->heard = false;
+    if (ini_parse_stream(give_line, document, hear, document) == -2) {
+        lq_arena_note(arena, LQ_NOMEM);
+    } else if (!document->heard &&
+               (!current_entry(document) ||
+                lq_may_hold_secret(line->text, line->length))) {
+        /* outside an entry, it may be a password by itself */
+        take_unreadable(document, "line must be 'KEY = VALUE'");
+    } else if (!document->heard) {
+        take_unreadable(
+            document, lq_format(arena, "line must be 'KEY = VALUE', not '%.*s'",
+                                (int)line->length, line->text));
+    }
+}
+
+static size_t count_sections(const struct lq_config *config)
+{
+    return config->entries.count + config->environment_count;
+}
+
+/* A problem that is not kept costs no memory, unless it adds a section. */
+static void take_line(struct document *document)
+{
+    struct lq_diags *const diags = document->diags;
+    const struct lq_line *const line = &document->line;
+    const size_t sections = count_sections(document->config);
+    const struct lq_trial trial = lq_trial_begin(diags);
+
+    if (line->fault != LQ_LINE_OK) {
+        take_unreadable(document, lq_line_fault_text(diags->arena, line));
+    } else if (line->length > 0 && line->text[0] == '[') {
+        take_header(document);
+    } else if (line->length > 0 && !lq_line_is_comment(line)) {
+        take_pair(document);
+    }
+    if (count_sections(document->config) == sections) {
+        lq_trial_end(&trial, diags);
+    }
+    if (diags->error_count >= LQ_PROBLEMS_MAX) {
+        const struct lq_place place = {.file = document->file,
+                                       .line = line->number};
+
+        lq_warning(diags, &place, "stopped reading after %zu problems",
+                   LQ_PROBLEMS_MAX);
+        document->stopped = true;
+    }
+}
+
+/* Reports required `fields` that only other environments give the entry. */
+static void report_other_fields(const struct document *document,
+                                const struct lq_entry *entry, uint64_t fields)
+{
+    struct lq_arena *const arena = document->diags->arena;
+    const char *const chosen = document->config->environment;
+    const char *names = "";
+
+    for (enum lq_entry_field field = 0; field < LQ_FIELD_COUNT; ++field) {
+        if (fields & lq_field_bit(field)) {
+            names = lq_format(arena, "%s%s'%s'", names, *names ? ", " : "",
+                              lq_field_name(field));
+        }
+    }
+    lq_error(document->diags, &entry->place, "%s needs %s in [defaults] or %s",
+             lq_entry_label(arena, entry), names,
+             chosen ? lq_format(arena, "[defaults:%s]", chosen)
+                    : "from an environment: choose one with '--env'");
+}
+
+/*
+ * Completes the file's entries from its defaults, and reports what they lack.
+ * Required keys that only other environments set are one problem of the file.
+ */
+static void complete_entries(struct document *document)
+{
+    const struct lq_config *const config = document->config;
+    struct lq_diags *const diags = document->diags;
+    uint64_t reported = 0;
+
+    lq_fill_inherit(&document->chosen, &document->defaults);
+    for (size_t i = document->first_entry; i < config->entries.count; ++i) {
+        struct lq_entry *const entry = lq_array_at(&config->entries, i);
+
+        lq_fill_inherit(entry, &document->chosen);
+        const uint64_t missing =
+            document->other_fields
+                ? document->other_fields & lq_fill_missing(entry)
+                : 0;
+        if (missing & ~reported) {
+            report_other_fields(document, entry, missing & ~reported);
+            reported |= missing;
+        }
+        entry->broken |= missing;
+        lq_fill_require(entry, diags);
+    }
+}
+
+static void warn_of_no_effect(const struct lq_entry *defaults,
+                              const char *environment, struct lq_diags *diags)
+{
+    if (defaults->given & ~defaults->inherited) {
+        lq_warning(diags, &defaults->place,
+                   "[defaults%s%s] has no effect: it applies only to the "
+                   "queues of its own file, and this file has none",
+                   environment ? ":" : "", environment ? environment : "");
+    }
+}
+
+void lq_ini_load(struct lq_config *config, const char *file, const char *text,
+                 size_t length, struct lq_diags *diags)
+{
+    struct lq_arena *const arena = diags->arena;
+    const size_t errors = diags->error_count;
+    struct document document = {.config = config,
+                                .diags = diags,
+                                .file = file,
+                                .first_entry = config->entries.count,
+                                .open_remarks = config->remarks.count};
+
+    lq_lines_init(&document.lines, text, length);
+    lq_fill_defaults(&document.blank, arena);
+    document.defaults = document.chosen = document.blank;
+    lq_keys_init(&document.broker_keys, LQ_SECTION_BROKER, "", arena);
+    lq_keys_init(&document.queue_keys, LQ_SECTION_QUEUE, "", arena);
+    lq_keys_init(&document.retention_keys, LQ_SECTION_QUEUE, "retention.",
+                 arena);
+    while (!arena->failed && !document.stopped &&
+           lq_lines_next(&document.lines, &document.line)) {
+        const size_t remarks = document.open_remarks;
+
+        take_remark(&document);
+        take_line(&document);
+        if (document.section == OTHER_DEFAULTS) {
+            document.other_fields |= document.other.given;
+            /* its "lilyq:ignore" comments count no more than its keys */
+            if (document.open_remarks > remarks) {
+                config->remarks.count = document.open_remarks = remarks;
+            }
+        }
+    }
+    if (document.stopped) {
+        /* what the entries lack may be in the part that was not read */
+        config->entries.count = document.first_entry;
+    }
+    complete_entries(&document);
+    /* after an error, a queue's header may be what is wrong */
+    if (diags->error_count == errors &&
+        config->entries.count == document.first_entry) {
+        warn_of_no_effect(&document.defaults, NULL, diags);
+        warn_of_no_effect(&document.chosen, config->environment, diags);
+    }
+}

@@ -1,0 +1,28 @@
+/*
+ * The ways in which people write a number or a fixed word in INI. Names and
+ * other texts have one spelling only: every byte of them counts.
+ */
+#ifndef LQ_CONFIG_SPELLING_H
+#define LQ_CONFIG_SPELLING_H
+
+#include "core/model/schema.h"
+#include "plan/entries/ini_lines.h"
+
+/* Holds the canonical spelling of any value that fits a line. */
+#define LQ_SPELLING_SIZE (LQ_LINE_MAX_BYTES + 2)
+
+/* The comment that follows a number or fixed word in `text`, or NULL. */
+const char *lq_spelling_comment(const struct lq_key *key, const char *text);
+
+/*
+ * The value without comment and quotes, a word in lower case, a boolean as the
+ * key names it, a ratio as 0.25. The result is `text`, a constant, or in
+ * `buffer`. It may still be invalid.
+ */
+const char *lq_spelling_canonical(const struct lq_key *key, const char *text,
+                                  char buffer[LQ_SPELLING_SIZE]);
+
+/* The name of a key in lower case, in `buffer`. */
+const char *lq_spelling_key(const char *name, char buffer[LQ_SPELLING_SIZE]);
+
+#endif

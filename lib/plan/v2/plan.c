@@ -1,0 +1,120 @@
+#include "plan/v2/plan.h"
+
+#include "core/model/entry.h"
+#include "plan/v2/draft.h"
+
+static struct lq_sum known(uint64_t value)
+{
+    return value <= INT64_MAX ? (struct lq_sum){value, true}
+                              : (struct lq_sum){0, false};
+}
+
+static struct lq_sum add(struct lq_sum a, struct lq_sum b)
+{
+    /* neither is over INT64_MAX: the sum cannot wrap */
+    return a.known && b.known ? known(a.value + b.value)
+                              : (struct lq_sum){0, false};
+}
+
+static struct lq_sum multiply(uint64_t value, size_t count)
+{
+    return count != 0 && value > INT64_MAX / count ? (struct lq_sum){0, false}
+                                                   : known(value * count);
+}
+
+struct lq_capacity lq_capacity_of(const struct lq_entry *entry,
+                                  size_t bucket_count)
+{
+    const struct lq_sum retry_messages =
+        multiply(entry->retry_bucket_max_messages, bucket_count);
+    const struct lq_sum retry_bytes =
+        multiply(entry->retry_bucket_max_bytes, bucket_count);
+
+    return (struct lq_capacity){
+        .messages = add(add(known(entry->main_max_messages), retry_messages),
+                        known(entry->dead_letter_max_messages)),
+        .bytes = add(add(known(entry->main_max_bytes), retry_bytes),
+                     known(entry->dead_letter_max_bytes)),
+    };
+}
+
+static void warn_if_unknown(struct lq_diags *diags,
+                            const struct lq_entry *entry, struct lq_sum sum,
+                            const char *unit)
+{
+    if (!sum.known) {
+        lq_warning(diags, entry ? &entry->place : NULL,
+                   "%s may hold more than 9223372036854775807 %s at worst: "
+                   "the sum is not known",
+                   entry ? lq_entry_label(diags->arena, entry) : "the topology",
+                   unit);
+    }
+}
+
+struct lq_capacity lq_capacity_total(const struct lq_logical *logicals,
+                                     size_t count, struct lq_diags *diags)
+{
+    struct lq_capacity total = {{0, true}, {0, true}};
+
+    for (size_t i = 0; i < count; ++i) {
+        const struct lq_capacity part = logicals[i].capacity;
+
+        total.messages = add(total.messages, part.messages);
+        total.bytes = add(total.bytes, part.bytes);
+        warn_if_unknown(diags, logicals[i].entry, part.messages, "messages");
+        warn_if_unknown(diags, logicals[i].entry, part.bytes, "bytes");
+    }
+    warn_if_unknown(diags, NULL, total.messages, "messages");
+    warn_if_unknown(diags, NULL, total.bytes, "bytes");
+    return total;
+}
+
+enum lq_status lq_plan_build(const struct lq_entry *entries, size_t count,
+                             struct lq_diags *diags,
+                             const struct lq_topology **out)
+{
+    const size_t errors = diags->error_count;
+    struct lq_topology *const plan = lq_alloc(diags->arena, sizeof(*plan));
+    struct lq_logical *const logicals =
+        lq_alloc_array(diags->arena, count, sizeof(*logicals));
+    const struct lq_entry *excess = NULL; /* the first with too many buckets */
+    size_t up_to_excess = 0;
+    enum lq_status status = LQ_OK;
+
+    *out = NULL;
+    if (!plan || !logicals) {
+        return LQ_NOMEM;
+    }
+    plan->logicals = logicals;
+    plan->logical_count = count;
+    for (size_t i = 0; i < count; ++i) {
+        status = lq_worse(status, entries[i].broken ? LQ_INVALID : LQ_OK);
+        status = lq_worse(status, lq_rules_check(&entries[i], diags));
+        status =
+            lq_worse(status, lq_expand_entry(&entries[i], diags, &logicals[i]));
+        logicals[i].capacity =
+            lq_capacity_of(&entries[i], logicals[i].bucket_count);
+        plan->bucket_count += logicals[i].bucket_count;
+        if (!excess && plan->bucket_count > LQ_MAX_BUCKETS) {
+            excess = &entries[i];
+            up_to_excess = plan->bucket_count;
+        }
+    }
+    if (excess) {
+        (void)lq_entry_error(diags, excess, LQ_RETRY_ATTEMPTS,
+                             "brings the topology to %zu retry buckets (of %zu "
+                             "in all), over the "
+                             "limit of %d: lower retry_attempts or "
+                             "retry_jitter_ratio, or split the "
+                             "topology",
+                             up_to_excess, plan->bucket_count, LQ_MAX_BUCKETS);
+    }
+    lq_plan_declare(plan, diags);
+    lq_check_former_names(plan, diags);
+    status = lq_worse(status, lq_diags_status(diags, errors));
+    if (status == LQ_OK) {
+        plan->capacity = lq_capacity_total(logicals, count, diags);
+        *out = diags->arena->failed ? NULL : plan;
+    }
+    return lq_arena_status(diags->arena, status);
+}
