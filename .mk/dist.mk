@@ -28,6 +28,6 @@ $(BUILD)/obj/cli/main.o: override CPPFLAGS += \
 
 $(BUILD)/lilyq: $(BUILD)/obj/.packaging/static.o
 
-install-static: $(BUILD)/lilyq $(COMPLETIONS) $(INPUT_SCHEMA) ## install the program without the libraries, for `dist`
-	@.mk/install add '$(DESTDIR)' $(PROGRAM_FILES)
+install-static: $(BUILD)/lilyq $(COMPLETIONS) $(INPUT_SCHEMA) $(HTML)/index.html ## install the program without the libraries, for `dist`
+	@.mk/install add '$(DESTDIR)' $(PROGRAM_FILES) $(HTML_FILES)
 endif

@@ -6,6 +6,8 @@ libdir = $(PREFIX)/lib
 includedir = $(PREFIX)/include
 datadir = $(PREFIX)/share
 mandir = $(datadir)/man
+docdir = $(datadir)/doc/lilyq
+htmldir = $(docdir)/html
 # Without XDG_DATA_DIRS, fish looks in /etc and where it is installed itself.
 fishdir = $(if $(filter /usr/local,$(PREFIX)),/etc/fish/completions,$(strip \
 	$(datadir)/fish/vendor_completions.d))
@@ -50,13 +52,16 @@ LDCONFIG = $(if $(DESTDIR)$(filter-out Linux,$(SYSTEM)),:,$(strip \
 
 .PHONY: deb install lint-deb uninstall FORCE
 
+# .mk/html.mk adds the HTML manual, where mandoc is installed.
 install: all $(COMPLETIONS) $(INPUT_SCHEMA) ## install below DESTDIR and PREFIX
-	@.mk/install add '$(DESTDIR)' $(INSTALLED)
+	@.mk/install add '$(DESTDIR)' $(INSTALLED) $(if $(HAS_MANDOC),$(HTML_FILES))
+	@$(if $(HAS_MANDOC),:,echo '$(MANDOC) is not installed, so the HTML manual is left out')
 	@$(LDCONFIG)
 
 uninstall: ## remove what install put there
-	@.mk/install remove '$(DESTDIR)' $(INSTALLED)
-	@rmdir '$(DESTDIR)$(datadir)/lilyq' 2>/dev/null || true
+	@.mk/install remove '$(DESTDIR)' $(INSTALLED) $(HTML_FILES)
+	@rmdir '$(DESTDIR)$(datadir)/lilyq' '$(DESTDIR)$(htmldir)' '$(DESTDIR)$(docdir)' \
+		2>/dev/null || true
 	@$(LDCONFIG)
 
 $(BUILD)/completion/%: $(BUILD)/lilyq

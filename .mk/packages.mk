@@ -2,15 +2,16 @@
 # missing ones of a list.
 
 TOML_PACKAGES := $(if $(filter no,$(TOML)),,g++ libtomlplusplus-dev)
+HTML_PACKAGES := mandoc
 BUILD_PACKAGES := $(TOML_PACKAGES) gcc libc6-dev make pkgconf libinih-dev librabbitmq-dev \
-	libjansson-dev libssl-dev libcurl4-openssl-dev libpcre2-dev zlib1g-dev
+	libjansson-dev libssl-dev libcurl4-openssl-dev libpcre2-dev zlib1g-dev $(HTML_PACKAGES)
 DEMO_PACKAGES := $(BUILD_PACKAGES) rabbitmq-server curl openssl python3-pika
 TEST_PACKAGES := $(BUILD_PACKAGES) libcmocka-dev rabbitmq-server amqp-tools \
-	ca-certificates clang curl openssl graphviz jq libclang-rt-dev lld locales-all mandoc \
+	ca-certificates clang curl openssl graphviz jq libclang-rt-dev lld locales-all \
 	librsvg2-bin prometheus python3-jsonschema python3-pika shellcheck zsh fish
 TEST_PACKAGES += abigail-tools g++ git haproxy nginx python3-markdown-it python3-yaml
 LINT_PACKAGES := $(BUILD_PACKAGES) libcmocka-dev clang clang-format clang-tidy \
-	cppcheck mandoc shellcheck
+	cppcheck shellcheck
 LINT_NEW_PACKAGES := $(BUILD_PACKAGES) libcmocka-dev libjansson-dev clang clang-format \
 	clang-tidy flake8 shellcheck
 DEB_PACKAGES := $(BUILD_PACKAGES) build-essential debhelper

@@ -53,6 +53,10 @@ for page in "${command_pages[@]}"; do
     ok "$page describes its command" grep -qE "^\.(Nm lilyq-|Nm lilyq Cm .*|Ss lilyq .*)$command\b" \
         "stage/usr/share/man/man1/$page"
 done
+html=
+! command -v mandoc >/dev/null ||
+    html=$(cd "$root/man" && printf '%s\n' index.html manual.css *.[1357] |
+        sed -E 's,\.[1357]$,&.html,; s,^,./share/doc/lilyq/html/,' | sort)$'\n'
 zsh=site-functions
 [[ ! -e /etc/debian_version ]] || zsh=vendor-completions
 is "$(files stage/usr)" "./bin/lilyq
@@ -63,7 +67,7 @@ is "$(files stage/usr)" "./bin/lilyq
 ./lib/liblilyq.so.$version
 ./lib/pkgconfig/lilyq.pc
 ./share/bash-completion/completions/lilyq
-./share/fish/vendor_completions.d/lilyq.fish
+$html./share/fish/vendor_completions.d/lilyq.fish
 ./share/lilyq/lilyq-apply.schema.json
 ./share/lilyq/lilyq-diff.schema.json
 ./share/lilyq/lilyq-dlq-audit.schema.json
@@ -121,6 +125,14 @@ is "$(sed -n 's/^prefix=//p' prefix/lib/pkgconfig/lilyq.pc)" "$tmp/prefix" \
 make_at uninstall PREFIX="$tmp/prefix"
 is "$(files prefix)" '' 'nothing is left after uninstall'
 not_ok 'nor the directory of its own' test -e prefix/share/lilyq
+not_ok 'nor that of the HTML manual' test -e prefix/share/doc/lilyq
+
+make_at install DESTDIR="$tmp/bare" MANDOC=absent-mandoc
+exits 0 'installs without mandoc'
+is "$(grep HTML "$out_file")" 'absent-mandoc is not installed, so the HTML manual is left out' \
+    'and says what it leaves out'
+is "$(files bare | grep -E 'html|/lilyq\.1$')" ./usr/local/share/man/man1/lilyq.1 \
+    'the manual is then there for man(1) alone'
 
 # finds SHELL FILE DIRECTORIES: with each usual prefix, FILE is in one of them.
 finds() {
