@@ -103,7 +103,7 @@ is "$(dead_links new | grep -ci gone)" 2 'dead links would be noticed'
 # --- Markdown --------------------------------------------------------------------
 
 run "$root/.mk/html-markdown" lilyq-new.7
-is "$(sed '1d; /^$/d' "$out_file")" '# This & that
+is "$(sed '1d; /^$/d' "$out_file")" '# lilyq-new: this & that
 See lilyq-init(1), sh(1) and [A PART](#a-part).
 ## A PART
 1. Type `a*b` or `sync --live`:
