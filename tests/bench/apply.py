@@ -9,9 +9,9 @@ from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
-import broker
+from harness import broker, relay
+
 import node
-import relay
 from timing import BUILD, command, lilyq, size, timed, write_large, write_topology
 from verdict import Bench, Job, Sample, baseline
 

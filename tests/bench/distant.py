@@ -3,10 +3,11 @@
 from collections.abc import Callable
 from functools import partial
 
+from harness import workloads
+from harness.fixture import Fixture, fixture
+
 import migrate
 import node
-import workloads
-from fixture import Fixture, fixture
 from timing import lilyq, size
 from verdict import Bench, Job, Sample, baseline
 

@@ -7,11 +7,12 @@ from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
 
-import broker
+from harness import broker
+from harness.fixture import entry
+from harness.mcp_client import Server
+from harness.shop import Shop, new_shop
+
 import node
-from fixture import entry
-from mcp_client import Server
-from shop import Shop, new_shop
 from timing import BUILD, command, lilyq, size, timed, timed_call
 from verdict import Bench, Job, Sample, baseline
 

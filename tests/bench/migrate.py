@@ -8,12 +8,12 @@ from pathlib import Path
 
 import pika
 
-import broker
-import live_apps
+from harness import broker, live_apps
+from harness.fixture import Fixture, entry, fixture, publish
+from harness.live_scenario import as_definitions, with_retries
+from harness.messages import Ledger
+
 import node
-from fixture import Fixture, entry, fixture, publish
-from live_scenario import as_definitions, with_retries
-from messages import Ledger
 from timing import lilyq, size, timed_call
 from verdict import Bench, Job, Sample, baseline
 

@@ -7,8 +7,8 @@ import subprocess
 import time
 from collections.abc import Iterator
 
-import broker
-import relay
+from harness import broker, relay
+
 from timing import HERE, SMALL, timed
 from verdict import Sample
 

@@ -4,10 +4,11 @@ import itertools
 import os
 import sys
 
+from harness import tap
+
 from verdict import EXTRA_ROUNDS, Bench, Job, Sample
 
 USUAL, SLOW, LARGE = Sample(1, 1, 20), Sample(1.3, 1.3, 20), Sample(1, 1, 60)
-results = []
 
 
 def play(new, old=(USUAL,), goal=None, tenth=None, **options):
@@ -40,10 +41,8 @@ def play(new, old=(USUAL,), goal=None, tenth=None, **options):
 
 def check(name, played, status, text, order=None):
     """Print the TAP line for a result of `play`."""
-    results.append(played[0] == status and text in played[1] and order in (None, played[2]))
-    print("ok" if results[-1] else "not ok", len(results), "-", name)
-    if not results[-1]:
-        print("#", played)
+    passed = played[0] == status and text in played[1] and order in (None, played[2])
+    tap.result(passed, name, "" if passed else played)
 
 
 TURNS = ["old", "new", "new", "old"] * EXTRA_ROUNDS
@@ -67,5 +66,4 @@ check("a wrong result fails", play([None]), 1, "a message is lost")
 check("a job that the release cannot do is listed", play([SLOW], [None]), 0,
       "Not compared:\n  part: job: the last release cannot do it", TURNS[:2])
 check("so is a missing release", play([SLOW], []), 0, "release is not available", ["new"])
-print(f"1..{len(results)}")
-sys.exit(not all(results))
+sys.exit(tap.done())

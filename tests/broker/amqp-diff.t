@@ -181,7 +181,7 @@ apply -q lilyq.ini
     done
 } >delete-all
 chmod +x delete-all
-run_peer relay.py "$BROKER_PORT" gate alternate-exchange ./delete-all
+run_relay "$BROKER_PORT" gate alternate-exchange ./delete-all
 diff_at "amqp://$BROKER_USER@127.0.0.1:$peer_port/$vhost" -o json lilyq.ini
 definitions after.json
 exits 3 'what is deleted between two looks is drift'
@@ -189,7 +189,7 @@ is "$(found | grep -c missing)" 11 'it is missing, every part of it'
 is "$(jq -c '[.exchanges, .queues]' after.json)" '[[],[]]' \
     'and nothing of it is declared anew'
 apply -q lilyq.ini
-run_peer relay.py "$BROKER_PORT" gate x-stream-max-segment-size-bytes ./delete-all
+run_relay "$BROKER_PORT" gate x-stream-max-segment-size-bytes ./delete-all
 diff_at "amqp://$BROKER_USER@127.0.0.1:$peer_port/$vhost" -o json lilyq.ini
 definitions after.json
 is "$(found | grep -c queue-missing)" 4 'the same for queues alone'

@@ -4,15 +4,13 @@ Each probe is the function that has the row's name in lower case. None of them
 knows the broker's version.
 """
 
-import base64
-import json
 import os
 import sys
 import time
-import urllib.error
-import urllib.request
 
 import pika
+
+from harness import broker
 
 VHOST, NAME = sys.argv[1:]
 LOGIN = f"{os.environ['BROKER_USER']}:{os.environ['BROKER_PASSWORD']}"
@@ -23,22 +21,14 @@ channel = connection.channel()
 channel.confirm_delivery()
 
 
-def api(path, body=None, login=LOGIN, method=None):
+def ask(path, body=None, login=LOGIN, method=None):
     """Return the answer to a GET, or with a body a PUT; None if it is refused."""
-    request = urllib.request.Request(
-        f"http://127.0.0.1:{os.environ['BROKER_API_PORT']}/api/{path}",
-        json.dumps(body).encode() if body else None,
-        {
-            "content-type": "application/json",
-            "authorization": "Basic " + base64.b64encode(login.encode()).decode(),
-        },
-        method=method or ("PUT" if body else "GET"),
-    )
+    method = method or ("PUT" if body else "GET")
     try:
-        with urllib.request.urlopen(request, timeout=300) as response:
-            return json.loads(response.read() or "true")
-    except urllib.error.HTTPError:
+        answer = broker.api(method, path, body, login=login, expects_500=True)
+    except broker.ApiError:
         return None
+    return True if answer is None else answer
 
 
 def until(condition):
@@ -65,7 +55,7 @@ def declare(kind, name=NAME, **arguments):
 def policy(definition):
     """Set a policy for the probe's queue; return whether it was accepted."""
     body = {"pattern": f"^{NAME}$", "definition": definition}
-    return bool(api(f"policies/{VHOST}/{NAME}", body))
+    return bool(ask(f"policies/{VHOST}/{NAME}", body))
 
 
 def publish(headers=None, queue=NAME):
@@ -80,9 +70,9 @@ def publish(headers=None, queue=NAME):
 def await_ticks(count):
     """Wait until a quorum queue has renewed its statistics so many times."""
     for _ in range(count):
-        before = api(f"queues/{VHOST}/clock").get("messages", 0)
+        before = ask(f"queues/{VHOST}/clock").get("messages", 0)
         publish(queue="clock")
-        until(lambda n=before: api(f"queues/{VHOST}/clock").get("messages", 0) > n)
+        until(lambda n=before: ask(f"queues/{VHOST}/clock").get("messages", 0) > n)
 
 
 def requeues_survived(requeue, **arguments):
@@ -123,7 +113,7 @@ def times_out(kind):
 def prepare():
     for name in "clock", "stopped":
         declare("quorum", name)
-    until(lambda: "messages" in api(f"queues/{VHOST}/stopped"))
+    until(lambda: "messages" in ask(f"queues/{VHOST}/stopped"))
     sys.exit()
 
 
@@ -143,15 +133,15 @@ def negative_limit_grows_log():
     status = f"queues/quorum/{VHOST}/{NAME}/status"
     declare("quorum")
     await_ticks(1)
-    before = api(status)[0]["Last Log Index"]
+    before = ask(status)[0]["Last Log Index"]
     await_ticks(4)
-    return api(status)[0]["Last Log Index"] > before + 1
+    return ask(status)[0]["Last Log Index"] > before + 1
 
 
 def reports_delivery_limit():
     declare("quorum", delivery_limit=7)
-    until(lambda: "message_bytes" in api(QUEUE))
-    return api(QUEUE).get("delivery_limit") == 7
+    until(lambda: "message_bytes" in ask(QUEUE))
+    return ask(QUEUE).get("delivery_limit") == 7
 
 
 def nack_is_free():
@@ -223,20 +213,20 @@ def extends_published_x_death():
 
 def ignores_default_type():
     path = f"vhosts/{VHOST}-typed"
-    assert api(path, {"description": "typed later"})
-    assert api(path, {"default_queue_type": "quorum", "defaultqueuetype": "quorum"})
-    found = api(path)
-    api(path, method="DELETE")
+    assert ask(path, {"description": "typed later"})
+    assert ask(path, {"default_queue_type": "quorum", "defaultqueuetype": "quorum"})
+    found = ask(path)
+    ask(path, method="DELETE")
     return found.get("default_queue_type") != "quorum"
 
 
 def adds_queue_type():
     channel.queue_declare(NAME, durable=True)
-    return "x-queue-type" in until(lambda: api(QUEUE))["arguments"]
+    return "x-queue-type" in until(lambda: ask(QUEUE))["arguments"]
 
 
 def deprecates_transient_queues():
-    return "transient_nonexcl_queues" in str(api("deprecated-features"))
+    return "transient_nonexcl_queues" in str(ask("deprecated-features"))
 
 
 def compares_consumer_timeouts():
@@ -261,7 +251,7 @@ def errors_need_latin_1():
 
 def policies_by_queue_type():
     body = {"pattern": "^$", "apply-to": "streams", "definition": {"max-age": "1D"}}
-    return bool(api(f"policies/{VHOST}/{NAME}", body))
+    return bool(ask(f"policies/{VHOST}/{NAME}", body))
 
 
 def stream_filters():
@@ -291,63 +281,63 @@ def limits_binding_keys():
 
 def limits_pattern_length():
     body = {"pattern": "a" * 1025, "definition": {"max-length": 1}}
-    return not api(f"policies/{VHOST}/{NAME}", body)
+    return not ask(f"policies/{VHOST}/{NAME}", body)
 
 
 def topic_permission_needs_exchange():
     body = {"exchange": NAME, "write": ".*", "read": ".*"}
-    return not api(f"topic-permissions/{VHOST}/{LOGIN.partition(':')[0]}", body)
+    return not ask(f"topic-permissions/{VHOST}/{LOGIN.partition(':')[0]}", body)
 
 
 def deletes_topic_permissions():
     path = f"topic-permissions/{VHOST}/{LOGIN.partition(':')[0]}"
     channel.exchange_declare(NAME, "topic")
-    api(path, {"exchange": NAME, "write": ".*", "read": ".*"})
+    ask(path, {"exchange": NAME, "write": ".*", "read": ".*"})
     channel.exchange_delete(NAME)
-    return NAME not in str(api(path))
+    return NAME not in str(ask(path))
 
 
 def lists_quorum_status():
-    return "Raft State" in str(api(f"queues/quorum/{VHOST}/clock/status"))
+    return "Raft State" in str(ask(f"queues/quorum/{VHOST}/clock/status"))
 
 
 def lists_stopped_as_running():
-    queues = api(f"queues/{VHOST}?disable_stats=true&enable_queue_totals=true")
+    queues = ask(f"queues/{VHOST}?disable_stats=true&enable_queue_totals=true")
     queue = next(queue for queue in queues if queue["name"] == "stopped")
     return queue.get("state") != "down" and queue.get("online") != []
 
 
 def lists_connections_at_once():
     login = f"{VHOST}:plain-secret"
-    api(f"users/{VHOST}", {"password": "plain-secret", "tags": "management"})
-    api(f"permissions/{VHOST}/{VHOST}", {"configure": "", "write": "", "read": ""})
+    ask(f"users/{VHOST}", {"password": "plain-secret", "tags": "management"})
+    ask(f"permissions/{VHOST}/{VHOST}", {"configure": "", "write": "", "read": ""})
     url = pika.URLParameters(URL.replace(LOGIN, login))
     with pika.BlockingConnection(url) as other:
         other.channel()
-        return api(f"connections/username/{VHOST}", login=login) is None and bool(
-            api("connections?disable_stats=true", login=login)
+        return ask(f"connections/username/{VHOST}", login=login) is None and bool(
+            ask("connections?disable_stats=true", login=login)
         )
 
 
 def export_omits_internal():
     channel.exchange_declare(NAME, durable=True, internal=True)
-    return NAME not in str(api(f"definitions/{VHOST}")["exchanges"])
+    return NAME not in str(ask(f"definitions/{VHOST}")["exchanges"])
 
 
 def exports_exclusive_bindings():
     channel.queue_declare(NAME, exclusive=True)
     channel.queue_bind(NAME, "amq.direct")
-    return NAME in str(api(f"definitions/{VHOST}")["bindings"])
+    return NAME in str(ask(f"definitions/{VHOST}")["bindings"])
 
 
 def protects_users():
     body = {"password": "protected-secret", "tags": "protected"}
-    api(f"users/{VHOST}-{NAME}", body)
-    return not api(f"users/{VHOST}-{NAME}", {**body, "tags": ""})
+    ask(f"users/{VHOST}-{NAME}", body)
+    return not ask(f"users/{VHOST}-{NAME}", {**body, "tags": ""})
 
 
 def hashes_md5():
-    return api(f"users/{LOGIN.partition(':')[0]}")["hashing_algorithm"].endswith("md5")
+    return ask(f"users/{LOGIN.partition(':')[0]}")["hashing_algorithm"].endswith("md5")
 
 
 print(int(globals()[NAME.lower()]()))

@@ -5,10 +5,8 @@
 
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 
-export BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
-
 probe() {
-    /usr/bin/python3 "$here/behaviours.py" "$vhost" "$1"
+    (exec_python broker/behaviours.py "$vhost" "$1")
 }
 
 # Prints each name of the table with its value for this broker.

@@ -15,7 +15,7 @@
 #                        exchanges, queues, bindings or end
 
 proxy() {
-    run_peer relay.py "$BROKER_PORT" faults "$@"
+    run_relay "$BROKER_PORT" faults "$@"
     proxy_url=${url/:$BROKER_PORT/:$peer_port}
 }
 

@@ -13,7 +13,7 @@ idle_seconds=8
 # stall PORT WORD: starts a relay to PORT. Once the file "stalls" exists, it holds
 # back the first request with WORD for longer than HAProxy waits.
 stall() {
-    run_peer relay.py "$1" gate "$2" \
+    run_relay "$1" gate "$2" \
         sh -c "! test -e stalls || ! mkdir stalled-$1 2>/dev/null || sleep $((idle_seconds + 1))"
 }
 

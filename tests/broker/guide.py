@@ -10,12 +10,13 @@ import uuid
 
 import pika
 
-import broker
+from harness import broker, tap
+from harness.shop import run_cases
+
 import guide_recipes
 import guide_workflow
 from guide_reader import (ADMINISTRATOR, COUNT, DONE, ELSEWHERE, FOUND, IN_SYNC, SECTIONS, Reader,
                           consuming, followed, write_definitions)
-from shop import run_cases
 
 OWNED_ENTRY = SECTIONS["Entries"].files[0]
 ENTRY = OWNED_ENTRY.partition("[broker]")[0]
@@ -247,7 +248,7 @@ def main(names):
     left = [command.text for section in SECTIONS.values() for command in section.commands
             if not (names or command in followed or command.text.startswith(tuple(ELSEWHERE)))]
     for text in left:
-        print("# no case has run:", text.splitlines()[0])
+        tap.comment(f"no case has run: {text.splitlines()[0]}")
     return failed or bool(left)
 
 

@@ -11,7 +11,8 @@ import threading
 
 import pika
 
-import broker
+from harness import broker
+
 import guide_text
 
 COUNT = 12  # dead letters: more than the guide's canary

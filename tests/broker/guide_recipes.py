@@ -4,7 +4,8 @@ import json
 import re
 import shlex
 
-import broker
+from harness import broker
+
 import guide_text
 from guide_reader import (ADMINISTRATOR, DONE, FOUND, IN_SYNC, SECTIONS, Reader, mark_followed,
                           write_definitions)

@@ -8,7 +8,8 @@ import re
 import shutil
 import tempfile
 
-import broker
+from harness import broker
+
 from guide_reader import (ADMINISTRATOR, DEPLOYER, SECRETS, SECTIONS, Reader, consuming,
                           mark_followed, write_definitions)
 

@@ -18,7 +18,7 @@ count_queues() {
 # the first declaration of a queue until the script has ended.
 gate() {
     new_vhost
-    run_peer relay.py "$BROKER_PORT" gate queue.declare timeout "$patience" sh -c "$1"
+    run_relay "$BROKER_PORT" gate queue.declare timeout "$patience" sh -c "$1"
     gate_url=${url/:$BROKER_PORT/:$peer_port}
 }
 

@@ -21,6 +21,8 @@
 #   at_least VERSION      whether the broker, a $release, is that one or newer
 #   peer MODE             starts peer.py; sets $peer_port
 #   rude STEP:FAULT...    starts rude.py; sets $peer_port
+#   run_relay PORT [MODE [ARGUMENT...]]
+#                         starts tests/harness/relay.py; sets $peer_port
 #   await_fault           waits until the last peer went wrong
 #   no_password_shown     the last test: nothing that ran showed one
 
@@ -33,6 +35,7 @@ user_password=u5er-secret
 node_installed || skip_all 'rabbitmq-server is not installed'
 if [[ -n ${cluster_size:-} ]]; then
     nodes=$tap_scratch/nodes
+    BROKER_NODES=$nodes
     at_exit "node_stop '$nodes'"
     node_cluster "$nodes" "$cluster_size" ||
         bail_out 'the cluster did not start'
@@ -41,13 +44,17 @@ elif [[ -z ${BROKER_PORT:-} ]]; then
     node_start "$tap_scratch/node" || bail_out 'the broker did not start'
 fi
 
+# A GET is repeated after a server error, as api() of tests/harness/broker.py explains.
 api() {
-    curl -sSf -m "$patience" -u "$BROKER_USER:$BROKER_PASSWORD" -X "$1" \
+    local -a again=()
+    [[ $1 != GET ]] || again=(--retry 10 --retry-delay 1 --retry-max-time 30)
+    curl -sSf -m "$patience" "${again[@]}" -u "$BROKER_USER:$BROKER_PASSWORD" -X "$1" \
         -H 'content-type: application/json' ${3+-d "$3"} \
         "http://127.0.0.1:$BROKER_API_PORT/api/$2"
 }
 
 release=$(node_version)
+BROKER_VERSION=$release
 
 at_least() {
     [[ $(printf '%s\n' "$1" "$release" | sort -V | head -n 1) == "$1" ]]
@@ -178,6 +185,10 @@ peer() {
 
 rude() {
     run_peer rude.py "$@"
+}
+
+run_relay() {
+    run_peer ../harness/relay.py "$@"
 }
 
 run_peer() {

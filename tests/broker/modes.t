@@ -78,7 +78,7 @@ has "$out" "+ queue 'orders.paid.dlq.v2'" 'and still what is missing'
 
 new_vhost
 apply -q lilyq.ini
-run_peer relay.py "$BROKER_PORT" gate x-stream-max-segment-size-bytes curl -sf \
+run_relay "$BROKER_PORT" gate x-stream-max-segment-size-bytes curl -sf \
     -u "$BROKER_USER:$BROKER_PASSWORD" -X DELETE \
     "http://127.0.0.1:$BROKER_API_PORT/api/queues/$vhost/orders.paid"
 apply_to "amqp://$BROKER_USER@127.0.0.1:$peer_port/$vhost" --dry-run lilyq.ini

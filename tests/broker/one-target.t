@@ -65,7 +65,7 @@ ends "1 .*this run's lock" 'also with another user of the API' "$login@$other" "
 LILYQ_PASSWORD='' ends '1 .*names differ' 'or without a login' "$login@$other" diff
 LILYQ_PASSWORD='' ends '0 .*names are equal' 'which the right API does not need' "$login@$own" diff
 ends '0 lilyq: in sync' 'the right API is accepted in silence' "$own" diff
-run_peer relay.py "$BROKER_PORT"
+run_relay "$BROKER_PORT"
 environment "amqp://$BROKER_USER@127.0.0.1:$peer_port/$vhost"
 ends '0 lilyq: in sync' 'also behind a TCP proxy' "$own" diff
 ends '0 .*set 1 policy' 'and for the policies of another user' "$login@$own" "${policy[@]}"

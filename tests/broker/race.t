@@ -31,7 +31,7 @@ write_deletion() {
 # raced METHOD COMMAND [ARGUMENT...]: the things of `delete` go before the first
 # METHOD that is not passive, which comes after every passive one.
 raced() {
-    run_peer relay.py "$BROKER_PORT" gate "$1" ./delete
+    run_relay "$BROKER_PORT" gate "$1" ./delete
     run "$lilyq" "$2" --url "amqp://$BROKER_USER@127.0.0.1:$peer_port/$vhost" \
         "${@:3}"
     definitions after.json
@@ -110,7 +110,7 @@ done
 new_vhost
 apply -q lilyq.ini
 declare_queue other '{"durable":true,"arguments":{"x-max-length":7}}'
-/usr/bin/python3 "$here/race.py" "$BROKER_API_PORT" "$BROKER_USER" "$BROKER_PASSWORD" \
+exec_python broker/race.py \
     "$vhost" "${queues[0]}" "${queues[3]}" "${exchanges[1]}" >race.out 2>race.err &
 racer=$!
 at_exit "kill $racer 2>/dev/null"

@@ -30,7 +30,7 @@ for name in . ..; do
     has "$err" "named '.' or '..' cannot be addressed" "vhost '$name' is named as the cause"
 done
 
-run_peer relay.py "$BROKER_API_PORT" decoding
+run_relay "$BROKER_API_PORT" decoding
 decoding=(--url "$url" --management-url "http://127.0.0.1:$peer_port")
 run "$lilyq" diff "${decoding[@]}"
 exits 0 'a proxy that decodes %2F does no harm to a name without a slash'
@@ -45,14 +45,14 @@ for name in / "/$vhost"; do
     done
 done
 
-run_peer relay.py "$BROKER_API_PORT" unavailable
+run_relay "$BROKER_API_PORT" unavailable
 proxied_api=http://127.0.0.1:$peer_port
 sed 's/main_max_messages = 1000/&0/' lilyq.ini >larger.ini
 run "$lilyq" migrate --dry-run --url "$url" --management-url "$proxied_api" larger.ini
 hasnt "$err" alarm "a proxy's 503 is no alarm"
 is "$(grep -ac '^GET /api/health/' relayed)" 2 'the health check is sent again'
 
-run_peer relay.py "$BROKER_PORT"
+run_relay "$BROKER_PORT"
 amqp-publish --url "${url/@/:$BROKER_PASSWORD@}" -r q.dlq.v2 -b one
 run "$lilyq" dlq discard q --expect 1 --journal discarded --management-url "$proxied_api" \
     --url "${url/:$BROKER_PORT/:$peer_port}"
@@ -61,7 +61,7 @@ ok 'which the lock proves' grep -aiq 'GET /api/queues/.*/lilyq%2Elock' relayed
 
 new_vhost
 rm relayed
-run_peer relay.py "$BROKER_PORT" foreign
+run_relay "$BROKER_PORT" foreign
 foreign=${url/:$BROKER_PORT/:$peer_port}
 apply_to "$foreign"
 exits 0 'another product gets its topology'

@@ -4,11 +4,12 @@ import contextlib
 import signal
 import sys
 
-import broker
-from balancer import balanced
-from cluster import (CUT_OFF, RECONNECT, VICTIM, await_whole, evaluate, has_khepri, lagging,
-                     on_node)
-from fixture import entry
+from harness import broker
+from harness.balancer import balanced
+from harness.fixture import entry
+from harness.nodes import (CUT_OFF, RECONNECT, VICTIM, await_whole, evaluate, has_khepri, lagging,
+                           on_node)
+
 from members import NUMBERS, QUORUM, RAISED, UNBIND_JOBS, before, run_cases
 
 NAMES = [f"jobs{number}" for number in range(5)]

@@ -7,7 +7,4 @@ cluster_size=3
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 
-tap_done=true # balanced.py prints the plan
-LILYQ=$lilyq BROKER_VERSION=$release BROKER_NODES=$nodes \
-    PYTHONPATH=$root/tests/conservation:$root/tests/migrate:$root/tests/broker \
-    /usr/bin/python3 -B "$root/tests/cluster/balanced.py" "$@"
+python_test cluster/balanced.py "$@"

@@ -1,7 +1,6 @@
 """A relay that lets a test act just before a request of lilyq reaches the broker."""
 
-import broker
-import relay
+from harness import broker, relay
 
 
 class Before(relay.Link):

@@ -4,13 +4,11 @@ import itertools
 import threading
 from functools import partial
 
-import broker
-import lockstep
-import relay
-import workloads
+from harness import broker, lockstep, relay, tap, workloads
+from harness.fixture import publish
+from harness.nodes import VICTIM, on_node
+
 from before import before
-from cluster import VICTIM, on_node
-from fixture import publish
 
 QUEUES = ["jobs0", "jobs1", "jobs2"]
 # The start of a method frame's payload: class, method, a reserved field, the queue.
@@ -138,5 +136,5 @@ def deletes_and_checks_the_next_queue_in_one_round_trip(test):
     numbers = [number for number, requests in enumerate(rounds)
                if any(each.startswith(b"\x32\x28") and b"jobs" in each for each in requests)]
     steps = [later - earlier for earlier, later in itertools.pairwise(numbers)]
-    print(f"# round trips from one deletion to the next: {steps}")
+    tap.comment(f"round trips from one deletion to the next: {steps}")
     assert len(numbers) >= 10 and min(steps) == 1

@@ -2,10 +2,11 @@
 
 import json
 
-import broker
+from harness import broker
+from harness.fixture import fixture
+from harness.nodes import VICTIM, on_node
+
 from before import before
-from cluster import VICTIM, on_node
-from fixture import fixture
 
 # The row HIDES_BINDINGS_OF_DOWN_QUEUES of lib/base/behaviours.def.
 HIDES = broker.version() < (3, 12)

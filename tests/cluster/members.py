@@ -5,18 +5,16 @@ import json
 import signal
 import sys
 import threading
-import traceback
 
-import broker
+from harness import broker, relay, tap
+from harness.fixture import entry, failure_of, fixture
+from harness.nodes import LOG_ENTRIES, VICTIM, follow_advice, on_node, signal_victim
+
 import deletions
 import hidden
 import partitions
-import relay
 from before import before
-from cluster import VICTIM, follow_advice, on_node, signal_victim
-from cluster_trial import LOG_ENTRIES
 from deletions import stop_member
-from fixture import entry, fixture
 
 NODE = broker.setting("NAME", VICTIM)
 OFFLINE = f"offline member, on node '{NODE}'"
@@ -367,19 +365,12 @@ SLOW_CASES = (
 
 
 def run_cases(cases):
-    """Run each case with a fixture of its own, and print TAP. Return whether one failed."""
-    failed = False
-    print(f"1..{len(cases)}")
-    for number, case in enumerate(cases, 1):
-        name = f"{number} - {case.__name__.replace('_', ' ')}"
-        try:
-            with fixture() as test:
-                case(test)
-            print("ok", name, flush=True)
-        except Exception:  # fails this case, and lets the others run
-            failed = True
-            print(f"not ok {name}", *traceback.format_exc().splitlines(), sep="\n# ", flush=True)
-    return failed
+    """Run each case with a fixture of its own, and print TAP. Return the exit status."""
+    tap.plan(len(cases))
+    for case in cases:
+        failure = failure_of((case,))
+        tap.result(not failure, case.__name__.replace("_", " "), failure)
+    return tap.done()
 
 
 if __name__ == "__main__":

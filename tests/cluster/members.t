@@ -10,7 +10,4 @@ node_settings='collect_statistics_interval = 2000'
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 
-tap_done=true # members.py prints the plan
-LILYQ=$lilyq BROKER_VERSION=$release BROKER_NODES=$nodes \
-    PYTHONPATH=$root/tests/conservation:$root/tests/migrate:$root/tests/broker \
-    /usr/bin/python3 -B "$root/tests/cluster/members.py" "$@"
+python_test cluster/members.py "$@"

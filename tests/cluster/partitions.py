@@ -6,10 +6,11 @@ import pathlib
 import re
 import shlex
 
-import broker
+from harness import broker
+from harness.fixture import entry
+from harness.nodes import VICTIM, on_node
+
 from before import before
-from cluster import VICTIM, on_node
-from fixture import entry
 
 NODE = broker.setting("NAME", VICTIM)
 PEERS = [broker.setting("NAME", node) for node in (1, 2)]

@@ -15,7 +15,4 @@ interval=$(node_ctl eval 'Old = application:get_env(rabbit, collect_statistics_i
 at_exit "node_ctl eval 'application:set_env(rabbit, collect_statistics_interval, $interval).' \
     >/dev/null"
 
-export BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
-# shellcheck disable=SC2034 # online.py prints the plan
-tap_done=true
 compare online.py

@@ -11,10 +11,9 @@ from urllib.parse import quote
 
 import pika
 
-import broker
+from harness import broker, relay, writes
+
 import outcomes
-import relay
-import writes
 
 # Stands for a copy's virtual host in files, commands and outcomes. Other virtual hosts,
 # users and parameters of the copy have names that begin with it.
@@ -103,7 +102,7 @@ class Copies(contextlib.ExitStack):
         for copy in self.both:
             (copy.directory / name).write_text(copy.named(text))
 
-    def api(self, method, path, body=None):
+    def ask_both(self, method, path, body=None):
         self.are_settled = False
         for copy in self.both:
             broker.api(method, copy.named(path), json.loads(copy.named(json.dumps(body))))

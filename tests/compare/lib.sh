@@ -15,9 +15,7 @@
 released=$(cd "$root" && realpath -e -- "$RELEASED") || bail_out "there is no $RELEASED"
 reserve_port
 
-# compare FILE: runs a Python program of this folder, which prints TAP
+# compare FILE: runs a Python program of this folder, which prints TAP, and ends the script
 compare() {
-    LILYQ=$lilyq RELEASED=$released CLOSED_PORT=$closed_port \
-        PYTHONPATH=$(printf %s: "$root"/tests/{broker,conservation,definitions}) \
-        /usr/bin/python3 "$root/tests/compare/$1"
+    RELEASED=$released CLOSED_PORT=$closed_port python_test "compare/$1"
 }

@@ -9,10 +9,9 @@ import shutil
 import sys
 from pathlib import Path
 
-import edits
+from harness import edits, records, topologies
+
 import outcomes
-import records
-import topologies
 
 DATA = Path(__file__).parent.parent / "data"
 # A build that connects when it should not must find no broker.

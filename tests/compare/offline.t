@@ -7,6 +7,4 @@
 # shellcheck source=tests/compare/lib.sh
 . "$root/tests/compare/lib.sh"
 
-# shellcheck disable=SC2034 # offline.py prints the plan
-tap_done=true
 compare offline.py

@@ -11,10 +11,9 @@ import sys
 from dataclasses import replace
 from pathlib import Path
 
-import edits
+from harness import edits, plans, records
+
 import outcomes
-import plans
-import records
 from copies import VHOST, Copies
 
 CLOSED = f"127.0.0.1:{os.environ['CLOSED_PORT']}"
@@ -48,15 +47,16 @@ def with_only(names, files):
 def add_drift(copies, exchange, queue):
     """Add what no file has, and a policy that applies to a queue."""
     policy = {"pattern": f"^{queue}$", "apply-to": "queues", "priority": 9}
-    copies.api("PUT", f"queues/{VHOST}/stray", {"durable": True})
-    copies.api("PUT", f"exchanges/{VHOST}/stray", {"type": "fanout", "durable": True})
+    copies.ask_both("PUT", f"queues/{VHOST}/stray", {"durable": True})
+    copies.ask_both("PUT", f"exchanges/{VHOST}/stray", {"type": "fanout", "durable": True})
     for source, destination in (exchange, "stray"), ("stray", queue), (exchange, queue):
-        copies.api("POST", f"bindings/{VHOST}/e/{source}/q/{destination}", {"routing_key": "x"})
-    copies.api("PUT", f"policies/{VHOST}/stray", {**policy, "definition": {"max-length": 30}})
+        copies.ask_both("POST", f"bindings/{VHOST}/e/{source}/q/{destination}",
+                        {"routing_key": "x"})
+    copies.ask_both("PUT", f"policies/{VHOST}/stray", {**policy, "definition": {"max-length": 30}})
 
 
 def add_operator_policy(copies, queue):
-    copies.api("PUT", f"operator-policies/{VHOST}/cap", {
+    copies.ask_both("PUT", f"operator-policies/{VHOST}/cap", {
         "pattern": f"^{queue}$", "apply-to": "queues", "definition": {"max-length-bytes": 10**6}})
 
 
@@ -79,7 +79,7 @@ def entries(seed, change, queue_type, options):
         if "drift" in options:
             add_drift(copies, "shop", "mail")
             add_operator_policy(copies, "mail")
-            copies.api("DELETE", f"queues/{VHOST}/{first.dlq}")
+            copies.ask_both("DELETE", f"queues/{VHOST}/{first.dlq}")
         yield from copies.read(*survey("new.ini"), *with_only(["mail", "orders"], "new.ini"),
                                "diff API old.ini", "prune -n --against old.ini API new.ini")
         yield from copies.change(*each([f"apply {source}", "migrate --only orders API"],
@@ -117,7 +117,7 @@ def definitions(seed, options):
             copies.publish(queue)
         if "drift" in options:
             add_drift(copies, "direct", "dead")
-            copies.api("DELETE", f"exchanges/{VHOST}/headers")
+            copies.ask_both("DELETE", f"exchanges/{VHOST}/headers")
         yield from copies.read(*survey(new), *with_only(names, new), f"diff API {old}",
                                *each(["prune -n --against old.json API"], FORMS, [new]))
         yield from copies.change(*each(["apply", "migrate --publishers-stopped", "apply"],
@@ -141,10 +141,10 @@ def guards(_):
         copies.write("lilyq.ini", plans.neighbour("post").ini())
         copies.write("external.ini", external.read_text())
         copies.write("password", "tenant's secret\n")
-        copies.api("PUT", f"users/{VHOST}-tenant",
-                   {"password": "tenant's secret", "tags": "management"})
-        copies.api("PUT", f"permissions/{VHOST}/{VHOST}-tenant",
-                   {"configure": "^jobs", "write": "^jobs", "read": ".*"})
+        copies.ask_both("PUT", f"users/{VHOST}-tenant",
+                        {"password": "tenant's secret", "tags": "management"})
+        copies.ask_both("PUT", f"permissions/{VHOST}/{VHOST}-tenant",
+                        {"configure": "^jobs", "write": "^jobs", "read": ".*"})
         yield from copies.change(f"apply {tenant} old.json", "apply --no-preflight old.json",
                                  "apply --from-vhost other API other.json", "apply external.ini",
                                  "apply --max-in-flight 1")

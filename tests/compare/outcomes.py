@@ -12,7 +12,8 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from writes import by_queue, in_fixed_order
+from harness import tap
+from harness.writes import by_queue, in_fixed_order
 
 RELEASED, NEW = os.environ["RELEASED"], os.environ["LILYQ"]
 EXACT = os.environ.get("EXACT", "0") not in ("", "0")
@@ -155,11 +156,14 @@ def report(*stages, jobs):
                 for name, found in results:
                     count += 1
                     failed += bool(found)
-                    print("not ok" if found else "ok", count, "-", name.replace("#", r"\#"))
+                    tap.result(not found, name)
                     for line in found[:SHOWN_LINES]:
-                        print(f"#   {line}")
+                        tap.comment(f"  {line}")
                     if len(found) > SHOWN_LINES:
-                        print(f"#   and {len(found) - SHOWN_LINES} more lines")
-    print(f"1..{count}" if count else "Bail out! SEEDS and ONLY leave no command")
-    print(f"# {count - failed} alike, {failed} different")
+                        tap.comment(f"  and {len(found) - SHOWN_LINES} more lines")
+    if count:
+        tap.plan(count)
+    else:
+        tap.bail_out("SEEDS and ONLY leave no command")
+    tap.comment(f"{count - failed} alike, {failed} different")
     return int(failed > 0 or count == 0)

@@ -22,13 +22,13 @@ from pathlib import Path
 
 import pika
 
-import broker
-import edits
+from harness import broker, edits
+from harness.balancer import balanced
+from harness.marks import Lilyq
+from harness.program import DONE, DRIFT, PARTLY, REFUSED
+from harness.seeded import Verdict, counts
+
 import faults
-from balancer import balanced
-from main import Verdict, counts
-from marks import Lilyq
-from program import DONE, DRIFT, PARTLY, REFUSED
 from risks import REQUESTS, TEMPORARY
 
 KILLED = -9

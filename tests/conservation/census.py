@@ -4,8 +4,8 @@ import collections
 import functools
 import time
 
-import broker
-import plans
+from harness import broker, plans
+
 from state import STATISTICS_LAG
 
 HELD_PATIENCE = 90  # seconds without a delivery while the broker still reports messages

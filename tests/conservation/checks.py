@@ -4,9 +4,10 @@ import collections
 import re
 import signal
 
-import plans
+from harness import plans
+from harness.program import DONE, FAILED, PARTLY, REFUSED
+
 from faults import LATE_BINDING
-from program import DONE, FAILED, PARTLY, REFUSED
 from publishers import EXTRA_KEY
 
 

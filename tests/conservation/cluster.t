@@ -7,6 +7,4 @@ cluster_size=3
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 
-tap_done=true # main.py prints the plan
-SEEDS=${CLUSTER_SEEDS:-1-80} LILYQ=$lilyq BROKER_VERSION=$release BROKER_NODES=$nodes \
-    /usr/bin/python3 "$root/tests/conservation/main.py" "$@"
+SEEDS=${CLUSTER_SEEDS:-1-80} python_test conservation/main.py "$@"

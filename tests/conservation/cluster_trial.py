@@ -5,14 +5,15 @@ import re
 import threading
 import time
 
-import broker
-from balancer import balanced
-from cluster import HARMLESS, PARTITIONS, VICTIM, evaluate, follow_advice
-from program import PARTLY
+from harness import broker
+from harness.balancer import balanced
+from harness.nodes import LOG_ENTRIES, VICTIM, evaluate, follow_advice
+from harness.program import PARTLY
+
+from cluster import HARMLESS, PARTITIONS
 from publishers import Publisher
 from trial import Trial
 
-LOG_ENTRIES = 200  # more than a replacement writes, so that an old member can win an election
 RESTART_DEAD_LETTER_WORKERS = """[exit(Pid, kill) || Node <- rabbit_nodes:list_running(),
     {_, Pid, _, _} <- supervisor:which_children({rabbit_fifo_dlx_sup, Node})]."""
 

@@ -4,9 +4,8 @@ import json
 import re
 from dataclasses import replace
 
-import broker
-import plans
-from messages import ORDINARY, REJECTION_CODE, ids_in
+from harness import broker, plans
+from harness.messages import ORDINARY, REJECTION_CODE, ids_in
 
 JOURNAL = "journal.jsonl"
 EXPORT = "export.jsonl"

@@ -18,6 +18,4 @@ node_ctl eval 'application:set_env(rabbit, collect_statistics_interval, 5000),
     application:set_env(rabbit, dead_letter_worker_publisher_confirm_timeout, 3000).' \
     >/dev/null || bail_out 'cannot configure the broker'
 
-export BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
-tap_done=true # main.py prints the plan
-LILYQ=$lilyq BROKER_VERSION=$release /usr/bin/python3 "$root/tests/conservation/main.py" "$@"
+python_test conservation/main.py "$@"

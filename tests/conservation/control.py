@@ -8,9 +8,10 @@ so its result does not depend on timing.
 import collections
 from dataclasses import replace
 
-import broker
+from harness import broker
+from harness.messages import Shape
+
 from census import Census
-from messages import Shape
 from state import new_site
 
 # The groups that reach their queue by dead-lettering. No other may ever lose a message.

@@ -19,8 +19,4 @@ node_plugins=rabbitmq_shovel,rabbitmq_federation node_settings='collect_statisti
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 
-[[ -z ${cluster_size:-} ]] || export BROKER_NODES=$nodes
-export BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
-tap_done=true # definitions_main.py prints the plan
-LILYQ=$lilyq BROKER_VERSION=$release \
-    /usr/bin/python3 -B "$root/tests/conservation/definitions_main.py" "$@"
+python_test conservation/definitions_main.py "$@"

@@ -9,15 +9,15 @@ import os
 import sys
 from concurrent.futures import ThreadPoolExecutor, as_completed
 
+from harness import broker, marks, tap
+from harness.seeded import counts, parse_arguments, report, seed_range, summarize
+
 import advice
-import broker
-import marks
 import risks
 import routes
 import services
 import subscribers
 import sync
-from main import comment, counts, parse_arguments, report, seed_range, summarize
 
 # The class of a scenario, what plays it, and the default seeds.
 ADVICE = risks.Scenario, functools.partial(advice.judge, operator_class=advice.Operator), "1-9 11"
@@ -39,16 +39,16 @@ def main():
     if options.list:
         print(*(scenario for _, scenario in plays), sep="\n")
         return 0
-    print(f"1..{len(plays)}", flush=True)
+    tap.plan(len(plays))
     marks.calibrate()
     verdicts, by_risk = [], collections.defaultdict(collections.Counter)
     with ThreadPoolExecutor(options.jobs) as pool:
         for future in as_completed([pool.submit(*each) for each in plays]):
             verdicts.append(verdict := future.result())
             by_risk[verdict.scenario.risk][verdict.outcome] += 1
-            report(len(verdicts), verdict, options.verbose)
+            report(verdict, options.verbose)
     for risk, outcomes in sorted(by_risk.items()):
-        comment(f"{risk}: {counts(outcomes)}")
+        tap.comment(f"{risk}: {counts(outcomes)}")
     summarize(verdicts, outcomes=())
     routes.summarize([each for each in verdicts if isinstance(each, routes.Verdict)])
     return int(any(verdict.problems for verdict in verdicts))

@@ -6,8 +6,7 @@ import threading
 
 import pika
 
-import broker
-import relay as tcp
+from harness import broker, relay as tcp
 
 LATE_BINDING = ("amq.direct", "late", "orders")
 HANDSHAKE_REQUESTS = 4

@@ -30,14 +30,11 @@ round_robin() {
 # shellcheck disable=SC2154 # node.sh sets node_ports
 if [[ -n ${cluster_size:-} ]]; then
     node_free_ports 2
-    export BROKER_NODES=$nodes HAPROXY_PORT=${node_ports[0]} HAPROXY_API_PORT=${node_ports[1]}
+    export HAPROXY_PORT=${node_ports[0]} HAPROXY_API_PORT=${node_ports[1]}
     { round_robin PORT "$HAPROXY_PORT" && round_robin API_PORT "$HAPROXY_API_PORT"; } >haproxy.cfg
     PATH=$PATH:/usr/sbin haproxy -db -n 400 -f haproxy.cfg >&2 &
     at_exit "kill $!"
     wait_until 'HAProxy listens' node_listening "$HAPROXY_API_PORT"
 fi
 
-export BROKER_DIR BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
-tap_done=true # live_main.py prints the plan
-LILYQ=$lilyq BROKER_VERSION=$release PYTHONPATH=$root/tests/migrate \
-    /usr/bin/python3 -B "$root/tests/conservation/live_main.py" "$@"
+python_test conservation/live_main.py "$@"

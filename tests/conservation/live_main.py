@@ -16,17 +16,15 @@ import time
 import traceback
 from concurrent.futures import ThreadPoolExecutor, as_completed
 
-import broker
+from harness import broker, live_apps, live_hold, marks, tap
+from harness.fixture import fixture
+from harness.live_scenario import ARCHIVE, HELD, MOMENTS, UNCHANGED, Scenario, without_type
+from harness.messages import ORDINARY, Ledger, Shape
+from harness.program import DONE, PARTLY
+from harness.seeded import Verdict, counts, parse_arguments, report, seed_range, summarize
+
 import faults
-import live_apps
-import live_hold
-import marks
-from fixture import fixture
-from live_scenario import ARCHIVE, HELD, MOMENTS, UNCHANGED, Scenario, without_type
 from live_waits import Waits
-from main import Verdict, comment, counts, parse_arguments, report, seed_range, summarize
-from messages import ORDINARY, Ledger, Shape
-from program import DONE, PARTLY
 
 # Clients that return at once or poll, a rolling deployment, a default type, and holds of
 # publishers with a passed trial and with a rollback.
@@ -564,14 +562,14 @@ def main():
     if options.list:
         print(*scenarios, sep="\n")
         return 0
-    print(f"1..{len(scenarios)}", flush=True)
+    tap.plan(len(scenarios))
     verdicts, totals = [], collections.Counter()
     for verdict, its_totals in play_all(scenarios, options):
         verdicts.append(verdict)
         totals.update(its_totals)
-        report(len(verdicts), verdict, options.verbose)
+        report(verdict, options.verbose)
     summarize(verdicts, outcomes=())
-    comment(counts(totals))
+    tap.comment(counts(totals))
     return int(any(verdict.problems for verdict in verdicts))
 
 

@@ -20,9 +20,5 @@ node_settings='collect_statistics_interval = 5000'
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 
-[[ -z ${cluster_size:-} ]] || export BROKER_NODES=$nodes
 [[ -z ${RELEASED:-} ]] || RELEASED=$(cd "$root" && realpath -m -- "$RELEASED")
-export BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
-tap_done=true # owners_main.py prints the plan
-LILYQ=$lilyq BROKER_VERSION=$release \
-    /usr/bin/python3 -B "$root/tests/conservation/owners_main.py" "$@"
+python_test conservation/owners_main.py "$@"

@@ -9,7 +9,7 @@ import re
 from collections import namedtuple
 from dataclasses import dataclass
 
-import edits
+from harness import edits
 
 LONG_DELAY = 300000  # milliseconds; the test dead-letters such messages itself
 LIMIT = 100000  # messages; no queue gets full

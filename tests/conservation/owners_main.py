@@ -12,9 +12,10 @@ import traceback
 import types
 from concurrent.futures import ThreadPoolExecutor, as_completed
 
-import broker
-from balancer import balanced
-from main import Verdict, comment, counts, parse_arguments, report, seed_range, summarize
+from harness import broker, tap
+from harness.balancer import balanced
+from harness.seeded import Verdict, counts, parse_arguments, report, seed_range, summarize
+
 from owners_history import History
 from owners_scope_history import ScopeHistory
 from owners_scope_site import Site
@@ -62,7 +63,7 @@ def main():
         for _, history in histories:
             print(history, *history.commits * options.verbose, sep="\n  ")
         return 0
-    print(f"1..{len(histories)}", flush=True)
+    tap.plan(len(histories))
     verdicts, tallies = [], collections.defaultdict(collections.Counter)
     with ThreadPoolExecutor(options.jobs) as pool:
         for future in as_completed([pool.submit(judge, *each) for each in histories]):
@@ -70,9 +71,9 @@ def main():
             verdicts.append(verdict)
             for heading, tally in its_tallies.items():
                 tallies[heading].update(tally)
-            report(len(verdicts), verdict, options.verbose)
+            report(verdict, options.verbose)
     summarize(verdicts, outcomes=())
-    comment(describe(tallies))
+    tap.comment(describe(tallies))
     return int(any(verdict.problems for verdict in verdicts))
 
 

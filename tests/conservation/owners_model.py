@@ -4,8 +4,9 @@ import collections
 import time
 from dataclasses import replace
 
-import broker
-from messages import Ledger
+from harness import broker
+from harness.messages import Ledger
+
 from owners_files import Binding, Exchange, objects_in, queues_of, renames_of, routes_of
 
 QUIET = 30  # seconds that a message may take to return from a short delay

@@ -7,9 +7,8 @@ import tempfile
 import threading
 from pathlib import Path
 
-import broker
-import relay
-from marks import Lilyq
+from harness import broker, relay
+from harness.marks import Lilyq
 
 # The AMQP methods that change a virtual host, by class and method id.
 WRITES = {(40, 10): "exchange.declare", (40, 20): "exchange.delete", (40, 30): "exchange.bind",

@@ -7,7 +7,8 @@ import json
 import zlib
 from collections import namedtuple
 
-import broker
+from harness import broker
+
 from owners_files import exported_objects
 from owners_scope_files import Permission, User
 from owners_scope_model import RECORDS, Backlog, Fact

@@ -4,6 +4,8 @@ import collections
 import os
 import time
 
+from harness.program import DONE
+
 from advice import DRIFT
 from owners_runs import Run
 from owners_scope_files import Pipeline
@@ -11,7 +13,6 @@ from owners_scope_history import Chore
 from owners_scope_model import RECORDS, Backlog
 from owners_scope_site import has_record_copy, vhost_named
 from owners_trial import SYNC, Failure
-from program import DONE
 
 RELEASED = os.environ.get("RELEASED")  # the program of release 0.7.0
 LAG = 3  # seconds for which a node may show an earlier state

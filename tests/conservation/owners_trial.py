@@ -10,15 +10,15 @@ import signal
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 
-import broker
-import live_apps
+from harness import broker, live_apps
+from harness.program import DONE, PARTLY, REFUSED
+
 from advice import DRIFT
-from owners_files import (LONG_DELAY, Binding, Coverage, Exchange, Policy, Queue,
-                          exported_objects, frozen, objects_in, queues_of, renames_of)
+from owners_files import (LONG_DELAY, Binding, Coverage, Exchange, Policy, Queue, exported_objects,
+                          frozen, objects_in, queues_of, renames_of)
 from owners_history import SHARED, UNFINISHED
 from owners_model import Deployed, Messages
 from owners_runs import Run
-from program import DONE, PARTLY, REFUSED
 
 SYNC = ("sync", "--yes")
 BACKLOG = 3  # messages for each queue

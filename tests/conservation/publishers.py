@@ -4,7 +4,7 @@ import threading
 
 import pika
 
-import broker
+from harness import broker
 
 EXTRA_KEY = "team-b.orders"  # binds the main queue, but is in no plan
 

@@ -13,10 +13,10 @@ from dataclasses import dataclass
 
 import pika
 
-import broker
-from main import comment, seed_range
-from mcp_client import Server
-from shop import ROOT, new_shop
+from harness import broker, tap
+from harness.mcp_client import Server
+from harness.seeded import seed_range
+from harness.shop import ROOT, new_shop
 
 COUNT = 24  # messages
 BODY_BYTES = 200
@@ -179,16 +179,15 @@ def judge(series):
 def main():
     ranges = map(seed_range, sys.argv[1:] or os.environ["SEEDS"].split())
     drawn = [draw(seed) for seeds in ranges for seed in seeds]
-    print(f"1..{len(drawn)}", flush=True)
+    tap.plan(len(drawn))
     with ThreadPoolExecutor(12) as pool:  # an alarm would stop the others
         shared = [each for each in drawn if each.obstacle != "alarm"]
         failures = dict(zip((each.seed for each in shared), pool.map(judge, shared)))
-    for number, series in enumerate(drawn, 1):
+    for series in drawn:
         if series.obstacle == "alarm":
             failures[series.seed] = judge(series)
-        print("not ok" if failures[series.seed] else "ok", number, "-", series, flush=True)
-        comment(failures[series.seed])
-    return int(any(failures.values()))
+        tap.result(not failures[series.seed], series, failures[series.seed])
+    return tap.done()
 
 
 if __name__ == "__main__":

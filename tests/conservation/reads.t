@@ -17,7 +17,4 @@ export SEEDS=${SEEDS:-1-12}
 node_ctl eval 'application:set_env(rabbit, collect_statistics_interval, 5000).' \
     >/dev/null || bail_out 'cannot configure the broker'
 
-export "${NODE_NAMES[@]/#/BROKER_}"
-tap_done=true # reads.py prints the plan
-LILYQ=$lilyq BROKER_VERSION=$release PYTHONPATH=$root/tests/dlq:$root/tests/mcp \
-    /usr/bin/python3 -B "$root/tests/conservation/reads.py" "$@"
+python_test conservation/reads.py "$@"

@@ -13,6 +13,4 @@ node_plugins=rabbitmq_shovel,rabbitmq_federation
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 
-export BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
-tap_done=true # records_main.py prints the plan
-LILYQ=$lilyq BROKER_VERSION=$release /usr/bin/python3 -B "$root/tests/conservation/records_main.py" "$@"
+python_test conservation/records_main.py "$@"

@@ -3,7 +3,7 @@
 import collections
 import re
 
-from broker import HOST, setting
+from harness.broker import HOST, setting
 
 EVERYTHING = dict.fromkeys(("configure", "write", "read"), ".*")
 UPSTREAM = "federation-upstream"

@@ -17,11 +17,12 @@ import tempfile
 import time
 from pathlib import Path
 
-import broker
-import marks
 import pika
-from main import comment, counts, seed_range
-from program import DONE, DRIFT, REFUSED
+
+from harness import broker, marks, tap
+from harness.program import DONE, DRIFT, REFUSED
+from harness.seeded import counts, seed_range
+
 from records_changes import CHANGES, Site
 
 INVALID = 2
@@ -199,13 +200,12 @@ def play(seed, verbose):
         scenario.run()
         problems = list(scenario.problems())
     scenario.remove_users()
-    print(f"{'not ok' if problems else 'ok'} - seed {seed}: {scenario.change.name}; "
-          f"{scenario.site.traits}: {scenario.outcome()}")
+    tap.result(not problems, f"seed {seed}: {scenario.change.name}; "
+                             f"{scenario.site.traits}: {scenario.outcome()}")
     for check, text in problems:
-        comment(f"FAILED {check}: {text}")
+        tap.comment(f"FAILED {check}: {text}")
     for result in scenario.results if problems or verbose else ():
-        comment(result)
-    sys.stdout.flush()
+        tap.comment(result)
     return scenario.outcome(), {check for check, _ in problems}
 
 
@@ -216,13 +216,13 @@ def main():
     parser.add_argument("-v", "--verbose", action="store_true", help="show every run")
     options = parser.parse_args()
     seeds = [seed for each in options.seeds for seed in each]
-    print(f"1..{len(seeds)}", flush=True)
+    tap.plan(len(seeds))
     verdicts = [play(seed, options.verbose) for seed in seeds]
     failed = collections.Counter(check for _, checks in verdicts for check in checks)
-    comment(f"{len(seeds)} scenarios: "
-            f"{counts(collections.Counter(outcome for outcome, _ in verdicts))}")
-    comment(marks.summary())
-    comment(f"failed checks: {counts(failed)}")
+    tap.comment(f"{len(seeds)} scenarios: "
+                f"{counts(collections.Counter(outcome for outcome, _ in verdicts))}")
+    tap.comment(marks.summary())
+    tap.comment(f"failed checks: {counts(failed)}")
     return int(bool(failed))
 
 

@@ -6,7 +6,8 @@ Nobody publishes to these queues during the run, so the number of messages is kn
 import itertools
 import re
 
-from edits import Route, binding, exchange, policy, queue
+from harness.edits import Route, binding, exchange, policy, queue
+
 from routing import HOUR
 
 DELAY_QUEUE, WORK, TARGET, PARKED = "sms.delay", "sms", "sms.next", "sms.parked"

@@ -6,8 +6,8 @@ files give to those queues, so a missing message is lilyq's fault.
 
 import re
 
-import edits
-from edits import BACKLOG, Route, binding, exchange, policy, queue
+from harness import edits
+from harness.edits import BACKLOG, Route, binding, exchange, policy, queue
 
 TEMPORARY = ".lilyq-migrate"  # the suffix of a temporary queue
 HOUR, DAY = 3600000, 86400000  # milliseconds

@@ -19,14 +19,14 @@ import time
 import traceback
 from pathlib import Path
 
+from harness import broker, seeded, tap
+from harness.balancer import balanced
+from harness.marks import Lilyq
+from harness.program import DONE, DRIFT, REFUSED
+from harness.seeded import counts
+
 import advice
-import broker
-import main
 import retries
-from balancer import balanced
-from main import comment, counts
-from marks import Lilyq
-from program import DONE, DRIFT, REFUSED
 from routing import Routing
 from services import DELAY
 
@@ -36,7 +36,7 @@ MOMENT = 3  # seconds for which a key may lead to two queues, on a busy machine
 QUIET = 15  # seconds with empty queues, after which a missing message is lost
 LOSS = r"\b(drop|los[est]|discard|no route|no queue|unroutable|dead-letter.exchange)"
 
-Verdict = collections.namedtuple("Verdict", (*main.Verdict._fields, "lost"))
+Verdict = collections.namedtuple("Verdict", (*seeded.Verdict._fields, "lost"))
 
 
 class Traffic(advice.Traffic):
@@ -256,7 +256,7 @@ def summarize(verdicts):
     """Print the losses, the refusals and the safe edits left undone, by kind and in all."""
     for risk in sorted({each.scenario.risk for each in verdicts}):
         drawn = [each for each in verdicts if each.scenario.risk == risk]
-        comment(f"{risk}, {len(drawn)} scenarios: {'; '.join(_figures(drawn, _seeds))}")
+        tap.comment(f"{risk}, {len(drawn)} scenarios: {'; '.join(_figures(drawn, _seeds))}")
     if verdicts:
-        comment(f"all routes: {sum(not each.problems for each in verdicts)} of {len(verdicts)} "
-                f"passed; {'; '.join(_figures(verdicts, lambda _: ''))}")
+        tap.comment(f"all routes: {sum(not each.problems for each in verdicts)} of {len(verdicts)} "
+                    f"passed; {'; '.join(_figures(verdicts, lambda _: ''))}")

@@ -3,10 +3,11 @@
 import random
 from dataclasses import dataclass, fields, replace
 
-import plans
+from harness import plans
+from harness.messages import ODD_KINDS
+
 from commands import COMMANDS
 from faults import FAULTS
-from messages import ODD_KINDS
 from publishers import PUBLISHERS
 
 FILL_WEIGHTS = {"empty": 1, "some": 3, "near": 2, "full": 3}

@@ -9,8 +9,9 @@ import random
 import re
 from dataclasses import dataclass
 
+from harness.edits import Route, binding, exchange, policy, queue
+
 import retries
-from edits import Route, binding, exchange, policy, queue
 from routing import Routing
 
 DELAY = 10000  # milliseconds; on a busy machine, a backlog must still wait when the run begins

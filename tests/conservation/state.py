@@ -6,11 +6,11 @@ import tempfile
 import threading
 import time
 
-import broker
-import plans
-from marks import Lilyq
-from messages import ODD_KINDS, ORDINARY, Ledger, Shape
-from program import DONE
+from harness import broker, plans
+from harness.marks import Lilyq
+from harness.messages import ODD_KINDS, ORDINARY, Ledger, Shape
+from harness.program import DONE
+
 from publishers import EXTRA_KEY
 
 # A quorum queue accepts a few messages more than its bound.

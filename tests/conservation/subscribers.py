@@ -13,14 +13,15 @@ import random
 import time
 from pathlib import Path
 
+from harness import broker
+from harness.balancer import balanced
+from harness.edits import Route, binding, exchange, policy, queue
+from harness.program import DONE, DRIFT, REFUSED
+from harness.seeded import counts
+
 import advice
-import broker
 import retries
 import routes
-from balancer import balanced
-from edits import Route, binding, exchange, policy, queue
-from main import counts
-from program import DONE, DRIFT, REFUSED
 from routing import Routing
 from services import DELAY, PARTS
 

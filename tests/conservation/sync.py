@@ -9,13 +9,13 @@ import random
 import re
 from pathlib import Path
 
+from harness import broker, edits
+from harness.edits import Route, binding, exchange, policy, queue
+from harness.program import DONE, PARTLY, REFUSED
+
 import advice
-import broker
-import edits
 import risks
 from advice import DRIFT, KILLED
-from edits import Route, binding, exchange, policy, queue
-from program import DONE, PARTLY, REFUSED
 
 
 class Edited(edits.Scenario):

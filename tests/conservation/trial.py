@@ -4,11 +4,12 @@ import collections
 import contextlib
 import time
 
+from harness.program import DONE, PARTLY, REFUSED
+
 import control
 import faults
 from census import Census
 from commands import COMMANDS
-from program import DONE, PARTLY, REFUSED
 from publishers import Publisher
 from state import STATISTICS_LAG
 

@@ -23,7 +23,7 @@ new_vhost
 for number in {0..5}; do
     at_exit "api DELETE vhosts/$vhost-$number"
 done
-run_peer relay.py "$BROKER_API_PORT" heads 0
+run_relay "$BROKER_API_PORT" heads 0
 one=http://127.0.0.1:$peer_port
 
 describe 6
@@ -39,7 +39,7 @@ ok 'diff does not ask for the nodes in each vhost' test "$(grep -c '^GET /api/no
 whole "$one" export
 is "$status $opened" '0 1' 'export opens one connection'
 
-run_peer relay.py "$BROKER_API_PORT" heads 10
+run_relay "$BROKER_API_PORT" heads 10
 jq -n '{queues: [range(600) | {name: "q\(.)", durable: true}]}' >large.json
 : >heads
 run "$lilyq" diff --url "$url" --management-url "http://127.0.0.1:$peer_port" large.json

@@ -1,71 +1,13 @@
 """Migrations of the queues of definitions files, side by side. Prints TAP."""
 
-import json
 import signal
-import struct
 
 import pika
 
-import broker
-import relay
-import states
-from fixture import entry
-
-TEMPORARY = "jobs.lilyq-migrate"
-DECLARE, BIND, UNBIND, DELETE = (struct.pack(">HHH", 50, method, 0) for method in (10, 20, 50, 40))
-
-
-def queue(name, **arguments):
-    arguments = {"x-" + key.replace("_", "-"): value for key, value in arguments.items()}
-    return {"name": name, "durable": True, "auto_delete": False, "arguments": arguments}
-
-
-def binding(source, destination, key="", kind="queue", **arguments):
-    return {"source": source, "destination": destination, "destination_type": kind,
-            "routing_key": key, "arguments": arguments}
-
-
-def policy(name, pattern, **keys):
-    return {"name": name, "pattern": pattern, "apply-to": "queues", "priority": 1,
-            "definition": {key.replace("_", "-"): value for key, value in keys.items()}}
-
-
-def definitions(*queues, bindings=None, **more):
-    """Return a file in which, unless said otherwise, each queue is bound by its name."""
-    if bindings is None:
-        bindings = [binding("shop", item["name"], item["name"]) for item in queues]
-    return {"exchanges": [{"name": "shop", "type": "topic", "durable": True}],
-            "queues": queues, "bindings": bindings, **more}
-
-
-def run(test, document, *arguments, status=0, port=None):
-    test.file.with_name("d.json").write_text(json.dumps(document))
-    result = test.lilyq.run(*arguments, "d.json", port=port)
-    assert result.status == status, result
-    return result
-
-
-def steps_of(test, document, *arguments):
-    result = run(test, document, "migrate", "-n", "-o", "json", *arguments, status=3)
-    return json.loads(result.stdout)["steps"]
-
-
-def bindings_of(test, name="jobs"):
-    found = broker.api("GET", f"definitions/{test.vhost.name}")["bindings"]
-    return sorted((item["source"], item["routing_key"], json.dumps(item["arguments"]))
-                  for item in found
-                  if item["destination"] == name and not item["source"].startswith("lilyq."))
-
-
-def type_of(test, name="jobs"):
-    return broker.api("GET", f"queues/{test.vhost.name}/{name}?disable_stats=true")["type"]
-
-
-def await_policy(test, name, keys):
-    """Wait until the statistics of a queue show that it has these keys by a policy."""
-    path = f"queues/{test.vhost.name}/{name}"
-    broker.wait_until(lambda: broker.api("GET", path).get("effective_policy_definition") == keys,
-                      f"queue {name} has {keys}")
+from harness import broker, relay
+from harness.fixture import entry, run_cases
+from harness.migrations import (DELETE, MOMENTS, TEMPORARY, await_policy, binding, bindings_of,
+                                definitions, interrupt, policy, queue, run, send, steps_of, type_of)
 
 
 def bind_as_a_neighbour(test):
@@ -73,11 +15,6 @@ def bind_as_a_neighbour(test):
     test.vhost.channel.exchange_declare("theirs", "headers", durable=True)
     test.vhost.channel.queue_bind("jobs", "theirs", "", {"x-match": "all", "level": 3})
     test.vhost.channel.queue_bind("jobs", "amq.topic", "their.#")
-
-
-def send(test, number, exchange, key="", **headers):
-    test.vhost.channel.basic_publish(exchange, key, str(number),
-                                     pika.BasicProperties(headers=headers), mandatory=True)
 
 
 def keeps_every_kind_of_binding(test, before, after):
@@ -167,34 +104,6 @@ def warns_of_a_single_delivery_but_not_of_a_changed_value(test):
     run(test, document(0), "apply")
     warnings = run(test, document(9), "migrate", "-n", "--policies", status=3).stderr
     assert "only once" in warnings and "loses max-length" not in warnings, warnings
-
-
-class Signal(relay.Link):
-    """Signals lilyq once, as it sends a request; the broker still gets that."""
-
-    def __init__(self, test, pending):
-        self.test, self.pending = test, pending
-
-    def forward(self, side, data):
-        if side == relay.CLIENT and self.pending and self.pending[0] in data:
-            self.test.lilyq.process.send_signal(self.pending.pop())
-            self.pending.clear()
-        super().forward(side, data)
-
-
-def interrupt(test, document, number, request, *arguments):
-    """Run migrate until it sends a request, given as its method, queue and more."""
-    start = request[0] + b"".join(bytes([len(name)]) + name.encode() for name in request[1:])
-    with relay.Relay(broker.setting("PORT"), Signal, test, [start, number]) as proxy:
-        run(test, document, "migrate", *arguments, port=proxy.port,
-            status=-number if number == signal.SIGKILL else 5)
-
-
-MOMENTS = {"first bind": (BIND, TEMPORARY, "shop"),
-           "first unbind": (UNBIND, "jobs", "shop", "jobs"),
-           "first deletion": (DELETE, "jobs"),
-           "second bind": (BIND, "jobs", "shop"),
-           "second unbind": (UNBIND, TEMPORARY, "shop", "jobs")}
 
 
 def survives(test, name, moment):
@@ -419,4 +328,4 @@ if broker.version() >= (3, 13):
     CASES.append((follows_the_default_queue_type,))
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(CASES))
+    raise SystemExit(run_cases(CASES))

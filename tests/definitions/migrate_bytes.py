@@ -5,11 +5,12 @@ import signal
 import threading
 
 import pika
-from migrate import MOMENTS, TEMPORARY, definitions, interrupt, policy, queue, run
-from migrate_counts import restore, without_refusals
 
-import broker
-import states
+from harness import broker
+from harness.fixture import run_cases
+from harness.migrations import MOMENTS, TEMPORARY, definitions, interrupt, policy, queue, run
+
+from migrate_counts import restore, without_refusals
 
 
 def keeps_dead_letters_that_grow_when_they_move(test, source, overflow):
@@ -165,4 +166,4 @@ CASES = [
 ]
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(CASES))
+    raise SystemExit(run_cases(CASES))

@@ -8,26 +8,14 @@ import signal
 import struct
 
 import pika
-from migrate import (BIND, DECLARE, DELETE, MOMENTS, TEMPORARY, await_policy, binding,
-                     definitions, interrupt, policy, queue, run, steps_of, type_of)
 
-import broker
-import relay
-import states
+from harness import broker, relay
+from harness.fixture import run_cases
+from harness.migrations import (BIND, DECLARE, DELETE, MOMENTS, TEMPORARY, Before, await_policy,
+                                binding, definitions, interrupt, policy, queue, run, steps_of,
+                                transfer_exchange, type_of)
 
 PUBLISH = struct.pack(">HHH", 60, 40, 0)
-
-
-class Before(relay.Link):
-    """Calls an action once, just before the broker gets a request."""
-
-    def __init__(self, request, actions):
-        self.request, self.actions = request, actions
-
-    def forward(self, side, data):
-        if side == relay.CLIENT and self.actions and self.request in data:
-            self.actions.pop()()
-        super().forward(side, data)
 
 
 def migrate_with(test, document, request, action, *arguments, status):
@@ -433,7 +421,7 @@ def sends_moved_messages_to_no_other_queue(test):
     """Federation binds a queue of its own to each exchange that a policy matches."""
     run(test, definitions(queue("jobs"), queue("link")), "apply")
     test.fill(range(3))
-    exchange = states.transfer_exchange("jobs")
+    exchange = transfer_exchange("jobs")
     test.vhost.channel.exchange_declare(exchange, "fanout", durable=True)
     test.vhost.channel.queue_bind("link", exchange)
     run(test, definitions(queue("jobs", max_length=9), queue("link")), "migrate")
@@ -501,7 +489,7 @@ def keeps_its_copy_beside_a_consumer_that_binds(test):
     run(test, definitions(queue("jobs")), "apply")
     test.fill(range(10))
     result = migrate_with(test, definitions(queue("jobs", max_length=99)),
-                          (BIND, "jobs", states.transfer_exchange("jobs")), return_early, status=0)
+                          (BIND, "jobs", transfer_exchange("jobs")), return_early, status=0)
     assert "cannot be counted" in result.stderr and "dlq restore" in result.stderr, result
     assert "up to 5 messages may be duplicated" in result.stderr, result
 
@@ -543,7 +531,7 @@ def fails_if_a_backlog_expires_behind_a_late_retry(test):
 
 def puts_no_probe_into_a_queue(test):
     """Another run declares the transfer exchange just before a dry run tries it."""
-    exchange = states.transfer_exchange(TEMPORARY)
+    exchange = transfer_exchange(TEMPORARY)
 
     def declare():
         test.vhost.channel.exchange_declare(exchange, "fanout")
@@ -599,4 +587,4 @@ CASES = [
 ]
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(CASES))
+    raise SystemExit(run_cases(CASES))

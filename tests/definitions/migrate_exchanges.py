@@ -6,22 +6,22 @@ import json
 import signal
 import struct
 
-from migrate import BIND, binding, definitions, interrupt, policy, queue, run, send, type_of
-from migrate_counts import migrate_with
+from harness import broker
+from harness.fixture import Relay, entry, run_cases
+from harness.migrations import (BIND, DELETE_EXCHANGE, binding, definitions, interrupt, policy,
+                                queue, run, send, type_of)
 
-import broker
-import states
-from fixture import Relay, entry
+from migrate_counts import migrate_with
 
 STOPPED = "--publishers-stopped"
 BACKUP = "lilyq.migrate.bindings." + hashlib.sha256(b"shop").hexdigest()[:16]
-DELETE, BIND_EXCHANGE = (struct.pack(">HHH", 40, method, 0) for method in (20, 30))
+BIND_EXCHANGE = struct.pack(">HHH", 40, 30, 0)
 MOMENTS = {"first copy": (BIND, "jobs", BACKUP),
            "copy of a source": (BIND_EXCHANGE, BACKUP, "front"),
-           "deletion": (DELETE, "shop"),
+           "deletion": (DELETE_EXCHANGE, "shop"),
            "first restored": (BIND, "jobs", "shop"),
            "source restored": (BIND_EXCHANGE, "shop", "front"),
-           "deletion of the backup": (DELETE, BACKUP)}
+           "deletion of the backup": (DELETE_EXCHANGE, BACKUP)}
 
 
 def exchange(name, kind="direct", **more):
@@ -423,4 +423,4 @@ CASES = [
 ]
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(CASES))
+    raise SystemExit(run_cases(CASES))

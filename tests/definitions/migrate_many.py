@@ -2,11 +2,9 @@
 
 import struct
 
-from migrate import DELETE, definitions, queue, run, type_of
-
-import broker
-import relay
-import states
+from harness import broker, relay
+from harness.fixture import run_cases
+from harness.migrations import DELETE, definitions, queue, run, type_of
 
 NAMES = [f"jobs{number:02}" for number in range(27)]
 CONFIRM_SELECT = struct.pack(">IHH", 5, 85, 10)  # with the size of its frame
@@ -51,5 +49,5 @@ def rolls_back_after_the_first_deletions(test):
 
 
 if __name__ == "__main__":
-    raise SystemExit(states.main([(moves_share_a_publisher,),
-                                  (rolls_back_after_the_first_deletions,)]))
+    raise SystemExit(run_cases([(moves_share_a_publisher,),
+                                (rolls_back_after_the_first_deletions,)]))

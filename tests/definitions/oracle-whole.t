@@ -10,7 +10,4 @@ node_plugins=rabbitmq_consistent_hash_exchange,rabbitmq_shovel,rabbitmq_federati
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 
-export BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
-tap_done=true # oracle.py prints the plan
-LILYQ=$lilyq PYTHONPATH=$root/tests/conservation \
-    /usr/bin/python3 -B "$root/tests/definitions/oracle.py" --whole-file "$@"
+python_test definitions/oracle.py --whole-file "$@"

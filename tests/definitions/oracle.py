@@ -9,9 +9,9 @@ from pathlib import Path
 from urllib.parse import quote
 
 import pika
-import records
-import topologies
-from broker import HOST, PATIENCE, Vhost, api, setting
+
+from harness import records, tap, topologies
+from harness.broker import HOST, PATIENCE, Vhost, api, setting
 
 TYPES = ["direct", "fanout", "topic", "headers", "x-consistent-hash"]
 CHANGES_ON_BROKER = 12  # of a seed; all of them are compared with files
@@ -173,16 +173,11 @@ def main():
     """Run the seeds of the command line, which may begin with --whole-file."""
     offered = {kind["name"] for kind in api("GET", "overview")["exchange_types"]}
     whole = sys.argv[1:2] == ["--whole-file"]
-    results = []
     for seed in sys.argv[1 + whole:] or (["1"] if whole else ["1", "2"]):
         for name, got, expected in (whole_checks if whole else vhost_checks)(
                 random.Random(int(seed)), [kind for kind in TYPES if kind in offered]):
-            results.append(got == expected)
-            print(f"{'ok' if results[-1] else 'not ok'} {len(results)} - seed {seed}: {name}")
-            if not results[-1]:
-                print(f"# got      {got!a}\n# expected {expected!a}")
-    print(f"1..{len(results)}")
-    return 0 if all(results) else 1
+            tap.equal(got, expected, f"seed {seed}: {name}")
+    return tap.done()
 
 
 if __name__ == "__main__":

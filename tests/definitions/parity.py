@@ -9,10 +9,12 @@ import sys
 from pathlib import Path
 from urllib.parse import quote
 
-from broker import Vhost, api, setting
+from harness import tap
+from harness.broker import Vhost, api, setting
+from harness.plans import Entry
+
 from oracle import export, target
 from parity_changes import CHANGES, MEANT, Broker
-from plans import Entry
 
 PARTS = ("bindings", "queues", "exchanges", "policies", "operator-policies")
 
@@ -116,16 +118,11 @@ def checks(rng, vhost):
 
 def main():
     """Run the seeds of the command line."""
-    results = []
     for seed in sys.argv[1:] or ["1"]:
         with Vhost("parity") as vhost:
             for name, got, expected in checks(random.Random(int(seed)), vhost):
-                results.append(got == expected)
-                print(f"{'ok' if results[-1] else 'not ok'} {len(results)} - seed {seed}: {name}")
-                if not results[-1]:
-                    print(f"# got      {got!a}\n# expected {expected!a}")
-    print(f"1..{len(results)}")
-    return 0 if all(results) else 1
+                tap.equal(got, expected, f"seed {seed}: {name}")
+    return tap.done()
 
 
 if __name__ == "__main__":

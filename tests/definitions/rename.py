@@ -4,13 +4,14 @@ import json
 import signal
 
 import pika
-from migrate import (BIND, DELETE, UNBIND, bind_as_a_neighbour, binding, bindings_of, definitions,
-                     interrupt, policy, queue, run, send, steps_of, type_of)
-from migrate_counts import migrate_with, own_policies, restore, without_refusals
 
-import broker
-import states
-from fixture import Relay, entry
+from harness import broker
+from harness.fixture import Relay, entry, run_cases
+from harness.migrations import (BIND, DELETE, UNBIND, binding, bindings_of, definitions, interrupt,
+                                policy, queue, run, send, steps_of, type_of)
+
+from migrate import bind_as_a_neighbour
+from migrate_counts import migrate_with, own_policies, restore, without_refusals
 
 RENAME = ("--rename", "jobs=work")
 MOMENTS = {"bind": (BIND, "work", "shop"),
@@ -442,4 +443,4 @@ CASES = [
 ]
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(CASES))
+    raise SystemExit(run_cases(CASES))

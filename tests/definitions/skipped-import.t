@@ -14,7 +14,7 @@ import() {
         bindings: [{$vhost, source: "in", destination: "jobs", destination_type: "queue",
                     routing_key: "", arguments: {"x-match": "all", size: 1.5, kinds: ["a", 1]}},
                    {$vhost, source: "in", destination: "out", destination_type: "exchange"}]}' >d.json
-    run_peer relay.py "$BROKER_API_PORT" skipping "$1" "$2"
+    run_relay "$BROKER_API_PORT" skipping "$1" "$2"
     run "$lilyq" apply --whole-file d.json \
         --management-url "http://$BROKER_USER:$BROKER_PASSWORD@127.0.0.1:$peer_port"
 }

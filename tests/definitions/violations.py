@@ -4,7 +4,6 @@ Every known key gets values of every type and at every limit. The broker is
 asked in VHOST, without lilyq. apply runs in EMPTY_VHOST, which must stay so.
 """
 
-import base64
 import http.client
 import json
 import os
@@ -13,6 +12,9 @@ import subprocess
 import sys
 
 import pika
+
+from harness import tap
+from harness.broker import ApiError, api
 
 RELEASE, VHOST, EMPTY = sys.argv[1:]
 LOGIN = f"{os.environ['BROKER_USER']}:{os.environ['BROKER_PASSWORD']}"
@@ -153,24 +155,18 @@ class Broker:
     """Asks whether an object is accepted, as any client would."""
 
     def __init__(self):
-        self.http = http.client.HTTPConnection(API)
         self.connection = None
         self.channel = None
-
-    def api(self, method, path, body=None):
-        basic = "Basic " + base64.b64encode(LOGIN.encode()).decode()
-        headers = {"authorization": basic, "content-type": "application/json"}
-        self.http.close()  # a broker closes it after some requests or seconds
-        self.http.request(method, "/api/" + path, body and json.dumps(body), headers)
-        response = self.http.getresponse()
-        return response.status < 300, response.read()
 
     def accepts(self, kind, item):
         if kind == "policies":
             try:
-                return self.api("PUT", f"policies/{VHOST}/p", {**item, "name": "p"})[0]
+                api("PUT", f"policies/{VHOST}/p", {**item, "name": "p"})
+                return True
+            except ApiError:
+                return False
             except http.client.RemoteDisconnected:  # a validator crashed
-                print("# no answer to", json.dumps(item["definition"]))
+                tap.comment(f"no answer to {json.dumps(item['definition'])}")
                 return False
         if not (self.connection and self.connection.is_open):
             url = pika.URLParameters(f"{AMQP}/{VHOST}?heartbeat=0")
@@ -194,7 +190,7 @@ class Broker:
             self.channel.queue_bind(item.pop("destination"), item.pop("source"), **item)
 
     def is_untouched(self):
-        held = json.loads(self.api("GET", f"definitions/{EMPTY}")[1])
+        held = api("GET", f"definitions/{EMPTY}")
         return not any(held[kind] for kind in KINDS)
 
 
@@ -258,10 +254,9 @@ def compare(broker, kind, items):
 
 
 def check(good, name, details=()):
-    RESULTS.append(good)
-    print(f"{'ok' if good else 'not ok'} {len(RESULTS)} - {name}", flush=True)
+    tap.result(good, name)
     for detail in [] if good else details:
-        print("#", json.dumps(detail)[:400])
+        tap.comment(json.dumps(detail)[:400])
 
 
 def check_erlang(broker):
@@ -287,8 +282,7 @@ def main():
         check(not wrong["lint"], "lint names exactly the rest", wrong["lint"])
         check(not wrong["apply"], "so does apply, before it writes", wrong["apply"])
     check_erlang(broker)
-    print(f"1..{len(RESULTS)}")
-    sys.exit(not all(RESULTS))
+    sys.exit(tap.done())
 
 
 KINDS = {
@@ -297,5 +291,4 @@ KINDS = {
     "bindings": bindings,
     "policies": policies,
 }
-RESULTS = []
 main()

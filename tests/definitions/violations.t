@@ -8,10 +8,7 @@ node_plugins+=,rabbitmq_federation
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 
-export BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
 new_vhost
 asked=$vhost
 new_vhost
-tap_done=true # violations.py prints the plan
-LILYQ=$lilyq /usr/bin/python3 -B "$root/tests/definitions/violations.py" \
-    "$release" "$asked" "$vhost"
+python_test definitions/violations.py "$release" "$asked" "$vhost"

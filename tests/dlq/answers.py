@@ -6,8 +6,8 @@ import subprocess
 import sys
 import time
 
-import broker
-from shop import API, BOTH, run_cases, validate
+from harness import broker
+from harness.shop import API, BOTH, run_cases, validate
 
 WORK = "is a work queue, not a dead-letter queue"
 

@@ -3,8 +3,8 @@
 import json
 import sys
 
-import broker
-from shop import AMQP, API, BOTH, ROOT, run_cases, validate
+from harness import broker
+from harness.shop import AMQP, API, BOTH, ROOT, run_cases, validate
 
 REPLAY = "dlq replay --dlq dead --allow-no-consumer"
 

@@ -6,8 +6,8 @@ import sys
 
 import pika
 
-import broker
-from shop import AMQP, API, BOTH, ROOT, run_cases
+from harness import broker
+from harness.shop import AMQP, API, BOTH, ROOT, run_cases
 
 
 def death(queue, reason, exchange="events", key="order.1"):

@@ -6,8 +6,8 @@ import pty
 import re
 import sys
 
-import broker
-from shop import API, BOTH, run_cases
+from harness import broker
+from harness.shop import API, BOTH, run_cases
 
 ENTRY = """[queue:orders]
 exchange_name = shop

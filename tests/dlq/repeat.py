@@ -5,8 +5,8 @@ import sys
 
 import pika
 
-import broker
-from shop import AMQP, API, BOTH, run_cases, validate
+from harness import broker
+from harness.shop import AMQP, API, BOTH, run_cases, validate
 
 DISCARD = "dlq discard --dlq dead"
 REPLAY = "dlq replay --dlq dead --allow-no-consumer"

@@ -97,7 +97,7 @@ done
 is "$(messages take $dead 5)" '0 1 2 3 4' 'repeated reads never reach the delivery limit'
 
 messages put $dead 5 20000
-run_peer relay.py "$BROKER_PORT" throttle 100000000 50000
+run_relay "$BROKER_PORT" throttle 100000000 50000
 show_cut --spend-delivery
 exits 1 'a read fails'
 has "$err" 'counts as a delivery for up to 5 messages' 'and says what that cost'

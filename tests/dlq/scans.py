@@ -9,8 +9,8 @@ import time
 
 import pika
 
-import broker
-from shop import API, BOTH, run_cases, validate
+from harness import broker
+from harness.shop import API, BOTH, run_cases, validate
 
 FEW = 30  # messages
 LONG = 700

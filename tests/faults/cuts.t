@@ -70,7 +70,7 @@ done
 # Over TLS a cut falls into the middle of a record.
 tls=amqps://$BROKER_USER@localhost
 proxy_tls() {
-    run_peer relay.py "$BROKER_TLS_PORT" faults "$1"
+    run_relay "$BROKER_TLS_PORT" faults "$1"
     proxy_url=$tls:$peer_port/$vhost
 }
 trust=(--tls-ca-cert-file "$BROKER_CERTS/ca.pem")

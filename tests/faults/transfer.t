@@ -36,7 +36,7 @@ has "$out" 'done: 1 moved' 'a higher frame_max lets large headers move'
 new_queue slow classic
 messages put slow 1 1200000
 messages put slow 20
-run_peer relay.py "$BROKER_PORT" throttle 100000
+run_relay "$BROKER_PORT" throttle 100000
 url=${url/:$BROKER_PORT/:$peer_port} transfer drain slow target
 is "$out" 'done: 21 moved, 0 dropped, 0 doubtful' 'a message may take 12 s each way'
 

@@ -52,7 +52,7 @@ prepare
 on_twin prepare
 publish kept
 definitions before.json
-run_peer relay.py "$BROKER_PORT"
+run_relay "$BROKER_PORT"
 proxied=amqp://$operator@127.0.0.1:$peer_port/$vhost
 twin=127.0.0.1:$(sed -n 's/^BROKER_API_PORT=//p' "$tap_scratch/twin/settings")
 export LILYQ_URL=$url LILYQ_MANAGEMENT_URL=http://$twin

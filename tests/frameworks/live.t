@@ -17,8 +17,5 @@ export GO_APP=$tap_scratch/go-app
 GO111MODULE=off GOPATH=/usr/share/gocode GOCACHE=$build/frameworks/go-cache \
     go build -o "$GO_APP" "$root/tests/frameworks/live/app.go" || bail_out 'app.go was not built'
 
-export BROKER_DIR BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
 export NODE_PATH=$build/frameworks/node_modules
-tap_done=true # clients.py prints the plan
-LILYQ=$lilyq BROKER_VERSION=$release PYTHONPATH=$root/tests/conservation:$root/tests/migrate \
-    /usr/bin/python3 -B "$root/tests/frameworks/live/clients.py" "$@"
+python_test frameworks/live/clients.py "$@"

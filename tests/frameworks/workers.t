@@ -6,7 +6,7 @@
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 
-export PYTHONPATH=$root/tests/frameworks PYTHONDONTWRITEBYTECODE=1
+cp "$root/tests/frameworks/celery_tasks.py" . # where `python3 -m` finds it
 export NODE_PATH=$build/frameworks/node_modules
 
 dlq() {

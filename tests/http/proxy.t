@@ -11,7 +11,7 @@
 start_proxy() {
     local -r deadline=$((SECONDS + patience))
     rm -f proxy.port proxied
-    /usr/bin/python3 "$root/tests/broker/relay.py" "$port" http-proxy gate:hush@word \
+    exec_python harness/relay.py "$port" http-proxy gate:hush@word \
         >proxy.port 2>proxy.err &
     at_exit "kill $! 2>/dev/null"
     until [[ -s proxy.port ]]; do

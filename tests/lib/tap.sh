@@ -42,6 +42,11 @@
 #   reserve_port          sets $closed_port to a loopback port that the script holds
 #                         and that refuses connections, and $closed to 127.0.0.1:PORT
 #   at_exit CMD           evaluated when the script ends, however it ends
+#   python_test FILE [ARGUMENT...]
+#                         runs the Python program tests/FILE, which prints all the TAP,
+#                         and ends the script. It gets $LILYQ and every $BROKER_*.
+#   exec_python FILE [ARGUMENT...]
+#                         replaces a subshell with such a program, whatever it prints
 #   skip_all REASON       ends the script: nothing here can run
 #   bail_out REASON       ends the script as failed
 
@@ -50,14 +55,14 @@ set -u
 . "${BASH_SOURCE[0]%/*}/environment.sh"
 unset CDPATH # cd would print where it went
 
-# Python leaves nothing in the source tree.
-export PYTHONDONTWRITEBYTECODE=1
-
 root=$(cd "${BASH_SOURCE[0]%/*}/../.." && pwd)
 build=$(cd "$root" && realpath -m -- "${BUILD:-build}")
 lilyq=$(cd "$root" && realpath -m -- "${LILYQ:-$build/lilyq}")
 patience=300
 bad_host=empty..label
+
+# Python finds the package tests/harness, and leaves nothing in the source tree.
+export PYTHONPATH=$root/tests PYTHONDONTWRITEBYTECODE=1
 
 tap_count=0
 tap_failed=0
@@ -117,6 +122,17 @@ reserve_port() {
         bail_out 'no port could be reserved'
     at_exit "kill $! 2>/dev/null"
     closed=127.0.0.1:$closed_port
+}
+
+exec_python() {
+    export LILYQ=$lilyq "${!BROKER_@}"
+    exec /usr/bin/python3 -B "$root/tests/$1" "${@:2}"
+}
+
+python_test() {
+    tap_done=true
+    (exec_python "$@")
+    exit
 }
 
 example() {

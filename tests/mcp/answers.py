@@ -2,9 +2,9 @@
 
 import sys
 
-import broker
-from mcp_client import Server
-from shop import API, BOTH, run_cases
+from harness import broker
+from harness.mcp_client import Server
+from harness.shop import API, BOTH, run_cases
 
 FAILED = {"NServiceBus.FailedQ": "billing"}
 

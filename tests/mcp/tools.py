@@ -8,9 +8,9 @@ import sys
 
 import pika
 
-import broker
-from mcp_client import Server
-from shop import run_cases, validate
+from harness import broker
+from harness.mcp_client import Server
+from harness.shop import run_cases, validate
 
 FAILED = {"NServiceBus.FailedQ": "billing"}
 

@@ -1,8 +1,8 @@
 """Migrations of a queue that gets at-least-once dead letters. Prints TAP."""
 
-import broker
-from fixture import entry
-from states import TEMPORARY, main
+from harness import broker
+from harness.fixture import entry, run_cases
+from harness.migrations import TEMPORARY
 
 WARNING = "the broker may hold dead letters for queue 'jobs'"
 WORKER_PREFETCH = 32  # dead letters that the broker forwards at a time
@@ -51,7 +51,7 @@ def warns_only_of_a_possible_stall(test, strategy, backlog, warns):
 
 
 if __name__ == "__main__":
-    raise SystemExit(main([
+    raise SystemExit(run_cases([
         (advice_releases_stalled_dead_letters,),
         (warns_only_of_a_possible_stall, "at-least-once", 20, True),
         (warns_only_of_a_possible_stall, "at-least-once", 19, False),

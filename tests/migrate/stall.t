@@ -10,7 +10,4 @@
 node_ctl eval 'application:set_env(rabbit, dead_letter_worker_publisher_confirm_timeout, 3000).' \
     >/dev/null || bail_out 'cannot configure the broker'
 
-export BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
-tap_done=true # stall.py prints the plan
-LILYQ=$lilyq BROKER_VERSION=$release PYTHONPATH=$root/tests/conservation \
-    /usr/bin/python3 -B "$root/tests/migrate/stall.py"
+python_test migrate/stall.py

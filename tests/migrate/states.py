@@ -1,19 +1,16 @@
 """Migrations of full, busy and half-migrated queues, side by side. Prints TAP."""
 
-import concurrent.futures
 import contextlib
-import hashlib
 import json
 import signal
 import time
-import traceback
 
 import pika
 
-import broker
-from fixture import Relay, entry, fixture
+from harness import broker
+from harness.fixture import Relay, entry, run_cases
+from harness.migrations import TEMPORARY, transfer_exchange
 
-TEMPORARY = "jobs.lilyq-migrate"
 SLOW_RETRY = {"retry_attempts": 1, "retry_backoff_millis": 300000,
               "max_retry_backoff_millis": 300000}
 
@@ -38,10 +35,6 @@ def finishes_a_migration_that_outgrew_the_limit(test, queue_type, single="false"
     test.assert_in_service()
     numbers = test.take()
     assert numbers == list(range(400)), (numbers, result)
-
-
-def transfer_exchange(queue):
-    return "lilyq.migrate." + hashlib.sha256(queue.encode()).hexdigest()[:16]
 
 
 def keeps_routing_keys_and_cc(test, earlier_release):
@@ -478,29 +471,5 @@ if broker.version() >= (4, 3):
     CASES.append((waits_for_delayed_retries,))
 
 
-def failure_of(case):
-    """Run a case, and return its traceback, or "" if it passes."""
-    try:
-        with fixture() as test:
-            case[0](test, *case[1:])
-    except Exception:
-        return traceback.format_exc()
-    return ""
-
-
-def main(cases, at_once=None, alone=()):
-    """Run the cases side by side, and then those that must run alone."""
-    print(f"1..{len(cases) + len(alone)}")
-    with concurrent.futures.ThreadPoolExecutor(at_once or len(cases)) as pool:
-        failures = list(pool.map(failure_of, cases))
-    failures += map(failure_of, alone)
-    for number, (case, failure) in enumerate(zip([*cases, *alone], failures), 1):
-        print("not ok" if failure else "ok", number, "-",
-              case[0].__name__.replace("_", " "), *case[1:])
-        for line in failure.splitlines():
-            print("#", line)
-    return any(failures)
-
-
 if __name__ == "__main__":
-    raise SystemExit(main(CASES))
+    raise SystemExit(run_cases(CASES))

@@ -1,12 +1,12 @@
 """A relay to the management API that lacks the check which shows a single node.
 
-    PYTHONPATH=tests/broker hide_check.py PORT
+    hide_check.py PORT
 """
 
 import signal
 import sys
 
-import relay
+from harness import relay
 
 
 class HiddenCheck(relay.Link):

@@ -1,6 +1,6 @@
 """Runs a live switch, and kills it when it has deleted "billing" under a consumer.
 
-    PYTHONPATH=tests/broker kill_switch.py URL PROGRAM ARGUMENT...
+    kill_switch.py URL PROGRAM ARGUMENT...
 
 A consumer returns just before the first deletion. The second attempt then stores the name
 of that connection, and deletes the queue before it closes the connection.
@@ -13,7 +13,7 @@ import sys
 from pathlib import Path
 from urllib.parse import urlsplit
 
-import relay
+from harness import relay
 
 # The class and method ids, a reserved field, and the queue's name.
 DELETE = b"\0\x32\0\x28\0\0\x07billing"

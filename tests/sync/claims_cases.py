@@ -7,14 +7,14 @@ import re
 import subprocess
 
 import jsonschema
-from migrate import binding, definitions, queue
+
+from harness import broker
+from harness.fixture import entry, run_cases
+from harness.migrations import binding, definitions, queue
+
 from owner_cases import (BOTH, ENTRIES, JOBS, JOBS_ENTRY, KINDS, LIST, deploy, keys_of, lilyq,
                          listed, parts, queues, user, words)
 from sync_cases import SCHEMA, save
-
-import broker
-import states
-from fixture import entry
 
 OWNER = "[broker]\nowner = shop\n"
 MAIL = {"queues": [queue("mail")], "bindings": [binding("amq.direct", "mail", "sent")]}
@@ -214,4 +214,4 @@ CASES = [
 ]
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(CASES, at_once=8))
+    raise SystemExit(run_cases(CASES, at_once=8))

@@ -4,15 +4,13 @@ import functools
 import shlex
 import signal
 
+from harness import broker, relay
+from harness.fixture import entry, run_cases
+from harness.migrations import DELETE, Signal, binding, definitions, queue
+
 import owner_cases
-from migrate import DELETE, Signal, binding, definitions, queue
 from owner_cases import BOTH, ENTRIES, JOBS, JOBS_ENTRY, keys_of, queues
 from sync_cases import request, save
-
-import broker
-import relay
-import states
-from fixture import entry
 
 lilyq = functools.partial(owner_cases.lilyq, owner=None)
 deploy = functools.partial(owner_cases.deploy, owner=None)
@@ -133,4 +131,4 @@ CASES = [
 ]
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(CASES))
+    raise SystemExit(run_cases(CASES))

@@ -4,10 +4,8 @@ import struct
 import threading
 from functools import partial
 
-import broker
-import relay
-
-GREETING = b"AMQP\0\0\x09\x01"
+from harness import broker, relay
+from harness.frames import GREETING, payload_of, take_frames
 
 
 def request(group, method, *names):
@@ -32,16 +30,15 @@ class Frames(relay.Link):
 
     def __init__(self, action):
         self.action = action
-        self.pending = b""
+        self.pending = bytearray()
 
     def forward(self, side, data):
         if side == relay.SERVER or data == GREETING:
             super().forward(side, data)
             return
         self.pending += data
-        while len(self.pending) >= (size := 8 + int.from_bytes(self.pending[3:7], "big")):
-            frame, self.pending = self.pending[:size], self.pending[size:]
-            self.action(frame[7:])
+        for frame in take_frames(self.pending):
+            self.action(payload_of(frame))
             super().forward(side, frame)
 
 

@@ -5,14 +5,13 @@ import re
 import shlex
 import signal
 
+from harness import broker, relay, writes
+from harness.fixture import run_cases
+from harness.migrations import transfer_exchange
+from harness.workloads import assert_declared, definitions, names_of, save
+
 import gates
 import views
-
-import broker
-import relay
-import states
-import writes
-from workloads import assert_declared, definitions, names_of, save
 
 NAMES = FIRST, SECOND, THIRD, LAST = names_of(4)
 BACKLOG = 5
@@ -56,7 +55,7 @@ def target(name, way):
 
 def drain_of(name, way):
     """The request that moves a queue's first message. The queues before it are drained by then."""
-    return gates.publication(states.transfer_exchange(target(name, way)), name)
+    return gates.publication(transfer_exchange(target(name, way)), name)
 
 
 def unbind_of(name, way):
@@ -391,4 +390,4 @@ ALONE = [
 ]
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(CASES, alone=ALONE))
+    raise SystemExit(run_cases(CASES, alone=ALONE))

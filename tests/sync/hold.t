@@ -14,8 +14,4 @@ printf '#!/bin/bash\nPATH=%q\n. %q && node_use %q && node_ctl "$@"\n' \
     "$PATH" "$here/node.sh" "$BROKER_DIR" >"$tap_scratch/bin/rabbitmqctl"
 chmod +x "$tap_scratch/bin/rabbitmqctl"
 
-export BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
-tap_done=true # hold_cases.py prints the plan
-LILYQ=$lilyq BROKER_VERSION=$release PATH=$tap_scratch/bin:$PATH \
-    PYTHONPATH=$root/tests/conservation:$root/tests/migrate:$root/tests/definitions:$root/tests/compare \
-    /usr/bin/python3 -B "$root/tests/sync/hold_cases.py"
+PATH=$tap_scratch/bin:$PATH python_test sync/hold_cases.py

@@ -11,13 +11,11 @@ import signal
 import subprocess
 import threading
 
-from live_cases import HASTY, PATIENT, Worker, declaring, listed
-from migrate import TEMPORARY, definitions, queue, run, type_of
+from harness import broker, relay
+from harness.fixture import publish, run_cases
+from harness.migrations import TEMPORARY, definitions, queue, run, type_of
 
-import broker
-import relay
-import states
-from fixture import publish
+from live_cases import HASTY, PATIENT, Worker, declaring, listed
 
 PAGE = pathlib.Path(__file__).parents[2] / "man/lilyq-hold.7"
 # Pauses the publishers below, which take the same lock for each message.
@@ -323,4 +321,4 @@ ALONE = [(holds_by_the_alarm_of_the_manual,), (restores_the_limit_when_its_outpu
          (resumes_once_a_forgotten_alarm_is_cleared,)]
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(CASES, alone=ALONE))
+    raise SystemExit(run_cases(CASES, alone=ALONE))

@@ -1,12 +1,13 @@
 """Edits whose safety depends on the keys that can wait in a queue. Prints TAP."""
 
 import pika
-from loss_cases import DELAY, reject_all, with_exchanges
-from migrate import binding, bindings_of, definitions, policy, queue
-from owner_cases import deploy, lilyq, listed
 
-import broker
-import states
+from harness import broker
+from harness.fixture import run_cases
+from harness.migrations import binding, bindings_of, definitions, policy, queue
+
+from loss_cases import DELAY, reject_all, with_exchanges
+from owner_cases import deploy, lilyq, listed
 
 BOTH = {"bill": "paid", "mail": "sent"}
 BILL = {"bill": "paid"}
@@ -307,4 +308,4 @@ CASES = [
 ]
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(CASES))
+    raise SystemExit(run_cases(CASES))

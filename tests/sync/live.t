@@ -8,8 +8,4 @@ node_settings='collect_statistics_interval = 1000'
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 
-export BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
-tap_done=true # live_applications.py prints the plan
-LILYQ=$lilyq BROKER_VERSION=$release \
-    PYTHONPATH=$root/tests/conservation:$root/tests/migrate:$root/tests/definitions:$root/tests/compare \
-    /usr/bin/python3 -B "$root/tests/sync/live_applications.py"
+python_test sync/live_applications.py

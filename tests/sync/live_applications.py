@@ -9,21 +9,19 @@ import re
 import signal
 import threading
 
+import pika
+
+from harness import broker, live_apps, relay
+from harness.fixture import entry, run_cases
+from harness.messages import Ledger
+from harness.migrations import DECLARE, DELETE, UNBIND, binding, definitions, queue, run, type_of
+
 import live_cases
 import live_switches
-import pika
 from live_cases import (HASTY, LIVE, PATIENT, PORT, ROUTE, Watch, Worker, await_a_consumer,
                         await_handling, in_background, is_quorum, listed, traffic, typed,
                         warnings_of)
-from migrate import DECLARE, DELETE, UNBIND, binding, definitions, queue, run, type_of
 from sync_cases import deploy, request
-
-import broker
-import live_apps
-import relay
-import states
-from fixture import entry
-from messages import Ledger
 
 ENDLESS = ("--drain-timeout", f"{broker.PATIENCE}s")
 
@@ -582,4 +580,4 @@ if broker.version() >= (3, 13):
     CASES += [(switches_the_default_type, "kept"), (switches_the_default_type, "taken back")]
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(live_switches.CASES + live_cases.CASES + CASES, at_once=16))
+    raise SystemExit(run_cases(live_switches.CASES + live_cases.CASES + CASES, at_once=16))

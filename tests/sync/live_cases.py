@@ -6,17 +6,15 @@ import json
 import signal
 import threading
 
-from migrate import (DECLARE, DELETE, TEMPORARY, UNBIND, bindings_of, definitions, policy, queue,
-                     run, type_of)
+from harness import broker, live_apps, relay
+from harness.fixture import entry
+from harness.messages import Ledger, Shape
+from harness.migrations import (DECLARE, DELETE, TEMPORARY, UNBIND, bindings_of, definitions,
+                                policy, queue, run, type_of)
+from harness.relay import Watch
+
 from plan_cases import writes_nothing
 from sync_cases import deploy, request, review
-
-import broker
-import live_apps
-import relay
-from fixture import entry
-from messages import Ledger, Shape
-from relay import Watch
 
 LIVE = ("sync", "--live", "--yes")
 PORT = broker.setting("PORT")

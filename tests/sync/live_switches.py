@@ -7,18 +7,16 @@ import contextlib
 import re
 import signal
 
+from harness import broker, live_apps, relay
+from harness.messages import Ledger
+from harness.migrations import (DECLARE, DELETE, TEMPORARY, UNBIND, binding, bindings_of,
+                                definitions, queue, run, type_of)
+from harness.relay import Watch
+
 import hold_cases
 from live_cases import (HASTY, LIVE, PATIENT, PORT, ROUTE, Worker, await_handling, in_background,
                         listed, traffic, typed, warnings_of)
-from migrate import (DECLARE, DELETE, TEMPORARY, UNBIND, binding, bindings_of, definitions, queue,
-                     run, type_of)
 from sync_cases import deploy, request
-
-import broker
-import live_apps
-import relay
-from messages import Ledger
-from relay import Watch
 
 NEVER = 10 * broker.PATIENCE  # seconds until a client connects again
 

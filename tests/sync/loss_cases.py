@@ -3,11 +3,11 @@
 import json
 import re
 
-from migrate import binding, bindings_of, definitions, policy, queue, run, type_of
+from harness import broker
+from harness.migrations import binding, bindings_of, definitions, policy, queue, run, type_of
+
 from plan_cases import writes_nothing
 from sync_cases import AGAINST, deploy, save
-
-import broker
 
 SYNC = ("sync", "--yes")
 DELAY = 1800000  # milliseconds; no retry expires during a test

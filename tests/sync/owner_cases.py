@@ -11,14 +11,13 @@ import subprocess
 import zlib
 
 import jsonschema
-from migrate import DECLARE, DELETE, UNBIND, Signal, binding, definitions, policy, queue
-from migrate_counts import Before
-from sync_cases import SCHEMA, request, save
 
-import broker
-import relay
-import states
-from fixture import entry
+from harness import broker, relay
+from harness.fixture import entry, run_cases
+from harness.migrations import (DECLARE, DELETE, UNBIND, Before, Signal, binding, definitions,
+                                policy, queue)
+
+from sync_cases import SCHEMA, request, save
 
 LIST = "lilyq.owner.shop"
 BOTH = definitions(queue("jobs"), queue("audit"))
@@ -814,4 +813,4 @@ CASES = [
 ]
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(CASES, at_once=24))
+    raise SystemExit(run_cases(CASES, at_once=24))

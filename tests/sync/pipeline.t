@@ -8,8 +8,4 @@ node_plugins=rabbitmq_shovel node_settings='collect_statistics_interval = 1000'
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 
-export BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
-tap_done=true # pipeline_cases.py prints the plan
-LILYQ=$lilyq BROKER_VERSION=$release \
-    PYTHONPATH=$(printf %s: "$root"/tests/{conservation,migrate,definitions,compare}) \
-    /usr/bin/python3 -B "$root/tests/sync/pipeline_cases.py"
+python_test sync/pipeline_cases.py

@@ -8,19 +8,15 @@ import re
 import subprocess
 import types
 
+from harness import broker, program, relay
+from harness.fixture import entry, run_cases
+from harness.migrations import DECLARE, Before, binding, definitions, policy, queue, run, type_of
+
+import views
 from live_cases import Worker, listed, typed
-from migrate import DECLARE, binding, definitions, policy, queue, run, type_of
-from migrate_counts import Before
 from plan_cases import (DIRECT, WHOLE, attempt, await_count, await_published, shovel, whole,
                         writes_nothing)
 from sync_cases import deploy, request, review, save
-
-import broker
-import program
-import relay
-import states
-import views
-from fixture import entry
 
 CREATE = "--create-vhost"
 WAIT = ("--wait", str(broker.PATIENCE))
@@ -565,4 +561,4 @@ if broker.version() >= (3, 11):
     CASES.append((creates_a_vhost_with_the_default_type_of_the_file,))
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(CASES, 8))
+    raise SystemExit(run_cases(CASES, 8))

@@ -5,15 +5,13 @@ import json
 import re
 import signal
 
-from migrate import BIND, DELETE, TEMPORARY, Signal, binding, definitions, policy, queue, run
-from migrate_exchanges import DELETE as DELETE_EXCHANGE
-from sync_cases import AFTER, AGAINST, BEFORE, deploy, request, review, save
+from harness import broker, relay
+from harness.fixture import entry, run_cases
+from harness.migrations import (BIND, DELETE, DELETE_EXCHANGE, TEMPORARY, Signal, binding,
+                                definitions, policy, queue, run)
 
-import broker
-import relay
-import states
 import views
-from fixture import entry
+from sync_cases import AFTER, AGAINST, BEFORE, deploy, request, review, save
 
 STEPS = ("sync", "--steps", "steps.json")
 WHOLE = "--whole-file"
@@ -453,4 +451,4 @@ CASES = [
 ]
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(CASES))
+    raise SystemExit(run_cases(CASES))

@@ -9,18 +9,15 @@ import os
 import re
 import subprocess
 
+from harness import broker, relay, writes
+from harness.fixture import entry, publish, run_cases
+from harness.migrations import definitions, policy, queue, run
+
 import statistics_cases
+import views
 from live_cases import Worker, listed, typed
-from migrate import definitions, policy, queue, run
 from plan_cases import await_count, await_published, dry_runs
 from sync_cases import deploy, save
-
-import broker
-import relay
-import states
-import views
-import writes
-from fixture import entry, publish
 
 CAVEAT = "Only the deployment can check permissions, shovels, messages and exact counts."
 
@@ -279,4 +276,4 @@ CASES = [
 ]
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(CASES))
+    raise SystemExit(run_cases(CASES))

@@ -2,15 +2,13 @@
 
 import json
 
-from migrate import DECLARE, DELETE, TEMPORARY, binding, definitions, policy, queue, run
-from migrate_counts import Before
+from harness import broker, relay
+from harness.fixture import entry, run_cases
+from harness.migrations import (DECLARE, DELETE, TEMPORARY, Before, binding, definitions, policy,
+                                queue, run)
+
 from plan_cases import RENAME, STEPS, WHOLE, whole, writes_nothing
 from sync_cases import AGAINST, deploy, request, review, save
-
-import broker
-import relay
-import states
-from fixture import entry
 
 CAP = policy("cap", "^capped", max_length=2)
 STOPPED = "--publishers-stopped"
@@ -153,4 +151,4 @@ CASES = [
 ]
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(CASES))
+    raise SystemExit(run_cases(CASES))

@@ -5,14 +5,13 @@ import signal
 
 import jsonschema
 import pika
-from migrate import BIND, TEMPORARY, Signal, binding, definitions, policy, queue, run
+
+from harness import broker, relay
+from harness.fixture import entry, publish, run_cases
+from harness.migrations import BIND, TEMPORARY, Signal, binding, definitions, policy, queue, run
+
 from owner_cases import words
 from sync_cases import SCHEMA, request, review, save
-
-import broker
-import relay
-import states
-from fixture import entry, publish
 
 OLD = definitions(queue("jobs"))
 NEW = definitions(queue("jobs", max_length=1000))
@@ -258,4 +257,4 @@ CASES = [
 ]
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(CASES, at_once=8))
+    raise SystemExit(run_cases(CASES, at_once=8))

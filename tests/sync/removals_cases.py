@@ -3,14 +3,13 @@
 import json
 import signal
 
-from migrate import BIND, DECLARE, DELETE, UNBIND, Signal, binding, definitions, policy, queue
+from harness import broker, relay
+from harness.fixture import entry, run_cases
+from harness.migrations import (BIND, DECLARE, DELETE, UNBIND, Signal, binding, definitions, policy,
+                                queue)
+
 from owner_cases import deploy, keys_of, lilyq, listed, parts, queues, take, words
 from sync_cases import request, save
-
-import broker
-import relay
-import states
-from fixture import entry
 
 KINDS = "definitions", "entries"
 SPELLING = {"definitions": "'lilyq_{}'", "entries": "'{}' of [broker]"}
@@ -405,4 +404,4 @@ CASES = [
 ]
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(CASES, 12))
+    raise SystemExit(run_cases(CASES, 12))

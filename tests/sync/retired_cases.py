@@ -6,14 +6,14 @@ import re
 import threading
 
 import jsonschema
-from migrate import binding, definitions, policy, queue
+
+from harness import broker
+from harness.fixture import entry, publish, run_cases
+from harness.migrations import binding, definitions, policy, queue
+
 from owner_cases import (ENTRIES, JOBS, JOBS_ENTRY, deploy, keys_of, lilyq, queues, reject, take,
                          user, words)
 from sync_cases import SCHEMA, save
-
-import broker
-import states
-from fixture import entry, publish
 
 TIDY = policy("tidy", ".", expires=600000, max_length=50)
 ROUTE = {"dead_letter_exchange": "", "dead_letter_routing_key": "dead"}
@@ -268,4 +268,4 @@ CASES = [
 ]
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(CASES, at_once=8))
+    raise SystemExit(run_cases(CASES, at_once=8))

@@ -14,11 +14,12 @@ import sys
 import traceback
 from concurrent.futures import ThreadPoolExecutor
 
-import broker
+from harness import broker, tap
+from harness.edits import binding, exchange, policy, queue
+from harness.fixture import fixture
+from harness.seeded import Verdict, parse_arguments, report, summarize
+
 import views
-from edits import binding, exchange, policy, queue
-from fixture import fixture
-from main import Verdict, parse_arguments, report, summarize
 
 VHOST = "VHOST"  # stands for the seed's virtual host, also in the names of users
 PASSWORD = "drawn-secret"
@@ -387,12 +388,12 @@ def main():
     if options.list:
         print(*scenarios, sep="\n")
         return 0
-    print(f"1..{len(scenarios)}", flush=True)
+    tap.plan(len(scenarios))
     verdicts = []
     with ThreadPoolExecutor(options.jobs) as pool:
         for verdict in pool.map(judge, scenarios):
             verdicts.append(verdict)
-            report(len(verdicts), verdict, options.verbose)
+            report(verdict, options.verbose)
     summarize(verdicts, outcomes=())
     return int(any(verdict.problems for verdict in verdicts))
 

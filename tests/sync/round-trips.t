@@ -7,8 +7,4 @@
 
 [[ -d /proc/self/task ]] || skip_all 'only /proc shows whether lilyq waits'
 
-export BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
-tap_done=true # round_trips_cases.py prints the plan
-LILYQ=$lilyq BROKER_VERSION=$release \
-    PYTHONPATH=$root/tests/conservation:$root/tests/migrate:$root/tests/broker \
-    /usr/bin/python3 -B "$root/tests/sync/round_trips_cases.py"
+python_test sync/round_trips_cases.py

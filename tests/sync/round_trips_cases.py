@@ -3,10 +3,8 @@
 import concurrent.futures
 from functools import partial
 
-import lockstep
-import states
-import workloads
-from fixture import fixture
+from harness import lockstep, tap, workloads
+from harness.fixture import fixture, run_cases
 
 
 def count(test, *arguments):
@@ -25,7 +23,7 @@ def check_growth(name, sizes, counts, limit):
     each = (counts[1] - counts[0]) / (sizes[1] - sizes[0])
     text = (f"{name}: {counts[0]} round trips for {sizes[0]} queues, {counts[1]} for {sizes[1]}, "
             f"{each:.2f} for each further one")
-    print(f"# {text}\n", end="")
+    tap.comment(text)
     assert counts[0] > 0 and each <= limit, text
 
 
@@ -54,4 +52,4 @@ CASES = [
 ]
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(CASES))
+    raise SystemExit(run_cases(CASES))

@@ -3,17 +3,15 @@
 import hashlib
 import json
 
+from harness import broker, relay
+from harness.fixture import entry, run_cases
+from harness.migrations import (DELETE, UNBIND, Before, binding, bindings_of, definitions, policy,
+                                queue, run)
+
 import loss_cases
 from loss_cases import SYNC, reject_all, with_exchanges
-from migrate import DELETE, UNBIND, binding, bindings_of, definitions, policy, queue, run
-from migrate_counts import Before
 from plan_cases import writes_nothing
 from sync_cases import deploy, request
-
-import broker
-import relay
-import states
-from fixture import entry
 
 
 def failures(exchange, *keys, name="jobs", **arguments):
@@ -335,4 +333,4 @@ CASES = [
 ]
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(CASES + loss_cases.CASES))
+    raise SystemExit(run_cases(CASES + loss_cases.CASES))

@@ -4,13 +4,12 @@ import contextlib
 import functools
 import hashlib
 
+from harness import broker
+from harness.fixture import fixture, run_cases
+
 from owner_cases import (BOTH, JOBS, KINDS, LIST, add_part, deploy, lilyq, listed, offline, parts,
                          queues, user, words)
 from sync_cases import save
-
-import broker
-import states
-from fixture import fixture
 
 ACCESS = {"configure": "", "write": "", "read": ".*"}
 
@@ -392,4 +391,4 @@ CASES = [
 ]
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(CASES, at_once=4))
+    raise SystemExit(run_cases(CASES, at_once=4))

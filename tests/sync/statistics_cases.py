@@ -4,14 +4,13 @@ import json
 import threading
 from functools import partial
 
+from harness import broker, relay
+from harness.migrations import policy, queue
+
 import gates
 from loss_cases import LIMIT, WAITING, attempt, reject_all, retries
-from migrate import policy, queue
 from reading_cases import rerouted, routed
 from sync_cases import deploy
-
-import broker
-import relay
 
 
 class LateStatistics(relay.Link):

@@ -9,14 +9,11 @@ import signal
 import subprocess
 
 import jsonschema
-from migrate import (DECLARE, DELETE, TEMPORARY, Signal, binding, definitions, policy, queue, run,
-                     type_of)
-from migrate_counts import Before
 
-import broker
-import relay
-import states
-from fixture import entry, publish
+from harness import broker, relay
+from harness.fixture import entry, publish, run_cases
+from harness.migrations import (DECLARE, DELETE, TEMPORARY, Before, Signal, binding, definitions,
+                                policy, queue, run, type_of)
 
 SCHEMA = json.loads(
     (pathlib.Path(__file__).parents[2] / "man/schema/lilyq-steps.schema.json").read_text())
@@ -363,4 +360,4 @@ CASES = [
 ]
 
 if __name__ == "__main__":
-    raise SystemExit(states.main(CASES))
+    raise SystemExit(run_cases(CASES))

@@ -6,9 +6,7 @@ import re
 
 from markdown_it import MarkdownIt
 
-import broker
-import relay
-import writes
+from harness import broker, relay, writes
 
 # A message that is routed nowhere tests the limit on sizes, and a read requeues.
 PROBE = re.compile(r'lilyq\.lock\.|amq\.lilyq-size-probe|^(properties|body) |"requeue": true')

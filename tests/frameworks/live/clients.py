@@ -26,11 +26,9 @@ import time
 import traceback
 from concurrent.futures import ThreadPoolExecutor
 
-import broker
-import live_hold
-from fixture import fixture
-from main import comment
-from program import DONE, PARTLY, REFUSED
+from harness import broker, live_hold, tap
+from harness.fixture import fixture
+from harness.program import DONE, PARTLY, REFUSED
 
 HERE = pathlib.Path(__file__).parent
 JARS = ":".join(f"/usr/share/java/{name}.jar" for name in ("amqp-client", "slf4j-api", "slf4j-nop"))
@@ -298,16 +296,13 @@ def main():
     patterns = [each for each in sys.argv[1:] if each != "-v"] or [""]
     cases = [case for case in CASES if any(re.search(each, str(case)) for each in patterns)
              and (broker.version() >= (3, 11) or not case.sets_default)]
-    print(f"1..{len(cases)}", flush=True)
-    failures = 0
-    for number, (case, (passed, notes)) in enumerate(judge_all(cases), 1):
-        failures += not passed
-        print(f"{'ok' if passed else 'not ok'} {number} - {case}: every message is handled, from "
-              f"{'the new' if DONE in case.statuses else 'the former'} queue")
+    tap.plan(len(cases))
+    for case, (passed, notes) in judge_all(cases):
+        queue = "the new" if DONE in case.statuses else "the former"
+        tap.result(passed, f"{case}: every message is handled, from {queue} queue")
         for note in notes:
-            comment(note)
-        sys.stdout.flush()
-    return int(failures > 0)
+            tap.comment(note)
+    return tap.done()
 
 
 if __name__ == "__main__":

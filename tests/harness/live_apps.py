@@ -9,7 +9,7 @@ import time
 
 import pika
 
-import broker
+from harness import broker
 
 CONNECTION_FORCED = 320  # the reply code when somebody closes a connection through the API
 

@@ -8,22 +8,19 @@ what the broker delivers to lilyq instead: each such message is marked when it r
 import collections
 import contextlib
 import re
-import struct
 import threading
 import urllib.parse
 
 import pika
 
-import broker
-import program
-import relay
-from program import DONE, DRIFT, REFUSED
+from harness import broker, program, relay
+from harness.frames import GREETING, take_methods
+from harness.program import DONE, DRIFT, REFUSED
 
 COMMANDS = "sync", "migrate", "prune", "apply"
 LOOKING = {"-n", "--dry-run", "--preview"}
 # How the scenarios name their delay queues. An application may consume any other queue.
 DELAY_QUEUE = re.compile(r"(^delay|\.delay(\.\d+)?|\.retry(\.v2\.\d+ms)?)(\.lilyq-migrate)?$")
-METHOD_FRAME = 1
 CONSUME, CONSUME_OK, DELIVER, GET, GET_OK = ((60, method) for method in (20, 21, 60, 70, 71))
 
 Look = collections.namedtuple("Look", "had_backlog marked")
@@ -62,17 +59,17 @@ class _ApiLink(_Link):
 class _AmqpLink(_Link):
     def __init__(self, taken):
         super().__init__(taken)
-        self._unread = dict.fromkeys(relay.OTHER, b"")
+        self._unread = {side: bytearray() for side in relay.OTHER}
         self._asked = {}  # the queue of the latest request, by channel
         self._consumed = {}  # the queue, by channel and consumer tag
 
     def watch(self, side, data):
-        data = (self._unread[side] + data).removeprefix(b"AMQP\0\0\x09\x01")
-        while len(data) >= (size := 8 + int.from_bytes(data[3:7], "big")):
-            if data[0] == METHOD_FRAME:
-                self._note(data[1:3], struct.unpack_from(">HH", data, 7), data[11:size])
-            data = data[size:]
-        self._unread[side] = data
+        unread = self._unread[side]
+        unread += data
+        if unread.startswith(GREETING):
+            del unread[:len(GREETING)]
+        for channel, method, fields in take_methods(unread):
+            self._note(channel, method, fields)
 
     def _note(self, channel, method, fields):
         if method in (CONSUME, GET):

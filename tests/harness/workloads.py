@@ -8,7 +8,7 @@ import json
 from collections.abc import Callable
 from typing import TypeVar
 
-from fixture import Fixture, entry
+from harness.fixture import Fixture, entry
 
 Figure = TypeVar("Figure")
 ENTRY_QUEUES = 5  # the main queue, three buckets and the dead-letter queue

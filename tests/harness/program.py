@@ -4,7 +4,7 @@ import os
 import subprocess
 from dataclasses import dataclass
 
-import broker
+from harness import broker
 
 DONE, FAILED, DRIFT, REFUSED, PARTLY = 0, 1, 3, 4, 5
 

@@ -12,7 +12,7 @@ import subprocess
 import threading
 import time
 
-import broker
+from harness import broker
 
 NODE_SH = pathlib.Path(__file__).parent.parent / "broker" / "node.sh"
 SCRIPT = "exec 3<>/dev/tcp/$0/$1 && head -n 1 <&3 && cat >/dev/null && echo >&3 && read -r <&3"

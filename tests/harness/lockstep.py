@@ -11,18 +11,17 @@ import select
 import struct
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from pathlib import Path
 
-import broker
-from fixture import Fixture
-from relay import CLIENT, SERVER, Link, Relay
+from harness import broker
+from harness.fixture import Fixture
+from harness.frames import GREETING, Method, take_methods
+from harness.relay import CLIENT, SERVER, Link, Relay
 
-GREETING = b"AMQP\0\0\x09\x01"
 # A round also ends when the broker has owed an answer, and sent nothing, for so many seconds.
 PATIENCE = 10
 
-Method = tuple[int, int]  # the ids of an AMQP class and of its method
 START, CHANNEL_CLOSE, CHANNEL_CLOSE_OK = (10, 10), (20, 40), (20, 41)
 PUBLISH, ACK, NACK, CONFIRM_SELECT = (60, 40), (60, 80), (60, 120), (85, 10)
 ANSWERS = {(10, 11): (10, 30), (40, 40): (40, 51)} | {
@@ -33,18 +32,6 @@ ANSWERS = {(10, 11): (10, 30), (40, 40): (40, 51)} | {
 NO_WAIT = {(40, 10): (2, 2, 16), (40, 20): (2, 1, 2), (40, 30): (2, 3, 1), (40, 40): (2, 3, 1),
            (50, 10): (2, 1, 16), (50, 20): (2, 3, 1), (50, 30): (2, 1, 1), (50, 40): (2, 1, 4),
            (60, 20): (2, 2, 8), (60, 30): (0, 1, 1), CONFIRM_SELECT: (0, 0, 1)}
-
-
-def take_methods(stream: bytearray) -> Iterator[tuple[int, Method, bytes]]:
-    """Remove the complete frames, and yield the channel, ids and arguments of each method."""
-    while len(stream) >= 7:
-        kind, channel, size = struct.unpack_from(">BHI", stream)
-        if len(stream) < size + 8:
-            return
-        payload = bytes(stream[7:7 + size])
-        del stream[:size + 8]
-        if kind == 1:
-            yield channel, struct.unpack_from(">HH", payload), payload[4:]
 
 
 def has_no_wait(method: Method, arguments: bytes) -> bool:

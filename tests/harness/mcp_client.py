@@ -5,7 +5,7 @@ import os
 import re
 import subprocess
 
-import broker
+from harness import broker
 
 SHELL_TEXT = re.compile(
     r"(^|[\s'(])(--[a-z]|-[a-z]\b)|'lilyq |lilyq dlq|rabbitmq(ctl|admin|-queues)")

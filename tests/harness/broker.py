@@ -15,10 +15,15 @@ import pika
 
 HOST = "127.0.0.1"
 PATIENCE = 300  # seconds after which anything counts as hanging, even on a busy machine
+STATISTICS_GAP = 10  # seconds: twice the interval at which a default broker collects them
 
 
 class SetupError(Exception):
     """The state that a scenario asks for could not be built."""
+
+
+class ApiError(SetupError):
+    """The management API has answered with a status of 400 or more."""
 
 
 class Process(subprocess.Popen):
@@ -55,17 +60,32 @@ def version():
     return tuple(int(part) for part in setting("VERSION").split(".")[:2])
 
 
-def api(method, path, body=None, node=1):
-    """Send a request to the management API and return the decoded answer."""
-    login = base64.b64encode(f"{setting('USER')}:{setting('PASSWORD')}".encode()).decode()
-    headers = {"Authorization": f"Basic {login}", "Content-Type": "application/json"}
+def _request(method, path, body, node, login):
+    """Send one request to the management API; return the status and the body of the answer."""
+    headers = {"Authorization": f"Basic {base64.b64encode(login.encode()).decode()}",
+               "Content-Type": "application/json"}
     connection = http.client.HTTPConnection(HOST, int(setting("API_PORT", node)), timeout=PATIENCE)
     with contextlib.closing(connection):
         connection.request(method, f"/api/{path}", json.dumps(body) if body else None, headers)
         response = connection.getresponse()
-        text = response.read()
-    if response.status >= 400:
-        raise SetupError(f"{method} {path}: {response.status} {text!r}")
+        return response.status, response.read()
+
+
+def api(method, path, body=None, node=1, login=None, expects_500=False):
+    """Send a request to the management API, and return the decoded answer or raise ApiError.
+
+    `login` is "USER:PASSWORD", by default the administrator's. The management plugin answers
+    500 while it has only a part of the statistics of a channel, connection or consumer. So a GET
+    with that answer is repeated for some seconds, unless the caller expects it.
+    """
+    login = login or f"{setting('USER')}:{setting('PASSWORD')}"
+    status, text = _request(method, path, body, node, login)
+    deadline = time.monotonic() + STATISTICS_GAP
+    while status == 500 and method == "GET" and not expects_500 and time.monotonic() < deadline:
+        time.sleep(0.2)
+        status, text = _request(method, path, body, node, login)
+    if status >= 400:
+        raise ApiError(f"{method} {path}: {status} {text!r}")
     return json.loads(text) if text else None
 
 

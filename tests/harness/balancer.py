@@ -4,8 +4,7 @@ import contextlib
 import itertools
 import socket
 
-import broker
-import relay
+from harness import broker, relay
 
 
 class Balancer(relay.Relay):

@@ -1,16 +1,16 @@
 """A virtual host with a plan and numbered messages, for tests of `lilyq migrate`."""
 
+import concurrent.futures
 import contextlib
 import pathlib
 import tempfile
 import threading
 import time
+import traceback
 
 import pika
 
-import broker
-import program
-import relay
+from harness import broker, program, relay, tap
 
 
 def entry(name="jobs", limit=1000, dlq_limit=1000, **keys):
@@ -140,3 +140,25 @@ def fixture():
     """Yield a Fixture whose virtual host and directory are deleted afterwards."""
     with broker.Vhost("migrate") as vhost, tempfile.TemporaryDirectory() as directory:
         yield Fixture(vhost, directory)
+
+
+def failure_of(case):
+    """Run a case, and return its traceback, or "" if it passes."""
+    try:
+        with fixture() as test:
+            case[0](test, *case[1:])
+    except Exception:
+        return traceback.format_exc()
+    return ""
+
+
+def run_cases(cases, at_once=None, alone=()):
+    """Run the cases side by side, and then those that must run alone. Print TAP."""
+    tap.plan(len(cases) + len(alone))
+    with concurrent.futures.ThreadPoolExecutor(at_once or len(cases)) as pool:
+        failures = list(pool.map(failure_of, cases))
+    failures += map(failure_of, alone)
+    for (function, *arguments), failure in zip([*cases, *alone], failures):
+        name = " ".join([function.__name__.replace("_", " "), *map(str, arguments)])
+        tap.result(not failure, name, failure)
+    return tap.done()

@@ -1,4 +1,4 @@
-"""Links for tests/broker/relay.py that append a line to a list for each write request."""
+"""Links for relay.py that append a line to a list for each write request."""
 
 import itertools
 import json
@@ -6,7 +6,7 @@ import re
 
 import pika.frame
 
-import relay
+from harness import relay
 
 WRITES = re.compile(r"(Exchange|Queue)\.|Basic\.(Publish|Ack|Nack|Reject)|Tx\.(Commit|Rollback)")
 NO_EFFECT = {"ticket", "nowait", "passive"}

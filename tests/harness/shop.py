@@ -12,7 +12,7 @@ import traceback
 import jsonschema
 import pika
 
-import broker
+from harness import broker, tap
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 AMQP, API, BOTH = [False], [True], [False, True]  # whether a case gets the management API
@@ -130,15 +130,13 @@ def failure_of(case, managed):
 
 
 def run_cases(cases, names):
-    """Run the named cases, or all, and print TAP; return whether any failed."""
+    """Run the named cases, or all, and print TAP; return the exit status."""
     runs = [(case, managed) for case, modes in cases.items() for managed in modes
             if not names or case.__name__ in names]
-    print(f"1..{len(runs)}")
+    tap.plan(len(runs))
     with concurrent.futures.ThreadPoolExecutor(6) as pool:
         failures = list(pool.map(failure_of, *zip(*runs)))
-    for number, ((case, managed), failure) in enumerate(zip(runs, failures), 1):
-        print("not ok" if failure else "ok", number, "-", case.__name__.replace("_", " "),
-              "(management API)" if managed else "(AMQP alone)")
-        for line in failure.splitlines():
-            print("#", line)
-    return any(failures)
+    for (case, managed), failure in zip(runs, failures):
+        mode = "management API" if managed else "AMQP alone"
+        tap.result(not failure, f"{case.__name__.replace('_', ' ')} ({mode})", failure)
+    return tap.done()

@@ -5,8 +5,8 @@ import json
 import random
 import signal
 
-from edits import binding, exchange, queue
-from fixture import entry
+from harness.edits import binding, exchange, queue
+from harness.fixture import entry
 
 # What a consumer does, apart from consuming. Each seed's first consumer has the next habit.
 HABITS = {

@@ -4,7 +4,7 @@ import base64
 import copy
 import hashlib
 
-from topologies import SUFFIXES
+from harness.topologies import SUFFIXES
 
 TAGS = ["management", "monitoring", "policymaker", "team"]
 PATTERNS = [".*", "", "^q", "^(a|b)\\..*$"]

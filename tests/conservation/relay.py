@@ -1,1 +1,0 @@
-../broker/relay.py
