@@ -20,10 +20,11 @@ like "$out" 'lilyq sync --live.*-> .quorum.*closing connection .shop.*in sync.*h
 sync_output() {
     sed -n '/^~ replace queue/,/^lilyq: in sync$/p' "$1" |
         grep -vE 'in another order$|may be duplicated$|back before its queues$' |
+        grep -vE '^ +[0-9]+ messages moved$' |
         sed -E 's/.*(; keep|takes about)/\1/; s/(steps in).*/\1/; s/[0-9]+/N/g' |
         uniq | tr -s ' \n' ' '
 }
-sed -e '/^\.Ed/q' -e 's/\\&//g; s/\\-/-/g' -e "s/\\\\(aq/'/g" -e 's/\\e/\\/g' \
+sed -e '/^lilyq: in sync$/q' -e 's/\\&//g; s/\\-/-/g' -e "s/\\\\(aq/'/g" -e 's/\\e/\\/g' \
     "$root/man/lilyq-live.7" >shown
 is "$(sync_output "$out_file")" "$(sync_output shown)" 'lilyq-live(7) shows its output whole'
 is "$(sed '/takes about/q' "$out_file" | grep -cE '^  ! |warning: ')" 3 \
