@@ -18,82 +18,56 @@ import guide_workflow
 from guide_reader import (ADMINISTRATOR, COUNT, DONE, ELSEWHERE, FOUND, IN_SYNC, SECTIONS, Reader,
                           consuming, followed, write_definitions)
 
-OWNED_ENTRY = SECTIONS["Entries"].files[0]
-ENTRY = OWNED_ENTRY.partition("[broker]")[0]
-
-
-def remove_subscriber(reader):
-    """Deploy a queue `mail` with five messages, and commit a file without it."""
-    path = reader.shop.directory / "definitions.json"
-    without = path.read_text()
-    topology = json.loads(without)
-    topology["queues"].append({"name": "mail"})
-    topology["bindings"].append({"source": "shop", "destination": "mail", "routing_key": "order.*"})
-    path.write_text(json.dumps(topology))
-    reader.commit()
-    reader.prepare("lilyq sync --yes")
-    reader.publish(5, "shop", "order.new")
-    path.write_text(without)
-    reader.commit()
-
-
-def check_subscriber_is_back(reader):
-    """It has kept its five messages, and gets new messages again."""
-    reader.publish(1, "shop", "order.new")
-    assert reader.holds("mail") == [*range(5), 0]
-
-
-def the_first_screen(shop):
-    reader = Reader(shop)
-    reader.grant(ADMINISTRATOR)
-    write_definitions(reader, "shop")
-    reader.prepare("lilyq apply")
-    reader.publish(5, "shop", "order.new")
-    with consuming(shop, "orders") as handled:
-        reader.follow("lilyq", DONE, IN_SYNC)
-        reader.publish(1, "shop", "order.new")
-        broker.wait_until(lambda: len(handled) == 6, "the consumer is back")
-    assert reader.queues()["orders"]["x-queue-type"] == "quorum"
-    assert handled == [*range(5), 0], handled
-
-
-def the_readme_for_definitions(shop):
-    reader, heading = Reader(shop), "A definitions file"
-    write_definitions(reader)
-    reader.prepare("lilyq apply && rm definitions.json")
-    reader.follow(heading, DONE, DONE, IN_SYNC, part=slice(3))
-    reader.edit("definitions.json", "order.*", "order.#")
-    reader.follow(heading, (0, "orders"), (3, "order.#"), IN_SYNC, part=slice(3, 6))
-    remove_subscriber(reader)
-    reader.follow(heading, IN_SYNC, DONE, IN_SYNC, DONE, DONE, DONE, part=slice(6, None))
-    check_subscriber_is_back(reader)
-
-
-def the_cycle(shop):
-    reader = Reader(shop)
-    write_definitions(reader)
-    reader.prepare("lilyq apply && rm definitions.json")
-    reader.follow("THE CYCLE", DONE, part=slice(1))
-    reader.edit("definitions.json", "order.*", "order.#")
-    reader.follow("THE CYCLE", (0, "orders"), (3, "order.#"), IN_SYNC, part=slice(1, None))
-    remove_subscriber(reader)
-    reader.follow("Removing a subscriber", IN_SYNC)
-    reader.publish(3, "shop", "order.new")
-    reader.follow("Undoing a deployment", DONE, IN_SYNC)
-    check_subscriber_is_back(reader)
-    reader.prepare("git revert --no-edit HEAD && lilyq sync")
-    assert "mail" not in reader.queues()
+ENTRY = SECTIONS["lilyq"].files[0]
 
 
 def the_readme_for_entries(shop):
     reader = Reader(shop)
-    reader.follow("Entries", DONE, DONE, DONE, part=slice(3))
-    reader.prepare("""lilyq export | jq '
-        (.queues[] | select(.name == "orders.created")).arguments["x-max-length"] = 5000
-        | del(.queues[], .bindings[] | select(.name // .destination | endswith(".4000ms")))
-        | del(.. | .vhost?) | .parameters = []' > export.json""")
-    del reader.variables["LILYQ_URL"], reader.variables["LILYQ_MANAGEMENT_URL"]
-    reader.follow("Entries", FOUND, part=slice(3, None))
+    reader.write("lilyq.ini", ENTRY)
+    reader.follow("lilyq", DONE, DONE, DONE, part=slice(3))
+    reader.channel.queue_unbind("orders.created", "orders", "orders.created")
+    reader.follow("lilyq", FOUND, part=slice(3, None))
+
+
+def the_readme_for_definitions(shop):
+    reader, heading = Reader(shop), "Your own definitions.json"
+    topology = json.loads(SECTIONS[heading].files[0])
+
+    def commit():
+        reader.write("definitions.json", json.dumps(topology))
+        reader.commit()
+
+    commit()
+    reader.follow(heading, (0, "orders"), (0, "created"), IN_SYNC, part=slice(3))
+    reader.publish(5, "shop", "order.new")
+    topology["queues"][0]["arguments"] = {"x-max-length": 1000}
+    commit()
+    reader.follow(heading, IN_SYNC, part=slice(3, 4))
+    del topology["queues"][1], topology["bindings"][1]
+    commit()
+    reader.follow(heading, IN_SYNC, part=slice(4, 5))
+    reader.publish(3, "shop", "order.new")
+    reader.follow(heading, DONE, IN_SYNC, part=slice(5, None))
+    reader.publish(1, "shop", "order.new")
+    assert reader.holds("orders") == [*range(5), *range(3), 0]
+    assert reader.holds("mail") == [*range(5), 0]
+    reader.prepare("git revert --no-edit HEAD && lilyq sync")
+    assert "mail" not in reader.queues()
+
+
+def adopting_a_broker(shop):
+    reader = Reader(shop)
+    write_definitions(reader)
+    reader.prepare("lilyq apply && rm definitions.json")
+    reader.follow("Adopting a running broker", DONE, (0, "adopt"))
+    reader.edit("definitions.json", "order.*", "order.#")
+    reader.follow("DESCRIPTION", DONE, DONE, (0, "orders"), (3, "order.#"), IN_SYNC)
+
+
+def starting_with_entries(shop):
+    reader = Reader(shop)
+    reader.follow("Starting a file of entries", DONE, IN_SYNC)
+    assert "orders.created.retry.v2.4000ms" in reader.queues()
 
 
 def a_deployment_that_only_adds(shop):
@@ -125,7 +99,7 @@ def environments(shop):
 
 def new_delays(shop):
     reader = Reader(shop)
-    reader.write("lilyq.ini", OWNED_ENTRY)
+    reader.write("lilyq.ini", f"{ENTRY}[broker]\nowner = orders\n")
     reader.prepare("lilyq apply")
     reader.edit("lilyq.ini", "attempts = 3", "attempts = 5\nretry_backoff_millis = 3000")
     reader.follow("New delays", DONE, part=slice(1))
@@ -142,6 +116,21 @@ def new_bounds(shop):
     reader.edit("lilyq.ini", "main_max_messages = 100000", "main_max_messages = 50000")
     reader.follow("New bounds, or another queue type", (3, "5 messages"), IN_SYNC)
     assert reader.holds("orders.created") == list(range(5))
+
+
+def another_queue_type_under_a_consumer(shop):
+    reader = Reader(shop)
+    reader.grant(ADMINISTRATOR)
+    write_definitions(reader, "shop")
+    reader.prepare("lilyq apply")
+    reader.publish(5, "shop", "order.new")
+    reader.edit("definitions.json", '"classic"', '"quorum"')
+    with consuming(shop, "orders") as handled:
+        reader.follow("New bounds, or another queue type", FOUND, IN_SYNC)
+        reader.publish(1, "shop", "order.new")
+        broker.wait_until(lambda: len(handled) == 6, "the consumer is back")
+    assert reader.queues()["orders"]["x-queue-type"] == "quorum"
+    assert handled == [*range(5), 0], handled
 
 
 def a_new_name(shop):
@@ -200,8 +189,8 @@ def incident_without_a_file(shop, kind):
     shop.declare("orders", queue_type=kind, dead_letter_exchange="",
                  dead_letter_routing_key="orders.dead")
     fail_orders(shop, "", "orders", "orders.dead")
-    lint, listing = (0, "0 errors"), (0, "orders.dead")
-    reader.follow("Dead-letter queues", listing, (0, "rejected"), (0, f"replayed {COUNT}"), lint)
+    reader.follow("Dead letters without a file", (0, "orders.dead"), (0, "rejected"),
+                  (0, f"replayed {COUNT}"), (0, "0 errors"))
     assert [len(shop.take(queue)) for queue in ("orders.dead", "orders")] == [0, COUNT]
 
 
@@ -236,10 +225,10 @@ def an_incident_with_a_quorum_entry(shop):
 
 # The longest come first.
 CASES = [*guide_workflow.CASES, an_incident_with_a_quorum_entry, an_incident_with_a_classic_entry,
-         the_first_screen, quorum_queues, *guide_recipes.CASES, new_bounds, new_delays, a_new_name,
-         environments, the_readme_for_definitions, the_readme_for_entries,
-         an_incident_with_classic_queues, an_incident_with_quorum_queues, the_cycle,
-         a_deployment_that_only_adds]
+         another_queue_type_under_a_consumer, quorum_queues, *guide_recipes.CASES, new_bounds,
+         the_readme_for_definitions, new_delays, a_new_name, environments, the_readme_for_entries,
+         an_incident_with_classic_queues, an_incident_with_quorum_queues, adopting_a_broker,
+         starting_with_entries, a_deployment_that_only_adds]
 
 
 def main(names):

@@ -21,14 +21,13 @@ SECTIONS = guide_text.sections()
 SECRETS = {"secrets.RABBITMQ_PASSWORD": broker.setting("PASSWORD"),
            "secrets.MONITOR_PASSWORD": MONITOR_PASSWORD}
 DEPLOYER, ADMINISTRATOR = "deployer", "deployer (all changes)"  # rows of the guide's table
-PROGRAMS = {"curl", "export", "git", "lilyq", "sed"}
+PROGRAMS = {"curl", "export", "git", "lilyq"}
 # The commands that install or build, and what runs or checks each.
 ELSEWHERE = {
     ".mk/packages make && make demo": "tests/build/demo.t",
     ".mk/packages make && make check": ".ci/run",
     "sha256sum -c": "tests/dist/archive.t",
     "mkdir -p ~/.local && tar": "tests/dist/archive.t",
-    "apt-get install": "tests/api/install.t",
     "docker build": "nothing: it needs Docker and a registry",
 }
 ANSWERS = {b"type yes; to cancel, press Enter: ": b"yes\n",

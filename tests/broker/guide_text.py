@@ -90,7 +90,7 @@ def sections():
     found = {}
     for heading, text in (*readme_blocks(), *guide_blocks()):
         section = found.setdefault(heading, Section())
-        if text.startswith(("[", '"', "FROM ")):
+        if text.startswith(("[", "{", '"', "FROM ")):
             section.files.append(text)
         elif re.match(r"(- )?\w+:\s", text):
             # BaseLoader leaves every scalar a string, also the key "on".

@@ -314,7 +314,7 @@ def a_manual_run_confirms_another_file(shop):
 def a_pipeline_for_entries(shop):
     repository = Repository(shop)
     repository.adapted = {"definitions.json": "lilyq.ini"}  # what lint reads
-    repository.write("lilyq.ini", SECTIONS["Entries"].files[0])
+    repository.write("lilyq.ini", SECTIONS["lilyq"].files[0] + "[broker]\nowner = orders\n")
     repository.commit()
     repository.deploy("orders.created.retry.v2.4000ms")
     repository.edit("lilyq.ini", "attempts = 3", "attempts = 2")
