@@ -27,7 +27,7 @@ subfolders=(
     'plan/v2:'
     'plan/explain: v2'
     'broker/amqp:'
-    'broker/http:'
+    'broker/http: amqp'
     'broker/read: amqp http'
     'compare/findings:'
     'compare/import: findings'
