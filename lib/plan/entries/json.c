@@ -5,6 +5,7 @@
 #include "core/json/check.h"
 #include "core/json/scan.h"
 #include "core/model/entry.h"
+#include "core/model/owner_name.h"
 #include "core/model/schema.h"
 #include "plan/entries/consumer.h"
 #include "plan/entries/owner.h"
@@ -424,6 +425,10 @@ bool lq_looks_like_definitions(const char *text, size_t length)
     static const char *const definitions[] = {
         "exchanges",  "bindings",       "policies",         "vhosts", "users",
         "parameters", "rabbit_version", "rabbitmq_version", NULL};
+    /* lilyq's own members of a definitions file */
+    const char *const additions[] = {LQ_OWNER_MEMBER,
+                                     lq_removal_members[LQ_RETIRE],
+                                     lq_removal_members[LQ_FORGET], NULL};
     /* the keys of a queue: of one kind of document, or of both */
     static const char *const of_entry[] = {"exchange_name", "retention", NULL};
     static const char *const of_defined[] = {"arguments", "vhost",
@@ -444,6 +449,7 @@ bool lq_looks_like_definitions(const char *text, size_t length)
             }
             in_queues = lq_json_scan_is_key(&scan, "queues");
             has_definitions |= is_any_key(&scan, definitions);
+            has_shared |= is_any_key(&scan, additions);
         } else if (scan.depth == 3 && in_queues &&
                    lq_json_scan_is_key(&scan, NULL)) {
             if (is_any_key(&scan, of_entry)) {
