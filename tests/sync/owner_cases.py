@@ -659,7 +659,8 @@ def refuses_the_wrong_file(test):
     deploy(test, BOTH)
     before = test.vhost.topology(), parts(test)
     for command in ("sync", "--yes"), ("apply",), ("migrate",), ("prune", "--expect", "2"):
-        assert "'--force-owner'" in lilyq(test, wrong, *command, status=4).stderr
+        advice = lilyq(test, wrong, *command, status=4).stderr
+        assert "'--force-owner'" in advice and "lilyq_forget" in advice, advice
     assert "in sync:" not in lilyq(test, wrong, "diff", status=3).stderr
     assert (test.vhost.topology(), parts(test)) == before
     deploy(test, wrong, "--rename", "jobs=other")

@@ -147,7 +147,8 @@ const char *lq_owner_mismatch(const struct lq_owner_job *job,
                      arena,
                      "owner '%s' has deployed %s%s, such as '%s', but the "
                      "input has none of them: check the file and the owner's "
-                     "name; then add a removed queue to %s, give a renamed "
+                     "name; then add a removed queue to %s, or to %s if "
+                     "somebody else takes it over, give a renamed "
                      "queue 'renamed_from' or '--rename OLD=NEW', or deploy "
                      "the input as it is with '--force-owner'",
                      owner, lq_counted(arena, serving.count, "queue"),
@@ -155,7 +156,8 @@ const char *lq_owner_mismatch(const struct lq_owner_job *job,
                                        lq_shown(arena, where))
                            : "",
                      (const char *)lq_array_pointer(&serving, 0),
-                     lq_removal_key(job->wanted->first.all, LQ_RETIRE));
+                     lq_removal_key(job->wanted->first.all, LQ_RETIRE),
+                     lq_removal_key(job->wanted->first.all, LQ_FORGET));
 }
 
 /*
