@@ -27,8 +27,8 @@ const struct option_row option_against = {
     .name = "against",
     .kind = OPTION_INPUT_FILE,
     .metavar = "FILE",
-    .help = "delete only what this earlier file or plan had (by default, "
-            "what entries of the plan no longer have)"};
+    .help = "delete what this earlier file or plan had, and what the owner "
+            "has removed (by default, what entries of the plan no longer have)"};
 const struct option_row option_move_letters = {
     .name = "move-letters",
     .help = "move the dead letters that topology v1 left to the current "

@@ -57,7 +57,7 @@ const struct option_row option_create_vhost = {
 
 const struct option_row steps_no_lock_option = {
     .name = "no-lock",
-    .help = "run even if somebody else may be working on the dead letters"};
+    .help = "run even if another lilyq command holds the lock of a queue"};
 
 const struct option_row steps_preview_option = {
     .name = "preview",
