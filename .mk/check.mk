@@ -84,7 +84,7 @@ QUICK_PLAIN := $(patsubst %,tests/%.t,rehearse/rehearse dlq/replay dlq/discard d
 	migrate/migrate migrate/prune mcp/tools broker/amqp-diff broker/own-policies \
 	release/files release/interface release/definitions dlq/list dlq/show dlq/export broker/apply broker/lint \
 	broker/import broker/migrator broker/toml release/abi cli/usage build/layers build/library \
-	build/versions)
+	build/versions build/html build/harness)
 # The tests of `make check-slow`, which CI does not run: they take much processor time,
 # and do not count messages. `make check-versions` runs the last eight on 4.2
 # or on the newest version.
@@ -100,17 +100,18 @@ QUICK_SAN := $(filter-out $(SLOW_SAN),$(SAN_TESTS))
 # Replacements beside running consumers, and changes of routes. They mostly wait.
 LIVE_AND_ROUTE_SCRIPTS := tests/sync/live.t $(LIVE_SCRIPT) tests/sync/routes.t
 # The scripts whose results depend most on the broker's version, and a cluster.
-VERSION_SCRIPTS := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/discard dlq/origins \
+VERSION_SCRIPTS := $(patsubst %,tests/%.t,cluster/members cluster/balancer \
+	broker/behaviours dlq/reading dlq/discard dlq/origins \
 	broker/guide definitions/oracle migrate/migrate mcp/tools broker/apply \
 	definitions/violations definitions/drift definitions/routes \
 	definitions/migrate definitions/migrate-counts definitions/prune definitions/prune-routes \
 	definitions/records definitions/records-backlog definitions/oracle-whole \
-	cluster/members cluster/balancer broker/one-target sync/plan sync/review \
+	broker/one-target sync/plan sync/review \
 	definitions/review sync/pipeline definitions/default-type)
 # 3.13 lies between versions that CI tests. It gets the table of behaviours, the reads
 # and moves of messages, and a cluster with Mnesia and with mirrored queues.
-VERSION_SCRIPTS_3_13 := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/discard release/live \
-	migrate/migrate definitions/migrate definitions/to-quorum cluster/members cluster/mirrored \
+VERSION_SCRIPTS_3_13 := $(patsubst %,tests/%.t,cluster/members broker/behaviours dlq/reading dlq/discard release/live \
+	migrate/migrate definitions/migrate definitions/to-quorum cluster/mirrored \
 	definitions/default-type)
 
 # The newest version changes what an import takes, what restarts a link, and what counts
@@ -120,9 +121,9 @@ VERSION_SCRIPTS_NEWEST := $(patsubst %,tests/%.t,conservation/records definition
 	definitions/migrate definitions/migrate-counts definitions/migrate-bytes sync/sync definitions/rename \
 	definitions/migrate-exchanges)
 
-.PHONY: check check-brokers check-conservation check-debian13 check-faults check-frameworks \
-	check-hazards check-more check-san check-slow check-valgrind check-versions coverage \
-	packages-for-ci plain-build san-build units
+.PHONY: check check-brokers check-conservation check-debian13 check-faults \
+	check-faults-quick check-frameworks check-hazards check-more check-san check-slow \
+	check-valgrind check-versions coverage packages-for-ci plain-build san-build units
 
 units: $(UNIT_BINARIES) $(DRIVERS) $(UNGUARDED) ## build the unit tests, and the programs that test scripts run
 
@@ -159,8 +160,13 @@ plain-build: ## install what tests need, and build with -Werror
 	$(MAKE) -j$(JOBS) STRICT=-Werror all $(DRIVERS) $(UNGUARDED) $(PLAIN_UNITS) \
 		$(BUILD)/fail_alloc.so $(BENCH_PROGRAMS)
 
-packages-for-ci: ## install what `lint-new`, `bench-instructions` and `dist` need
+packages-for-ci: $(BUILD)/jq/bin/jq ## install what the later stages of .ci/run need
 	.mk/packages $(LINT_NEW_PACKAGES) $(BENCH_PACKAGES) $(DIST_PACKAGES)
+
+# Debian 12's jq 1.6 takes eight times as long to start as Debian 13's 1.7, and the tests
+# start it thousands of times.
+$(BUILD)/jq/bin/jq:
+	micromamba create -q -y -p $(abspath $(BUILD)/jq) --override-channels -c conda-forge jq=1.7
 
 san-build: ## build the program, unit tests and fuzzers with sanitizers
 	+$(SAN_MAKE) -j$(JOBS) STRICT=-Werror units fuzzers
@@ -196,6 +202,15 @@ check-faults: ## kill brokers and nodes; cut, silence and change what they say
 	$(MAKE) -j$(JOBS) all $(DRIVERS)
 	+$(SAN_MAKE) -j$(JOBS)
 	@tests/run -j $(JOBS) -t 840 BUILD=$(BUILD) $(FAULT_SCRIPTS)
+
+# Each kind of fault, in few rounds and mostly with quorum queues. kill.t needs a restart
+# for each of its points, so letters.t and migrate-kill.t stand for a killed broker.
+# `make check-versions` has the scripts in which a node stops or is cut off.
+FEW_FAULTS := KILL_ROUNDS=2 BROKER_KILL_ROUNDS=1 KILL_TYPES=quorum TYPES=quorum CUTS=4 \
+	MUTATIONS=100 PAIRS=3 SEED=1 $(filter-out %/kill.t,$(wildcard tests/faults/*.t))
+check-faults-quick: plain-build ## run each kind of fault of `check-faults` in few rounds
+	+$(SAN_MAKE) -j$(JOBS)
+	@tests/run -j $(JOBS) -t 840 -o $(BUILD)/tap/$@ BUILD=$(BUILD) $(FEW_FAULTS)
 
 # Versions that are not installed are unpacked in BUILD/brokers.
 check-debian13: plain-build ## run the broker tests of `check` on Debian 13's RabbitMQ 4.0
