@@ -250,6 +250,9 @@ def record(test: Fixture, *arguments: str) -> list[list[bytes]]:
     with (Lockstep(lambda: lilyq.process and lilyq.process.pid) as lockstep,
           Relay(lilyq.ports.get("PORT") or broker.setting("PORT"), Amqp, lockstep) as amqp,
           Relay(broker.setting("API_PORT"), Http, lockstep) as api):
-        lilyq.ports = {"PORT": amqp.port, "API_PORT": api.port}
-        lilyq.require(*arguments)
+        ports, lilyq.ports = lilyq.ports, {"PORT": amqp.port, "API_PORT": api.port}
+        try:
+            lilyq.require(*arguments)
+        finally:
+            lilyq.ports = ports
     return without_polls(lockstep.rounds)
