@@ -29,10 +29,8 @@ d.json: warning: not managed without '--whole-file': users" 'a loose end and use
 has "$("$lilyq" plan -q -o dot d.json 2>&1)" '"exchange in" -> "queue a" [label="a.#"' 'dot draws it'
 has "$("$lilyq" plan -q -o mermaid d.json 2>&1)" 'q0 -.->|"rejected"| x1' 'mermaid draws it'
 
-for member in '"lilyq_owner": "shop"' '"lilyq_retire": ["b"]' '"lilyq_forget": ["b"]'; do
-    run "$lilyq" plan -q -o tree - <<<"{\"queues\": [{\"name\": \"a\"}], $member}"
-    is "$status $out" '0 queue a' "$member tells a file of bare names from entries"
-done
+run "$lilyq" plan -q -o tree - <<<'{"queues": [{"name": "a"}], "lilyq_owner": "shop"}'
+is "$status $out" '0 queue a' 'an owner tells a file of bare names from entries'
 
 cat >bad.json <<'END'
 {"queues": [{"name": "a"}, {"name": "a", "durable": true},

@@ -425,10 +425,6 @@ bool lq_looks_like_definitions(const char *text, size_t length)
     static const char *const definitions[] = {
         "exchanges",  "bindings",       "policies",         "vhosts", "users",
         "parameters", "rabbit_version", "rabbitmq_version", NULL};
-    /* lilyq's own members of a definitions file */
-    const char *const additions[] = {LQ_OWNER_MEMBER,
-                                     lq_removal_members[LQ_RETIRE],
-                                     lq_removal_members[LQ_FORGET], NULL};
     /* the keys of a queue: of one kind of document, or of both */
     static const char *const of_entry[] = {"exchange_name", "retention", NULL};
     static const char *const of_defined[] = {"arguments", "vhost",
@@ -439,6 +435,8 @@ bool lq_looks_like_definitions(const char *text, size_t length)
     struct lq_json_scan scan = lq_json_scan_of(text, length);
     bool in_queues = false; /* the current member of the document is "queues" */
     bool has_definitions = false;
+    bool has_owner = false;
+    bool has_names = false;
     bool has_shared = false;
     bool has_unknown = false;
 
@@ -449,7 +447,7 @@ bool lq_looks_like_definitions(const char *text, size_t length)
             }
             in_queues = lq_json_scan_is_key(&scan, "queues");
             has_definitions |= is_any_key(&scan, definitions);
-            has_shared |= is_any_key(&scan, additions);
+            has_owner |= lq_json_scan_is_key(&scan, LQ_OWNER_MEMBER);
         } else if (scan.depth == 3 && in_queues &&
                    lq_json_scan_is_key(&scan, NULL)) {
             if (is_any_key(&scan, of_entry)) {
@@ -459,10 +457,13 @@ bool lq_looks_like_definitions(const char *text, size_t length)
                 has_definitions = true;
             } else if (is_any_key(&scan, shared)) {
                 has_shared = true;
-            } else if (!is_any_key(&scan, names)) {
+            } else if (is_any_key(&scan, names)) {
+                has_names = true;
+            } else {
                 has_unknown = true;
             }
         }
     }
-    return has_definitions || (has_shared && !has_unknown);
+    return has_definitions ||
+           ((has_shared || (has_owner && has_names)) && !has_unknown);
 }
