@@ -38,8 +38,8 @@ lint-format: ## part of `lint`: clang-format
 
 lint-tidy: ## part of `lint`: clang-tidy
 	@echo 'clang-tidy'
-	@printf '%s\n' $(TIDY_FILES) | xargs -P $(JOBS) -I{} clang-tidy --quiet {} \
-		-- -std=c11 $(CPPFLAGS) $(DEP_CFLAGS) 2>/dev/null
+	@printf '%s\n' $(TIDY_FILES) | xargs -P $(JOBS) -I{} .mk/tidy {} \
+		-std=c11 $(CPPFLAGS) $(DEP_CFLAGS)
 
 lint-cppcheck: ## part of `lint`: cppcheck
 	@echo 'cppcheck'
