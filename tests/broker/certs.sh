@@ -2,11 +2,16 @@
 #
 # Certificates that are made for a run and valid for two days.
 
+# An RSA key takes most of a second to make, so only the client has one.
+NODE_KEY=(-newkey ec -pkeyopt ec_paramgen_curve:P-256)
+
 # node_certificate DIR NAME SUBJECT EXTENSIONS [OPENSSL-ARGUMENT...]
 node_certificate() {
     local -r dir=$1 name=$2 subject=$3 extensions=$4
+    local -a key=("${NODE_KEY[@]}")
     shift 4
-    openssl req -new -newkey rsa:2048 -nodes -subj "$subject" \
+    [[ $name != client ]] || key=(-newkey rsa:2048)
+    openssl req -new "${key[@]}" -nodes -subj "$subject" \
         -keyout "$dir/$name.key" -out "$dir/$name.csr" 2>/dev/null &&
         openssl x509 -req -in "$dir/$name.csr" -CA "$dir/ca.pem" \
             -CAkey "$dir/ca.key" -CAcreateserial -days 2 "$@" \
@@ -35,7 +40,7 @@ node_certificate_from() {
 node_certificates() {
     local -r dir=$1
     mkdir -p "$dir" &&
-        openssl req -x509 -newkey rsa:2048 -nodes -days 2 -subj '/CN=test CA' \
+        openssl req -x509 "${NODE_KEY[@]}" -nodes -days 2 -subj '/CN=test CA' \
             -keyout "$dir/ca.key" -out "$dir/ca.pem" 2>/dev/null &&
         node_certificate "$dir" server /CN=node \
             'subjectAltName=DNS:localhost,IP:127.0.0.1,IP:::1' &&

@@ -179,7 +179,7 @@ node_await() {
             tail -n 20 "$dir/output" >&2
             return 1
         fi
-        sleep 0.3
+        sleep 1 # reading the kernel's list of sockets takes 20 ms
     done
 }
 
