@@ -134,6 +134,11 @@ cp with/a.t with/b.t
 judge 0 '2 passed, 0 failed' 'scripts see what their setup says' -j 2 with/?.t
 ok 'a setup is stopped in the end' test -e stopped
 
+mkdir elsewhere
+tap elsewhere/a.t <<<$'# setup: ../with/setup\nis "$NODE" here "set by the setup"\ndone_testing'
+tap elsewhere/b.t <<<$'is "${NODE-none}" none "no setup"\ndone_testing'
+judge 0 '2 passed, 0 failed' 'a script may name the setup of another directory' elsewhere/?.t
+
 # each waits for the other
 { echo 'echo together' && tail -n +2 with/setup; } | script both/setup
 tap both/a.t <<END

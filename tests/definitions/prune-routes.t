@@ -1,6 +1,8 @@
 #!/bin/bash
 #
 # prune with definitions files: the routes that messages still need, and whose objects they are.
+#
+# setup: ../broker/setup
 
 # shellcheck source=tests/definitions/lib.sh
 . "${BASH_SOURCE[0]%/*}/lib.sh"
