@@ -91,6 +91,10 @@ QUICK_PLAIN := $(patsubst %,tests/%.t,rehearse/rehearse dlq/replay dlq/discard d
 SLOW_PLAIN := $(patsubst %,tests/%.t,rehearse/large oom/oom broker/permissions broker/hangs \
 	definitions/oracle definitions/oracle-whole definitions/violations definitions/drift \
 	definitions/records broker/one-target definitions/prune-whole conservation/records)
+# CI runs these on 4.2 alone: on the installed version, they belong to `make check-slow`.
+SLOW_PLAIN += $(patsubst %,tests/%.t,definitions/routes definitions/migrate \
+	definitions/migrate-counts definitions/prune definitions/prune-routes \
+	definitions/records-backlog definitions/review sync/plan sync/review sync/pipeline)
 # The sanitized tests that `make check` leaves to `make check-more`.
 SLOW_SAN := $(patsubst %,tests/cli/%.t,alerts lint completion completion-names connect diff \
 	graphviz hidden import lint-all-queues manual own-policies policies spellings terraform) \
@@ -171,9 +175,9 @@ $(BUILD)/jq/bin/jq:
 san-build: ## build the program, unit tests and fuzzers with sanitizers
 	+$(SAN_MAKE) -j$(JOBS) STRICT=-Werror units fuzzers
 
-# $(call run_tests,BROKERS,PLAIN,SANITIZED). Scripts with a broker wait much of the
-# time, so the sanitized build and more programs than processors run beside them.
-run_tests = tests/run -j $$(($(JOBS) + $(1))) -s $(1) -o $(BUILD)/tap/$@ BUILD=$(BUILD) $(2) \
+# $(call run_tests,EXTRA,PLAIN,SANITIZED). Scripts with a broker wait much of the time,
+# so EXTRA more programs than processors run at once, on EXTRA + 1 shared brokers.
+run_tests = tests/run -j $$(($(JOBS) + $(1))) -s $$(($(1) + 1)) -o $(BUILD)/tap/$@ BUILD=$(BUILD) $(2) \
 	'+$(MAKE) san-build' $(call sanitized,$(3))
 
 check: plain-build ## install what tests need, and run the quick tests
@@ -183,7 +187,7 @@ check-more: plain-build ## run the tests that neither `check` nor `check-slow` r
 	@$(call run_tests,3,$(filter-out $(QUICK_PLAIN) $(SLOW_PLAIN),$(PLAIN_TESTS)),\
 		$(filter-out $(QUICK_SAN),$(SAN_TESTS)))
 
-check-slow: plain-build ## run the exhaustive tests that take too long for CI
+check-slow: plain-build ## run the tests that CI leaves out, or runs only on other versions
 	@tests/run -j $$(($(JOBS) + 2)) -s 2 -o $(BUILD)/tap/$@ BUILD=$(BUILD) $(SLOW_PLAIN)
 
 check-san: san-build ## run unit and command-line tests with ASan and UBSan only
