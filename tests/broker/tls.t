@@ -169,8 +169,13 @@ has "$err" "cannot load the client key 'locked.key': it has a passphrase: give i
     'says why'
 apply_to "$anonymous" "${ca[@]}" --tls-cert-file "$certs/client.pem" \
     --tls-key-file "$certs/server.key" lilyq.ini
-exits 2 'a key of another certificate: 2'
+exits 2 'a key of another type than the certificate: 2'
 has "$err" "cannot load the client key '$certs/server.key': it is the key of another certificate" \
+    'says so'
+apply_to "$anonymous" "${ca[@]}" --tls-cert-file "$certs/server.pem" \
+    --tls-key-file "$certs/ca.key" lilyq.ini
+exits 2 'a key of another certificate: 2'
+has "$err" "cannot load the client key '$certs/ca.key': it is the key of another certificate" \
     'says so'
 : >empty.pem
 apply_to "$anonymous" --tls-ca-cert-file empty.pem lilyq.ini

@@ -14,6 +14,7 @@
 #include <sys/socket.h>
 
 #define SLICE_MILLIS 250 /* between two looks at the other connections */
+#define OTHER_KEY "it is the key of another certificate"
 
 /* OpenSSL would ask for a key's passphrase on the terminal. */
 static int refuse_passphrase(char *buffer, int size, int writing, void *data)
@@ -41,7 +42,7 @@ static enum lq_status not_loaded(struct lq_link *link, const char *what,
         reason = "it has a passphrase: give it without one";
     } else if (ERR_GET_LIB(code) == ERR_LIB_X509 &&
                ERR_GET_REASON(code) == X509_R_KEY_VALUES_MISMATCH) {
-        reason = "it is the key of another certificate";
+        reason = OTHER_KEY;
     } else if (ERR_SYSTEM_ERROR(code)) {
         reason = lq_strdup(arena, strerror(ERR_GET_REASON(code)));
         status = LQ_IO;
@@ -72,6 +73,12 @@ static enum lq_status load_own(struct lq_link *link, SSL_CTX *context)
     }
     if (SSL_CTX_use_PrivateKey_file(context, key, SSL_FILETYPE_PEM) != 1) {
         return not_loaded(link, "the client key", key, "key");
+    }
+    /* OpenSSL takes a key of another type, such as RSA or EC, and then presents
+       no certificate. A login with a password may still work. */
+    if (!link->connection.username && SSL_CTX_check_private_key(context) != 1) {
+        return lq_amqp_fail(link, LQ_INVALID,
+                            "cannot load the client key '%s': " OTHER_KEY, key);
     }
     return LQ_OK;
 }
