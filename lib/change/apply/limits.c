@@ -165,7 +165,6 @@ static void check_binding(struct lq_job *job, size_t index, const char *type,
 {
     struct lq_arena *const arena = job->stages.diags->arena;
     const struct lq_binding *const binding = &job->plan->bindings[index];
-    const struct lq_request request = {LQ_BIND_QUEUE, {.binding = binding}};
     const struct lq_array violations =
         lq_binding_violations(broker, binding, type, arena);
     const char *const text = lq_violations_text(&violations, arena);
@@ -173,7 +172,7 @@ static void check_binding(struct lq_job *job, size_t index, const char *type,
     if (text) {
         refuse(job, &job->report->bindings[index], text);
         lq_error(job->stages.diags, binding->place, "%s: %s",
-                 lq_request_subject(&request, arena), text);
+                 lq_binding_subject(binding, arena), text);
     }
 }
 
