@@ -24,7 +24,7 @@ node_certificate_from() {
     local -r dir=$1 name=$2 subject=$3 extensions=$4
     : >"$dir/index"
     echo 1000 >"$dir/serial"
-    openssl req -new -newkey rsa:2048 -nodes -subj "$subject" \
+    openssl req -new "${NODE_KEY[@]}" -nodes -subj "$subject" \
         -keyout "$dir/$name.key" -out "$dir/$name.csr" 2>/dev/null &&
         openssl ca -batch -notext -startdate "$5" -enddate "$6" \
             -cert "$dir/ca.pem" -keyfile "$dir/ca.key" \
