@@ -1,7 +1,7 @@
 # Tests. Every program and script writes TAP, and tests/run sums them up.
 # `check`, `check-more` and `check-slow` divide PLAIN_TESTS and SAN_TESTS between them.
 
-# Unit tests of base, model, plan, live, compare, lint, explain, letter and
+# Unit tests of base, model, v2, state, findings, lint, explain, format and
 # policy link only jansson, libcrypto, PCRE2 and zlib, but for those of its doors and what
 # needs them.
 PURE_TESTS := $(wildcard tests/unit/base/test_*.c tests/unit/v2/test_*.c \
@@ -91,7 +91,8 @@ QUICK_PLAIN := $(patsubst %,tests/%.t,rehearse/rehearse dlq/replay dlq/discard d
 SLOW_PLAIN := $(patsubst %,tests/%.t,rehearse/large oom/oom broker/permissions broker/hangs \
 	definitions/oracle definitions/oracle-whole definitions/violations definitions/drift \
 	definitions/records broker/one-target definitions/prune-whole conservation/records)
-# CI runs these on 4.2 alone: on the installed version, they belong to `make check-slow`.
+# These do count messages. `make check-versions` runs them on 4.2, so CI leaves out
+# their run on the installed version.
 SLOW_PLAIN += $(patsubst %,tests/%.t,definitions/routes definitions/migrate \
 	definitions/migrate-counts definitions/prune definitions/prune-routes \
 	definitions/records-backlog definitions/review sync/plan sync/review sync/pipeline)
