@@ -38,7 +38,7 @@ lint-format: ## part of `lint`: clang-format
 
 lint-tidy: ## part of `lint`: clang-tidy
 	@echo 'clang-tidy'
-	@printf '%s\n' $(TIDY_FILES) | xargs -P $(JOBS) -I{} .mk/tidy {} \
+	@printf '%s\n' $(TIDY_FILES) | xargs -P $(JOBS) -I{} .mk/lint-file tidy {} \
 		-std=c11 $(CPPFLAGS) $(DEP_CFLAGS)
 
 lint-cppcheck: ## part of `lint`: cppcheck
@@ -57,7 +57,7 @@ lint-manual: ## part of `lint`: mandoc
 
 lint-shell: ## part of `lint`: shellcheck
 	@echo 'shellcheck'
-	@shellcheck $(SHELL_FILES)
+	@printf '%s\n' $(SHELL_FILES) | xargs -P $(JOBS) -n 1 .mk/lint-file shell
 
 lint-scripts: ## part of `lint`: the scripts in tests/lint
 	@set -e; for script in $(LINT_SCRIPTS); do $$script; done
