@@ -91,11 +91,14 @@ QUICK_PLAIN := $(patsubst %,tests/%.t,rehearse/rehearse dlq/replay dlq/discard d
 SLOW_PLAIN := $(patsubst %,tests/%.t,rehearse/large oom/oom broker/permissions broker/hangs \
 	definitions/oracle definitions/oracle-whole definitions/violations definitions/drift \
 	definitions/records broker/one-target definitions/prune-whole conservation/records)
-# These do count messages. `make check-versions` runs them on 4.2, so CI leaves out
-# their run on the installed version.
+# Most of these do count messages. `make check-versions` runs them on 3.13, 4.2 or the
+# newest version, so CI leaves out their run on the installed version.
 SLOW_PLAIN += $(patsubst %,tests/%.t,definitions/routes definitions/migrate \
 	definitions/migrate-counts definitions/prune definitions/prune-routes \
-	definitions/records-backlog definitions/review sync/plan sync/review sync/pipeline)
+	definitions/records-backlog definitions/review sync/plan sync/review sync/pipeline \
+	sync/live conservation/live sync/routes release/live definitions/to-quorum \
+	definitions/default-type definitions/export definitions/migrate-bytes \
+	definitions/migrate-exchanges definitions/rename)
 # The sanitized tests that `make check` leaves to `make check-more`.
 SLOW_SAN := $(patsubst %,tests/cli/%.t,alerts lint completion completion-names connect diff \
 	graphviz hidden import lint-all-queues manual own-policies policies spellings terraform) \
