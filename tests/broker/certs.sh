@@ -8,10 +8,10 @@ NODE_KEY=(-newkey ec -pkeyopt ec_paramgen_curve:P-256)
 # node_certificate DIR NAME SUBJECT EXTENSIONS [OPENSSL-ARGUMENT...]
 node_certificate() {
     local -r dir=$1 name=$2 subject=$3 extensions=$4
-    local -a key=("${NODE_KEY[@]}")
+    local -a key_options=("${NODE_KEY[@]}")
     shift 4
-    [[ $name != client ]] || key=(-newkey rsa:2048)
-    openssl req -new "${key[@]}" -nodes -subj "$subject" \
+    [[ $name != client ]] || key_options=(-newkey rsa:2048)
+    openssl req -new "${key_options[@]}" -nodes -subj "$subject" \
         -keyout "$dir/$name.key" -out "$dir/$name.csr" 2>/dev/null &&
         openssl x509 -req -in "$dir/$name.csr" -CA "$dir/ca.pem" \
             -CAkey "$dir/ca.key" -CAcreateserial -days 2 "$@" \
