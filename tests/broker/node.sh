@@ -15,7 +15,8 @@
 #   node_stop DIR     stops what runs in DIR, by the process ids noted there
 #   node_boot DIR     starts a stopped node again; node_await DIR waits for it
 #   node_ctl ARGUMENT... runs rabbitmqctl on the node of the variables
-#   node_free_ports N sets node_ports to N ports that nothing listens on
+#   node_free_ports N sets node_ports to N ports that nothing listens on, and
+#                     that no other node has
 #   node_has_ipv6     whether nodes listen on ::1 too
 #   node_version      prints the version, such as 3.10.8
 #
@@ -76,6 +77,11 @@ node_has_ipv6() {
     grep -qs '^00000000000000000000000000000001 ' /proc/net/if_inet6
 }
 
+# Whether a port is that of a node which may be stopped, or still starting.
+node_has_port() {
+    grep -qsx "BROKER_[A-Z_]*PORT=$1" /dev/null "${TMPDIR:-/tmp}"/lilyq-*/{*,nodes/*}/settings
+}
+
 node_free_ports() {
     local -r range=${LILYQ_TEST_PORTS:-20000-32000}
     local -r first=${range%-*} last=${range#*-}
@@ -83,7 +89,8 @@ node_free_ports() {
     node_ports=()
     while ((${#node_ports[@]} < $1)); do
         port=$((first + (RANDOM * 32768 + RANDOM) % (last - first + 1)))
-        if [[ " ${node_ports[*]} " != *" $port "* ]] && ! node_listening "$port"; then
+        if [[ " ${node_ports[*]} " != *" $port "* ]] && ! node_listening "$port" &&
+            ! node_has_port "$port"; then
             node_ports+=("$port")
         fi
     done
