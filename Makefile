@@ -72,6 +72,7 @@ deps: ## install the packages that the build needs
 	@.mk/packages $(BUILD_PACKAGES)
 
 demo: ## build, then plan, apply, diff and sync on a throwaway RabbitMQ
+	@tests/lib/localhost
 	@.mk/packages $(DEMO_PACKAGES)
 	@echo 'Building lilyq'
 	@$(MAKE) -s -j$(JOBS) all >/dev/null
