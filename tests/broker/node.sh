@@ -16,7 +16,8 @@
 #   node_boot DIR     starts a stopped node again; node_await DIR waits for it
 #   node_ctl ARGUMENT... runs rabbitmqctl on the node of the variables
 #   node_free_ports N sets node_ports to N ports that nothing listens on, and
-#                     that no other node has
+#                     that no stopped or starting node has; it finds such nodes
+#                     only in the folders ${TMPDIR:-/tmp}/lilyq-*
 #   node_has_ipv6     whether nodes listen on ::1 too
 #   node_version      prints the version, such as 3.10.8
 #
