@@ -70,15 +70,18 @@ is "$(jq '[.cases[] | select(.role == "retry_bucket") |
     .took_millis >= .rehearsed_millis - 2] | all' rehearsal.json)" true \
     'no message was back before'
 
-set_policy policies short '4000ms$' '{"message-ttl":2000}'
-fails classic 'a policy that shortens a delay is found' \
-    'retry after 4000 ms: a message came back after 1' \
-    "cause: queue 'orders.retry.v2.4000ms': message-ttl is 2000 by policy 'short', plan says 4000"
-hasnt "$out" 'retry after 2000 ms' 'and no other bucket fails'
-rehearse -o junit classic.ini
+# Scaled, the policy gives 1900 ms in place of 4900 ms: early even on a busy machine.
+queue orders 'retry_attempts = 3' 'retry_backoff_millis = 10000' >slow.ini
+set_policy policies short '40000ms$' '{"message-ttl":10000}'
+fails slow 'a policy that shortens a delay is found' \
+    'retry after 40000 ms: a message came back after ' \
+    "cause: queue 'orders.retry.v2.40000ms': message-ttl is 10000 by policy 'short', plan says 40000"
+like "$out" 'came back after [1-4][0-9]{3} ms' 'with the scaled delay of the policy'
+hasnt "$out" 'retry after 20000 ms' 'and no other bucket fails'
+rehearse -o junit slow.ini
 exits 3 'a JUnit report tells the same'
 has "$out" 'tests="5" failures="1"' 'with a test for each case'
-has "$out" 'name="orders: retry after 4000 ms"' 'and the name of what failed'
+has "$out" 'name="orders: retry after 40000 ms"' 'and the name of what failed'
 api DELETE "policies/$vhost/short"
 
 set_policy operator-policies limit '4000ms$' '{"message-ttl":2000}'
