@@ -1,6 +1,8 @@
 #!/bin/bash
 #
 # The broker answers an import with success, but skips some of its objects.
+#
+# setup: ../broker/setup
 
 # shellcheck source=tests/definitions/lib.sh
 . "${BASH_SOURCE[0]%/*}/lib.sh"
