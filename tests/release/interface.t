@@ -159,7 +159,7 @@ if [[ -n ${RECORD:-} ]]; then
 fi
 
 list schemas "$root/man/schema" >schemas.txt
-for name in a433360 44a0f29 432fd86 59e909c8 cdc40787 2a377984 6de8acc0 2a933c37; do
+for name in a433360 44a0f29 432fd86 59e909c8 cdc40787 2a377984 6de8acc0 2a933c37 d3a3dc78; do
     is "$(refused 2>&1 <"$releases/$name/flags.txt")" '' \
         "$name: every command, flag and choice is accepted"
     for stored in "$releases/$name"/{keys,exits,fields,schemas}.txt; do
@@ -167,7 +167,7 @@ for name in a433360 44a0f29 432fd86 59e909c8 cdc40787 2a377984 6de8acc0 2a933c37
             "$name: everything in ${stored##*/} still holds"
     done
 done
-for name in 59e909c8 cdc40787 2a377984 6de8acc0 2a933c37; do
+for name in 59e909c8 cdc40787 2a377984 6de8acc0 2a933c37 d3a3dc78; do
     is "$(grep -vxFf tools.txt "$releases/$name/tools.txt" 2>&1)" '' \
         "$name: every MCP tool takes the arguments that it took"
 done

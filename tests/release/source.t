@@ -24,12 +24,12 @@ detects() {
 
 sed 's/^retry_attempts.*/queue_type = quorum/' "$releases/44a0f29/lilyq.ini" >lilyq.ini
 /usr/bin/python3 "$releases/uses.py" "$releases/a433360/lilyq.h" >a433360.c
-for name in 44a0f29 432fd86 59e909c8 cdc40787 2a377984 6de8acc0 2a933c37; do
+for name in 44a0f29 432fd86 59e909c8 cdc40787 2a377984 6de8acc0 2a933c37 d3a3dc78; do
     /usr/bin/python3 "$releases/uses.py" "$releases/$name/lilyq.h" --values >$name.c
 done
 cp "$releases/59e909c8/definitions.json" "$releases/cdc40787/whole.json" .
 
-for name in a433360 44a0f29 432fd86 59e909c8 cdc40787 2a377984 6de8acc0 2a933c37; do
+for name in a433360 44a0f29 432fd86 59e909c8 cdc40787 2a377984 6de8acc0 2a933c37 d3a3dc78; do
     run gcc "${strict[@]}" -I"$releases/$name" -fsyntax-only \
         "$releases/$name/program.c" "$name.c"
     exits 0 "$name: the source is valid for that release"
@@ -39,7 +39,7 @@ for name in a433360 44a0f29 432fd86 59e909c8 cdc40787 2a377984 6de8acc0 2a933c37
     done
 done
 
-for name in 44a0f29 432fd86 59e909c8 cdc40787 2a377984 6de8acc0 2a933c37; do
+for name in 44a0f29 432fd86 59e909c8 cdc40787 2a377984 6de8acc0 2a933c37 d3a3dc78; do
     run works gcc "$releases/$name" "$releases/$name/program.c" "$name.c"
     exits 0 "a binary built with the header of $name runs with this library"
 done
