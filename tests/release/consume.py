@@ -1,8 +1,9 @@
 """Consumes queues without acknowledging, until its connection is closed.
 
-    [CLIENT=NAME] consume.py URL [QUEUE...]
+    [CLIENT=NAME] [POLL=QUEUE] consume.py URL [QUEUE...]
 
-Once it has attached, it prints the broker's name for the connection.
+Once it has attached, it prints the broker's name for the connection. With POLL, it also
+fetches from that queue with basic.get, ten times a second.
 """
 
 import contextlib
@@ -26,4 +27,8 @@ link = connection._impl._transport._sock  # pika has no public way to the local 
 print("{}:{} -> {}:{}".format(*link.getsockname(), *link.getpeername()), flush=True)
 with contextlib.suppress(pika.exceptions.AMQPError):
     while connection.is_open:
-        connection.process_data_events(None)
+        if "POLL" in os.environ:
+            channel.basic_get(os.environ["POLL"])
+            connection.sleep(0.1)
+        else:
+            connection.process_data_events(None)

@@ -4,6 +4,9 @@
 
 A consumer returns just before the first deletion. The second attempt then stores the name
 of that connection, and deletes the queue before it closes the connection.
+
+With --hold-publishers among the arguments, no consumer returns: the run is killed at the
+first deletion, during its hold.
 """
 
 import os
@@ -21,13 +24,14 @@ DELETED = b"\0\x32\0\x29"
 
 url, *command = sys.argv[1:]
 consumers = []
+is_held = "--hold-publishers" in command
 
 
 class Killing(relay.Link):
     is_deleting = False
 
     def forward(self, side, data):
-        if side == relay.CLIENT and DELETE in data and consumers:
+        if side == relay.CLIENT and DELETE in data and (consumers or is_held):
             self.is_deleting = True
         elif side == relay.CLIENT and DELETE in data:
             consumers.append(subprocess.Popen(

@@ -7,6 +7,9 @@
 
 releases=$root/tests/release
 
+# A command for --hold-publishers that holds nobody, and notes its start and end in $tmp/holds.
+printf -v hold 'echo held | tee -a %q; cat >/dev/null; echo released >>%q' "$tmp/holds"{,}
+
 # Creates the empty vhost that journals and steps name, and points lilyq at it.
 release_vhost() {
     [[ -n ${vhost:-} ]] || at_exit 'api DELETE vhosts/release'

@@ -78,11 +78,54 @@ check_default_type() {
     ends_as old.json classic
 }
 
+check_held() {
+    local switch
+    restore_state held
+    run "$lilyq" sync --yes --live --attach-timeout 1s --hold-publishers "$hold" new.json
+    exits 5 'without consumers, a switch that was killed in its hold is taken back'
+    ends_as old.json classic
+
+    restore_state held
+    "$lilyq" sync -q --yes --live --attach-timeout "${patience}s" --hold-publishers "$hold" \
+        new.json >/dev/null &
+    switch=$!
+    at_exit "kill $switch 2>/dev/null"
+    wait_until 'the new queues exist' are_switched
+    consume billing billing archive
+    ok 'with consumers it is finished' wait "$switch"
+    stop_consumer
+    ends_as new.json quorum
+}
+
+check_polled() {
+    restore_state polled
+    run "$lilyq" sync --yes --live --attach-timeout 1s --hold-publishers "$hold" new.json
+    exits 0 'a switch for workers that poll is finished without a trial'
+    ends_as new.json quorum
+}
+
+check_held_steps() {
+    release_vhost
+    must apply old.json
+    fill billing "$name"
+    fill billing.dead "$name"
+    run "$lilyq" sync -n --steps held-steps.json new.json
+    like "$status $err" '^[24] .*--hold-publishers' 'the saved steps of a held switch need a command'
+    run "$lilyq" sync -n --steps held-steps.json --hold-publishers "$hold" new.json
+    exits 3 'and are accepted with one'
+}
+
 for stored in "$releases"/*/switched; do
+    name=${stored%/*} name=${name##*/}
     diag "the files in ${stored#"$releases"/}"
     cd "$(mktemp -d -p "$tmp")" && cp -r "$stored"/* . || exit
     check_trial
     check_deleted
+    if [[ -d held ]]; then
+        check_held
+        check_held_steps
+    fi
+    [[ ! -d polled ]] || check_polled
     if at_least 3.11; then
         check_default_type
     else
