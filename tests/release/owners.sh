@@ -6,7 +6,7 @@
 
 remove_records() {
     local path
-    for path in users/release-{former,other} global-parameters/release-{former,other}; do
+    for path in {users,global-parameters}/release-{former,other} vhosts/release-staging; do
         api DELETE "$path" 2>/dev/null
     done
 }

@@ -6,13 +6,16 @@
 . "${BASH_SOURCE[0]%/*}/owners.sh"
 
 load_state() {
+    local other
     empty_broker
     api POST definitions @state.json || bail_out "$case: the state is not imported"
     if [[ $case == whole-file ]]; then
         # The export of RabbitMQ 3.10 lacks the settings of a vhost.
         api PUT vhosts/release-mail '{"description":"mail","tags":"eu"}'
-        vhost=release-mail allow "$BROKER_USER" '.*' '.*' '.*'
     fi
+    for other in $(jq -r '.vhosts[].name | select(. != "release")' state.json); do
+        vhost=$other allow "$BROKER_USER" '.*' '.*' '.*'
+    done
     inventory >"$tmp/before"
 }
 
@@ -23,13 +26,56 @@ syncs() {
     is "$(changes_since "$tmp/before")" "$2" 'with the expected changes and no other'
 }
 
+# check_retired QUEUE
 check_retired() {
-    fill archive "$name"
+    fill "$1" "$name"
     run "$lilyq" diff "${options[@]}" new.json
     exits 0 "$case: the queue is no drift"
     syncs 'it stays while it has messages' '' --yes "${options[@]}" new.json
-    is "$(events archive)" '1 2 3 4 5 5' 'and keeps them'
-    api DELETE "queues/$vhost/archive/contents"
+    is "$(events "$1")" '1 2 3 4 5 5' 'and keeps them'
+    api DELETE "queues/$vhost/$1/contents"
+}
+
+check_former_key() {
+    api POST "exchanges/$vhost/amq.default/publish" \
+        '{"routing_key":"bill","properties":{},"payload":"","payload_encoding":"string"}' >/dev/null
+    run "$lilyq" sync --yes "${options[@]}" new.json
+    is "$status $(changes_since "$tmp/before")" '3 - bindings release amq.direct archive paid {}' \
+        "$case: its dead-letter route stays while the queue has messages"
+    api DELETE "queues/$vhost/bill/contents"
+}
+
+# What changes.txt cannot show needs messages before the sync, or a look after it.
+before_sync() {
+    case $case in
+    retired | anchor) check_retired archive ;;
+    retired-policy) check_retired billing ;;
+    renamed) fill past "$name" ;;
+    former-key) check_former_key ;;
+    esac
+}
+
+after_sync() {
+    case $case in
+    retired-policy)
+        hasnt "$(api GET "policies/$vhost")" lilyq.retired. "the queue's own policy goes with it"
+        ;;
+    renamed)
+        is "$(events archive)" '1 2 3 4 5 5' 'the messages return to the former name'
+        ;;
+    forgotten)
+        jq 'del(.lilyq_forget)' new.json >later.json
+        syncs 'both queues stay once the file has neither name' "$(<changes.txt)" \
+            --yes "${options[@]}" later.json
+        ;;
+    anchor)
+        must export
+        hasnt "$out" lilyq.anchor 'the anchor is not exported'
+        jq 'del(.exchanges[] | select(.name == "brief"))' new.json >later.json
+        must sync --yes "${options[@]}" later.json
+        hasnt "$(inventory)" brief 'and goes with its exchange'
+        ;;
+    esac
 }
 
 check_adopted() {
@@ -55,10 +101,11 @@ for stored in "$releases"/*/owned/*; do
     fi
 
     load_state
-    [[ $case != retired ]] || check_retired
+    before_sync
     syncs 'the list tells what has left the file' "$(<changes.txt)" --yes "${options[@]}" new.*
     run "$lilyq" diff "${options[@]}" new.*
     exits 0 'which leaves no drift'
+    after_sync
 done
 
 done_testing
