@@ -145,6 +145,8 @@ mcp tools/list '{}' >tools.json
 list tools tools.json >tools.txt
 list keys "$lilyq" >keys.txt
 list fields outputs/*.json >fields.txt
+# Whether this finding has counts depends on the age of the broker's statistics.
+sed -Ei '/^owner-removed\.findings\[\]\.(consumers|messages)\b/d' fields.txt
 
 if [[ -n ${RECORD:-} ]]; then
     list flags "$lilyq" >flags.txt
