@@ -100,7 +100,8 @@ $(BUILD)/lilyq: $(CLI_OBJECTS) $(BUILD)/liblilyq.a
 clean: ## remove the build directory
 	rm -rf $(BUILD)
 
-include .mk/packages.mk .mk/install.mk .mk/html.mk .mk/check.mk .mk/lint.mk .mk/fuzz.mk \
-	.mk/bench.mk .mk/compare.mk .mk/cross.mk .mk/dist.mk
+include .mk/packages.mk .mk/install.mk .mk/html.mk .mk/check.mk .mk/coverage.mk \
+	.mk/lint.mk .mk/fuzz.mk .mk/bench.mk .mk/compare.mk .mk/cross.mk .mk/dist.mk \
+	.mk/packaging.mk
 
 -include $(shell find $(BUILD)/obj -name '*.d' 2>/dev/null)

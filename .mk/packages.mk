@@ -22,6 +22,8 @@ LINKED_PACKAGES := libc6-dev libinih-dev libjansson-dev libpcre2-dev librabbitmq
 	libssl-dev libtomlplusplus-dev libzstd-dev zlib1g-dev
 DIST_PACKAGES := $(sort $(BUILD_PACKAGES) $(LINKED_PACKAGES)) g++ cmake dpkg-dev
 DIST_TEST_PACKAGES := rabbitmq-server curl git jq openssl python3
+PACKAGING_TEST_PACKAGES := $(DEB_PACKAGES) buildah debootstrap debian-archive-keyring \
+	rabbitmq-server curl jq openssl
 FUZZ_PACKAGES := $(BUILD_PACKAGES) clang libclang-rt-dev
 BENCH_PACKAGES := $(BUILD_PACKAGES) git jq python3 valgrind
 BENCH_BROKER_PACKAGES := $(BENCH_PACKAGES) rabbitmq-server curl openssl \
