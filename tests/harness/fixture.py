@@ -152,10 +152,13 @@ def failure_of(case):
     return ""
 
 
-def run_cases(cases, at_once=None, alone=()):
-    """Run the cases side by side, and then those that must run alone. Print TAP."""
+def run_cases(cases, at_once=8, alone=()):
+    """Run the cases, `at_once` at a time, and then the cases that must run alone. Print TAP.
+
+    lilyq keeps its real deadlines, which more cases at a time can make it miss.
+    """
     tap.plan(len(cases) + len(alone))
-    with concurrent.futures.ThreadPoolExecutor(at_once or len(cases)) as pool:
+    with concurrent.futures.ThreadPoolExecutor(at_once) as pool:
         failures = list(pool.map(failure_of, cases))
     failures += map(failure_of, alone)
     for (function, *arguments), failure in zip([*cases, *alone], failures):

@@ -580,4 +580,4 @@ if broker.version() >= (3, 13):
     CASES += [(switches_the_default_type, "kept"), (switches_the_default_type, "taken back")]
 
 if __name__ == "__main__":
-    raise SystemExit(run_cases(live_switches.CASES + live_cases.CASES + CASES, at_once=16))
+    raise SystemExit(run_cases(live_switches.CASES + live_cases.CASES + CASES))

@@ -814,4 +814,4 @@ CASES = [
 ]
 
 if __name__ == "__main__":
-    raise SystemExit(run_cases(CASES, at_once=12))
+    raise SystemExit(run_cases(CASES))

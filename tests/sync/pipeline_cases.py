@@ -561,4 +561,4 @@ if broker.version() >= (3, 11):
     CASES.append((creates_a_vhost_with_the_default_type_of_the_file,))
 
 if __name__ == "__main__":
-    raise SystemExit(run_cases(CASES, 8))
+    raise SystemExit(run_cases(CASES))

@@ -257,4 +257,4 @@ CASES = [
 ]
 
 if __name__ == "__main__":
-    raise SystemExit(run_cases(CASES, at_once=8))
+    raise SystemExit(run_cases(CASES))

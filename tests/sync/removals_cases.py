@@ -404,4 +404,4 @@ CASES = [
 ]
 
 if __name__ == "__main__":
-    raise SystemExit(run_cases(CASES, 12))
+    raise SystemExit(run_cases(CASES))
