@@ -30,6 +30,9 @@ table() {
 }
 
 new_vhost
+# The users of two probes. The API cannot delete a protected user.
+at_exit "api DELETE users/$vhost 2>/dev/null"
+at_exit "node_ctl delete_user $vhost-PROTECTS_USERS >/dev/null"
 # A channel looks for consumer timeouts only once a minute by default.
 timeout=$(node_ctl eval '
     application:set_env(rabbit, channel_tick_interval, 500),

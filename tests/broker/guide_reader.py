@@ -28,7 +28,7 @@ ELSEWHERE = {
     ".mk/packages make && make check": ".ci/run",
     "sha256sum -c": "tests/dist/archive.t",
     "mkdir -p ~/.local && tar": "tests/dist/archive.t",
-    "docker build": "nothing: it needs Docker and a registry",
+    "docker build": "tests/packaging/image.t",
 }
 ANSWERS = {b"type yes; to cancel, press Enter: ": b"yes\n",
            b"messages; to cancel, press Enter: ": b"%d\n" % COUNT}
@@ -75,7 +75,7 @@ class Reader:
         user, password = ((f"monitor-{self.shop.user}", MONITOR_PASSWORD) if role == "monitor"
                           else (self.shop.user, broker.setting("PASSWORD")))
         tags, pattern = guide_text.rights()[role]
-        broker.api("PUT", f"users/{user}", {"password": password, "tags": tags})
+        self.shop.vhost.put_user(user, password, tags)
         if self.has_vhost:
             self.permit(user, pattern)
 

@@ -170,9 +170,6 @@ def judge(series):
                 check_replay(shop, [each for each in sent if each[1] != held])
     except Exception:  # fails this series, and lets the others finish
         return traceback.format_exc()
-    finally:
-        with contextlib.suppress(broker.SetupError, NameError):
-            broker.api("DELETE", f"users/{shop.vhost.name}")
     return ""
 
 

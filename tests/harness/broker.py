@@ -90,12 +90,14 @@ def api(method, path, body=None, node=1, login=None, expects_500=False):
 
 
 def wait_until(condition, what):
-    """Poll until the condition holds."""
+    """Poll until the condition holds: quickly at first, and then twice a second."""
     deadline = time.monotonic() + PATIENCE
+    pause = 0.05
     while not condition():
         if time.monotonic() > deadline:
             raise SetupError(f"timed out waiting until {what}")
-        time.sleep(1)
+        time.sleep(pause)
+        pause = min(2 * pause, 0.5)
 
 
 @dataclass
@@ -109,11 +111,12 @@ class Topology:
 
 
 class Vhost:
-    """A new virtual host, deleted at the end of a `with` block."""
+    """A new virtual host, deleted at the end of a `with` block, as are the users of put_user()."""
 
     def __init__(self, label):
         self.name = f"{label}-{uuid.uuid4().hex[:8]}"
         self.channel = None  # for the thread that entered the block
+        self._users = set()
 
     def __enter__(self):
         wait_until(self._create, "the virtual host runs")
@@ -122,8 +125,14 @@ class Vhost:
     def __exit__(self, *_):
         disconnect(self.channel)
         # A busy broker times out or hangs up, but still deletes.
-        with contextlib.suppress(SetupError, ConnectionError):
-            api("DELETE", f"vhosts/{self.name}")
+        for path in (f"vhosts/{self.name}", *(f"users/{user}" for user in self._users)):
+            with contextlib.suppress(SetupError, ConnectionError):
+                api("DELETE", path)
+
+    def put_user(self, name, password, tags):
+        """Create or change a user, which is deleted with this virtual host."""
+        self._users.add(name)
+        api("PUT", f"users/{name}", {"password": password, "tags": tags})
 
     def _create(self):
         permissions = dict.fromkeys(("configure", "write", "read"), ".*")

@@ -78,8 +78,7 @@ class Shop:
     def restrict(self, **permissions):
         """Run lilyq as a user with these permissions, and all others."""
         self.user = self.vhost.name
-        broker.api("PUT", f"users/{self.user}",
-                   {"password": broker.setting("PASSWORD"), "tags": "policymaker"})
+        self.vhost.put_user(self.user, broker.setting("PASSWORD"), "policymaker")
         broker.api("PUT", f"permissions/{self.vhost.name}/{self.user}",
                    {"configure": ".*", "write": ".*", "read": ".*", **permissions})
 

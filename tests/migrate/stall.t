@@ -9,5 +9,7 @@
 # Held dead letters are retried after three seconds instead of three minutes.
 node_ctl eval 'application:set_env(rabbit, dead_letter_worker_publisher_confirm_timeout, 3000).' \
     >/dev/null || bail_out 'cannot configure the broker'
+at_exit "node_ctl eval 'application:set_env(rabbit, dead_letter_worker_publisher_confirm_timeout,
+    180000).' >/dev/null"
 
 python_test migrate/stall.py
