@@ -9,7 +9,7 @@ check-compare: ## compare exit statuses, JSON and writes with the last release's
 	.mk/packages $(TEST_PACKAGES)
 	@if [ "$(origin RELEASED)" != file ] || git cat-file -e $(LAST_RELEASE) 2>/dev/null; then \
 		$(MAKE) -j$(JOBS) $(BUILD)/lilyq $(RELEASED) && \
-		tests/run -j $(JOBS) BUILD=$(BUILD) RELEASED=$(RELEASED) $(wildcard tests/compare/*.t); \
+		RELEASED=$(RELEASED) $(call run_tier,compare) -j $(JOBS) -s 1; \
 	else \
 		echo 'not compared: this needs a clone that has commit $(LAST_RELEASE)'; \
 	fi

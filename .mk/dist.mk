@@ -10,7 +10,7 @@ dist: ## pack a static program for Linux in BUILD/dist
 check-dist: dist ## test that archive in an empty root directory, and the setup action
 	@tests/lib/localhost
 	.mk/packages $(DIST_TEST_PACKAGES)
-	@tests/run BUILD=$(BUILD) $(wildcard tests/dist/*.t)
+	@$(call run_tier,dist)
 
 # The rest is for the make that .packaging/dist starts, once BUILD/curl is there.
 ifeq ($(STATIC),yes)

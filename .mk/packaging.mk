@@ -5,4 +5,4 @@
 check-packaging: ## build and test the container image and the Debian packages; needs root
 	@tests/lib/localhost
 	.mk/packages $(PACKAGING_TEST_PACKAGES)
-	@tests/run BUILD=$(BUILD) $(wildcard tests/packaging/*.t)
+	@$(call run_tier,packaging) -j $(JOBS)

@@ -1,10 +1,10 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # the scripts use what is set here
 #
-# For the scripts here, instead of tests/lib/tap.sh, which it reads. They share
-# the broker that `setup` started for the whole run; one that is run by itself
-# starts its own, and one that sets cluster_size first a cluster of so many
-# nodes, in $nodes/1 and so on. Each works in vhosts of its own.
+# For the scripts with a broker, instead of tests/lib/tap.sh, which it reads. They
+# share the nodes that tests/run starts; one that is run by itself starts a node
+# with its profile of tests/table, and one that sets cluster_size first a cluster
+# of so many nodes, in $nodes/1 and so on. Each works in vhosts of its own.
 #
 #   new_vhost             makes an empty one; sets $vhost and $url
 #   new_user NAME CONFIGURE WRITE READ
@@ -26,7 +26,9 @@
 #   await_fault           waits until the last peer went wrong
 #   no_password_shown     the last test: nothing that ran showed one
 
+script_path=$(realpath -m -- "$0") # before tap.sh changes the directory
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+. "$root/tests/lib/table.sh"
 here=$root/tests/broker
 . "$here/node.sh"
 
@@ -40,6 +42,8 @@ if [[ -n ${cluster_size:-} ]]; then
     node_cluster "$nodes" "$cluster_size" ||
         bail_out 'the cluster did not start'
 elif [[ -z ${BROKER_PORT:-} ]]; then
+    table_profile "$(table_needs "$root/tests/table" "$script_path")"
+    node_profile "${profile:-plain}" || bail_out 'tests/table is wrong'
     at_exit "node_stop '$tap_scratch/node'"
     node_start "$tap_scratch/node" || bail_out 'the broker did not start'
 fi

@@ -11,6 +11,7 @@
 #                     variables are those of the first; the configuration of
 #                     all has the lines of $node_settings too
 #                     ($node_plugins are plugins that they need, with commas)
+#   node_profile NAME sets $node_settings and $node_plugins for a shared node
 #   node_use DIR      sets the variables to those of another node
 #   node_stop DIR     stops what runs in DIR, by the process ids noted there
 #   node_boot DIR     starts a stopped node again; node_await DIR waits for it
@@ -95,6 +96,22 @@ node_free_ports() {
             node_ports+=("$port")
         fi
     done
+}
+
+# The profiles that tests/table names. Statistics are a minute old unless a profile says
+# otherwise, so that a test finds code that trusts them.
+node_profile() {
+    local plugins=rabbitmq_shovel,rabbitmq_federation
+    plugins+=,rabbitmq_consistent_hash_exchange,rabbitmq_recent_history_exchange
+    case $1 in
+    plain) ;;
+    plugins) node_plugins=$plugins ;;
+    statistics) node_plugins=$plugins node_settings='collect_statistics_interval = 1000' ;;
+    *)
+        echo "no node has the profile '$1'" >&2
+        return 1
+        ;;
+    esac
 }
 
 node_configure() {

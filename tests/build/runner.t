@@ -16,11 +16,32 @@ tap() {
     { echo ". '$root/tests/lib/tap.sh'"; cat; } | script "$1"
 }
 
+# What the scripts below need. broker/setup runs the program that their profile names.
+cat >table <<'END'
+house/checkout/in/a.t  check  installed  node:clean
+with/a.t               check  installed  node:with
+with/b.t               check  installed  node:with
+with/slow.t            check  installed  node:with
+with/untidy.t          check  installed  node:with
+elsewhere/a.t          check  installed  node:with
+both/a.t               check  installed  node:with,together
+both/b.t               check  installed  node:with,together
+own-a/a.t              check  installed  node:with
+own-b/b.t              check  installed  node:with
+without/a.t            check  installed  node:without
+live.t                 check  -          live
+compiles.t             check  -          compiler
+long.t                 check  -          long
+END
+script broker/setup <<<"exec '$tmp/profiles/'\$1"
+script broker/leftovers <<<"! cat '$tmp'/left-on-\$NODE_ID 2>/dev/null"
+runner=("$root/tests/run" -T "$tmp/table")
+
 # judge STATUS SUMS NAME PROGRAM...
 judge() {
     local -r code=$1 sums=$2 name=$3
     shift 3
-    run "$root/tests/run" "$@"
+    run "${runner[@]}" "$@"
     is "$status: $(tail -n 1 "$out_file")" "$code: $sums" "$name"
 }
 
@@ -100,6 +121,7 @@ judge 1 '0 passed, 1 failed' 'a missing program is a failure' ./missing.t
 tap env.t <<<$'is "$COLOUR" "deep red" "the setting is there"\ndone_testing'
 judge 0 '1 passed, 0 failed' 'settings reach the programs' \
     'COLOUR=deep red' ./env.t
+judge 1 '1 passed, 1 failed' "but not the programs after '--'" 'COLOUR=deep red' ./env.t -- ./env.t
 
 # A program, a script and a setup, called amid files and settings that none may see.
 mkdir -p house/checkout && touch house/user house/checkout/secret house/.curlrc
@@ -109,10 +131,10 @@ inherited=(LILYQ_URL LILYQ_RESCUE_DIR RABBITMQ_URL AMQP_URL http_proxy HTTPS_PRO
     no_proxy XDG_STATE_HOME XDG_CONFIG_HOME SSL_CERT_FILE)
 script house/checkout/unit <<<"$clean -a ! -e ../user -a ! -e secret -a -e tests/run &&
     echo $'1..1\\nok 1'"
-script house/checkout/in/setup <<<"$clean && echo ready && exec sleep infinity"
+script profiles/clean <<<"$clean && echo ready && exec sleep infinity"
 script house/checkout/in/a.t <<<"$clean && echo $'1..1\\nok 1'"
 run env -C house/checkout HOME="$tmp/house" "${inherited[@]/%/=from-the-caller}" \
-    "$root/tests/run" ./unit in/a.t '+test -e ~/.curlrc'
+    "${runner[@]}" ./unit in/a.t '+test -e ~/.curlrc'
 has "$out" '3 passed, 0 failed' "only a command sees the caller's files and settings"
 
 tap first.t <<<"ok 'it runs' touch '$tmp/first'; done_testing"
@@ -123,9 +145,11 @@ judge 1 '2 passed, 1 failed' 'a command that fails cancels the later programs' \
     ./good.t '+expr 40 + 2; false' ./good.t
 has "$out" $' 42\n' 'and its output is shown'
 
-script with/setup <<'END'
+script profiles/with <<'END'
 trap 'touch "$PWD/stopped"; exit' TERM
+echo "$BROKER_ROOT" >>started-nodes
 echo NODE=here
+echo "NODE_ID=$$"
 echo ready
 while ((SECONDS < 600)); do sleep 0.05; done
 END
@@ -134,13 +158,25 @@ cp with/a.t with/b.t
 judge 0 '2 passed, 0 failed' 'scripts see what their setup says' -j 2 with/?.t
 ok 'a setup is stopped in the end' test -e stopped
 
-mkdir elsewhere
-tap elsewhere/a.t <<<$'# setup: ../with/setup\nis "$NODE" here "set by the setup"\ndone_testing'
+is "$(wc -l <started-nodes)" 1 'they have shared one node'
+
+tap elsewhere/a.t <<<$'is "$NODE" here "set by the setup"\ndone_testing'
 tap elsewhere/b.t <<<$'is "${NODE-none}" none "no setup"\ndone_testing'
-judge 0 '2 passed, 0 failed' 'a script may name the setup of another directory' elsewhere/?.t
+judge 0 '2 passed, 0 failed' 'only a script that needs a node gets one' elsewhere/?.t
+
+rm started-nodes
+judge 0 '4 passed, 0 failed' 'one run may have several versions' \
+    BROKER_ROOT=/old with/a.t BROKER_ROOT=/new with/a.t BROKER_ROOT=/old with/b.t elsewhere/a.t
+is "$(xargs <started-nodes)" '/old /new' 'each version gets one node'
+has "$out" 'with/a.t (on new)' 'and the report names the version'
+
+rm started-nodes
+tap with/untidy.t <<<"echo 'a user' >'$tmp'/left-on-\$NODE_ID; pass a; done_testing"
+judge 1 '2 passed, 1 failed' 'a script that leaves something behind fails' with/{untidy,a}.t
+like "$out" 'FAILED[^/]*with/untidy.t.*a user.*ok [^/]*with/a.t' 'and no other script does'
+is "$(wc -l <started-nodes)" 2 'because the next script gets a new node'
 
 # each waits for the other
-{ echo 'echo together' && tail -n +2 with/setup; } | script both/setup
 tap both/a.t <<END
 touch "$tmp/both/\${0##*/}.runs"
 for ((i = 0; i < 6000; ++i)); do
@@ -157,10 +193,9 @@ hasnt "$out" 'waited a bit' 'comments of what passed are not shown'
 judge 0 '1 passed, 0 failed' 'unless they are asked for' -c both/a.t
 has "$out" '# waited a bit' 'and then they are'
 
-# The same with a setup each, to which their directories link.
+# The same with a node each.
 for name in a b; do
     mkdir "own-$name"
-    ln -s ../with/setup "own-$name/setup"
     cp "both/$name.t" "own-$name"
 done
 rm both/*.runs
@@ -168,7 +203,7 @@ judge 0 '2 passed, 0 failed' 'or each have a copy of it' -j 2 -s 2 own-?/?.t
 
 script with/slow.t <<<'touch "$STARTED"; sleep 60'
 rm stopped
-"$root/tests/run" STARTED="$tmp/started" with/slow.t >/dev/null 2>&1 &
+"${runner[@]}" STARTED="$tmp/started" with/slow.t >/dev/null 2>&1 &
 for ((i = 0; i < 6000; ++i)); do
     [[ ! -e started ]] || break
     sleep 0.05
@@ -178,10 +213,52 @@ wait $!
 is $? 143 'a signal ends the run'
 ok 'and its setup' test -e stopped
 
-script without/setup <<<$'echo "no luck" >&2; exit 1'
+script profiles/without <<<$'echo "no luck" >&2; exit 1'
+mkdir without
 cp with/a.t without/a.t
 judge 1 '0 passed, 1 failed' 'a failed setup fails its scripts' without/a.t
 has "$out" 'no luck' 'and its words are shown'
+
+# --- the order, and repetition -------------------------------------------------
+
+# logs NAME: a script that notes its start and its end in the file `order`
+logs() {
+    tap "$1.t" <<<"echo $1 >>'$tmp/order'; pause 0.3; echo end >>'$tmp/order'; pass a; done_testing"
+}
+
+logs live && logs compiles && logs long && logs plain
+judge 0 '2 passed, 0 failed' 'a test of --live runs' -j 2 ./live.t ./compiles.t
+is "$(xargs <order)" 'compiles end live end' 'after a script that compiles'
+rm order
+judge 0 '2 passed, 0 failed' 'and it runs' -j 2 ./live.t '+sleep 0.3; echo built >>order'
+is "$(xargs <order)" 'built live end' 'after a command'
+rm order
+judge 0 '2 passed, 0 failed' 'a long script runs' ./plain.t ./long.t
+is "$(xargs <order)" 'long end plain end' 'before the others'
+
+script computes.t <<'END'
+for ((ticks = 0; ticks < 200; )); do
+    read -ra stat </proc/$$/stat
+    ticks=$((stat[13] + stat[14]))
+done
+echo $'1..1\nok 1'
+END
+run "${runner[@]}" ./computes.t
+like "$out" ' s +[23] cpu ' 'the report has the processor seconds'
+
+# It fails in its second run only, and notes how many processes tests/run has.
+tap flaky.t <<END
+pgrep -c -P "\$RUNNER" >>'$tmp/processes'
+isnt "\$(wc -l <'$tmp/processes')" 2 'not the second run'
+done_testing
+END
+# shellcheck disable=SC2016 # for the shell that becomes tests/run
+run bash -c 'export RUNNER=$$; exec "$@"' - "${runner[@]}" --stress 3 ./flaky.t
+is "$status: $(tail -n 1 "$out_file")" '1: 2 passed, 1 failed' 'under --stress, one failure of three fails'
+ok 'each processor has a load meanwhile' test "$(head -n 1 processes)" -gt "$(nproc)"
+is "$(pgrep -f -- "$tmp/table")" '' 'which ends with the run'
+run "${runner[@]}" --stress many ./good.t
+exits 2 '--stress needs a number'
 
 # --- a machine that does not know itself ---------------------------------------
 

@@ -1,8 +1,6 @@
 #!/bin/bash
 #
 # What diff says about temporary queues, and whether its advice works when it is followed.
-#
-# setup: ../broker/setup
 
 # shellcheck source=tests/definitions/lib.sh
 . "${BASH_SOURCE[0]%/*}/lib.sh"

@@ -3,9 +3,6 @@
 # Where "in sync" depends on what a broker does: default queue types, the weights of a
 # consistent-hash exchange, and what federation declares.
 
-# shellcheck disable=SC2034 # for node.sh
-node_plugins=rabbitmq_consistent_hash_exchange,rabbitmq_federation
-unset BROKER_PORT # a broker of its own
 # shellcheck source=tests/definitions/lib.sh
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 

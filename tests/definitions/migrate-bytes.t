@@ -2,8 +2,6 @@
 #
 # lilyq migrate where headers count towards a byte limit, as in the quorum queues
 # of RabbitMQ 4.3. The cases are in migrate_bytes.py.
-#
-# setup: ../broker/setup
 
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"

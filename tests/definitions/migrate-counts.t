@@ -2,8 +2,6 @@
 #
 # What lilyq migrate counts, and the policies that it sets for a while. The
 # cases are in migrate_counts.py.
-#
-# setup: ../broker/setup
 
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"

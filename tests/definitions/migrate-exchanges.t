@@ -1,8 +1,6 @@
 #!/bin/bash
 #
 # How lilyq migrate replaces exchanges. The cases are in migrate_exchanges.py.
-#
-# setup: ../broker/setup
 
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"

@@ -2,8 +2,6 @@
 #
 # Migrations at the limits: an auto-delete queue, a token that expires, a global
 # prefetch, and the policy that a partial migration leaves.
-#
-# setup: ../broker/setup
 
 # shellcheck source=tests/definitions/lib.sh
 . "${BASH_SOURCE[0]%/*}/lib.sh"

@@ -1,8 +1,6 @@
 #!/bin/bash
 #
 # lilyq migrate with many queues in one run. The cases are in migrate_many.py.
-#
-# setup: ../broker/setup
 
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"

@@ -3,9 +3,6 @@
 # What 'lilyq migrate' refuses or warns of for a definitions file: all reasons
 # come in one run, nothing is written, and each piece of advice works.
 
-# shellcheck disable=SC2034 # for node.sh
-node_plugins=rabbitmq_consistent_hash_exchange,rabbitmq_federation,rabbitmq_shovel
-unset BROKER_PORT # a broker of its own
 # shellcheck source=tests/definitions/lib.sh
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 

@@ -1,8 +1,6 @@
 #!/bin/bash
 #
 # lilyq migrate with definitions files. The cases are in migrate.py.
-#
-# setup: ../broker/setup
 
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"

@@ -1,8 +1,6 @@
 #!/bin/bash
 #
 # '--only' with definitions files: what a name brings, and that the rest is left alone.
-#
-# setup: ../broker/setup
 
 # shellcheck source=tests/definitions/lib.sh
 . "${BASH_SOURCE[0]%/*}/lib.sh"

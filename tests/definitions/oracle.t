@@ -4,8 +4,6 @@
 #
 #     tests/definitions/oracle.t [SEED...]
 
-# shellcheck disable=SC2034 # for node.sh
-node_plugins=rabbitmq_consistent_hash_exchange
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 

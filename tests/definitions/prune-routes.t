@@ -1,8 +1,6 @@
 #!/bin/bash
 #
 # prune with definitions files: the routes that messages still need, and whose objects they are.
-#
-# setup: ../broker/setup
 
 # shellcheck source=tests/definitions/lib.sh
 . "${BASH_SOURCE[0]%/*}/lib.sh"

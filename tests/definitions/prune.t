@@ -1,8 +1,6 @@
 #!/bin/bash
 #
 # prune with definitions files: what goes, what stays, and the commands that diff and apply print.
-#
-# setup: ../broker/setup
 
 # shellcheck source=tests/definitions/lib.sh
 . "${BASH_SOURCE[0]%/*}/lib.sh"

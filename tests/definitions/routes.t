@@ -1,8 +1,6 @@
 #!/bin/bash
 #
 # Policies that would let waiting messages be dead-lettered into nothing.
-#
-# setup: ../broker/setup
 
 # shellcheck source=tests/definitions/lib.sh
 . "${BASH_SOURCE[0]%/*}/lib.sh"

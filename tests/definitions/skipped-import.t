@@ -1,8 +1,6 @@
 #!/bin/bash
 #
 # The broker answers an import with success, but skips some of its objects.
-#
-# setup: ../broker/setup
 
 # shellcheck source=tests/definitions/lib.sh
 . "${BASH_SOURCE[0]%/*}/lib.sh"

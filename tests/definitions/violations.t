@@ -2,9 +2,6 @@
 #
 # What plan, lint and apply say that a broker refuses, against its own answers.
 
-# shellcheck disable=SC2034 # for node.sh
-node_plugins=rabbitmq_consistent_hash_exchange,rabbitmq_recent_history_exchange
-node_plugins+=,rabbitmq_federation
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 
