@@ -1,4 +1,5 @@
-# Attaches the archives of `make dist` to the release of a tag such as v0.8.0.
+# Attaches the archives of `make dist` to the release of a tag such as v0.8.0, once
+# `.ci/run full` has passed on that commit.
 name: Release
 
 on:
@@ -9,6 +10,11 @@ permissions:
   contents: read
 
 jobs:
+  full:
+    uses: ./.github/workflows/ci.yml
+    with:
+      command: .ci/run full
+
   build:
     strategy:
       matrix:
@@ -30,7 +36,7 @@ jobs:
           if-no-files-found: error
 
   publish:
-    needs: build
+    needs: [full, build]
     runs-on: ubuntu-24.04
     permissions:
       contents: write

@@ -1,4 +1,4 @@
-# Runs the README's test command on each system that the README names.
+# Runs .ci/run, and the README's test command on each system that the README names.
 name: Test
 
 on:
@@ -10,6 +10,11 @@ permissions:
   contents: read
 
 jobs:
+  ci:
+    uses: ./.github/workflows/ci.yml
+    with:
+      command: .ci/run
+
   check:
     strategy:
       fail-fast: false
