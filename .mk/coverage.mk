@@ -2,6 +2,9 @@
 
 COV := $(BUILD)/cov
 GCOVR = gcovr --root . --object-directory $(COV) --filter lib/ -j $(JOBS) $(COV)/obj/lib
+# Two scripts need programs that this build lacks: the fuzzers, and the manual's example.
+COVERED_SCRIPTS = $(filter-out tests/fuzz/seeds.t tests/cli/manual.t,\
+	$(filter %.t,$(call listed,-n sanitizers check ci full)))
 
 .PHONY: coverage coverage-brokers
 
@@ -10,7 +13,7 @@ coverage: ## measure which lines of lib/ the tests without a broker reach; each 
 	$(MAKE) -j$(JOBS) BUILD=$(COV) SANITIZE=--coverage CFLAGS='-O0 -g' all units
 	find $(COV) -name '*.gcda' -delete
 	@tests/run -j $(JOBS) BUILD=$(COV) VECTORS_STEP=12 $(UNIT_BINARIES:$(BUILD)/%=$(COV)/%) \
-		$(filter %.t,$(filter-out tests/fuzz/%,$(call listed,-n sanitizers check ci full)))
+		$(COVERED_SCRIPTS)
 	$(GCOVR) --csv -o $(COV)/lines.csv
 	@tests/coverage/check tests/coverage/floors $(COV)/lines.csv
 
