@@ -99,7 +99,8 @@ node_free_ports() {
 }
 
 # The profiles that tests/table names. Statistics are a minute old unless a profile says
-# otherwise, so that a test finds code that trusts them.
+# otherwise, so that a test finds code that trusts them. The API lists a new consumer only
+# with the next statistics, so the tests of --live need fresh statistics.
 node_profile() {
     local plugins=rabbitmq_shovel,rabbitmq_federation
     plugins+=,rabbitmq_consistent_hash_exchange,rabbitmq_recent_history_exchange

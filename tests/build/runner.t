@@ -232,6 +232,7 @@ is "$(xargs <order)" 'compiles end live end' 'after a script that compiles'
 rm order
 judge 0 '2 passed, 0 failed' 'and it runs' -j 2 ./live.t '+sleep 0.3; echo built >>order'
 is "$(xargs <order)" 'built live end' 'after a command'
+judge 1 '2 passed, 1 failed' 'a script that can never start fails' -s 0 ./good.t with/a.t
 rm order
 judge 0 '2 passed, 0 failed' 'a long script runs' ./plain.t ./long.t
 is "$(xargs <order)" 'long end plain end' 'before the others'
