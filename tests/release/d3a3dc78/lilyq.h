@@ -766,7 +766,7 @@ struct lilyq_connection {
     /* how long to keep trying to connect; lilyq_sync(), lilyq_migrate() and
      * lilyq_prune() also wait so long for another run, and then plan again */
     unsigned wait_millis;
-    unsigned answer_timeout_millis;  /* of one request; 0: 90 s */
+    unsigned answer_timeout_millis; /* of one request; 0: 90 s */
     /*
      * The two URLs, if they have been read: what lilyq_read_url() and
      * lilyq_read_management_url() returned for the same run, not a copy of it.
@@ -996,10 +996,10 @@ LILYQ_API enum lilyq_status lilyq_diff(struct lilyq *run,
                                        struct lilyq_drift *out);
 
 enum lilyq_diff_format {
-    LILYQ_DIFF_TEXT,  /* for people */
-    LILYQ_DIFF_JSON,  /* the lilyq-diff document */
-    LILYQ_DIFF_JUNIT, /* a JUnit report, a test for each entry */
-    LILYQ_DIFF_GITHUB, /* annotations for GitHub Actions */
+    LILYQ_DIFF_TEXT,    /* for people */
+    LILYQ_DIFF_JSON,    /* the lilyq-diff document */
+    LILYQ_DIFF_JUNIT,   /* a JUnit report, a test for each entry */
+    LILYQ_DIFF_GITHUB,  /* annotations for GitHub Actions */
     LILYQ_DIFF_MARKDOWN /* for a pull request's comment */
 };
 
@@ -1564,8 +1564,8 @@ lilyq_prune(struct lilyq *run, const struct lilyq_connection *connection,
  * again: see LILYQ_INFO_DRIFT_COUNT. It changes the policies and records of
  * definitions files that differ; passwords need LILYQ_OPTION_UPDATE_PASSWORDS.
  * If any part would be refused, nothing is written. With `options->steps`, each
- * object must be as it was then, as planned, or on its way there; they also hold
- * their `against`. `options->queues` chooses for all parts. Returns as
+ * object must be as it was then, as planned, or on its way there; they also
+ * hold their `against`. `options->queues` chooses for all parts. Returns as
  * lilyq_migrate().
  */
 LILYQ_API enum lilyq_status
@@ -1589,8 +1589,8 @@ LILYQ_API void lilyq_set_steps_check(
 
 enum lilyq_steps_format {
     LILYQ_STEPS_TEXT, /* a line for each step; a sync lists its changes first */
-    LILYQ_STEPS_WHOLE,  /* the same */
-    LILYQ_STEPS_JSON,   /* the lilyq-steps document, format_version 1 */
+    LILYQ_STEPS_WHOLE,   /* the same */
+    LILYQ_STEPS_JSON,    /* the lilyq-steps document, format_version 1 */
     LILYQ_STEPS_SUMMARY, /* a few lines for each object that changes */
     LILYQ_STEPS_MARKDOWN /* the same for a pull request's comment */
 };
