@@ -23,12 +23,8 @@ lint-new: ## lint the files added since release 44a0f29, or FILES="..."
 	@.mk/packages $(LINT_NEW_PACKAGES)
 	@$(MAKE) lint-new-files
 
-# The analyzer follows fewer paths through a function than in `make lint`, which takes a
-# seventh of the time.
-BOUNDED_ANALYZER := -Xclang -analyzer-config -Xclang max-nodes=20000
-
 lint-new-files: ## `lint-new` without installing packages
-	@JOBS=$(JOBS) TIDY_FLAGS='-std=c11 $(BOUNDED_ANALYZER) $(CPPFLAGS) $(DEP_CFLAGS)' \
+	@JOBS=$(JOBS) TIDY_FLAGS='-std=c11 $(CPPFLAGS) $(DEP_CFLAGS)' \
 		.mk/lint-new $(strip $(FILES))
 
 # Versions disagree about braces in macros: Debian 12's decides.

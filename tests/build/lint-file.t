@@ -51,6 +51,10 @@ tidy 0 1 'a new file is analysed'
 tidy 0 0 'and skipped once it has passed'
 tidy 1 1 'another flag counts' -DDIVISOR=0
 tidy 1 1 'a failure is not remembered' -DDIVISOR=0
+lint 0 1 'the bounded analyzer passes a file in one analysis' bounded_tidy sample.c -DBOUNDED
+lint 0 1 'which does not count for the unbounded one' tidy sample.c -DBOUNDED
+lint 1 2 'its finding is confirmed without the bound' bounded_tidy sample.c -DDIVISOR=0
+has "$out" 'Division by zero' 'and shown'
 enable readability-identifier-length
 tidy 1 1 'other settings count'
 enable clang-analyzer-core.DivideZero
