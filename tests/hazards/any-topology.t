@@ -31,6 +31,12 @@ check_route() {
     messages publish in "$2" 1 >/dev/null
     is "$(messages see work 1 drop)" 1 "$1: a message is rejected"
     pause 0.3
+    # These brokers sort x-death, and then take the first rejection for a part of the cycle.
+    if [[ $1 == 'a cycle of expiry' ]] && ! at_least 3.13; then
+        holds 1 "$1: it stays in the cycle" two
+        holds 1 "$1: and keeps moving" one
+        return
+    fi
     holds "${counts[*]}" "$1: it ends in ${3:-no queue}" "${names[@]}"
 }
 each_route check_route
