@@ -105,21 +105,21 @@ run_tier = BUILD=$(BUILD) tests/tier $(1) -- -j $$(($(JOBS) + 2)) -s $$(($(JOBS)
 	-o $(BUILD)/tap/$@
 
 check: plain-build ## install what tests need, and run the quick tests
-	+@$(call run_tier,check)
+	@$(call run_tier,check)
 
 check-ci: plain-build ## run the tests that .ci/run adds to `check`
-	+@$(call run_tier,ci)
+	@$(call run_tier,ci)
 
 # faults/bytes.t runs the sanitized program too.
 check-full: plain-build ## run the tests that `.ci/run full` adds to `check-ci`
 	$(MAKE) san-build
-	+@$(call run_tier,full)
+	@$(call run_tier,full)
 
 check-slow: plain-build ## run the tests that `.ci/run full` leaves out, or runs only on other versions
 	@$(call run_tier,slow)
 
 check-san: ## run unit and command-line tests with ASan and UBSan only
-	+@$(call run_tier,-n sanitizers check ci full) -j $(JOBS)
+	@$(call run_tier,-n sanitizers check ci full) -j $(JOBS)
 
 check-valgrind: ## run unit and command-line tests under valgrind
 	.mk/packages $(VALGRIND_PACKAGES)

@@ -9,7 +9,7 @@ DEMO_PACKAGES := $(BUILD_PACKAGES) rabbitmq-server curl openssl python3-pika
 TEST_PACKAGES := $(BUILD_PACKAGES) libcmocka-dev rabbitmq-server amqp-tools \
 	ca-certificates clang curl openssl graphviz jq libclang-rt-dev lld locales-all \
 	librsvg2-bin prometheus python3-jsonschema python3-pika shellcheck zsh fish
-TEST_PACKAGES += abigail-tools g++ git haproxy nginx python3-markdown-it python3-yaml
+TEST_PACKAGES += abigail-tools g++ git haproxy nginx procps python3-markdown-it python3-yaml
 LINT_PACKAGES := $(BUILD_PACKAGES) libcmocka-dev clang clang-format clang-tidy \
 	cppcheck shellcheck
 LINT_NEW_PACKAGES := $(BUILD_PACKAGES) libcmocka-dev libjansson-dev clang clang-format \
