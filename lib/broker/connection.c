@@ -10,6 +10,17 @@
 
 #define CONNECT_TIMEOUT_MILLIS 10000
 
+const char *lq_password_hint(const struct lq_connection *connection)
+{
+    const char *const password = connection->password;
+
+    return password && *password &&
+                   strchr(" \t\n\v\f\r", password[strlen(password) - 1])
+               ? "; the password ends in white space, such as a line break, "
+                 "which is sent as part of it"
+               : "";
+}
+
 const char *lq_vhost_advice(const struct lq_connection *connection,
                             struct lq_arena *arena)
 {

@@ -67,6 +67,10 @@ struct lq_connection {
 const char *lq_vhost_advice(const struct lq_connection *connection,
                             struct lq_arena *arena);
 
+/* What to add when a login is refused: a likely fault of the password, or "".
+ */
+const char *lq_password_hint(const struct lq_connection *connection);
+
 /* Fills in the default of everything that is not set. */
 void lq_connection_settle(struct lq_connection *connection);
 

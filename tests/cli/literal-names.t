@@ -1,7 +1,7 @@
 #!/bin/bash
 #
-# Quotes, comments, wildcards and invisible characters are part of a name. The
-# commands that declare or compare names warn about them.
+# One pair of quotes and a comment are no part of a name. Lists, wildcards and
+# invisible characters are, and the commands that declare or compare names warn of them.
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
 
@@ -23,23 +23,89 @@ warns() {
         'and the plan has the key as written'
 }
 
-warns '"k"' quotes
+# reads KEY LINE...: the defaults with these lines give that routing key, silently.
+reads() {
+    write "${@:2}"
+    run "$lilyq" plan
+    is "$status$err $(jq -r '.bindings[0].routing_key' "$out_file")" "0 $1" "${*:2} gives $1"
+}
+
+for value in '"k"' "'k'" '“k”' '„k“' 'k # main key' 'k #12' $'k\t# main key' '"k" # say "hi"' \
+    '"k"# key' "'k' ; key" 'k # a ; b' "k # $(printf '%0300d' 0)"; do
+    reads k "routing_key = $value"
+done
+reads 'a # b' 'routing_key = "a # b"'
+reads 'a ;b' 'routing_key = "a ;b" # key'
+reads "it's" "routing_key = 'it's'"
+reads '#general' 'routing_key = #general # a channel'
+reads 'c#.events' 'routing_key = c#.events # a language'
+
+accept='lilyq:ignore LQ044 the publishers send this'
+reads '"k"' "# $accept" 'routing_key = "k"'
+reads '""' "# $accept" 'routing_key = ""'
+reads 'k #1' "routing_key = k #1 ; $accept"
+reads '"k"' "routing_key = \"k\" # $accept"
+reads k '# lilyq:ignore LQ044' 'routing_key = "k"'
+reads k '# lilyq:ignore LQ003 on purpose' 'routing_key = "k"'
+
+keys() {
+    "$lilyq" plan -q | jq -r '[.bindings[] | select(.source == "e").routing_key] | join(" ")'
+}
+write 'routing_key = "k"'
+sed -i "s/^.queue:b/# $accept\n&/" lilyq.ini
+is "$(keys)" 'k "k"' 'a comment on an entry covers what only that entry inherits'
+write
+{ printf '[queue:c]\nrouting_key = "c"\n# %s\n' "$accept" && sed '1a routing_key = k' lilyq.ini; } >late.ini
+mv late.ini lilyq.ini
+is "$(keys)" '"c" k k' 'a comment on [defaults] covers the entries above it too'
+
+for value in '""' '# to do' '" k"'; do
+    write "routing_key = $value"
+    run "$lilyq" plan
+    like "$status $err" "^2 lilyq.ini:2: .*'routing_key' must" "$value is no name"
+done
+
+write 'routing_key = k'
+printf '[broker]\nurl = "amqp://host/other" # ours\nvhost = "shop" # ours\nowner = shop # ours\n' >broker.ini
+run "$lilyq" plan -o definitions broker.ini lilyq.ini
+is "$status $(jq -r '.queues[0].vhost' "$out_file")" '0 shop' 'the keys of [broker] are read alike'
+
+jq -n '{queues: [{name: "q", exchange_name: "e", routing_key: "\"k\" # c", retention:
+    ([("main", "retry_bucket", "dead_letter") + "_max_" + ("messages", "bytes") | {(.): 7}] | add)}]}' >q.json
+is "$("$lilyq" plan -q q.json | jq -r '.bindings[0].routing_key')" '"k" # c' 'JSON keeps both'
+for key in '"k"' 'k #1' 'k ;1' '#a b' 'a" #b'; do
+    jq --arg key "$key" '.queues[0].routing_key = $key' q.json |
+        "$lilyq" plan -q -i json -o definitions - >exported.json
+    is "$("$lilyq" import -q --definitions exported.json | "$lilyq" plan -q - |
+        jq -r '.bindings[0].routing_key')" "$key" "import writes $key so that it is read back"
+done
+
+for pair in exchange:exchange_name retries:retry_attempts max_retries:retry_attempts \
+    ttl:message_ttl_ms type:queue_type; do
+    write 'routing_key = k' "${pair%:*} = 1"
+    run "$lilyq" plan
+    has "$err" "unknown key '${pair%:*}'; did you mean '${pair#*:}'?" "${pair%:*} gets a suggestion"
+done
+write 'routing_key = k' 'exchange_type = topic'
+run "$lilyq" plan
+has "$err" "'exchange_type'; v2 has only direct exchanges" 'exchange_type gets the reason'
+
+warns '"a","b"' quotes
 warns "'k" quotes
-warns $'\xe2\x80\x9ck\xe2\x80\x9d' quotes
-warns 'k # main key' "'#' starts no comment"
+warns 'k# main key' "'#' starts no comment"
 warns 'k// main key' "'//' starts no comment"
 warns 'orders; main' "';' starts a comment only"
 warns 'orders;' "';' starts a comment only"
 warns $'a\xe2\x80\x8bb' 'U\+200B'
 warns $'a\xc2\xa0b' 'U\+00A0'
-warns 'orders.*' wildcard
+warns 'orders.*' 'wildcards; write an entry for each exact key'
 warns '#' wildcard
 warns "\${KEY}" 'not replaced'
 for key in 'a.b, a.c' '["a"]' 'a.b a.c' 'a|b'; do
-    warns "$key" 'not a list'
+    warns "$key" 'not a list; write an entry for each'
 done
 for key in '{{ key }}' "a.\$KEY" "\$(key)" '%KEY%' '%(key)s' '<%= key %>'; do
-    warns "$key" 'template or variable'
+    warns "$key" 'template or variable is not replaced; write the name itself'
 done
 
 for key in 'new orders' 'a%2Fb' 'c#.events' "it's" 'ü.日本' 'https://x' 'k ; comment'; do
@@ -61,7 +127,7 @@ hasnt "$err" 'lilyq.ini:2: warning:' 'instead of the warning'
 write 'routing_key = orders.# ; lilyq:ignore LQ044 publishers use this key'
 run "$lilyq" plan
 is "$status$err" 0 'an ignore comment accepts the name'
-printf '[broker]\nvhost = "shop"\n' >broker.ini
+printf '[broker]\nvhost = shop, mail\n' >broker.ini
 run "$lilyq" plan broker.ini lilyq.ini
 has "$err" "broker.ini:2: warning: [broker] 'vhost'" 'a virtual host is checked too'
 printf '%s\n# lilyq:ignore LQ044 intended\n%s\n' '[broker]' 'vhost = "shop"' \

@@ -18,8 +18,8 @@ static enum lq_status turned_away(struct lq_link *link,
     if (close->reply_code == AMQP_ACCESS_REFUSED) {
         return lq_amqp_fail(link, LQ_REFUSED,
                             "the broker does not know this user and password: "
-                            "%s (403)",
-                            text);
+                            "%s (403)%s",
+                            text, lq_password_hint(&link->connection));
     }
     if (close->reply_code == AMQP_NOT_ALLOWED && strstr(text, " limit (")) {
         return lq_amqp_fail(link, LQ_LOST,

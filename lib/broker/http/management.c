@@ -900,7 +900,9 @@ static enum lq_status refused(struct lq_management *management,
     return lq_management_fail(management, status >= 500 ? LQ_LOST : LQ_REFUSED,
                               "%s%s%s (%d)%s", status_words(status, reason),
                               *reason ? ": " : "", reason, status,
-                              vhost_advice(management, response, reason));
+                              status == 401 && !management->answered
+                                  ? lq_password_hint(&management->peer)
+                                  : vhost_advice(management, response, reason));
 }
 
 enum lq_status lq_management_expect(struct lq_management *management,

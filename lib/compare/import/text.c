@@ -4,6 +4,7 @@
 #include "core/base/text.h"
 #include "core/model/names.h"
 #include "core/model/schema.h"
+#include "plan/entries/spelling.h"
 
 #include <string.h>
 
@@ -43,6 +44,24 @@ struct file {
     const struct lq_import_value *common[LQ_FIELD_COUNT];
 };
 
+/* A name in quotes, if it would be misread without them and they help. */
+static const char *quoted_if_needed(const char *name, struct lq_arena *arena)
+{
+    static const char *const quotes[] = {"", "\"", "'"};
+
+    for (size_t i = 0; i < LQ_COUNT_OF(quotes); ++i) {
+        const char *const rest =
+            lq_format(arena, " %s%s%s", quotes[i], name, quotes[i]);
+        const struct lq_spelled_text read =
+            lq_spelling_text((struct lq_slice){rest, strlen(rest)});
+
+        if (read.is_quoted == (i > 0) && read.text.length == strlen(name)) {
+            return *rest ? rest + 1 : name;
+        }
+    }
+    return name;
+}
+
 /* Adds a line; `mark` makes it a comment. */
 static void add_value(struct file *file, const char *mark,
                       enum lq_entry_field field,
@@ -50,8 +69,9 @@ static void add_value(struct file *file, const char *mark,
 {
     struct lq_buffer *const buffer = &file->buffer;
     /* a name that no entry can have may hold line breaks */
-    const char *const text =
-        *mark ? lq_shown(buffer->arena, value->text) : value->text;
+    const char *const text = *mark
+                                 ? lq_shown(buffer->arena, value->text)
+                                 : quoted_if_needed(value->text, buffer->arena);
 
     /* after a blank, a semicolon would begin a comment */
     lq_buffer_add(buffer,

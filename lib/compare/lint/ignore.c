@@ -2,11 +2,11 @@
 #include "compare/lint/run.h"
 #include "core/base/arena.h"
 #include "core/base/map.h"
+#include "core/model/remark.h"
 
 #include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
-#include <string.h>
 
 /* The line of an ignore that is for a whole file. */
 #define WHOLE_FILE UINT_MAX
@@ -50,28 +50,14 @@ static void add(struct lq_ignores *ignores, const struct lq_remark *remark,
     }
 }
 
-/*
- * Reads a comment "lilyq:ignore LQ001,LQ002 reason"; blanks around its commas
- * do not matter. `run` is where to report what is wrong, or NULL.
- */
+/* Reads a comment. `run` is where to report what is wrong, or NULL. */
 static void read_remark(struct lq_ignores *ignores, struct lq_lint_run *run,
                         const struct lq_remark *remark)
 {
-    struct lq_arena *const arena = ignores->arena;
-    struct lq_array words = {.item_size = sizeof(const char *)};
-    const char *reason = remark->text; /* once the codes are skipped */
+    const char *reason = NULL;
+    const struct lq_array words =
+        lq_remark_codes(remark, ignores->arena, &reason);
 
-    for (bool more = true; more; reason += more) {
-        const char *const start = reason + strspn(reason, " ");
-        const size_t length = strcspn(start, ", ");
-        const char *const word = lq_strndup(arena, start, length);
-
-        if (length > 0) {
-            lq_array_add(&words, &word, arena);
-        }
-        reason = start + length + strspn(start + length, " ");
-        more = *reason == ',';
-    }
     if (run && words.count == 0) {
         lq_lint_found_at(run, LQ_LINT_IGNORE_UNKNOWN_CODE, &remark->place,
                          "the comment names no code to ignore");

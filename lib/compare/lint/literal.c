@@ -65,42 +65,70 @@ static bool is_list(const char *text)
            (*text == '[' && lq_ascii_has_suffix(text, "]"));
 }
 
-/* What to say after a name that is probably not meant literally, or NULL. */
-static const char *find_notation(const char *text, struct lq_arena *arena)
+/* What to say after a name that seems to have a comment, or NULL. */
+static const char *find_comment(const char *text)
 {
+    if (strstr(text, " #") || strstr(text, "# ")) {
+        return ": '#' starts no comment here; put the comment on a line of "
+               "its own";
+    }
+    if (strstr(text, " //") || strstr(text, "// ")) {
+        return ": '//' starts no comment; in INI, write ' #'";
+    }
+    return strchr(text, ';') ? ": ';' starts a comment only in INI, after a "
+                               "space; add the space, or leave the comment out"
+                             : NULL;
+}
+
+/*
+ * What to say after a name that is probably not meant literally, or NULL. Marks
+ * of comments are meant in a name that `was_quoted`.
+ */
+static const char *find_notation(const struct lq_key *key, const char *text,
+                                 bool was_quoted, struct lq_arena *arena)
+{
+    const bool is_setting = key->section == LQ_SECTION_BROKER;
+    const bool is_binding_key = key == lq_key_of(LQ_ROUTING_KEY) ||
+                                key == lq_key_of(LQ_DEAD_LETTER_ROUTING_KEY);
     const uint32_t invisible = find_invisible(text);
 
     if (has_quotes(text)) {
-        return ", quotes included";
+        return ", quotes included; write one name, without them";
     }
-    if (strstr(text, " #") || strstr(text, "# ")) {
-        return ": '#' starts no comment after a name";
-    }
-    if (strstr(text, " //") || strstr(text, "// ")) {
-        return ": '//' starts no comment";
-    }
-    if (strchr(text, ';')) {
-        return ": ';' starts a comment only in INI, after a space";
+    if (!was_quoted && find_comment(text)) {
+        return find_comment(text);
     }
     if (invisible) {
-        return lq_format(arena, ", with the invisible character U+%04" PRIX32,
+        return lq_format(arena,
+                         ", with the invisible character U+%04" PRIX32
+                         "; type the name again",
                          invisible);
     }
-    if (strstr(text, "${")) {
-        return ": '${...}' is not replaced";
+    if (strstr(text, "${") || lq_has_template(text)) {
+        return lq_format(arena, ": %s is not replaced; %s",
+                         strstr(text, "${") ? "'${...}'"
+                                            : "a template or variable",
+                         is_setting ? "write the name itself, or ${env:NAME}"
+                                    : "write the name itself, or fill in the "
+                                      "file before lilyq reads it");
     }
-    if (lq_has_template(text)) {
-        return ": a template or variable is not replaced";
+    if (is_list(text)) {
+        return is_setting ? ": this is one name, not a list; write one of them"
+                          : ": this is one name, not a list; write an entry "
+                            "for each";
     }
-    return is_list(text) ? ": this is one name, not a list" : NULL;
+    return is_binding_key && has_wildcard(text)
+               ? ": a direct exchange has no wildcards; write an entry for "
+                 "each exact key, or use a definitions file"
+               : NULL;
 }
 
 /* The finding about a key of an entry or of a [broker] section, or NULL. */
 static const char *describe(const struct lq_key *key, const void *section,
                             struct lq_arena *arena)
 {
-    const bool is_binding_key = key == lq_key_of(LQ_ROUTING_KEY) ||
-                                key == lq_key_of(LQ_DEAD_LETTER_ROUTING_KEY);
+    const struct lq_entry *const entry =
+        key->section == LQ_SECTION_QUEUE ? section : NULL;
     const char *text = NULL;
 
     if (key->type == LQ_KEY_IDENTITY || key->type == LQ_KEY_TEXT) {
@@ -110,10 +138,8 @@ static const char *describe(const struct lq_key *key, const void *section,
     if (!text || (key->type == LQ_KEY_TEXT && strstr(text, "${"))) {
         return NULL;
     }
-    const char *notation = find_notation(text, arena);
-    if (!notation && is_binding_key && has_wildcard(text)) {
-        notation = ": a direct exchange has no wildcards";
-    }
+    const char *const notation = find_notation(
+        key, text, entry && (entry->quoted & lq_field_bit(key->field)), arena);
     return notation ? lq_format(arena, "'%s' is '%s'%s", key->name,
                                 lq_shown(arena, text), notation)
                     : NULL;
@@ -148,7 +174,8 @@ static void warn_once(struct literal_warnings *warnings,
     lq_map_keep(&warnings->places, key, warnings);
     lq_warning(warnings->diags, place, "%s %s%s", label, text,
                advise ? "; if that is intended, write '# lilyq:ignore LQ044 "
-                        "REASON' above the line"
+                        "REASON' above the line, and nothing but the name "
+                        "after the '='"
                       : " (LQ044)");
 }
 
@@ -183,8 +210,12 @@ static void warn_setting(struct literal_warnings *warnings,
     const struct lq_entry line = {
         .place = {.file = broker->place.file, .line = broker->lines[key]}};
 
-    if (text && !lq_ignores_reason(warnings->ignores, &line, LQ_FIELD_COUNT,
-                                   LQ_LINT_NAME_AS_WRITTEN)) {
+    /* Only names are shown. For other keys, the comment still counts as used.
+     */
+    if (text &&
+        !lq_ignores_reason(warnings->ignores, &line, LQ_FIELD_COUNT,
+                           LQ_LINT_NAME_AS_WRITTEN) &&
+        (key == LQ_BROKER_KEY_vhost || key == LQ_BROKER_KEY_username)) {
         warn_once(warnings, &line.place,
                   broker->environment ? "the environment's" : "[broker]", text);
     }
@@ -198,8 +229,9 @@ void lq_warn_literals(const struct lq_topology *topology,
 
     lq_map_init(&warnings.places, diags->arena);
     for (; broker; broker = broker->next) {
-        warn_setting(&warnings, broker, LQ_BROKER_KEY_vhost);
-        warn_setting(&warnings, broker, LQ_BROKER_KEY_username);
+        for (enum lq_broker_key key = 0; key < LQ_BROKER_KEY_retire; ++key) {
+            warn_setting(&warnings, broker, key);
+        }
     }
     for (size_t i = 0; i < topology->logical_count; ++i) {
         warn_entry(&warnings, topology->logicals[i].entry);

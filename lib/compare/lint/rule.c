@@ -270,10 +270,9 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
         "use RabbitMQ 4.0 or later"),
     [LQ_LINT_NAME_AS_WRITTEN] =
         ROW("LQ044", "name-as-written", ERROR, ALWAYS,
-            "quotes, comments, wildcards, invisible characters and '${...}' "
-            "are part of a name or key: the broker gets them as they are",
-            "leave the quotes out, begin a comment with ' ;', and write names "
-            "in full"),
+            "a name or key has a list, a wildcard, a template, an invisible "
+            "character, quotes or a comment: the broker gets it as it is",
+            "write one exact name; an entry has one routing key"),
     [LQ_LINT_QUORUM_NAME_TOO_LONG] =
         ROW("LQ045", "quorum-name-too-long", WARNING, ALWAYS,
             "the names of a quorum queue and its virtual host exceed 254 bytes "

@@ -33,6 +33,7 @@ struct lq_entry {
     uint64_t given;     /* fields that the input sets: bits of lq_field_bit() */
     uint64_t broken;    /* fields already reported; their values mean nothing */
     uint64_t inherited; /* given fields that [defaults] handed down */
+    uint64_t quoted;    /* names that stood in quotes, which are taken off */
     struct lq_place place;          /* of the entry itself */
     unsigned lines[LQ_FIELD_COUNT]; /* of each given field; 0: not known */
 };

@@ -124,6 +124,18 @@ const struct lq_key *lq_keys_get(const struct lq_keys *keys, const char *name)
 
 #define WORDS_MAX 64
 
+/* What people call the keys of an entry, where no spelling would find them. */
+static const struct {
+    const char *typed;
+    const char *meant;
+} other_names[] = {
+    {"exchange", "exchange_name"}, {"exchange_type", "exchange_kind"},
+    {"key", "routing_key"},        {"binding_key", "routing_key"},
+    {"retries", "retry_attempts"}, {"max_retries", "retry_attempts"},
+    {"retry", "retry_attempts"},   {"attempts", "retry_attempts"},
+    {"ttl", "message_ttl_ms"},     {"type", "queue_type"},
+};
+
 const struct lq_key *lq_keys_suggest(const struct lq_keys *keys,
                                      const char *name)
 {
@@ -131,6 +143,12 @@ const struct lq_key *lq_keys_suggest(const struct lq_keys *keys,
     size_t count = 0;
     const char *word = NULL;
 
+    for (size_t i = 0; i < LQ_COUNT_OF(other_names); ++i) {
+        if (lq_str_equal(name, other_names[i].typed) &&
+            lq_keys_get(keys, other_names[i].meant)) {
+            return lq_keys_get(keys, other_names[i].meant);
+        }
+    }
     for (size_t i = 0; i < lq_key_count && count + 1 < WORDS_MAX; ++i) {
         const char *const known = short_name(keys, &lq_keys[i]);
 
@@ -140,4 +158,13 @@ const struct lq_key *lq_keys_suggest(const struct lq_keys *keys,
     }
     word = lq_suggest(name, words, count);
     return word ? lq_keys_get(keys, word) : NULL;
+}
+
+const char *lq_key_suggestion(const struct lq_key *key, const char *meant,
+                              const char *typed, struct lq_arena *arena)
+{
+    return key == lq_key_of(LQ_EXCHANGE_KIND) && strstr(typed, "typ")
+               ? "v2 has only direct exchanges: leave the key out, or use a "
+                 "definitions file for other types"
+               : lq_format(arena, "did you mean '%s'?", meant);
 }

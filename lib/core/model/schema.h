@@ -98,4 +98,11 @@ const struct lq_key *lq_keys_get(const struct lq_keys *keys, const char *name);
 const struct lq_key *lq_keys_suggest(const struct lq_keys *keys,
                                      const char *name);
 
+/*
+ * What to tell somebody who has `typed` an unknown key: usually, the name that
+ * is `meant`. `key` is the row of that name, or NULL.
+ */
+const char *lq_key_suggestion(const struct lq_key *key, const char *meant,
+                              const char *typed, struct lq_arena *arena);
+
 #endif

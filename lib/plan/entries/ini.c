@@ -5,8 +5,8 @@
 #include "core/base/map.h"
 #include "core/base/quantity.h"
 #include "core/base/text.h"
-#include "core/model/owner_name.h"
 #include "plan/entries/ini_lines.h"
+#include "plan/entries/ini_texts.h"
 #include "plan/entries/spelling.h"
 #include "plan/entries/value.h"
 
@@ -32,10 +32,11 @@ struct document {
     struct lq_diags *diags;
     const char *file;
     struct lq_lines lines;
-    struct lq_line line; /* being read */
-    size_t content;      /* of a key line: its bytes without the comment */
-    const char *given;   /* inih's copy of the line, or of its beginning */
-    bool heard;          /* inih has found a key in the line */
+    struct lq_line line;  /* being read */
+    size_t content;       /* of a key line: its bytes without the comment */
+    struct lq_slice rest; /* of a key line: all that follows the '=' */
+    const char *given;    /* inih's copy of the line, or of its beginning */
+    bool heard;           /* inih has found a key in the line */
     enum section section;
     size_t first_entry;                /* of this file, in the config */
     struct lq_entry blank;             /* the schema's defaults */
@@ -50,8 +51,9 @@ struct document {
     struct lq_keys queue_keys;
     struct lq_keys retention_keys;
     struct lq_map ignored; /* transactional_inbox keys of the section */
-    size_t open_remarks;   /* those from here on wait for their line */
-    bool stopped;          /* a limit was passed: the rest is not read */
+    struct lq_ini_texts texts;
+    size_t open_remarks; /* those from here on wait for their line */
+    bool stopped;        /* a limit was passed: the rest is not read */
 };
 
 /* The entry whose fields the section's keys set, or NULL. */
@@ -196,19 +198,53 @@ static void begin_named_defaults(struct document *document,
     }
 }
 
-/* Whoever resolves a reference checks its value. */
-static bool is_wrong_owner(const struct lq_key *key, const char *text)
+/* Stores a value in the section. Returns what is wrong with it, or NULL. */
+static const char *store(struct document *document, const struct lq_key *key,
+                         const char *text)
 {
-    return key == &lq_keys[LQ_BROKER_KEY_owner] &&
-           lq_reference_read(text).kind == LQ_REFERENCE_NONE &&
-           !lq_owner_name_valid(text, strlen(text));
+    return lq_ini_store(key, text,
+                        document->section == BROKER ? document->broker : NULL,
+                        current_entry(document), document->diags->arena);
+}
+
+/* In a header or a list of names, quotes belong to each name. */
+static bool may_have_quotes(const struct lq_key *key)
+{
+    return lq_spelling_is_text(key) && key != lq_key_of(LQ_NAME) &&
+           key != &lq_keys[LQ_BROKER_KEY_retire] &&
+           key != &lq_keys[LQ_BROKER_KEY_forget];
+}
+
+/* The same for a text. If it has two readings, one valid reading is enough. */
+static const char *store_text(struct document *document,
+                              const struct lq_key *key, const char *literal)
+{
+    struct lq_arena *const arena = document->diags->arena;
+    const struct lq_spelled_text spelled = lq_spelling_text(document->rest);
+
+    if (!spelled.is_quoted && spelled.text.length >= strlen(literal)) {
+        return store(document, key, literal);
+    }
+    const char *const plain =
+        lq_strndup(arena, spelled.text.text, spelled.text.length);
+    const char *const fault = store(document, key, plain);
+
+    if (fault && store(document, key, literal)) {
+        return fault;
+    }
+    lq_array_add(&document->texts.items,
+                 &(struct lq_ini_text){
+                     key, document->line.number, lq_strdup(arena, literal),
+                     plain, spelled.is_quoted,
+                     document->section == BROKER ? document->broker : NULL},
+                 arena);
+    return NULL;
 }
 
 static void set(struct document *document, const struct lq_key *key,
                 const char *text)
 {
     struct lq_arena *const arena = document->diags->arena;
-    const struct lq_value value = {LQ_VALUE_PLAIN, text, strlen(text)};
     unsigned *const line = document->section == BROKER
                                ? &document->broker->lines[key - lq_keys]
                                : &current_entry(document)->lines[key->field];
@@ -219,13 +255,11 @@ static void set(struct document *document, const struct lq_key *key,
         return;
     }
     *line = document->line.number;
-    if (document->section == BROKER
-            ? !lq_value_store(key, &value, arena, document->broker)
-            : !lq_fill_set(current_entry(document), key, &value, arena)) {
-        report(document, "%s", lq_value_fault(key, &value, arena));
-    } else if (is_wrong_owner(key, text)) {
-        report(document, "'%s' must be " LQ_OWNER_RULE ", not %s", key->name,
-               lq_value_found(&value, false, arena));
+    const char *const fault = may_have_quotes(key) && *text
+                                  ? store_text(document, key, text)
+                                  : store(document, key, text);
+    if (fault) {
+        report(document, "%s", fault);
     } else if (comment) {
         const struct lq_line tail = {.text = comment,
                                      .length = strlen(comment),
@@ -448,7 +482,8 @@ static void report_unknown(struct document *document, const char *name)
         lq_fill_spoil(current_entry(document), key->field);
     }
     if (meant) {
-        report(document, "unknown key '%s'; did you mean '%s'?", name, meant);
+        report(document, "unknown key '%s'; %s", name,
+               lq_key_suggestion(key, meant, lower, document->diags->arena));
     } else {
         report(document, "unknown key '%s'; lilyq.ini(5) lists them",
                quotable(document, name));
@@ -595,6 +630,11 @@ static int hear(void *user, const char *section, const char *name,
                       at < document->content ? document->content - at : 0);
     memcpy(copy, rest.text, rest.length);
     copy[rest.length] = '\0';
+    at = lq_min_size(at, document->content);
+    while (at > 0 && lq_is_blank(text[at - 1])) {
+        --at;
+    }
+    document->rest = (struct lq_slice){text + at, document->line.length - at};
     take_key(document, document->given, copy);
     return 1;
 }
@@ -725,6 +765,11 @@ void lq_ini_load(struct lq_config *config, const char *file, const char *text,
                                 .first_entry = config->entries.count,
                                 .open_remarks = config->remarks.count};
 
+    document.texts =
+        (struct lq_ini_texts){.file = file,
+                              .items.item_size = sizeof(struct lq_ini_text),
+                              .first_entry = config->entries.count,
+                              .first_remark = config->remarks.count};
     lq_lines_init(&document.lines, text, length);
     lq_fill_defaults(&document.blank, arena);
     document.defaults = document.chosen = document.blank;
@@ -751,6 +796,7 @@ void lq_ini_load(struct lq_config *config, const char *file, const char *text,
         config->entries.count = document.first_entry;
     }
     complete_entries(&document);
+    lq_ini_texts_settle(&document.texts, config, diags);
     /* after an error, a queue's header may be what is wrong */
     if (diags->error_count == errors &&
         config->entries.count == document.first_entry) {

@@ -122,7 +122,7 @@ const char *lq_line_fault_text(struct lq_arena *arena,
     return "";
 }
 
-static bool is_mark(char c)
+bool lq_is_comment_mark(char c)
 {
     return c == ';' || c == '#';
 }
@@ -132,7 +132,8 @@ static bool is_tail(const char *text, size_t length)
 {
     const struct lq_slice rest = lq_trimmed(text, length);
 
-    return rest.length == 0 || (rest.text > text && is_mark(*rest.text));
+    return rest.length == 0 ||
+           (rest.text > text && lq_is_comment_mark(*rest.text));
 }
 
 /* Where the bracket stands that ends the title; the length when none does. */
@@ -255,14 +256,28 @@ const char *lq_header_suggest(const struct lq_header *header,
 
 bool lq_line_is_comment(const struct lq_line *line)
 {
-    return line->length > 0 && is_mark(line->text[0]);
+    return line->length > 0 && lq_is_comment_mark(line->text[0]);
+}
+
+/*
+ * Whether a comment begins at an offset after a blank, whatever the key. Unless
+ * a directive follows a '#', the key decides; see entries/spelling.h.
+ */
+static bool ends_value(const struct lq_line *line, size_t at)
+{
+    if (line->text[at] != '#') {
+        return line->text[at] == ';';
+    }
+    struct lq_slice comment =
+        lq_trimmed(line->text + at + 1, line->length - at - 1);
+
+    return lq_cut_prefix(&comment, "lilyq:");
 }
 
 /* Where the comment begins; the length when there is none. */
 static size_t find_comment(const struct lq_line *line)
 {
     const bool is_header = line->text[0] == '[';
-    /* After a key only ';' begins one; other lines may have '#' as well. */
     const bool is_key = !is_header && !lq_line_is_comment(line);
     bool blank = !is_header;
     size_t at = 0;
@@ -273,8 +288,8 @@ static size_t find_comment(const struct lq_line *line)
         at = end < line->length ? end + 1 : end;
     }
     while (at < line->length &&
-           !(blank &&
-             (is_key ? line->text[at] == ';' : is_mark(line->text[at])))) {
+           !(blank && (is_key ? ends_value(line, at)
+                              : lq_is_comment_mark(line->text[at])))) {
         blank = lq_is_blank(line->text[at++]);
     }
     return at;
@@ -290,8 +305,8 @@ bool lq_line_directive(const struct lq_line *line, const char *directive,
 {
     size_t at = find_comment(line);
 
-    while (at < line->length &&
-           (is_mark(line->text[at]) || lq_is_blank(line->text[at]))) {
+    while (at < line->length && (lq_is_comment_mark(line->text[at]) ||
+                                 lq_is_blank(line->text[at]))) {
         ++at;
     }
     *out = (struct lq_slice){line->text + at, line->length - at};

@@ -48,6 +48,9 @@ const char *lq_line_fault_text(struct lq_arena *arena,
 /* Space, tab, vertical tab, form feed: what is trimmed. */
 bool lq_is_blank(char c);
 
+/* ';' or '#' */
+bool lq_is_comment_mark(char c);
+
 enum lq_header_kind {
     LQ_HEADER_BROKER,
     LQ_HEADER_DEFAULTS,

@@ -107,8 +107,8 @@ static void report_unknown(const struct entry_reader *reader,
         (lq_keys_get(&reader->retention, name) || lq_keys_get(keys, name))) {
         text = lq_format(arena, "'%s' must be in the object 'retention'", name);
     } else if (meant) {
-        text = lq_format(arena, "unknown field '%s'; did you mean '%s'?", name,
-                         meant);
+        text = lq_format(arena, "unknown field '%s'; %s", name,
+                         lq_key_suggestion(key, meant, name, arena));
     } else {
         text = lq_format(arena, "unknown field '%s'; lilyq.ini(5) lists them",
                          name);

@@ -7,7 +7,10 @@
 
 #define NO_BREAK_SPACE "\xc2\xa0"
 
-static bool is_literal(const struct lq_key *key)
+static const char *const quotes[][2] = {
+    {"\"", "\""}, {"'", "'"}, {"“", "”"}, {"‘", "’"}, {"„", "“"}};
+
+bool lq_spelling_is_text(const struct lq_key *key)
 {
     return key->type == LQ_KEY_IDENTITY ||
            (key->type == LQ_KEY_TEXT && !key->is_quantity);
@@ -30,7 +33,8 @@ static char *copy(struct lq_slice slice, char buffer[LQ_SPELLING_SIZE])
 
 const char *lq_spelling_comment(const struct lq_key *key, const char *text)
 {
-    const char *const mark = is_literal(key) ? NULL : strpbrk(text, "#;");
+    const char *const mark =
+        lq_spelling_is_text(key) ? NULL : strpbrk(text, "#;");
 
     if (!mark || mark == text) {
         return NULL;
@@ -67,18 +71,86 @@ static struct lq_slice trim(struct lq_slice slice)
 
 static struct lq_slice unquote(struct lq_slice slice)
 {
-    static const char *const pairs[][2] = {
-        {"\"", "\""}, {"'", "'"}, {"“", "”"}, {"‘", "’"}, {"„", "“"}};
-
-    for (size_t i = 0; i < LQ_COUNT_OF(pairs); ++i) {
+    for (size_t i = 0; i < LQ_COUNT_OF(quotes); ++i) {
         struct lq_slice inner = slice;
 
-        if (lq_cut_prefix(&inner, pairs[i][0]) &&
-            cut_suffix(&inner, pairs[i][1])) {
+        if (lq_cut_prefix(&inner, quotes[i][0]) &&
+            cut_suffix(&inner, quotes[i][1])) {
             return inner;
         }
     }
     return slice;
+}
+
+/*
+ * Finds what stands between a pair of quotes that only a comment may follow.
+ * Several texts in quotes, as in "a", "b", are not between one pair.
+ */
+static bool find_quoted(struct lq_slice value, const char *const pair[2],
+                        struct lq_slice *out)
+{
+    size_t inner_quotes = 0;
+    bool is_nested = false; /* as in ""a"" */
+
+    if (!lq_cut_prefix(&value, pair[0])) {
+        return false;
+    }
+    for (size_t at = 0; at < value.length; ++at) {
+        struct lq_slice after = {value.text + at, value.length - at};
+
+        if (!lq_cut_prefix(&after, pair[1])) {
+            continue;
+        }
+        after = lq_trimmed(after.text, after.length);
+        if (after.length == 0 || lq_is_comment_mark(*after.text)) {
+            *out = (struct lq_slice){value.text, at};
+            return inner_quotes < 2 || is_nested;
+        }
+        is_nested |= at == 0;
+        ++inner_quotes;
+    }
+    return false;
+}
+
+/* A value up to the first comment that begins after its first byte. */
+static struct lq_slice before_comment(struct lq_slice value)
+{
+    for (size_t at = 1; at < value.length; ++at) {
+        if (lq_is_blank(value.text[at - 1]) &&
+            lq_is_comment_mark(value.text[at])) {
+            return lq_trimmed(value.text, at);
+        }
+    }
+    return value;
+}
+
+static bool has_blank(struct lq_slice text)
+{
+    for (size_t at = 0; at < text.length; ++at) {
+        if (lq_is_blank(text.text[at])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct lq_spelled_text lq_spelling_text(struct lq_slice rest)
+{
+    const struct lq_slice value = lq_trimmed(rest.text, rest.length);
+    struct lq_slice text;
+
+    for (size_t i = 0; i < LQ_COUNT_OF(quotes); ++i) {
+        if (find_quoted(value, quotes[i], &text)) {
+            return (struct lq_spelled_text){text, true};
+        }
+    }
+    text = before_comment(value);
+    /* "# to do" is a comment, but a wildcard or a single word is a name */
+    if (has_blank(text) && text.text[0] == '#' && text.text[1] != '.' &&
+        value.text > rest.text) {
+        text.length = 0;
+    }
+    return (struct lq_spelled_text){text, false};
 }
 
 /* The switches of [broker] are choices that keep "yes" and "no" as written. */
@@ -117,7 +189,7 @@ const char *lq_spelling_canonical(const struct lq_key *key, const char *text,
     const struct lq_slice value = {text, comment ? (size_t)(comment - text)
                                                  : strlen(text)};
 
-    if (is_literal(key) || value.length > LQ_LINE_MAX_BYTES) {
+    if (lq_spelling_is_text(key) || value.length > LQ_LINE_MAX_BYTES) {
         return text;
     }
     copy(trim(unquote(trim(value))), buffer);

@@ -1,7 +1,4 @@
-/*
- * The ways in which people write a number or a fixed word in INI. Names and
- * other texts have one spelling only: every byte of them counts.
- */
+/* The ways in which people write a value in INI. */
 #ifndef LQ_CONFIG_SPELLING_H
 #define LQ_CONFIG_SPELLING_H
 
@@ -21,6 +18,22 @@ const char *lq_spelling_comment(const struct lq_key *key, const char *text);
  */
 const char *lq_spelling_canonical(const struct lq_key *key, const char *text,
                                   char buffer[LQ_SPELLING_SIZE]);
+
+/* Whether the value of a key is a name or another text, in which case counts.
+ */
+bool lq_spelling_is_text(const struct lq_key *key);
+
+/* The text that a value stands for. */
+struct lq_spelled_text {
+    struct lq_slice text; /* a part of the value */
+    bool is_quoted;
+};
+
+/*
+ * Takes a comment and one pair of quotes off a text. `rest` is all that follows
+ * the '=' in its line. No comment begins between the quotes.
+ */
+struct lq_spelled_text lq_spelling_text(struct lq_slice rest);
 
 /* The name of a key in lower case, in `buffer`. */
 const char *lq_spelling_key(const char *name, char buffer[LQ_SPELLING_SIZE]);

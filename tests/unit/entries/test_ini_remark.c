@@ -36,15 +36,17 @@ static void keeps_one_behind_a_header_or_value(void **state)
         load(*state,
              "[queue:a ;lilyq:ignore x] #lilyq:ignore A\n"
              "durable = false ;; lilyq:ignore\tB\n"
-             "routing_key = a # lilyq:ignore no\n"
+             "routing_key = a # lilyq:ignore C\n"
              "exchange_name = a;lilyq:ignore no\n"
              "[queue:b ; lilyq:ignore no\n",
-             2);
+             3);
 
     assert_string_equal(remarks[0].text, " A");
     assert_int_equal(remarks[0].line, 1);
     assert_string_equal(remarks[1].text, " B");
     assert_int_equal(remarks[1].line, 2);
+    assert_string_equal(remarks[2].text, " C");
+    assert_int_equal(remarks[2].line, 3);
 }
 
 static void tells_the_header_of_defaults_apart(void **state)

@@ -89,7 +89,7 @@ static void keeps_separators_and_comment_signs_in_values(void **state)
                    "routing_key: #.\"x y\"\n"
                    "dead_letter_exchange=;a ; a comment\n");
 
-    assert_string_equal(entry->exchange_name, "a=b:c;d#e # f");
+    assert_string_equal(entry->exchange_name, "a=b:c;d#e");
     assert_string_equal(entry->routing_key, "#.\"x y\"");
     assert_string_equal(entry->dead_letter_exchange, ";a");
 }
