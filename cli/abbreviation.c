@@ -71,6 +71,7 @@ static const struct {
     {"migrate", "p", "password-file"},
     {"migrate", "r", "rename"},
     {"permissions", "o", "output"},
+    {"plan", "f", "from-vhost"},
     {"plan", "o", "output"},
     {"prune", "f", "from-vhost"},
     {"prune", "ma", "management-url"},

@@ -1,7 +1,7 @@
 #include "command.h"
 #include "connection.h"
-#include "core/base/text.h"
 #include "definitions.h"
+#include "findings.h"
 #include "input.h"
 #include "output.h"
 #include "policy.h"
@@ -15,18 +15,13 @@ static const char *const formats[] = {
     [LILYQ_LINT_GITHUB] = "github", NULL,
 };
 
-/* The severities, with their names; the most severe comes first. */
-static const enum lilyq_severity severities[] = {
-    LILYQ_SEVERITY_ERROR, LILYQ_SEVERITY_WARNING, LILYQ_SEVERITY_NOTE};
-static const char *const severity_words[] = {"error", "warning", "note", NULL};
-
 static const struct option_row format_option =
     OPTION_FORM("findings", formats, "text");
 static const struct option_row fail_on_option = {
     .name = "fail-on",
     .kind = OPTION_CHOICE,
     .metavar = "SEVERITY",
-    .choices = severity_words,
+    .choices = findings_severities,
     .preset = "error",
     .help = "exit with 3 when a finding is at least this severe"};
 static const struct option_row window_option = {
@@ -93,9 +88,8 @@ static bool is_consistent(const struct invocation *invocation)
 static enum exit_code lint(struct invocation *invocation,
                            struct lilyq_lint_options wanted)
 {
-    struct lq_arena *const arena = invocation->arena;
     const struct lilyq_lint_style style = {
-        .fails_from = severities[option_number(invocation, &fail_on_option)],
+        .fails_from = findings_severity(invocation, &fail_on_option),
         .colour = invocation->reporter.output_colour,
         .columns = invocation->reporter.output_columns,
     };
@@ -127,19 +121,9 @@ static enum exit_code lint(struct invocation *invocation,
     if (code != EXIT_DONE) {
         return code;
     }
-    report_note(
-        invocation, "%s, %s, %s%s", lq_counted(arena, found.errors, "error"),
-        lq_counted(arena, found.warnings, "warning"),
-        lq_counted(arena, found.notes, "note"),
-        found.ignored ? lq_format(arena, "; %zu ignored", found.ignored) : "");
+    report_note(invocation, "%s", findings_counted(invocation->arena, &found));
     input_tell_left_out(invocation, "checked");
-    return found.errors > 0 ||
-                   (found.warnings > 0 &&
-                    style.fails_from < LILYQ_SEVERITY_ERROR) ||
-                   (found.notes > 0 &&
-                    style.fails_from < LILYQ_SEVERITY_WARNING)
-               ? EXIT_DRIFT
-               : EXIT_DONE;
+    return findings_fail(&found, style.fails_from) ? EXIT_DRIFT : EXIT_DONE;
 }
 
 static enum exit_code lint_all_queues(struct invocation *invocation,

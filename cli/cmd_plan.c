@@ -2,6 +2,7 @@
 #include "connection.h"
 #include "core/base/text.h"
 #include "definitions.h"
+#include "findings.h"
 #include "input.h"
 #include "output.h"
 #include "policy.h"
@@ -50,17 +51,18 @@ static const struct option_row boot_option = {
     .sets = LILYQ_OPTION_AT_BOOT,
     .help = "definitions that a node loads at boot: with the virtual host"};
 
-static const struct option_row *const options[] = {&format_option,
-                                                   &option_input,
-                                                   &option_env,
-                                                   &option_only,
-                                                   &vhost_option,
-                                                   &cluster_option,
-                                                   &deletion_option,
-                                                   &option_policies,
-                                                   &boot_option,
-                                                   &option_whole_file,
-                                                   NULL};
+static const struct option_row fail_on_option = {
+    .name = "fail-on",
+    .kind = OPTION_CHOICE,
+    .metavar = "SEVERITY",
+    .choices = findings_severities,
+    .preset = "never",
+    .help = "exit with 3 when a finding of lint is at least this severe"};
+
+static const struct option_row *const options[] = {
+    &format_option,   &fail_on_option, &option_input,      &option_env,
+    &option_only,     &vhost_option,   &cluster_option,    &deletion_option,
+    &option_policies, &boot_option,    &option_whole_file, NULL};
 
 static enum lilyq_format format_of(const struct invocation *invocation)
 {
@@ -94,6 +96,46 @@ static bool is_consistent(const struct invocation *invocation)
     return true;
 }
 
+/* Shows what lint finds. Under '--fail-on', `found` has what lint would count.
+ */
+static enum exit_code check_plan(struct invocation *invocation,
+                                 struct lilyq_policy_options policies,
+                                 struct lilyq_findings *found)
+{
+    struct lilyq_lint_options wanted = {.broker_version =
+                                            policies.broker_version};
+
+    *found = (struct lilyq_findings){0};
+    if (!option_text(invocation, &fail_on_option)) {
+        return findings_show_errors(invocation);
+    }
+    const enum exit_code code =
+        policy_options_settle(invocation, &policies, &wanted.policies);
+
+    if (wanted.policies) {
+        wanted.broker_version = policies.broker_version;
+    }
+    return code == EXIT_DONE
+               ? findings_show(invocation, &wanted,
+                               findings_severity(invocation, &fail_on_option),
+                               found)
+               : code;
+}
+
+/* The exit code of a plan that has been printed. */
+static enum exit_code conclude(const struct invocation *invocation,
+                               const struct lilyq_findings *found)
+{
+    if (!findings_fail(found, findings_severity(invocation, &fail_on_option))) {
+        return EXIT_DONE;
+    }
+    /* some findings are shown as warnings of the plan */
+    report_error(invocation, "lint found %s%s",
+                 findings_counted(invocation->arena, found),
+                 invocation->reporter.quiet ? "; 'lilyq lint' shows all" : "");
+    return EXIT_DRIFT;
+}
+
 static enum exit_code run_command(struct invocation *invocation)
 {
     struct lilyq_policy_options policies;
@@ -105,6 +147,7 @@ static enum exit_code run_command(struct invocation *invocation)
             option_text(invocation, &option_policies) ? &policies : NULL,
     };
     struct lilyq_planned planned;
+    struct lilyq_findings found;
 
     if (!is_consistent(invocation) ||
         policy_options_read(invocation, &policies) != EXIT_DONE) {
@@ -121,6 +164,9 @@ static enum exit_code run_command(struct invocation *invocation)
     }
     if (code == EXIT_DONE && declares) {
         code = connection_vhost(invocation, &wanted.vhost);
+    }
+    if (code == EXIT_DONE) {
+        code = check_plan(invocation, policies, &found);
     }
     if (code != EXIT_DONE) {
         return code;
@@ -147,7 +193,7 @@ static enum exit_code run_command(struct invocation *invocation)
     if (code == EXIT_DONE && wanted.policies && !definitions_only(invocation)) {
         policy_options_tell(invocation, policies.broker_version);
     }
-    return code;
+    return code == EXIT_DONE ? conclude(invocation, &found) : code;
 }
 
 const struct command cmd_plan = {
@@ -157,10 +203,13 @@ const struct command cmd_plan = {
     .about =
         "Reads queue entries, expands each into its exchanges, retry buckets "
         "and dead-letter queue, and prints the result. It also checks and "
-        "draws a RabbitMQ definitions file. It needs no broker.",
-    .examples = "  lilyq plan -o tree\n"
+        "draws a RabbitMQ definitions file. It needs no broker.\n"
+        "\n"
+        "It shows the errors that 'lilyq lint' finds in entries. With "
+        "--fail-on, it also exits with 3 for them; use that in CI.",
+    .examples = "  lilyq plan -o tree --fail-on error\n"
                 "  lilyq plan > plan.json\n",
-    .common = {"output", "only"},
+    .common = {"output", "fail-on", "only"},
     .heading = "Plan, deploy and check",
     .operands = OPERAND_FILES,
     .options = {options, from_vhost_options, policy_name_options,

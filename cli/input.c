@@ -8,7 +8,9 @@
 #include "core/base/map.h"
 #include "core/base/text.h"
 #include "definitions.h"
+#include "findings.h"
 #include "owner.h"
+#include "remedy.h"
 #include "toml.h"
 #include "watch.h"
 
@@ -591,6 +593,12 @@ static struct loading load_all(const struct invocation *invocation,
     return loading;
 }
 
+/* Whether the files may name different owners. */
+static bool takes_owners(const struct invocation *invocation)
+{
+    return invocation->command == &cmd_plan || invocation->command == &cmd_lint;
+}
+
 /* Plans what was loaded, and shows all problems. */
 static enum exit_code plan(struct invocation *invocation,
                            const struct loading *loading)
@@ -621,9 +629,14 @@ static enum exit_code plan(struct invocation *invocation,
         report_error(invocation, "cannot read standard input: %s",
                      loading->stdin_fault);
     }
-    return status != LILYQ_OK || loading->stdin_fault
-               ? close_problems(invocation, loading)
-               : EXIT_DONE;
+    if (status == LILYQ_OK && !loading->stdin_fault) {
+        return EXIT_DONE;
+    }
+    const enum exit_code code = close_problems(invocation, loading);
+    if (!takes_owners(invocation)) {
+        remedy_report_owners(invocation);
+    }
+    return code;
 }
 
 enum exit_code input_outcome(struct invocation *invocation,
@@ -664,11 +677,16 @@ static enum exit_code report_plan(struct invocation *invocation)
             EXIT_DONE) {
         return EXIT_INVALID;
     }
-    return command == &cmd_plan || command == &cmd_apply ||
-                   command == &cmd_diff || command == &cmd_migrate ||
-                   command == &cmd_sync
-               ? input_outcome(invocation, lilyq_check_names(invocation->run))
-               : EXIT_DONE;
+    const bool deploys = command == &cmd_apply || command == &cmd_sync;
+    const enum exit_code code =
+        deploys || command == &cmd_plan || command == &cmd_diff ||
+                command == &cmd_migrate
+            ? input_outcome(invocation, lilyq_check_names(invocation->run))
+            : EXIT_DONE;
+
+    /* plan shows them itself, since '--fail-on' decides which */
+    return code == EXIT_DONE && deploys ? findings_show_errors(invocation)
+                                        : code;
 }
 
 bool input_load_default(struct invocation *invocation)
@@ -713,6 +731,11 @@ static enum exit_code load_and_plan(struct invocation *invocation,
             invocation->saved_plan
                 ? "after the saved plan, name the file that it was made from"
                 : "name a file, or start with 'lilyq init > " DEFAULT_FILE "'");
+    }
+    code = option_set(invocation, LILYQ_OPTION_SEVERAL_OWNERS,
+                      takes_owners(invocation));
+    if (code != EXIT_DONE) {
+        return code;
     }
     loading = load_all(invocation, needs_entries);
     code = definitions_prepare(invocation);

@@ -1,6 +1,7 @@
 #include "owner.h"
 
 #include "input.h"
+#include "remedy.h"
 #include "secret.h"
 
 #include "core/base/text.h"
@@ -81,13 +82,16 @@ static enum exit_code find_in_files(struct invocation *invocation,
         return command_refuse(invocation, "%s must refer to " LQ_OWNER_RULE,
                               key.place);
     }
-    return member && !lq_str_equal(member, *out)
-               ? command_refuse(invocation,
-                                "%s is '%s', but the '" LQ_OWNER_MEMBER
-                                "' of another file is '%s': keep one of them, "
-                                "or choose with '--owner'",
-                                key.place, *out, member)
-               : EXIT_DONE;
+    if (!member || lq_str_equal(member, *out)) {
+        return EXIT_DONE;
+    }
+    code = command_refuse(invocation,
+                          "%s is '%s', but the '" LQ_OWNER_MEMBER
+                          "' of another file is '%s': keep one of them, or "
+                          "use the files of one owner at a time",
+                          key.place, *out, member);
+    remedy_report_owners(invocation);
+    return code;
 }
 
 /* Checks the owner against that of the saved steps, or else takes that one. */

@@ -72,6 +72,8 @@ static bool is_unrefined(const struct invocation *invocation)
     static const char why[] = "needs '--policies'";
 
     return (invocation->command == &cmd_lint ||
+            (invocation->command == &cmd_plan &&
+             option_named(invocation, "fail-on")) ||
             options_absent(invocation, broker_version_options, why)) &&
            options_absent(invocation, policy_name_options, why) &&
            options_absent(invocation, policy_dlq_options, why);

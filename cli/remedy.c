@@ -2,6 +2,7 @@
 
 #include "connection.h"
 #include "core/base/buffer.h"
+#include "core/base/map.h"
 #include "core/base/shell.h"
 #include "core/base/text.h"
 #include "definitions.h"
@@ -16,6 +17,7 @@ struct command_line {
     struct lq_buffer text;
     bool lacks_password; /* that the user gave in a URL or through a pipe */
     bool lacks_hold;     /* its command, which may contain a secret */
+    bool lacks_api;      /* the URL of the management API */
     bool reads_stdin;
     const char *unsaved; /* the files that it names in place of pipes, or "" */
 };
@@ -154,7 +156,10 @@ static const char *finish(struct command_line *line,
         add_input(line, given->operands[i], lq_format(arena, "file%zu", i + 1));
     }
     return lq_format(
-        arena, "%s%s%s%s%s:%s%s", purpose,
+        arena, "%s%s%s%s%s%s:%s%s", purpose,
+        line->lacks_api ? " (with the management API's URL in "
+                          "LILYQ_MANAGEMENT_URL)"
+                        : "",
         line->lacks_password ? " (with the password in LILYQ_PASSWORD)" : "",
         line->lacks_hold ? " (with the same hold command in HOLD)" : "",
         line->reads_stdin ? " (with the same standard input)" : "",
@@ -263,13 +268,79 @@ void remedy_report_commands(const struct invocation *invocation, bool lacks_api)
         }
         add_words(&line, advised->arguments);
         add_words(&line, can_ask ? NULL : advised->agreement);
-        if (lacks_api && !lq_str_equal(advised->name, "apply")) {
-            lq_buffer_add(&line.text, " --management-url URL");
-        }
+        line.lacks_api = lacks_api && !lq_str_equal(advised->name, "apply");
         report_note(invocation, "%s",
                     finish(&line, given, "", advised->purpose,
                            invocation->reporter.terminal));
     }
+}
+
+/* The files that name one owner. */
+struct owner_files {
+    const char *owner;
+    struct lq_array files; /* char * */
+};
+
+/* Returns pointers to a struct owner_files for each owner. */
+static struct lq_array group_by_owner(const struct invocation *invocation)
+{
+    struct lq_arena *const arena = invocation->arena;
+    const char *rest = info_text(invocation, LILYQ_INFO_OWNER_FILES);
+    struct lq_array groups = {.item_size = sizeof(struct owner_files *)};
+    struct lq_map by_owner = {.arena = arena};
+
+    while (rest && *rest) {
+        const char *const owner = lq_next_part(&rest, "\t", arena);
+        const char *const name = lq_next_part(&rest, "\n", arena);
+        const char *const file = lq_str_equal(name, STDIN_NAME) ? "-" : name;
+        struct owner_files *group = lq_map_get(&by_owner, owner);
+
+        if (!group && (group = lq_alloc(arena, sizeof(*group)))) {
+            *group = (struct owner_files){owner, {.item_size = sizeof(file)}};
+            lq_map_keep(&by_owner, owner, group);
+            lq_array_add(&groups, &group, arena);
+        }
+        if (group) {
+            lq_array_add(&group->files, &file, arena);
+        }
+    }
+    return groups;
+}
+
+void remedy_report_owners(const struct invocation *invocation)
+{
+    /* these speak of all files, and would let one owner delete another's */
+    static const char *const of_all[] = {"against", "steps", "owns-vhost",
+                                         "force-owner"};
+    const struct command *const command = invocation->command;
+    const struct options *const given = &invocation->options;
+    const struct lq_array groups = group_by_owner(invocation);
+
+    if (groups.count < 2 || option_named(invocation, "owner") ||
+        (command->operands != OPERAND_FILES &&
+         command->operands != OPERAND_PLAN)) {
+        return;
+    }
+    for (size_t i = 0; i < groups.count; ++i) {
+        const struct owner_files *const group = lq_array_pointer(&groups, i);
+        const struct options files = {.operands = group->files.items,
+                                      .operand_count = group->files.count};
+        struct command_line line = begin(invocation, command->name);
+
+        for (size_t k = 0; k < given->count; ++k) {
+            if (lq_word_index(given->values[k].row->name, of_all,
+                              LQ_COUNT_OF(of_all)) == LQ_COUNT_OF(of_all)) {
+                add_option(&line, &given->values[k]);
+            }
+        }
+        report_error(
+            invocation, "%s",
+            finish(&line, &files, "",
+                   lq_format(invocation->arena, "for owner '%s'", group->owner),
+                   invocation->reporter.terminal));
+    }
+    report_error(invocation,
+                 "add any file that names no owner to its owner's command");
 }
 
 void remedy_report_duplicates(const struct invocation *invocation)

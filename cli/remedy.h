@@ -29,6 +29,12 @@ void remedy_report(const struct invocation *invocation, const char *queue);
 void remedy_report_commands(const struct invocation *invocation,
                             bool lacks_api);
 
+/*
+ * If the files name different owners, prints the user's command for the files
+ * of each owner.
+ */
+void remedy_report_owners(const struct invocation *invocation);
+
 /* The part of remedy_report() that even a quiet run which succeeds must tell.
  */
 void remedy_report_duplicates(const struct invocation *invocation);

@@ -241,6 +241,12 @@ enum lilyq_option {
     /* 0 or 1: with LILYQ_OPTION_TO_QUORUM, lilyq_export() also writes quorum as
      * the default queue type */
     LILYQ_OPTION_DEFAULT_TYPE,
+    /* 0 or 1, to set before loading: the files may name different owners. The
+     * plan then has no owner, and is only for lilyq_render() and lilyq_lint() */
+    LILYQ_OPTION_SEVERAL_OWNERS,
+    /* 0 or 1: lilyq_lint() looks only for errors, and only in entries, which
+     * takes a small part of the time of lilyq_plan() */
+    LILYQ_OPTION_LINT_ENTRY_ERRORS,
 };
 
 /*
@@ -361,6 +367,11 @@ enum lilyq_info {
      * empty; otherwise 0.
      */
     LILYQ_INFO_PASSES_IF_IDLE,
+    /*
+     * Text: a line for each loaded file that names an owner, with the owner, a
+     * tab and the file, printable.
+     */
+    LILYQ_INFO_OWNER_FILES,
 };
 
 /* A command of the program that ends drift. The run owns it. */
@@ -1114,7 +1125,10 @@ enum lilyq_lint_format {
     LILYQ_LINT_JSON,  /* the lilyq-lint document */
     LILYQ_LINT_SARIF, /* SARIF 2.1.0 */
     LILYQ_LINT_JUNIT, /* a test suite with a test for each entry */
-    LILYQ_LINT_GITHUB /* annotations for GitHub Actions */
+    LILYQ_LINT_GITHUB, /* annotations for GitHub Actions */
+    /* The text of the findings from `fails_from` on, but without those that
+       lilyq_plan() and lilyq_check_names() warn of. */
+    LILYQ_LINT_BRIEF
 };
 
 /* How findings are shown; zeroed fields mean the default. */

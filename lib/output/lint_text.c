@@ -224,6 +224,26 @@ enum lq_status lq_lint_text_render(const struct lq_lint_report *report,
     return lq_writer_end(&printer.writer);
 }
 
+enum lq_status lq_lint_brief_render(const struct lq_lint_report *report,
+                                    const struct lilyq_lint_style *style,
+                                    struct lq_arena *arena,
+                                    const struct lilyq_sink *sink)
+{
+    struct lq_lint_report brief = *report;
+
+    lq_array_init(&brief.findings, sizeof(struct lq_lint_finding));
+    for (size_t i = 0; i < report->findings.count; ++i) {
+        const struct lq_lint_finding *const at = lq_lint_at(report, i);
+
+        if (lq_lint_rule(at->code)->severity >= style->fails_from &&
+            at->code != LQ_LINT_NAME_AS_WRITTEN &&
+            at->code != LQ_LINT_FILE_WARNING) {
+            lq_array_add(&brief.findings, at, arena);
+        }
+    }
+    return lq_lint_text_render(&brief, style, arena, sink);
+}
+
 /* The report as cases: one for each entry, and one for what belongs to none. */
 struct lint_cases {
     const struct lq_lint_report *report;

@@ -58,7 +58,7 @@ cat >warned.json <<'END'
 END
 run "$lilyq" plan warned.json
 is "$status $(grep -cE '^warned.json:[2-6]: warning' <<<"$err")" '0 5' 'plan warns of five lines'
-finds '3 LQ065:2 LQ065:3 LQ065:4 LQ065:5 LQ065:6' 'each is a finding' \
+finds '3 LQ063:3 LQ065:2 LQ065:4 LQ065:5 LQ065:6' 'each is a finding' \
     --fail-on warning warned.json
 unlike "$err" 'json:[0-9]' 'and not a warning as well'
 has "$err" "not managed without '--whole-file': users" 'what is about no line stays one'

@@ -7,7 +7,8 @@
 # entry NAME [LINE...]: prints an entry whose first LINE is line 2.
 entry() {
     printf '%s\n' "[queue:$1]" "${@:2}" 'exchange_name = Orders' \
-        "routing_key = $1" 'retry_attempts = 2' '[defaults]' \
+        "routing_key = $1" 'retry_attempts = 2' \
+        '[defaults] ; lilyq:ignore LQ012,LQ013 only the spelling matters' \
         retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 7'
 }
 

@@ -90,6 +90,44 @@ static bool is_of_url(const struct lq_key *key)
            key == &lq_keys[LQ_BROKER_KEY_management_url];
 }
 
+/* A section of another owner's file that gives a key another value; or NULL. */
+static const struct lq_broker_settings *
+find_other_value(struct lilyq *run, const struct lq_key *key)
+{
+    for (const struct lq_broker_settings *at = run->config.other_brokers;
+         at && run->config.allows_owners; at = at->next) {
+        const struct lq_broker_settings *const first =
+            at->environment ? run->environment : &run->config.broker;
+
+        if (first && first->environment == at->environment &&
+            !lq_str_equal_or_null(written(at, key, &run->arena),
+                                  written(first, key, &run->arena))) {
+            return at;
+        }
+    }
+    return NULL;
+}
+
+/*
+ * A key on which the owners differ counts for no file. The keys of the
+ * connection come first in their table, and cannot be done without.
+ */
+static enum lq_status report_other_value(struct lilyq *run,
+                                         const struct lq_broker_settings *other,
+                                         const struct lq_key *key)
+{
+    const char *const text =
+        lq_format(&run->arena, "%s '%s' differs from that of another owner",
+                  lq_broker_label(&run->arena, other), key->name);
+
+    if (key < &lq_keys[LQ_BROKER_KEY_policies]) {
+        return lq_error(&run->diags, &other->place,
+                        "%s: name the files of one owner at a time", text);
+    }
+    lq_warning(&run->diags, &other->place, "%s, so it is not used", text);
+    return LQ_OK;
+}
+
 static enum lq_status find_setting(struct lilyq *run, const char *key,
                                    struct lilyq_setting *out)
 {
@@ -99,6 +137,9 @@ static enum lq_status find_setting(struct lilyq *run, const char *key,
 
     if (!row) {
         return lq_error(&run->diags, NULL, "[broker] has no key '%s'", key);
+    }
+    if (find_other_value(run, row)) {
+        return report_other_value(run, find_other_value(run, row), row);
     }
     if (!broker || !written(broker, row, &run->arena)) {
         broker = &run->config.broker;

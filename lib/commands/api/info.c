@@ -112,6 +112,8 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
     case LILYQ_INFO_OWNER:
         return text(lq_session_owner(run) ? lq_session_owner(run)
                                           : lq_config_owner(&run->config));
+    case LILYQ_INFO_OWNER_FILES:
+        return text(lq_buffer_text(&run->config.owner_files));
     case LILYQ_INFO_KEPT_COUNT:
         return number(run->steps.command, run->steps.kept_count);
     case LILYQ_INFO_ADOPTED_COUNT:

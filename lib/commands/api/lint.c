@@ -14,6 +14,7 @@ enum lilyq_status lilyq_lint(struct lilyq *run,
         .options = options ? options : &no_options,
         .hooks = hooks,
         .all_queues = lq_option_number(run, LILYQ_OPTION_ALL_QUEUES),
+        .entry_errors = lq_option_number(run, LILYQ_OPTION_LINT_ENTRY_ERRORS),
         .accepted = lq_option_text(run, LILYQ_OPTION_LINT_IGNORE),
         .diags = &run->diags};
     const enum lq_status status = lq_lint_input(&request, &run->lint);
@@ -39,6 +40,8 @@ static enum lq_status render(struct lilyq *run, enum lilyq_lint_format format,
     switch (format) {
     case LILYQ_LINT_TEXT:
         return lq_lint_text_render(&run->lint, style, &run->arena, sink);
+    case LILYQ_LINT_BRIEF:
+        return lq_lint_brief_render(&run->lint, style, &run->arena, sink);
     case LILYQ_LINT_JSON:
         return lq_lint_json_render(&run->lint, sink);
     case LILYQ_LINT_SARIF:

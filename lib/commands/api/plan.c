@@ -23,6 +23,8 @@ static enum lilyq_status end_load(struct lilyq *run, enum lq_status status)
 static enum lq_status may_load(struct lilyq *run)
 {
     if (run->stage == LQ_STAGE_LOADING) {
+        run->config.allows_owners =
+            lq_option_number(run, LILYQ_OPTION_SEVERAL_OWNERS);
         return LQ_OK;
     }
     return run->outcome == LQ_NOMEM
@@ -73,7 +75,7 @@ enum lilyq_status lilyq_plan(struct lilyq *run)
         .skip_policies = lq_option_number(run, LILYQ_OPTION_SKIP_POLICIES),
         .all_vhosts = !vhost && lq_option_number(run, LILYQ_OPTION_ALL_VHOSTS),
         .listed = whole,
-        .owned = run->wanted.owner != NULL,
+        .owned = run->wanted.owner || lq_config_has_owners(&run->config),
         .records = whole};
     run->wanted.skipped = lq_skipped_read(
         &run->wanted, lq_option_text(run, LILYQ_OPTION_SKIPPED_FILES),

@@ -110,7 +110,8 @@ static enum lq_status lint_entries(const struct lint_input *input,
         .remarks = config->remarks.items,
         .remark_count = config->remarks.count,
         .broker = &config->broker,
-        .chosen = mark_chosen(vhost, input->arena)};
+        .chosen = mark_chosen(vhost, input->arena),
+        .only_errors = input->request->entry_errors};
     const struct lq_own_policies *own = NULL;
     struct lq_live live;
     struct lq_diff diff;
@@ -352,7 +353,8 @@ enum lq_status lq_lint_input(const struct lq_lint_request *request,
                              struct lq_lint_report *out)
 {
     const struct lq_vhost *const first = &request->wanted->first;
-    const bool has_files = first->plan && first->plan->entries;
+    const bool has_files =
+        first->plan && first->plan->entries && !request->entry_errors;
     const bool all_queues = request->all_queues;
     struct lq_diags *const diags = request->diags;
     struct lint_input input = {.request = request,

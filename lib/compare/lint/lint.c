@@ -12,7 +12,9 @@ add(struct lq_lint_run *run, struct lq_lint_finding finding, const char *format,
 {
     const struct lq_lint_rule *const rule = lq_lint_rule(finding.code);
 
-    if (lq_lint_rule_holds(rule, run->settings->version)) {
+    if ((rule->severity == LILYQ_SEVERITY_ERROR ||
+         !run->settings->only_errors) &&
+        lq_lint_rule_holds(rule, run->settings->version)) {
         finding.order = run->findings.count;
         finding.text = lq_vformat(run->arena, format, args);
         finding.advice = rule->advice;

@@ -145,6 +145,7 @@ struct lq_lint_settings {
     const struct lq_diff *diff;       /* its diff, by entry; set with `live` */
     const bool *chosen; /* for each entry whether to report what is about it;
                            NULL: report everything */
+    bool only_errors;   /* finds no warnings and no notes */
 };
 
 /* One thing that a rule found. */

@@ -375,8 +375,8 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
         "declare the queue as durable, and neither auto-delete nor exclusive"),
     [LQ_LINT_REFUSED] =
         ROW("LQ063", "refused", ERROR, BROKER,
-            "a broker of the version that was asked for refuses an exchange, "
-            "queue, binding or policy",
+            "every broker, or that of the version that was asked for, refuses "
+            "an exchange, queue, binding or policy",
             "change or remove it before this is deployed or imported there"),
     [LQ_LINT_REFUSED_BY_NEWEST] =
         ROW("LQ064", "refused-by-newest", NOTE, BROKER,

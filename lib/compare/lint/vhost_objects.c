@@ -62,11 +62,14 @@ static void report_violation(struct object_lint *check,
             : lq_format(
                   check->arena, "%s, which RabbitMQ %u.%u denies by default",
                   violation->text, check->broker.major, check->broker.minor);
+    const bool is_warned = lq_map_get(&check->warned, as_warning);
 
-    if (check->lint->asked.known) {
+    /* The plan only warns, since a broker may still have such a queue. */
+    if (check->lint->asked.known ||
+        (is_warned && violation->kind == LQ_OTHER_QUEUE_TYPE)) {
         lq_map_keep(&check->refused, as_warning, check);
         report(check, subject, LQ_LINT_REFUSED, text);
-    } else if (!lq_map_get(&check->warned, as_warning)) {
+    } else if (!is_warned) {
         report(check, subject, LQ_LINT_REFUSED_BY_NEWEST, text);
     }
 }

@@ -23,7 +23,8 @@ struct lq_removal {
 struct lq_removals {
     struct lq_array items; /* struct lq_removal */
     struct lq_map by_name;
-    bool is_json; /* advice names the members, not the keys of [broker] */
+    bool is_json;    /* advice names the members, not the keys of [broker] */
+    bool has_owners; /* the files name different owners */
 };
 
 static inline bool lq_has_removals(const struct lq_topology *plan)

@@ -7,6 +7,7 @@
 #include "core/base/text.h"
 #include "plan/entries/ini_lines.h"
 #include "plan/entries/ini_texts.h"
+#include "plan/entries/owner.h"
 #include "plan/entries/spelling.h"
 #include "plan/entries/value.h"
 
@@ -46,7 +47,7 @@ struct document {
     uint64_t other_fields;             /* that any OTHER_DEFAULTS sets */
     const char *environment;           /* of the latest [defaults:NAME] */
     struct lq_broker_settings *broker; /* where its values go */
-    struct lq_broker_settings spare;   /* ... in a second one of its name */
+    size_t repeated; /* its sections of the config's `other_brokers` */
     struct lq_keys broker_keys;
     struct lq_keys queue_keys;
     struct lq_keys retention_keys;
@@ -131,6 +132,33 @@ static void limit_environments(struct document *document)
     }
 }
 
+/* Begins a section that an earlier file has, which may be another owner's. */
+static void begin_other_broker(struct document *document,
+                               const char *environment)
+{
+    struct lq_config *const config = document->config;
+    const struct lq_broker_settings fresh = {
+        .environment = environment,
+        .place = {.file = document->file, .line = document->line.number},
+        .next = config->other_brokers};
+
+    for (struct lq_broker_settings *at = config->other_brokers;
+         at && at->place.file == document->file; at = at->next) {
+        if (at->environment == environment) {
+            document->broker = at;
+            report_again(document, &at->place);
+            return;
+        }
+    }
+    document->broker = lq_clone(document->diags->arena, &fresh, sizeof(fresh));
+    if (document->broker) {
+        config->other_brokers = document->broker;
+        ++document->repeated;
+    } else {
+        document->section = SKIPPED;
+    }
+}
+
 static void begin_broker(struct document *document,
                          const struct lq_header *header)
 {
@@ -147,13 +175,10 @@ static void begin_broker(struct document *document,
         if (header->name.text && header->name.length == 0) {
             report(document, "must name an environment, as [broker:staging]");
         }
-        return;
-    }
-    report_again(document, &settings->place);
-    if (settings->place.file != document->file) {
-        document->spare =
-            (struct lq_broker_settings){.environment = settings->environment};
-        document->broker = &document->spare;
+    } else if (settings->place.file == document->file) {
+        report_again(document, &settings->place);
+    } else {
+        begin_other_broker(document, settings->environment);
     }
 }
 
@@ -662,9 +687,10 @@ static void take_pair(struct document *document)
     }
 }
 
-static size_t count_sections(const struct lq_config *config)
+static size_t count_sections(const struct document *document)
 {
-    return config->entries.count + config->environment_count;
+    return document->config->entries.count +
+           document->config->environment_count + document->repeated;
 }
 
 /* A problem that is not kept costs no memory, unless it adds a section. */
@@ -672,7 +698,7 @@ static void take_line(struct document *document)
 {
     struct lq_diags *const diags = document->diags;
     const struct lq_line *const line = &document->line;
-    const size_t sections = count_sections(document->config);
+    const size_t sections = count_sections(document);
     const struct lq_trial trial = lq_trial_begin(diags);
 
     if (line->fault != LQ_LINE_OK) {
@@ -682,7 +708,7 @@ static void take_line(struct document *document)
     } else if (line->length > 0 && !lq_line_is_comment(line)) {
         take_pair(document);
     }
-    if (count_sections(document->config) == sections) {
+    if (count_sections(document) == sections) {
         lq_trial_end(&trial, diags);
     }
     if (diags->error_count >= LQ_PROBLEMS_MAX) {
@@ -797,6 +823,7 @@ void lq_ini_load(struct lq_config *config, const char *file, const char *text,
     }
     complete_entries(&document);
     lq_ini_texts_settle(&document.texts, config, diags);
+    lq_config_note_ini_owner(config, file, diags);
     /* after an error, a queue's header may be what is wrong */
     if (diags->error_count == errors &&
         config->entries.count == document.first_entry) {

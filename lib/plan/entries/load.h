@@ -25,12 +25,17 @@ struct lq_config {
     struct lq_array former_dlqs;      /* const char *, from "lilyq:dlq NAME" */
     struct lq_broker_settings broker; /* [broker], then the environments */
     size_t environment_count;
+    /* The sections with these names in the files of other owners, last first.
+     */
+    struct lq_broker_settings *other_brokers;
+    bool allows_owners;        /* the files may name different owners */
     const char *environment;   /* whose [defaults:NAME] count, or NULL */
     struct lq_array consumers; /* struct lq_consumer_settings, in input order */
     lilyq_toml_parser toml_parser; /* NULL: TOML is refused */
     char *const *variables;        /* of lilyq_set_variables(), or NULL */
     struct lq_array removals;      /* of JSON entries: entries/removals.h */
     struct lq_named_owner *owners; /* see entries/owner.h */
+    struct lq_buffer owner_files;  /* LILYQ_INFO_OWNER_FILES */
     bool has_queue_list;           /* in JSON or TOML; it may be empty */
 };
 

@@ -9,9 +9,12 @@
 
 #include <string.h>
 
-/* The member of one document. */
+#define ONE_OWNER "use the files of one owner at a time"
+
+/* The member or key of one document. */
 struct lq_named_owner {
     const char *name; /* NULL: the value is no name */
+    bool is_key;      /* of [broker]; the name may be a reference */
     struct lq_place place;
     struct lq_named_owner *next;
 };
@@ -41,27 +44,115 @@ static bool find_member(struct lq_json_scan *scan, const char *key)
     return false;
 }
 
+static void add_owner(struct lq_config *config, struct lq_named_owner owner,
+                      struct lq_arena *arena)
+{
+    struct lq_named_owner **end = &config->owners;
+
+    while (*end) {
+        end = &(*end)->next;
+    }
+    *end = lq_clone(arena, &owner, sizeof(owner));
+    config->owner_files.arena = arena;
+    if (owner.name) {
+        lq_buffer_add(
+            &config->owner_files,
+            lq_format(arena, "%s\t%s\n", owner.name, owner.place.file));
+    }
+}
+
 void lq_config_note_owner(struct lq_config *config,
                           const struct lq_json_source *document,
                           struct lq_arena *arena)
 {
     struct lq_json_scan scan =
         lq_json_scan_of(document->text, document->length);
-    struct lq_named_owner **end = &config->owners;
 
-    if (!find_member(&scan, LQ_OWNER_MEMBER)) {
+    if (find_member(&scan, LQ_OWNER_MEMBER)) {
+        struct lq_named_owner owner = {
+            .place = {.file = document->file, .line = scan.line}};
+
+        owner.name = lq_json_scan_next(&scan) ? read_name(&scan, arena) : NULL;
+        add_owner(config, owner, arena);
+    }
+}
+
+/* The section that names the owner of a file: the environment's comes first. */
+static const struct lq_broker_settings *
+find_owner_section(const struct lq_config *config, const char *file)
+{
+    const struct lq_broker_settings *const lists[] = {&config->broker,
+                                                      config->other_brokers};
+    const struct lq_broker_settings *found = NULL;
+
+    for (size_t i = 0; i < LQ_COUNT_OF(lists); ++i) {
+        for (const struct lq_broker_settings *at = lists[i]; at;
+             at = at->next) {
+            if (at->place.file != file || !at->owner) {
+                continue;
+            }
+            if (at->environment &&
+                lq_str_equal_or_null(at->environment, config->environment)) {
+                return at;
+            }
+            found = found && !found->environment ? found : at;
+        }
+    }
+    return found;
+}
+
+/* The key that an earlier INI file has; NULL if it has none or has `name`. */
+static const struct lq_named_owner *
+other_key(const struct lq_config *config, const char *file, const char *name)
+{
+    const struct lq_named_owner *found = NULL;
+
+    for (const struct lq_named_owner *at = config->owners; at; at = at->next) {
+        if (at->is_key && lq_str_equal(at->name, name)) {
+            return NULL;
+        }
+        found = at->place.file == file ? at : found;
+    }
+    return found;
+}
+
+void lq_config_note_ini_owner(struct lq_config *config, const char *file,
+                              struct lq_diags *diags)
+{
+    struct lq_arena *const arena = diags->arena;
+    const struct lq_broker_settings *const own =
+        find_owner_section(config, file);
+    const struct lq_named_owner *other = NULL;
+
+    for (const struct lq_broker_settings *at = config->other_brokers;
+         at && at->place.file == file; at = at->next) {
+        const struct lq_broker_settings *const first =
+            at->environment ? lq_environment_find(config, at->environment)
+                            : &config->broker;
+        const struct lq_named_owner *const key =
+            own ? other_key(config, first->place.file, own->owner) : NULL;
+
+        other = key ? key : other;
+        if (!key) {
+            lq_error(diags, &at->place, "%s is already defined at %s",
+                     lq_broker_label(arena, at),
+                     lq_place_text(arena, &first->place));
+        }
+    }
+    if (!own) {
         return;
     }
-    while (*end) {
-        end = &(*end)->next;
+    const struct lq_place place = {.file = file,
+                                   .line = own->lines[LQ_BROKER_KEY_owner]};
+
+    if (other && !config->allows_owners) {
+        lq_error(diags, &place,
+                 "%s 'owner' is '%s', but %s names '%s': " ONE_OWNER,
+                 lq_broker_label(arena, own), own->owner,
+                 lq_place_text(arena, &other->place), other->name);
     }
-    *end = lq_alloc(arena, sizeof(**end));
-    if (*end) {
-        (*end)->place =
-            (struct lq_place){.file = document->file, .line = scan.line};
-        (*end)->name =
-            lq_json_scan_next(&scan) ? read_name(&scan, arena) : NULL;
-    }
+    add_owner(config, (struct lq_named_owner){own->owner, true, place, NULL},
+              arena);
 }
 
 struct lq_place lq_member_place(const struct lq_json_source *source,
@@ -124,7 +215,7 @@ static const struct lq_named_owner *first_valid(const struct lq_config *config)
 {
     const struct lq_named_owner *at = config->owners;
 
-    while (at && !at->name) {
+    while (at && (!at->name || at->is_key)) {
         at = at->next;
     }
     return at;
@@ -134,7 +225,17 @@ const char *lq_config_owner(const struct lq_config *config)
 {
     const struct lq_named_owner *const first = first_valid(config);
 
-    return first ? first->name : NULL;
+    return first && !lq_config_has_owners(config) ? first->name : NULL;
+}
+
+bool lq_config_has_owners(const struct lq_config *config)
+{
+    const struct lq_named_owner *at = config->owners;
+
+    while (at && lq_str_equal_or_null(at->name, config->owners->name)) {
+        at = at->next;
+    }
+    return at && config->allows_owners;
 }
 
 void lq_config_check_owners(const struct lq_config *config, bool overridden,
@@ -147,10 +248,11 @@ void lq_config_check_owners(const struct lq_config *config, bool overridden,
             lq_error(diags, &at->place,
                      "'" LQ_OWNER_MEMBER
                      "' must be a string of " LQ_OWNER_RULE);
-        } else if (!overridden && !lq_str_equal(at->name, first->name)) {
+        } else if (!at->is_key && !overridden && !config->allows_owners &&
+                   !lq_str_equal(at->name, first->name)) {
             lq_error(diags, &at->place,
-                     "'" LQ_OWNER_MEMBER "' is '%s', but %s names '%s': use "
-                     "the files of one owner at a time",
+                     "'" LQ_OWNER_MEMBER
+                     "' is '%s', but %s names '%s': " ONE_OWNER,
                      at->name, lq_place_text(diags->arena, &first->place),
                      first->name);
         }

@@ -137,6 +137,22 @@ static void read_key(const struct lq_broker_settings *broker,
     }
 }
 
+/* Reads a list of sections. Those of other environments are only checked. */
+static void read_keys(const struct lq_broker_settings *sections,
+                      const char *environment, struct lq_diags *diags,
+                      struct lq_array *out)
+{
+    struct lq_array unused = {.item_size = sizeof(struct lq_removal)};
+
+    for (const struct lq_broker_settings *at = sections; at; at = at->next) {
+        const bool counts = !at->environment ||
+                            lq_str_equal_or_null(at->environment, environment);
+
+        read_key(at, LQ_RETIRE, diags, counts ? out : &unused);
+        read_key(at, LQ_FORGET, diags, counts ? out : &unused);
+    }
+}
+
 const struct lq_removals *lq_config_removals(const struct lq_config *config,
                                              const char *from_vhost,
                                              struct lq_diags *diags)
@@ -144,12 +160,14 @@ const struct lq_removals *lq_config_removals(const struct lq_config *config,
     struct lq_arena *const arena = diags->arena;
     const struct lq_entry *const entry = config->entries.items;
     struct lq_array all = {.item_size = sizeof(struct lq_removal)};
-    struct lq_array unused = all; /* of other environments */
     struct lq_removals out = {
         all,
         {.arena = arena},
         config->definitions.count > 0 ||
-            (entry ? entry->place.path != NULL : config->has_queue_list)};
+            (entry ? entry->place.path != NULL : config->has_queue_list),
+        lq_config_has_owners(config)};
+    const struct lq_broker_settings *const brokers[] = {&config->broker,
+                                                        config->other_brokers};
 
     for (size_t i = 0; i < config->removals.count; ++i) {
         lq_array_add(&all, lq_array_at(&config->removals, i), arena);
@@ -164,14 +182,8 @@ const struct lq_removals *lq_config_removals(const struct lq_config *config,
             lq_removals_read_json(file, diags, &all);
         }
     }
-    for (const struct lq_broker_settings *at = &config->broker; at;
-         at = at->next) {
-        const bool counts =
-            !at->environment ||
-            lq_str_equal_or_null(at->environment, config->environment);
-
-        read_key(at, LQ_RETIRE, diags, counts ? &all : &unused);
-        read_key(at, LQ_FORGET, diags, counts ? &all : &unused);
+    for (size_t i = 0; i < LQ_COUNT_OF(brokers); ++i) {
+        read_keys(brokers[i], config->environment, diags, &all);
     }
     for (size_t i = 0; i < all.count; ++i) {
         struct lq_removal *const at = lq_array_at(&all, i);
@@ -200,7 +212,9 @@ static void refuse(const struct lq_topology *plan, enum lq_removal_kind kind,
     const struct lq_removal *const at =
         name ? lq_removal_of(plan, kind, plan->vhost, name) : NULL;
 
-    if (at) {
+    /* an owner forgets what another takes over */
+    if (at && !(plan->removals->has_owners && kind == LQ_FORGET && place &&
+                place->file != at->place.file)) {
         lq_error(diags, &at->place,
                  "'%s' has '%s', but %s %s '%s': remove one of them%s", at->key,
                  name, place ? lq_place_text(diags->arena, place) : "the input",

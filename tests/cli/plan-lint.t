@@ -1,0 +1,96 @@
+#!/bin/bash
+#
+# plan, apply and sync show the errors of lint, and `plan --fail-on` fails as lint does.
+
+# shellcheck source=tests/lib/tap.sh
+. "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+
+reserve_port
+nowhere=(--url "amqp://$closed" --management-url "http://$closed")
+
+# write LINE...: the entry "billing" at line 10, and then these lines.
+write() {
+    printf '%s\n' '[defaults]' 'exchange_name = orders' 'retry_attempts = 1' \
+        retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 9999999' \
+        '[queue:billing]' 'routing_key = created' "$@" >lilyq.ini
+}
+
+write '[queue:mail]' 'routing_key = created'
+"$lilyq" plan -q >quiet.json 2>quiet.err
+is "$(<quiet.err)" '' 'a quiet plan shows no error that it does not fail for'
+finding=$("$lilyq" lint -q | grep -A1 'error: LQ003')
+like "$finding" '^lilyq.ini:13: error: LQ003 .*routing key of its own' 'lint finds a shared key'
+
+run "$lilyq" plan
+exits 0 'plan passes the file'
+has "$err" "$finding" 'but shows the finding with its line and remedy'
+hasnt "$err" LQ001 'and no warning of lint'
+same "$out_file" quiet.json 'the plan is the same'
+for command in apply 'sync --yes'; do
+    # shellcheck disable=SC2086 # a command and its option
+    run "$lilyq" $command "${nowhere[@]}"
+    is "$status $(grep -c LQ003 "$err_file")" '1 1' "$command shows it once, and goes on to connect"
+done
+
+run "$lilyq" plan --fail-on error
+exits 3 '--fail-on error fails for it'
+same "$out_file" quiet.json 'and still prints the plan'
+is "$(grep -c LQ003 "$err_file")" 1 'with the finding once'
+run "$lilyq" plan -q --fail-on error
+has "$status $err" "3 $finding" 'even if it is quiet'
+
+printf '[queue:other]\nrouting_key = other\n' >>lilyq.ini
+run "$lilyq" plan --only other --fail-on error
+is "$status$err" 0 '--only leaves out the findings of other entries'
+echo '{"queues": [{"name": "plain"}], "exchanges": []}' >plain.json
+run "$lilyq" plan --only mail lilyq.ini plain.json
+has "$status $err" "0 $finding" 'entries are checked beside definitions too'
+
+write '[queue:mail]' 'routing_key = created # lilyq:ignore LQ003 both tolerate copies'
+run "$lilyq" plan --fail-on error
+is "$status$err" 0 'an ignore comment counts'
+
+write '[queue:mail]' 'routing_key = mail.*'
+run "$lilyq" plan --fail-on error
+is "$status $(grep -c 'mail\.\*' "$err_file")" '3 1' 'a wildcard fails, and is shown once'
+write '[queue:amq.mail]' 'routing_key = mail'
+run "$lilyq" plan --fail-on error
+has "$status $err" '3 lilyq.ini:12: error: LQ017' 'a name that no broker accepts fails'
+
+# queue ARGUMENTS: a definitions file.
+queue() {
+    echo "{\"exchanges\": [], \"bindings\": [], \"queues\": [{\"name\": \"q\", \"arguments\": {$1}}]}"
+}
+queue '"x-dead-letter-exchange": "nowhere"' >lost.json
+queue '"x-queue-type": "quorum", "x-queue-mode": "lazy"' >refused.json
+queue '"x-queue-version": 1' >former.json
+write && mv lilyq.ini classic.ini
+write 'queue_type = quorum' && cp lilyq.ini quorum.ini
+write 'queue_type = quorum' '[broker]' 'policies = yes' 'broker_version = 4.2' && mv lilyq.ini policies.ini
+
+# The exit statuses for error, warning and note.
+while read -r expected arguments; do
+    for command in lint plan; do
+        statuses=
+        for severity in error warning note; do
+            # shellcheck disable=SC2086 # a file and its options
+            run "$lilyq" "$command" --fail-on "$severity" $arguments
+            statuses+=$status
+        done
+        is "$statuses" "$expected" "$command --fail-on, for $arguments"
+    done
+done <<'END'
+000 plain.json
+333 lost.json
+333 refused.json
+003 former.json
+333 former.json --broker-version 4.3
+033 classic.ini
+033 quorum.ini
+003 policies.ini
+END
+
+run "$lilyq" plan lost.json
+is "$status$err" 0 'without the option, definitions are not linted'
+
+done_testing

@@ -1,0 +1,82 @@
+#!/bin/bash
+#
+# A directory whose files name different owners: plan and lint check it, and the
+# other commands say how to run them for each owner.
+
+# shellcheck source=tests/lib/tap.sh
+. "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+
+reserve_port
+export LILYQ_URL=amqp://$closed LILYQ_MANAGEMENT_URL=http://$closed
+
+# entries OWNER [LINE...]: a file whose [broker] has these lines.
+entries() {
+    "$lilyq" init --owner "$1" | sed "s/orders/$1/"
+    printf '%s\n' "${@:2}"
+}
+
+# definitions OWNER QUEUE
+definitions() {
+    echo "{\"lilyq_owner\": \"$1\", \"exchanges\": [], \"queues\": [{\"name\": \"$2\"}]}"
+}
+
+mkdir ini json mixed
+entries mail >ini/a.ini
+entries shop >'ini/b c.ini'
+definitions mail one >json/a.json
+definitions shop two >json/b.json
+definitions mail three >json/c.json
+cp ini/a.ini json/b.json mixed
+
+for directory in ini json mixed; do
+    run "$lilyq" plan --fail-on error -o definitions --vhost / "$directory"
+    is "$status$err" 0 "plan takes the directory $directory"
+    is "$(jq '.lilyq_owner' "$out_file")" null 'and gives the plan no owner'
+    run "$lilyq" lint "$directory"
+    exits 0 'lint takes it too'
+    for command in apply diff 'sync --yes'; do
+        # shellcheck disable=SC2086 # a command and its option
+        run "$lilyq" $command "$directory"
+        like "$status $err" "^2 .*one owner at a time.*for owner 'shop': lilyq $command .?$directory/b" \
+            "$command refuses it, and names the command for each owner"
+    done
+done
+
+run "$lilyq" sync --dry-run --owns-vhost json
+has "$err" $'\'mail\': lilyq sync --dry-run json/a.json json/c.json\n' \
+    'the files of an owner share a command, without the options that speak of all files'
+run "$lilyq" apply ini
+eval "words=($(sed -n "s/.*for owner 'shop': lilyq //p" "$err_file"))"
+# shellcheck disable=SC2154 # set by eval
+run "$lilyq" "${words[@]}"
+like "$status $err" '^1 .*nothing written' 'such a command gets as far as the broker'
+run "$lilyq" diff --against ini ini/a.ini
+exits 2 'an earlier plan has one owner too'
+
+entries shop | sed 's/^exchange_name.*/exchange_name = mail/; s/^routing_key.*/routing_key = mail.created/' >shared.ini
+run "$lilyq" plan --fail-on error ini/a.ini shared.ini
+like "$status $err" '^3 .*LQ003' 'a routing key that two owners share is found'
+
+entries shop 'forget = mail.created' >former.ini
+run "$lilyq" plan former.ini ini/a.ini
+is "$status$err" 0 'an owner may forget what another declares'
+entries shop 'retire = a b' >wrong.ini
+run "$lilyq" plan ini/a.ini wrong.ini
+like "$status $err" "^2 wrong.ini:.*'retire' must be" 'the [broker] of each file is checked'
+
+entries mail | sed 's/mail\./news./' >same.ini
+run "$lilyq" plan ini/a.ini same.ini
+like "$status $err" '^2 same.ini:.*.broker. is already defined' 'one owner has one [broker]'
+entries shop '[broker]' >twice.ini
+run "$lilyq" plan ini/a.ini twice.ini
+like "$status $err" '^2 twice.ini:.*already defined at twice.ini' 'and so has one file'
+
+unset LILYQ_URL
+entries shop 'vhost = shop' 'policies = yes' >elsewhere.ini
+run "$lilyq" lint ini/a.ini elsewhere.ini
+like "$status $err" "^0 .*'policies' differs from that of another owner, so it is not used" \
+    'a key on which the files differ counts for none'
+run "$lilyq" plan -o definitions ini/a.ini elsewhere.ini
+like "$status $err" "^2 .*'vhost' differs" 'and no virtual host is guessed'
+
+done_testing
