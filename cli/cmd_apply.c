@@ -333,10 +333,52 @@ static void report_limits(const struct invocation *invocation,
     report_detail(invocation, "%s", text);
 }
 
+static bool advises_migrate(const struct invocation *invocation)
+{
+    const struct lilyq_command *advised = NULL;
+
+    for (size_t at = 0; (advised = lilyq_command_at(invocation->run, at));
+         ++at) {
+        if (lq_str_equal(advised->name, "migrate")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * Prints the commands that end the conflicts. Sync also deletes what is left
+ * over, which apply has not read, so only a diff can find its options.
+ */
+static void advise(struct invocation *invocation, const struct target *target,
+                   const struct lilyq_policy_options *policies)
+{
+    const struct lilyq_source source = {.connection = &target->connection,
+                                        .policies = policies};
+    struct lilyq_drift drift;
+    bool owns = false;
+
+    if (advises_migrate(invocation) && !invocation->reporter.quiet) {
+        const bool is_compared =
+            input_answer(invocation, "owns_vhost", &owns) == EXIT_DONE &&
+            option_set(invocation, LILYQ_OPTION_OWNS_VHOST, owns) ==
+                EXIT_DONE &&
+            lilyq_diff(invocation->run, &source, watch_begin(invocation),
+                       &drift) == LILYQ_OK;
+
+        watch_end(invocation);
+        if (!is_compared) {
+            return;
+        }
+    }
+    remedy_report_commands(invocation, false);
+}
+
 /* Shows how an apply ended, and returns the exit code. */
 static enum exit_code finish(struct invocation *invocation,
                              const struct lilyq_policy_options *policies,
-                             enum lilyq_apply_mode mode, const char *target,
+                             enum lilyq_apply_mode mode,
+                             const struct target *target,
                              const struct lilyq_report *report)
 {
     const struct lilyq_counts *const set = &report->policies;
@@ -349,9 +391,10 @@ static enum exit_code finish(struct invocation *invocation,
         !is_untouched(&report->policies)) {
         printed = print_report(invocation);
     }
-    code = conclude(invocation, report, mode, target);
+    code =
+        conclude(invocation, report, mode, where(invocation, target, report));
     input_tell_left_out(invocation, "applied");
-    remedy_report_commands(invocation, false);
+    advise(invocation, target, policies);
     /* what to know about the policies, if any were set or would be */
     if (policies && !definitions_only(invocation) &&
         (report->ending == LILYQ_APPLIED ||
@@ -374,7 +417,6 @@ static enum exit_code apply_plan(struct invocation *invocation,
         .fail_when_blocked = option_text(invocation, &fail_option) != NULL,
     };
     struct target target;
-    const char *name = NULL;
     /* a dry run of definitions may count messages over AMQP */
     enum exit_code code =
         mode_of(invocation) == LILYQ_DRY_RUN && !definitions_file(invocation)
@@ -398,16 +440,15 @@ static enum exit_code apply_plan(struct invocation *invocation,
             return input_outcome(invocation, status);
         }
         input_show_problems(invocation);
-        name = where(invocation, &target, &report);
         if (!asks || report.ending != LILYQ_ENDED_DRY ||
             all_fresh(invocation, &report) + report.bindings.unverified == 0) {
-            return finish(invocation, policies, wanted.mode, name, &report);
+            return finish(invocation, policies, wanted.mode, &target, &report);
         }
         report_paragraph(invocation, "This %s on %s.",
                          all_fresh(invocation, &report) > 0
                              ? achieved(invocation, &report, LILYQ_DRY_RUN)
                              : "would only bind again what AMQP does not show",
-                         name);
+                         where(invocation, &target, &report));
         if (!interrupt_or_yes("continue")) {
             report_error(invocation, "cancelled, nothing written");
             return EXIT_CONFLICT;
@@ -522,7 +563,7 @@ static enum exit_code run_command(struct invocation *invocation)
 const struct command cmd_apply = {
     .name = "apply",
     .synopsis = "[PLAN] [FILE...]",
-    .summary = "declare the topology on a broker",
+    .summary = "declare on a broker what is missing",
     .about =
         "Declares what 'lilyq plan' prints on a RabbitMQ broker, and reports "
         "the outcome. It never deletes or changes what is declared, and leaves "

@@ -8,5 +8,6 @@ const struct command cmd_dlq = {
              "lilyq-dlq(1).",
     .examples = "  lilyq dlq list\n"
                 "  lilyq dlq show orders.created\n",
+    .heading = "Operate",
     .operands = OPERAND_VERB,
 };

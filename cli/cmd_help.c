@@ -198,8 +198,9 @@ static void print_overview(struct output *output, struct lq_arena *arena,
     output_text(output, "usage: lilyq COMMAND [OPTIONS] [FILE...]\n");
     if (is_short) {
         print_commands(output, NULL, "");
-        output_text(output, "The cycle is plan, diff, sync. For an example: "
-                            "lilyq COMMAND -h\n");
+        output_text(output,
+                    "Use plan, apply and diff; to replace or remove, sync. "
+                    "Examples: lilyq COMMAND -h\n");
         return;
     }
     output_text(
@@ -208,14 +209,14 @@ static void print_overview(struct output *output, struct lq_arena *arena,
         "Keeps a RabbitMQ topology as a file describes it: queue entries in "
         "lilyq.ini\n"
         "(start with init), or RabbitMQ's definitions.json (start with export)."
-        "\nThe cycle is plan, diff, sync. The parts of sync are migrate, apply "
-        "and prune.\n");
+        "\nUse plan in CI, apply in a deployment, and diff to find drift. Use "
+        "sync when\nsomething must be replaced or removed.\n");
     print_commands(output, NULL, "\n");
     output_text(
         output,
         "\n"
         "Which file a command takes:\n"
-        "  entries or definitions   plan, diff, sync, lint, migrate, apply, "
+        "  entries or definitions   plan, apply, diff, sync, lint, migrate, "
         "prune\n"
         "  only entries             explain, rehearse, policies, permissions, "
         "alerts\n"

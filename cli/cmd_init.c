@@ -13,10 +13,9 @@ static const struct option_row *const options[] = {&option_printed_owner,
 
 /* Plans the same topology as the file of --full. */
 static const char short_file[] =
-    "# 'lilyq plan -o tree' checks this file, 'lilyq diff' finds where a "
-    "broker\n"
-    "# differs, and 'lilyq sync' makes it match. All keys: 'lilyq init "
-    "--full'.\n"
+    "# 'lilyq plan --fail-on error' checks this file in CI, 'lilyq apply' "
+    "deploys it,\n"
+    "# and 'lilyq diff' finds drift. All keys: 'lilyq init --full'.\n"
     "\n"
     "# A classic queue loses the retries that return while it is full. If it "
     "may\n"
@@ -134,9 +133,12 @@ static enum exit_code run_command(struct invocation *invocation)
     output_text(output,
                 "# lilyq.ini: queue entries, see lilyq.ini(5)\n"
                 "#\n"
-                "#   lilyq plan -o tree   checks this file, without a broker\n"
-                "#   lilyq diff           finds where a broker differs\n"
-                "#   lilyq sync           makes the broker match\n"
+                "#   lilyq plan --fail-on error   checks this file, without a "
+                "broker\n"
+                "#   lilyq apply                  declares what is missing\n"
+                "#   lilyq diff                   finds where a broker "
+                "differs\n"
+                "#   lilyq sync                   also replaces and removes\n"
                 "#\n");
     output_wrapped(output, "# ", "# ",
                    "Lines that start with '#' or ';' are comments. A key "
@@ -163,9 +165,9 @@ const struct command cmd_init = {
     .about = "Prints a short configuration with one queue entry. With --full, "
              "the file lists and explains every key.",
     .examples = "  lilyq init --owner shop > lilyq.ini\n"
-                "  lilyq plan -o tree\n"
-                "  lilyq diff\n"
-                "  lilyq sync\n",
+                "  lilyq plan -o tree --fail-on error\n"
+                "  lilyq apply\n"
+                "  lilyq diff\n",
     .common = {"owner", "full"},
     .heading = "Get started",
     .options = {options},

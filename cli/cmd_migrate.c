@@ -180,7 +180,6 @@ const struct command cmd_migrate = {
                 "  lilyq migrate --only orders.created\n"
                 "  lilyq migrate definitions.json\n",
     .common = {"dry-run", "only", "url", "management-url"},
-    .heading = "Change and operate",
     .operands = OPERAND_FILES,
     .options = {steps_options, options, owner_deploy_options,
                 from_vhost_options, policy_name_options, policy_dlq_options,

@@ -173,11 +173,11 @@ static const struct option_group groups[] = {
 const struct command cmd_sync = {
     .name = "sync",
     .synopsis = "[FILE...]",
-    .summary = "make the broker match the file, after one review",
+    .summary = "also replace and remove, until the broker matches the file",
     .about =
         "Lists everything that it will create, change, replace and delete, and "
-        "asks once. It then does what 'lilyq migrate', 'lilyq apply' and "
-        "'lilyq prune' would do, and compares again: exit 0 means in sync. A "
+        "asks once. It then makes these changes, and compares again: exit 0 "
+        "means in sync. A "
         "replaced queue keeps its messages; stop its consumers first, or use "
         "--live. If any "
         "part would be refused, nothing is written.\n"

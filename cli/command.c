@@ -5,13 +5,13 @@
 #include <string.h>
 
 const struct command *const commands[COMMAND_COUNT] = {
-    &cmd_plan,       &cmd_diff,       &cmd_sync,        &cmd_lint,
-    &cmd_explain,    &cmd_rehearse,   &cmd_migrate,     &cmd_apply,
-    &cmd_prune,      &cmd_dlq,        &cmd_dlq_list,    &cmd_dlq_show,
-    &cmd_dlq_export, &cmd_dlq_replay, &cmd_dlq_discard, &cmd_dlq_restore,
-    &cmd_dlq_verify, &cmd_mcp,        &cmd_policies,    &cmd_permissions,
-    &cmd_alerts,     &cmd_init,       &cmd_import,      &cmd_export,
-    &cmd_keys,       &cmd_completion, &cmd_help,
+    &cmd_plan,        &cmd_apply,       &cmd_diff,       &cmd_sync,
+    &cmd_lint,        &cmd_explain,     &cmd_rehearse,   &cmd_dlq,
+    &cmd_dlq_list,    &cmd_dlq_show,    &cmd_dlq_export, &cmd_dlq_replay,
+    &cmd_dlq_discard, &cmd_dlq_restore, &cmd_dlq_verify, &cmd_mcp,
+    &cmd_migrate,     &cmd_prune,       &cmd_policies,   &cmd_permissions,
+    &cmd_alerts,      &cmd_init,        &cmd_import,     &cmd_export,
+    &cmd_keys,        &cmd_completion,  &cmd_help,
 };
 
 const char *command_verb(const struct command *command,

@@ -261,6 +261,11 @@ void remedy_report_commands(const struct invocation *invocation, bool lacks_api)
         if (lq_str_equal(advised->name, "prune")) {
             continue;
         }
+        /* a retired queue has nothing to do with the conflicts of an apply */
+        if (invocation->command == &cmd_apply &&
+            lq_has_prefix(advised->name, "dlq ")) {
+            continue;
+        }
         for (size_t i = 0; i < given->count; ++i) {
             if (is_passed_on(invocation, &given->values[i], advised)) {
                 add_option(&line, &given->values[i]);

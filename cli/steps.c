@@ -165,11 +165,12 @@ static void report_rest(const struct invocation *invocation,
             lq_counted(invocation->arena, (size_t)report->doubled, "message"));
     }
     if (report->extras > 0) {
-        report_note(invocation,
-                    "%s left by former plans: 'lilyq prune' deletes %s, "
-                    "bindings of main queues only with '--against'",
-                    lq_counted(invocation->arena, report->extras, "resource"),
-                    lq_it_or_them(report->extras));
+        report_note(
+            invocation,
+            "%s left by former plans: 'lilyq sync' deletes %s, "
+            "bindings of main queues only with an owner or '--against FILE'",
+            lq_counted(invocation->arena, report->extras, "resource"),
+            lq_it_or_them(report->extras));
     }
 }
 

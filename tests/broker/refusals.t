@@ -27,7 +27,7 @@ like "$err" "queue 'q': x-[a-z-]+ is [^;]* there, plan says [^;]*; a queue canno
     'names a queue with other arguments'
 has "$err" "queue 'q.dlq.v2': durable is false there, plan says true" \
     'names a queue with other flags'
-has "$err" "queue 'q.retry.v2.1000ms': x-message-ttl is 999 there, plan says 1000; a queue cannot be changed in place: change the file to match, or replace the queue with 'lilyq migrate', which keeps its messages" \
+has "$err" "queue 'q.retry.v2.1000ms': x-message-ttl is 999 there, plan says 1000; a queue cannot be changed in place: change the file to match, or replace the queue with 'lilyq sync', which keeps its messages" \
     'gives both values'
 has "$err" 'nothing written' 'says that nothing was written'
 

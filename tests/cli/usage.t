@@ -15,7 +15,7 @@ is "$out" "lilyq $(sed -n 's/^#define LILYQ_VERSION "\(.*\)"/\1/p' \
 run "$lilyq"
 exits 2 'needs a command'
 is "$out" '' 'prints nothing then'
-is "$err" "lilyq: no command given: plan, diff, sync, lint, explain, rehearse, migrate, apply, prune, dlq, mcp, policies, permissions, alerts, init, import, export, keys, completion or help; see 'lilyq help'" \
+is "$err" "lilyq: no command given: plan, apply, diff, sync, lint, explain, rehearse, dlq, mcp, migrate, prune, policies, permissions, alerts, init, import, export, keys, completion or help; see 'lilyq help'" \
     'and lists them'
 
 run "$lilyq" help
@@ -170,7 +170,7 @@ usage 'rejects an unknown letter among others' \
 usage 'rejects an unknown letter before the command' \
     "unknown option '-x', see 'lilyq --help'" -x plan
 usage 'says which command has an option' \
-    "'--url' is an option of 'diff', not of 'plan'" plan --url=x
+    "'--url' is an option of 'apply', not of 'plan'" plan --url=x
 usage 'says where an option of a command goes' \
     "'--output' comes after the command, as in 'lilyq plan --output'" \
     --output tree plan

@@ -30,7 +30,7 @@ write '.queues[0].name = "renamed" | .bindings = []'
 apply d.json "${managed[@]}"
 compare d.json
 exits 0 'the temporary queue of a queue that the file lacks is no drift'
-like "$err" "'a.lilyq-migrate'.*'lilyq migrate'.*with the file that has queue 'a'" \
+like "$err" "'a.lilyq-migrate'.*'lilyq sync'.*with the file that has queue 'a'" \
     'but is named, with the way out'
 run "$lilyq" migrate --url "$url" "${managed[@]}" --no-confirm before.json
 is "$status $(pika 'print(channel.basic_get("a")[2].decode())')" '0 kept' 'which brings the messages back'

@@ -82,7 +82,7 @@ exits 0 'sync leaves them alone'
 declare_queue work.lilyq-migrate '{"durable": true}'
 run "$lilyq" export --url "$url" "${managed[@]}"
 is "$out" "$(<first.json)" 'the temporary queue of a migration is left out'
-has "$err" "export again when 'lilyq migrate' has finished" 'with a warning'
+has "$err" "export again when its migration has finished" 'with a warning'
 
 if at_least 3.11; then
     api PUT "vhosts/$vhost" '{"default_queue_type": "quorum"}'

@@ -103,7 +103,7 @@ write '.queues += [{name: "by name", arguments: {"x-max-length": 5}}] |
     .bindings[0].routing_key = "us.#" | .policies[0].definition["max-length"] = 9'
 mv d.json "team's file.json"
 apply "team's file.json" "${managed[@]}"
-like "$status $err" "^4 .*lilyq migrate .*--publishers-stopped --policies" 'apply prints the command'
+like "$status $err" "^4 .*lilyq sync .*--publishers-stopped --yes" 'apply prints the command'
 is "$(grep -c "queue 'by name'" <<<"$out"$'\n'"$err")" 1 'and each conflict once'
 follow --owns-vhost "team's file.json"
 is "$status $failures" '0 ' 'the commands of diff end the drift, word for word'

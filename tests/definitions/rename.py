@@ -240,7 +240,7 @@ def moves_a_policy_to_the_new_name(test):
 def replaces_a_new_queue_that_differs_first(test):
     begin(test, 3)
     run(test, renamed(), "apply")
-    assert "migrate without '--rename' first" in refused(test, renamed(max_length=9))
+    assert "deploy without '--rename' first" in refused(test, renamed(max_length=9))
     run(test, renamed(max_length=9), "migrate")
     run(test, renamed(max_length=9), "migrate", *RENAME)
     assert test.take("work") == [0, 1, 2]

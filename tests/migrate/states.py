@@ -374,7 +374,7 @@ def prunes_the_temporary_queue_of_a_former_bucket(test):
         "x-dead-letter-routing-key": "jobs"})
     test.vhost.channel.queue_bind(temporary, "shop.retry.v2", "jobs.retry.3000ms")
     test.fill(range(3), "shop.retry.v2", "jobs.retry.3000ms")
-    assert "'lilyq prune'" in test.run(entry(**SLOW_RETRY), "migrate").stderr
+    assert "'lilyq sync'" in test.run(entry(**SLOW_RETRY), "migrate").stderr
     test.run(entry(**SLOW_RETRY), "prune", "--expect", "1")
     test.assert_in_service()
     assert test.take() == [0, 1, 2]

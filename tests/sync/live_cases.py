@@ -482,6 +482,19 @@ def refuses_a_former_policy_for_the_new_queue(test):
         assert "needs its former policy" in writes_nothing(test, after, *LIVE)
 
 
+def offers_a_policy_only_where_it_takes_effect(test):
+    def offers(**arguments):
+        said = warnings_of(test, typed("classic", **arguments))
+        assert "as before is refused (406)" in said, said
+        return "by a policy" in said
+
+    deploy(test, typed("classic", max_length=100))
+    with listed(test, Worker(test)):
+        assert offers(max_length=50) and offers(max_length=100, message_ttl=86400000)
+        assert not offers(max_length=200) and not offers()
+        assert not offers(max_length=200, message_ttl=86400000)
+
+
 def refuses_a_rename(test):
     deploy(test, typed("classic"))
     with listed(test, Worker(test)):
@@ -550,6 +563,7 @@ CASES = [
     (refuses_a_shorter_ttl_behind_a_backlog,),
     (checks_an_exclusive_consumer,),
     (takes_an_event_in_work_for_no_backlog,),
+    (offers_a_policy_only_where_it_takes_effect,),
     (refuses_a_rename,),
     (refuses_a_user_who_may_not_close,),
     (keeps_the_queue_of_a_consumer_that_cannot_be_closed,),

@@ -488,7 +488,7 @@ static void warn(const struct lq_cluster *cluster,
                    lq_partition_advice(&cluster->partition, diags->arena));
     } else if (first) {
         lq_warning(diags, NULL,
-                   "%s; 'lilyq migrate' and 'lilyq prune' need it back",
+                   "%s; replacing or deleting a queue needs it back",
                    lq_offline_text(cluster, first, count, diags->arena));
     } else if (lq_cluster_lacks(cluster)) {
         lq_warning(diags, NULL,

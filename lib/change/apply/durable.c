@@ -65,7 +65,7 @@ enum lq_status lq_job_await_durable(struct lq_job *job, uint64_t declared_at)
         lq_error(
             job->stages.diags, NULL,
             "the broker may not have saved the new quorum queues: check with "
-            "'lilyq diff --management-url' that they have a leader");
+            "'lilyq diff' and the management API that they have a leader");
     }
     return status;
 }

@@ -54,9 +54,14 @@ static void add_conflict(struct taking *taking,
     }
     *outcome = (struct lq_outcome){.result = LQ_CONFLICT, .text = text};
     taking->job->conflict = true;
-    /* no advice about arguments helps while the queue is exclusive */
+    /*
+     * No advice about arguments helps while the queue is exclusive, and that on
+     * the type of an exchange names the bindings that would stop matching.
+     */
     if (!taking->conflict ||
-        !lq_str_equal(taking->conflict->field, "exclusive")) {
+        !(lq_str_equal(taking->conflict->field, "exclusive") ||
+          (finding->resource == LQ_EXCHANGE &&
+           lq_str_equal(taking->conflict->field, "type")))) {
         taking->conflict = finding;
     }
 }
@@ -344,7 +349,7 @@ static void warn_former_names(const struct lq_job *job)
             lq_warning(
                 job->stages.diags, queue->place,
                 "queue '%s' keeps its messages and bindings, as apply does not "
-                "rename it to '%s': use 'lilyq sync' or 'lilyq migrate'",
+                "rename it to '%s': use 'lilyq sync'",
                 queue->renamed_from, queue->name);
         }
     }

@@ -629,7 +629,7 @@ static void check_outage(const struct lq_flows *flows,
         lq_error(diags, queue->place,
                  "queue '%s' would expire after %" PRIu64
                  " ms, before consumers are back: raise its expiry, "
-                 "or migrate when the delay queues and this queue are "
+                 "or deploy when the delay queues and this queue are "
                  "empty",
                  demand->name, expires);
     }
@@ -662,7 +662,7 @@ static void check_ttl(const struct lq_flows *flows, const struct demand *demand,
         lq_error(diags, queue->place,
                  "queue '%s' holds %s, which its TTL of %" PRIu64
                  " ms would expire before consumers are back: stop its "
-                 "publishers and consume them first, or migrate without "
+                 "publishers and consume them first, or deploy without "
                  "the TTL and set message-ttl by a policy afterwards",
                  demand->name, messages, ttl);
     } else {

@@ -144,7 +144,7 @@ static void check_retention(const struct checker *checker,
             ttl.source == LQ_SET_BY_OPERATOR_POLICY ? "operator " : "",
             ttl.policy->name, ttl.value->text, after->planned->name,
             lq_has_prefix(ttl.policy->name, LQ_OWN_POLICY_PREFIX)
-                ? "migrate without '--dlq-retention', and set that "
+                ? "deploy without '--dlq-retention', and set that "
                   "afterwards with 'lilyq apply'"
                 : "exclude that queue from the pattern");
     }
@@ -261,7 +261,7 @@ static void warn_of_kept_policies(const struct checker *checker)
             lq_warning(
                 checker->diags, NULL,
                 "policy '%s' stays, and outranks the file's policies for %s "
-                "still to be migrated; a later 'lilyq migrate' deletes it%s",
+                "still to be migrated; a later 'lilyq sync' deletes it%s",
                 uses[i]->policy,
                 lq_counted(checker->diags->arena, uses[i]->count, "queue"),
                 checker->about->lacks_tag

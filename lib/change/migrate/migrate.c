@@ -133,13 +133,12 @@ static void warn_if_unfinished(const struct lq_migration *migration,
         }
     }
     if (unfinished) {
-        lq_warning(
-            diags, NULL,
-            "an earlier migration is unfinished, and messages may be in "
-            "queues named '*" LQ_TEMPORARY_SUFFIX "'%s",
-            can_revert
-                ? ": 'lilyq migrate' with the former file moves them back"
-                : "");
+        lq_warning(diags, NULL,
+                   "an earlier migration is unfinished, and messages may be in "
+                   "queues named '*" LQ_TEMPORARY_SUFFIX "'%s",
+                   can_revert
+                       ? ": 'lilyq sync' with the former file moves them back"
+                       : "");
     }
 }
 

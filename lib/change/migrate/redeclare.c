@@ -14,10 +14,37 @@
 /* Nodes with relaxed checks accept it, which only a spare queue can show. */
 #define NORMALLY "normally "
 
-/* What the new queue compares and finds different, but for its type; or NULL.
+static bool is_limit(const struct lq_argument *argument)
+{
+    return (argument->type == LQ_INT64 || argument->type == LQ_INT32) &&
+           argument->number >= 0;
+}
+
+/*
+ * Whether a policy would give the former queue what the new one has for an
+ * argument. The argument wins over a policy, but of two limits the lower does.
+ * Entries state all that is in force, so there such a policy would be drift.
+ */
+static bool policy_would_do(const struct lq_replaced *item, const char *key)
+{
+    const struct lq_queue *const planned = item->planned[LQ_ORIGINAL];
+    const struct lq_argument *const wanted =
+        lq_argument_find(planned->arguments, planned->argument_count, key);
+    const struct lq_argument *const former = lq_argument_find(
+        item->restored->arguments, item->restored->argument_count, key);
+
+    return !planned->logical && lq_policy_can_set(key) && wanted &&
+           (!former || (is_limit(wanted) && is_limit(former) &&
+                        wanted->number < former->number));
+}
+
+/*
+ * What the new queue compares and finds different, but for its type; or NULL.
+ * With `beyond_policy`, only what no policy can set instead.
  */
 static const char *difference(const struct lq_session *session,
-                              const struct lq_replaced *item)
+                              const struct lq_replaced *item,
+                              bool beyond_policy)
 {
     struct lq_arena *const arena = session->diags->arena;
     const struct lq_queue *const sides[] = {item->planned[LQ_ORIGINAL],
@@ -34,6 +61,7 @@ static const char *difference(const struct lq_session *session,
 
             if (!lq_str_equal(own->key, "x-queue-type") &&
                 lq_queue_knows(session->version, type, own->key) &&
+                !(beyond_policy && policy_would_do(item, own->key)) &&
                 (!other ||
                  !lq_str_equal_or_null(lq_live_value_of(own, arena).text,
                                        lq_live_value_of(other, arena).text))) {
@@ -52,17 +80,17 @@ static const char *difference(const struct lq_session *session,
 static const char *verdict_on(const struct lq_session *session,
                               const struct lq_replaced *item)
 {
-    const char *const key = difference(session, item);
+    const char *const fixed = difference(session, item, true);
+    const char *const key = fixed ? fixed : difference(session, item, false);
     const char *const changed = lq_switched_by(item)->default_type;
     const bool quorum = lq_queue_is_quorum(item->planned[LQ_ORIGINAL]);
 
     if (key) {
         return lq_format(
             session->diags->arena,
-            lq_policy_can_set(key)
-                ? "is refused (406): start the new release first, or "
-                  "set %s by a policy"
-                : "is refused (406) for its %s: start the new release first",
+            !fixed ? "is refused (406): start the new release first, or "
+                     "set %s by a policy"
+                   : "is refused (406) for its %s: start the new release first",
             key);
     }
     if (quorum == lq_queue_is_quorum(item->restored)) {

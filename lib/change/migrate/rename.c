@@ -176,15 +176,16 @@ void lq_rename_check(const struct lq_migration_input *input,
                                                 LQ_TEMPORARY_SUFFIX))) {
         lq_error(diags, queue->place,
                  "queue '%s' must be replaced before it takes the "
-                 "messages of queue '%s': migrate without '%s' first",
+                 "messages of queue '%s': deploy without '%s' first",
                  queue->name, old_name,
                  queue->renamed_from ? "renamed_from" : "--rename");
     }
     if (lq_live_queue(input->live, lq_name_join(diags->arena, old_name,
                                                 LQ_TEMPORARY_SUFFIX))) {
-        lq_error(diags, queue->place,
-                 "a migration of queue '%s' is unfinished: migrate with "
-                 "the former file first",
-                 old_name);
+        lq_error(
+            diags, queue->place,
+            "a migration of queue '%s' is unfinished: run 'lilyq sync' with "
+            "the former file first",
+            old_name);
     }
 }

@@ -76,9 +76,9 @@ static void check_migrations(const struct pruner *pruner,
             (lq_live_queue(live, temporary) ||
              lq_live_bindings_to(live, temporary))) {
             lq_error(pruner->diags, NULL,
-                     "an earlier 'lilyq migrate' did not finish, and queue "
+                     "an earlier migration did not finish, and queue "
                      "'%s' may have messages: resume the migration first, "
-                     "with the same file",
+                     "with 'lilyq sync' and the same file",
                      temporary);
         }
     }
@@ -243,7 +243,7 @@ static enum lq_status check_plan(const struct pruner *pruner)
                                           : nouns[finding->resource],
                      finding->name, lq_finding_kind_name(kind),
                      about->plan->entries ? "'lilyq diff' says what to do first"
-                                          : "run 'lilyq migrate' first");
+                                          : "use 'lilyq sync'");
             break;
         }
     }

@@ -125,7 +125,7 @@ static void take_queues(const struct lq_live *live,
         } else if (lq_is_temporary(queue->name)) {
             lq_warning(diags, NULL,
                        "queue '%s' of vhost '%s' is left out: export again "
-                       "when 'lilyq migrate' has finished",
+                       "when its migration has finished",
                        queue->name, live->vhost);
         } else if (!lq_is_connection_queue(live, queue->name) &&
                    !lq_is_system_queue(live, queue->name)) {

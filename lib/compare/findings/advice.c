@@ -8,6 +8,7 @@
 #include "core/policy/exchange.h"
 #include "core/policy/replaceable.h"
 #include "core/policy/transition.h"
+#include "core/routing/topic.h"
 #include "core/state/planned.h"
 
 const char *lq_lost_bindings_text(const struct lq_topology *plan,
@@ -93,6 +94,70 @@ static void advise_on_queue(const struct lq_topology *plan,
     }
 }
 
+#define MOST_NAMED_BINDINGS 5
+
+/* "queue 'audit' with key 'order.#' and 2 more": what only wildcards match. */
+static const char *wildcard_bindings(const struct lq_live *live,
+                                     const char *exchange,
+                                     struct lq_arena *arena)
+{
+    const char *text = "";
+    size_t count = 0;
+
+    for (size_t i = 0; i < live->bindings.count; ++i) {
+        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
+
+        if (lq_str_equal(at->source, exchange) &&
+            lq_topic_keys(at->routing_key).is_pattern &&
+            ++count <= MOST_NAMED_BINDINGS) {
+            text = lq_joined(arena, text, ", ",
+                             lq_format(arena, "%s '%s' with key '%s'",
+                                       at->to_exchange ? "exchange" : "queue",
+                                       lq_shown(arena, at->destination),
+                                       lq_shown(arena, at->routing_key)));
+        }
+    }
+    return count > MOST_NAMED_BINDINGS
+               ? lq_format(arena, "%s and %zu more", text,
+                           count - MOST_NAMED_BINDINGS)
+               : text;
+}
+
+const char *lq_advice_on_type(const struct lq_finding *finding,
+                              const struct lq_live *live,
+                              struct lq_arena *arena)
+{
+    if (finding->resource != LQ_EXCHANGE ||
+        !lq_str_equal_or_null(finding->field, "type") ||
+        !lq_str_equal_or_null(finding->planned.text, "direct") ||
+        !finding->actual.text) {
+        return NULL;
+    }
+    const char *const former = finding->actual.text;
+    const struct lq_live_exchange *const seen =
+        live ? lq_live_exchange(live, finding->name) : NULL;
+    const char *stopped = lq_format(arena, "the bindings of this %s exchange",
+                                    lq_shown(arena, former));
+
+    if (lq_str_equal(former, "topic") && seen &&
+        lq_str_equal(seen->type, former) &&
+        lq_live_has(live, LQ_LIVE_HAS_BINDINGS)) {
+        stopped = wildcard_bindings(live, finding->name, arena);
+        if (!*stopped) {
+            return NULL;
+        }
+        stopped = lq_name_join(arena, "the wildcard bindings of ", stopped);
+    } else if (lq_str_equal(former, "topic")) {
+        stopped = "its wildcard bindings, which only the management API shows,";
+    }
+    return lq_format(arena,
+                     "a direct exchange matches only exact keys, so %s would "
+                     "stop matching: use another exchange in the file, or if "
+                     "that loss is meant, stop the publishers before sync "
+                     "replaces it",
+                     stopped);
+}
+
 static void advise_on_exchange(const struct lq_topology *plan,
                                const struct lq_policies *policies,
                                struct lq_finding *finding,
@@ -113,6 +178,8 @@ static void advise_on_exchange(const struct lq_topology *plan,
             "an exchange cannot be changed in place, and this one cannot be "
             "replaced, as it %s: change the file to match, or use a new name",
             obstacle);
+    } else if (!obstacle) {
+        finding->advice = lq_advice_on_type(finding, policies->live, arena);
     }
 }
 

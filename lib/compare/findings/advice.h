@@ -25,4 +25,12 @@ void lq_diff_advise(const struct lq_topology *plan, const struct lq_live *live,
 const char *lq_finding_planned_name(const struct lq_finding *finding,
                                     struct lq_arena *arena);
 
+/*
+ * The advice on an exchange that would become a direct one, if bindings would
+ * then stop matching; else NULL. `live` is NULL if no binding is known.
+ */
+const char *lq_advice_on_type(const struct lq_finding *finding,
+                              const struct lq_live *live,
+                              struct lq_arena *arena);
+
 #endif

@@ -1,3 +1,4 @@
+#include "compare/findings/advice.h"
 #include "compare/findings/answer.h"
 #include "compare/findings/finding.h"
 #include "core/base/text.h"
@@ -149,8 +150,12 @@ const char *lq_reason_text(const struct lq_request *request,
         finding.code = finding.resource == LQ_EXCHANGE
                            ? LQ_EXCHANGE_PROPERTY_DIFFERENT
                            : LQ_QUEUE_PROPERTY_DIFFERENT;
-        return lq_format(arena, "%s: %s; %s", what,
-                         lq_difference_text(&difference, arena),
+        finding.field = difference.field;
+        finding.planned = planned;
+        finding.actual.text = difference.there.value;
+        finding.advice = lq_advice_on_type(&finding, NULL, arena);
+        return lq_format(arena, "%s: %s; %s; sync needs '--management-url'",
+                         what, lq_difference_text(&difference, arena),
                          lq_finding_advice(&finding));
     }
     if (answer->code == FORBIDDEN &&

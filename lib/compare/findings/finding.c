@@ -96,7 +96,7 @@ static const char *advise_on_unseen_policy(const struct lq_finding *finding)
     "apply no longer checks the external resource; its owner decides whether " \
     "to delete it"
 
-#define REPLACE "'lilyq migrate', which keeps its messages"
+#define REPLACE "'lilyq sync', which keeps its messages"
 
 #define DIFFERENT                                                              \
     "a queue cannot be changed in place: change the file to match, or "        \
@@ -114,7 +114,7 @@ static const char *advise_on_unseen_policy(const struct lq_finding *finding)
 #define UPDATE "update with 'lilyq apply --policies'"
 #define REPLACE_EXCHANGE                                                       \
     "an exchange cannot be changed in place: change the file to match, or "    \
-    "stop its publishers and replace it with 'lilyq migrate "                  \
+    "stop its publishers and replace it with 'lilyq sync "                  \
     "--publishers-stopped', which keeps its bindings"
 #define BOUND                                                                  \
     "a binding needs it: add it to the file, or have its owner declare it"
@@ -144,7 +144,7 @@ static const char *const defined_advice[LQ_FINDING_CODE_COUNT] = {
     [LQ_QUEUE_SHADOWED] = NOT_AS_DEFINED,
     [LQ_EXCHANGE_ORPHANED] = LEFT,
     [LQ_QUEUE_ORPHANED] = LEFT,
-    [LQ_QUEUE_STAND_IN] = "it may hold messages: run 'lilyq migrate' again",
+    [LQ_QUEUE_STAND_IN] = "it may hold messages: finish the run with 'lilyq sync'",
 };
 
 static const struct finding_row rows[] = {
@@ -236,10 +236,10 @@ static const struct finding_row rows[] = {
     [LQ_EXCHANGE_UNFINISHED] =
         {"exchange-unfinished", MAY_BE_REPLACED,
          "it may lack bindings, other teams' too: unless "
-         "'lilyq migrate' is still running, run it again"},
+         "lilyq is still running, finish with 'lilyq sync'"},
     [LQ_QUEUE_STAND_IN] = {"queue-stand-in", TEMPORARY,
-                           "unless 'lilyq migrate' is still running, run it "
-                           "again to resume the migration"},
+                           "unless lilyq is still running, resume the "
+                           "migration with 'lilyq sync'"},
     [LQ_MAIN_KEY_SHARED] =
         {"main-key-shared", EXTRA,
          "the destination gets every message of the main queue, and a "
@@ -318,7 +318,7 @@ static const struct finding_row rows[] = {
     [LQ_OWN_POLICY_CHANGED] =
         {"own-policy-changed", TO_UPDATE,
          "update with 'lilyq apply --policies', which keeps former retry "
-         "buckets in the policy until they are pruned"},
+         "buckets in the policy until sync deletes them"},
     [LQ_EXCHANGE_PROPERTY_CHANGED] = {"exchange-property-changed",
                                       TO_REPLACE,
                                       REPLACE_EXCHANGE},

@@ -16,8 +16,8 @@ void lq_warn_temporary(const char *queue, struct lq_diags *diags)
     lq_warning(
         diags, NULL,
         "a migration is unfinished: temporary queue '%s" LQ_TEMPORARY_SUFFIX
-        "' may hold messages that no consumer gets; unless 'lilyq "
-        "migrate' is still running, run it with the file that has queue "
+        "' may hold messages that no consumer gets; unless lilyq "
+        "is still running, run 'lilyq sync' with the file that has queue "
         "'%s' to move them back",
         queue, queue);
 }
@@ -93,8 +93,8 @@ static void warn_temporaries(const struct lq_topology *plan,
         if (name && (planned || !lq_managed_exchange(plan, name))) {
             lq_warning(diags, NULL,
                        "the replacement of exchange '%s' is unfinished, so it "
-                       "may lack bindings; unless 'lilyq migrate' is still "
-                       "running, run it with the file that has the exchange",
+                       "may lack bindings; unless lilyq is still running, run "
+                       "'lilyq sync' with the file that has the exchange",
                        name);
         }
     }

@@ -39,7 +39,7 @@ enum lq_status lq_records_left_over(struct lq_records_job *job,
             !lq_record_runs_once(wanted)) {
             lq_error(job->diags, NULL,
                      "the broker is not as planned yet: %s is missing; "
-                     "run 'lilyq apply --whole-file' first",
+                     "use 'lilyq sync --whole-file'",
                      lq_record_label(wanted, out->arena));
             return LQ_REFUSED;
         }

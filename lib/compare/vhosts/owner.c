@@ -150,7 +150,9 @@ const char *lq_owner_mismatch(const struct lq_owner_job *job,
                      "name; then add a removed queue to %s, or to %s if "
                      "somebody else takes it over, give a renamed "
                      "queue 'renamed_from' or '--rename OLD=NEW', or deploy "
-                     "the input as it is with '--force-owner'",
+                     "the input as it is with '--force-owner', after which "
+                     "sync "
+                     "deletes what the input lacks",
                      owner, lq_counted(arena, serving.count, "queue"),
                      where ? lq_format(arena, " with vhost '%s'",
                                        lq_shown(arena, where))
@@ -231,8 +233,8 @@ static void warn_of_reverts(const struct lq_topology *plan,
 
         if (later) {
             lq_warning(diags, NULL,
-                       "queue '%s' keeps its messages: only sync and migrate "
-                       "rename it back to '%s'",
+                       "queue '%s' keeps its messages: 'lilyq sync' "
+                       "renames it back to '%s'",
                        later, plan->queues[i].name);
         }
     }

@@ -139,7 +139,7 @@ static bool check_expires(struct replacement *it)
         advice = lq_format(it->arena, "raise expires in %s to %d" EVERYWHERE,
                            policy_text(it, expires), LQ_HARMLESS_MILLIS);
     } else if (is_sooner) {
-        advice = "migrate without x-expires, and set expires by a policy "
+        advice = "deploy without x-expires, and set expires by a policy "
                  "afterwards";
     }
     add_obstacle(it, LQ_OBSTACLE_EXPIRES, refuses,
@@ -227,7 +227,7 @@ static void check_temporary(struct replacement *it, bool expires_anyway)
                   "%sexclude that queue with the pattern "
                   "'^(?!.*[.]%s$).*(?:%s)'" EVERYWHERE "%s",
                   setting.source == LQ_SET_BY_POLICY
-                      ? "migrate as a user with the tag policymaker, or "
+                      ? "deploy as a user with the tag policymaker, or "
                       : "",
                   &LQ_TEMPORARY_SUFFIX[1], setting.policy->pattern,
                   tag_advice));

@@ -91,13 +91,15 @@ static void lists_every_conflict_and_writes_nothing(void **state)
         {LQ_CHECK_QUEUE, "q.dlq.v2", 405, "RESOURCE_LOCKED"},
     };
     static const char *const lines[] = {
-        "exchange 'orders': type is 'topic' there, plan says 'direct'; an "
-        "exchange cannot be changed in place: change the file to match, or "
-        "stop its publishers and replace it with 'lilyq migrate "
-        "--publishers-stopped', which keeps its bindings",
+        "exchange 'orders': type is 'topic' there, plan says 'direct'; a "
+        "direct exchange matches only exact keys, so its wildcard bindings, "
+        "which only the management API shows, would stop matching: use another "
+        "exchange in the file, or if that loss is meant, stop the publishers "
+        "before sync replaces it; sync needs '--management-url'",
         "queue 'q': x-max-length is 1 there, plan says 100000; a queue "
         "cannot be changed in place: change the file to match, or replace the "
-        "queue with 'lilyq migrate', which keeps its messages",
+        "queue with 'lilyq sync', which keeps its messages; sync needs "
+        "'--management-url'",
         "queue 'q.dlq.v2': is exclusive to another connection there",
     };
     static const enum lq_result exchanges[] = {LQ_CONFLICT, LQ_NOT_DONE,

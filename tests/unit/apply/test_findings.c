@@ -128,7 +128,7 @@ static void a_dry_run_tells_what_is_missing(void **state)
 
 #define QUEUE_ADVICE                                                           \
     "a queue cannot be changed in place: change the file to match, or "        \
-    "replace the queue with 'lilyq migrate', which keeps its messages"
+    "replace the queue with 'lilyq sync', which keeps its messages"
 
 static void lists_every_difference_of_every_conflict(void **state)
 {
@@ -136,7 +136,7 @@ static void lists_every_difference_of_every_conflict(void **state)
         "lilyq.ini:1: exchange 'orders': type is 'topic' there, plan says "
         "'direct'; an "
         "exchange cannot be changed in place: change the file to match, or "
-        "stop its publishers and replace it with 'lilyq migrate "
+        "stop its publishers and replace it with 'lilyq sync "
         "--publishers-stopped', which keeps its bindings",
         "lilyq.ini:1: queue 'q': durable is false there, plan says true; "
         "x-max-length is "

@@ -129,13 +129,14 @@ static void says(struct fixture *fixture, const struct saying *wanted)
                         wanted->text);
 }
 
+#define NEEDS_API "; sync needs '--management-url'"
 #define QUEUE_ADVICE                                                           \
     "a queue cannot be changed in place: change the file to match, or "        \
-    "replace the queue with 'lilyq migrate', which keeps its messages"
+    "replace the queue with 'lilyq sync', which keeps its messages" NEEDS_API
 #define EXCHANGE_ADVICE                                                        \
     "an exchange cannot be changed in place: change the file to match, or "    \
-    "stop its publishers and replace it with 'lilyq migrate "                  \
-    "--publishers-stopped', which keeps its bindings"
+    "stop its publishers and replace it with 'lilyq sync "                     \
+    "--publishers-stopped', which keeps its bindings" NEEDS_API
 #define DIFFERS "PRECONDITION_FAILED - inequivalent arg "
 #define REFUSED " in vhost '/' refused for user 'u'"
 
@@ -179,8 +180,11 @@ static const struct saying differences[] = {
     {LQ_DECLARE_EXCHANGE, 406,
      DIFFERS "'type' for exchange 'x' in vhost '/': received 'direct' but "
              "current is 'topic'",
-     "exchange 'x': type is 'topic' there, plan says "
-     "'direct'; " EXCHANGE_ADVICE},
+     "exchange 'x': type is 'topic' there, plan says 'direct'; a direct "
+     "exchange matches only exact keys, so its wildcard bindings, which only "
+     "the management API shows, would stop matching: use another exchange in "
+     "the file, or if that loss is meant, stop the publishers before sync "
+     "replaces it" NEEDS_API},
     {LQ_DECLARE_EXCHANGE, 406,
      DIFFERS "'durable' for exchange 'x' in vhost '/': received 'true' "
              "but current is 'false'",

@@ -187,7 +187,7 @@ static void names_the_command_that_replaces_a_queue(void **state)
         const struct lq_finding finding = {.code = codes[i],
                                            .resource = LQ_QUEUE};
 
-        assert_non_null(strstr(lq_finding_advice(&finding), "lilyq migrate"));
+        assert_non_null(strstr(lq_finding_advice(&finding), "lilyq sync"));
         assert_int_equal(lq_finding_mender(&finding), LILYQ_MENDS_MIGRATE);
     }
 }

@@ -178,7 +178,7 @@ static void refuses_a_policy_that_bites_a_stand_in(void **state)
     assert_string_equal(
         lq_diags_at(&scene.fixture->diags, 0)->text,
         "queue 'q.dlq.v2' needs a temporary queue 'q.dlq.v2.lilyq-migrate', "
-        "for which policy 'short' would set message-ttl = 500: migrate as a "
+        "for which policy 'short' would set message-ttl = 500: deploy as a "
         "user with the tag policymaker, or exclude that "
         "queue with the pattern '^(?!.*[.]lilyq-migrate$).*(?:migrate)', on "
         "the broker and in the file");

@@ -373,9 +373,10 @@ static void wants_an_earlier_migration_to_be_finished(void **state)
         (struct lq_binding){.source = "shop",
                             .destination = "gone.lilyq-migrate",
                             .routing_key = "gone"};
-    assert_refused(&scene, "an earlier 'lilyq migrate' did not finish, and "
+    assert_refused(&scene, "an earlier migration did not finish, and "
                            "queue 'gone.lilyq-migrate' may have messages: "
-                           "resume the migration first, with the same file");
+                           "resume the migration first, with 'lilyq sync' and "
+                           "the same file");
 }
 
 static void wants_the_plan_to_be_there_first(void **state)
@@ -385,8 +386,7 @@ static void wants_the_plan_to_be_there_first(void **state)
     build_change(&scene, *state, "other delays");
     world_delete(&scene.world, "q.retry.v2.1000ms");
     assert_refused(&scene, "the broker is not as planned yet: queue "
-                           "'q.retry.v2.1000ms' is missing; run 'lilyq "
-                           "migrate' first");
+                           "'q.retry.v2.1000ms' is missing; use 'lilyq sync'");
 }
 
 static void survives_any_failed_allocation(void **state)

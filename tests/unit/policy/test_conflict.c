@@ -156,7 +156,7 @@ static void does_not_advise_to_outrank_the_policy_of_a_migration(void **state)
     add_policy(&scene.live, "lilyq.migrate.0123456789abcdef ", 6,
                "max-length=9");
     assert_int_equal(judge(&scene), LQ_OK);
-    assert_non_null(strstr(scene.steps[0].conflict, "lilyq migrate"));
+    assert_non_null(strstr(scene.steps[0].conflict, "lilyq sync"));
     assert_null(strstr(scene.steps[0].conflict, "--priority"));
 }
 
@@ -265,7 +265,7 @@ static void refuses_to_take_a_policy_from_another_topology(void **state)
         scene.steps[0].conflict,
         "also in force for queue 'theirs', which the plan does not have; use "
         "'--policy-name' if the queue belongs to another topology, else delete "
-        "the queue first with 'lilyq prune --against'");
+        "the queue first with 'lilyq sync --against FILE'");
     assert_null(scene.steps[1].conflict);
 }
 
