@@ -77,7 +77,7 @@ static bool ask_for_count(size_t queues)
 }
 
 /* Shows the steps. Without '--yes', asks for the number of queues, if any. */
-static bool ask(const struct invocation *invocation, size_t queues)
+static bool ask(struct invocation *invocation, size_t queues)
 {
     const bool yes = option_text(invocation, &option_yes) != NULL;
 

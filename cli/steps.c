@@ -146,10 +146,16 @@ const char *steps_deletions(const struct invocation *invocation)
     return text ? text : "nothing";
 }
 
-static void report_deleted(const struct invocation *invocation)
+/* Names what was deleted, unless that is just what the run has listed. */
+static void report_deleted(const struct invocation *invocation,
+                           const struct lilyq_steps_report *report)
 {
     const char *line = info_text(invocation, LILYQ_INFO_DELETED);
 
+    if (invocation->has_shown_steps && !invocation->reporter.verbose &&
+        report->ending == LILYQ_STEPS_DONE && report->done == report->steps) {
+        return;
+    }
     for (; *line; line += strcspn(line, "\n") + 1) {
         report_note(invocation, "%.*s", (int)strcspn(line, "\n"), line);
     }
@@ -397,8 +403,9 @@ static const char *steps_text(const struct invocation *invocation,
                : "";
 }
 
-void steps_show(const struct invocation *invocation)
+void steps_show(struct invocation *invocation)
 {
+    invocation->has_shown_steps = true;
     (void)fputs(steps_text(invocation, text_format(invocation)), stderr);
 }
 
@@ -499,7 +506,7 @@ static enum exit_code act(struct invocation *invocation,
         return agreement.denied ? EXIT_CONFLICT : code;
     }
     printed = print_steps(invocation, &report, agreement.asked);
-    report_deleted(invocation);
+    report_deleted(invocation, &report);
     code = conclude(invocation, stepping, &report);
     if (steps_dry(invocation)) {
         code = settle_failure(invocation, stepping, code);

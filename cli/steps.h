@@ -72,7 +72,7 @@ const char *steps_place(struct lq_arena *arena,
                         const struct lilyq_steps_report *report);
 
 /* Shows on stderr the steps that were found. */
-void steps_show(const struct invocation *invocation);
+void steps_show(struct invocation *invocation);
 
 /* What the steps that were found delete: "3 bindings, 1 queue", or "nothing".
  */

@@ -2,6 +2,7 @@
 
 #include "core/base/text.h"
 #include "output/review.h"
+#include "output/summary.h"
 #include "output/text.h"
 #include "plan/explain/figure.h"
 
@@ -71,15 +72,36 @@ static void write_claims(struct steps_printer *printer)
                 lq_claims_texts(claims, LQ_CLAIM_RELEASE, arena));
 }
 
+/* Names decide how long these lines get, and they are not wrapped. */
+static void write_summary(struct steps_printer *printer,
+                          struct lq_summary_item *item)
+{
+    if (!item->is_written) {
+        lq_write_texts(&printer->writer, item->text,
+                       item->detail ? "\n    " : "",
+                       item->detail ? item->detail : "", "\n", NULL);
+    }
+    item->is_written = true;
+}
+
 /* What stays comes last, and may be all that the neighbours have. */
 static void write_changes(struct steps_printer *printer)
 {
     const struct lq_changes *const changes = &printer->about->changes;
+    const struct lq_map summary =
+        printer->format == LILYQ_STEPS_SUMMARY
+            ? lq_summarize(printer->about, printer->arena)
+            : (struct lq_map){.arena = printer->arena};
     size_t kept = 0;
 
     for (size_t i = 0; i < changes->items.count; ++i) {
         const struct lq_change *const change = lq_change_at(changes, i);
+        struct lq_summary_item *const item = lq_map_get(&summary, change->id);
 
+        if (item) {
+            write_summary(printer, item);
+            continue;
+        }
         if (printer->format == LILYQ_STEPS_SUMMARY &&
             lq_map_get(&printer->about->implied, change->id)) {
             continue;

@@ -369,20 +369,23 @@ void lq_changes_find(struct lq_changes *changes, const struct lq_steps *steps)
     changes->items.count = kept;
 }
 
-void lq_changes_keep(struct lq_changes *changes, const struct lq_step *deletion,
-                     const char *text)
+struct lq_change *lq_changes_keep(struct lq_changes *changes,
+                                  const struct lq_step *deletion,
+                                  const char *text)
 {
     struct lq_change *const change = change_of(changes, deletion);
 
-    if (change && !change->text) {
-        change->action = LQ_ACTION_KEEP;
-        change->text =
-            lq_text_in_vhost(text, deletion->vhost, changes->by_id.arena);
-        /* a rename may bring a binding that the broker lacks so far */
-        if (deletion->binding) {
-            change->after = state_of(deletion, changes->by_id.arena);
-        }
+    if (!change || change->text) {
+        return NULL;
     }
+    change->action = LQ_ACTION_KEEP;
+    change->text =
+        lq_text_in_vhost(text, deletion->vhost, changes->by_id.arena);
+    /* a rename may bring a binding that the broker lacks so far */
+    if (deletion->binding) {
+        change->after = state_of(deletion, changes->by_id.arena);
+    }
+    return change;
 }
 
 static const char *value_text(const json_t *value, struct lq_arena *arena)

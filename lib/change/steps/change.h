@@ -35,9 +35,11 @@ struct lq_change {
     const char *id;    /* equal for changes of the same object */
     bool resumes;      /* `before` is what an earlier run has made of it */
     const struct lq_step *last; /* its last step; NULL if read from a file */
-    uint64_t messages;          /* that are moved, or waited for */
-    uint64_t delay_millis;      /* the longest wait for them; 0: they move */
-    size_t bindings;            /* that a replaced object gets back */
+    /* The deletion that waits for a retired queue or another owner; or NULL. */
+    const struct lq_step *retained;
+    uint64_t messages;     /* that are moved, or waited for */
+    uint64_t delay_millis; /* the longest wait for them; 0: they move */
+    size_t bindings;       /* that a replaced object gets back */
 };
 
 struct lq_changes {
@@ -81,9 +83,13 @@ void lq_changes_note_records(struct lq_changes *changes,
  */
 void lq_changes_find(struct lq_changes *changes, const struct lq_steps *steps);
 
-/* Lists an object as left alone, unless it changes. `text` says so. */
-void lq_changes_keep(struct lq_changes *changes, const struct lq_step *deletion,
-                     const char *text);
+/*
+ * Lists an object as left alone, unless it changes or is listed. `text` says
+ * so. Returns the new change, or NULL.
+ */
+struct lq_change *lq_changes_keep(struct lq_changes *changes,
+                                  const struct lq_step *deletion,
+                                  const char *text);
 
 /*
  * Returns printable lines, as const char *: "x-max-length: 1 -> 2" for each

@@ -193,8 +193,7 @@ static void list_retained(struct lq_steps_run *run,
                                      ? lq_retired_hint(part->about.live, step)
                                      : NULL;
         const bool is_known = is_of_retired(part, step);
-
-        lq_changes_keep(
+        struct lq_change *const change = lq_changes_keep(
             &run->plan.changes, step,
             lq_format(
                 arena, "do not %s: %s%s", lq_step_text(step, arena),
@@ -203,6 +202,10 @@ static void list_retained(struct lq_steps_run *run,
                     ? lq_format(arena, ", and keeps %s",
                                 lq_counted(arena, step->messages, "message"))
                     : ""));
+
+        if (change) {
+            change->retained = step;
+        }
         if (shows_retired && is_implied(part, step)) {
             lq_map_keep(&run->plan.implied, lq_step_id(step, arena), step);
         }

@@ -1,0 +1,21 @@
+/* The lines of a short review that stand for several objects of an entry. */
+#ifndef LQ_RENDER_SUMMARY_H
+#define LQ_RENDER_SUMMARY_H
+
+#include "change/steps/plan.h"
+
+/* A whole entry, or one change to several of its buckets. Printable. */
+struct lq_summary_item {
+    const char *text;   /* with its sign */
+    const char *detail; /* a second line, or NULL */
+    bool is_written;    /* for the caller; false at first */
+};
+
+/*
+ * Returns the struct lq_summary_item of each change that has one, by the `id`
+ * of the change. A lack of memory is noted in the arena.
+ */
+struct lq_map lq_summarize(const struct lq_change_plan *plan,
+                           struct lq_arena *arena);
+
+#endif
