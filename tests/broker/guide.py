@@ -61,21 +61,21 @@ def adopting_a_broker(shop):
     reader.prepare("lilyq apply && rm definitions.json")
     reader.follow("Adopting a running broker", DONE, (0, "adopt"))
     reader.edit("definitions.json", "order.*", "order.#")
-    reader.follow("DESCRIPTION", DONE, DONE, (0, "orders"), (3, "order.#"), IN_SYNC)
+    reader.follow("DESCRIPTION", DONE, DONE, (0, "orders"), (0, "1 binding"), (3, "order.*"),
+                  IN_SYNC)
 
 
 def starting_with_entries(shop):
     reader = Reader(shop)
-    reader.follow("Starting a file of entries", DONE, IN_SYNC)
+    reader.follow("Starting a file of entries", DONE, DONE, (0, "created"))
     assert "orders.created.retry.v2.4000ms" in reader.queues()
 
 
-def a_deployment_that_only_adds(shop):
-    reader, drift = Reader(shop), "Check for drift each night"
+def applying_a_reviewed_plan(shop):
+    reader = Reader(shop)
     write_definitions(reader, "shop")
-    reader.follow(drift, (3, "::error"))
-    reader.follow("A deployment that only adds", DONE, DONE)
-    reader.follow(drift, DONE)
+    reader.follow("Applying a reviewed plan", DONE, DONE)
+    assert "orders" in reader.queues()
 
 
 def environments(shop):
@@ -228,7 +228,7 @@ CASES = [*guide_workflow.CASES, an_incident_with_a_quorum_entry, an_incident_wit
          another_queue_type_under_a_consumer, quorum_queues, *guide_recipes.CASES, new_bounds,
          the_readme_for_definitions, new_delays, a_new_name, environments, the_readme_for_entries,
          an_incident_with_classic_queues, an_incident_with_quorum_queues, adopting_a_broker,
-         starting_with_entries, a_deployment_that_only_adds]
+         starting_with_entries, applying_a_reviewed_plan]
 
 
 def main(names):

@@ -1,4 +1,4 @@
-"""Cases of guide.t that run the guide's GitHub workflow, unedited, on commits of a repository."""
+"""Cases of guide.t that run the guide's GitHub workflows, unedited, on a repository's commits."""
 
 import contextlib
 import copy
@@ -13,7 +13,8 @@ from harness import broker
 from guide_reader import (ADMINISTRATOR, DEPLOYER, SECRETS, SECTIONS, Reader, consuming,
                           mark_followed, write_definitions)
 
-HEADING = "CONTINUOUS INTEGRATION"
+FIRST_HEADING = "A pipeline for entries"
+HEADING = "A pipeline that also replaces and removes"
 WORKFLOW = SECTIONS[HEADING].documents[0]
 INPUTS = WORKFLOW["on"]["workflow_dispatch"]["inputs"]
 RETIRE, FORGET = (json.loads(f"{{{text}}}") for text in SECTIONS["Removing a subscriber"].files)
@@ -22,8 +23,9 @@ RETIRE, FORGET = (json.loads(f"{{{text}}}") for text in SECTIONS["Removing a sub
 class Repository(Reader):
     """Stands for GitHub: each job gets a new clone, and an artifact is all that jobs share."""
 
-    def __init__(self, shop):
+    def __init__(self, shop, heading=HEADING):
         super().__init__(shop)
+        self.heading, self.workflow = heading, SECTIONS[heading].documents[0]
         self.summaries = {}  # of the last run of each job
         self.log = ""  # of the last run of the workflow
 
@@ -39,10 +41,10 @@ class Repository(Reader):
             shutil.copytree(artifacts / options["name"], directory, dirs_exist_ok=True)
         elif "run" in step:
             script = step["run"].strip()
-            mark_followed(HEADING, script)
+            mark_followed(self.heading, script)
             for old, new in self.adapted.items():
                 script = script.replace(old, new)
-            variables = WORKFLOW["env"] | step.get("env", {})
+            variables = self.workflow["env"] | step.get("env", {})
             status, output = self.in_workflow(
                 script, variables | {"GITHUB_STEP_SUMMARY": f"{directory}.md"}, context, directory)
             self.log += f"$ {script}\n{output}"
@@ -51,13 +53,13 @@ class Repository(Reader):
 
     def run(self, event, expected, inputs=None, before_approval=lambda: None):
         """Run the workflow on HEAD; `expected` has the exit status of each job that starts."""
-        assert event in WORKFLOW["on"] and set(inputs or ()) <= set(INPUTS)
+        assert event in self.workflow["on"] and set(inputs or ()) <= set(INPUTS)
         context = SECRETS | {f"inputs.{name}": None if inputs is None else inputs.get(
             name, False if INPUTS[name].get("type") == "boolean" else "") for name in INPUTS}
         statuses, self.log = {}, ""
         with tempfile.TemporaryDirectory() as scratch:
             runner = pathlib.Path(scratch)
-            for name, job in WORKFLOW["jobs"].items():
+            for name, job in self.workflow["jobs"].items():
                 if not starts(job, event, statuses):
                     continue
                 if job.get("environment") == "production":
@@ -87,8 +89,10 @@ class Repository(Reader):
 
 
 def starts(job, event, statuses):
-    if "needs" in job:
-        return statuses.get(job["needs"]) == 0
+    if "needs" in job and statuses.get(job["needs"]) != 0:
+        return False
+    if "if" not in job:
+        return True
     operator, named = re.fullmatch(r"github\.event_name ([=!])= '(\w+)'", job["if"]).groups()
     return (event == named) == (operator == "=")
 
@@ -311,9 +315,36 @@ def a_manual_run_confirms_another_file(shop):
     history.check()
 
 
-def a_pipeline_for_entries(shop):
+def the_first_pipeline(shop):
+    repository, entry = Repository(shop, FIRST_HEADING), SECTIONS["lilyq"].files[0]
+    repository.write("lilyq.ini", entry)
+    repository.commit()
+    repository.run("pull_request", {"plan": 0})
+    repository.run("schedule", {"diff": 3})
+    assert "::error file=lilyq.ini" in repository.log, repository.log
+    repository.run("push", {"plan": 0, "apply": 0})
+    repository.run("schedule", {"diff": 0})
+
+    # A copy for a second subscriber keeps the routing key.
+    repository.write("lilyq.ini", entry + entry.replace("queue:orders.created", "queue:mail"))
+    repository.commit()
+    repository.run("pull_request", {"plan": 3})
+    repository.run("push", {"plan": 3})
+    assert "LQ003" in repository.log and "mail" not in repository.queues(), repository.log
+
+    # New bounds and fewer delays need the command that apply prints.
+    repository.publish(5, "orders", "orders.created")
+    repository.write("lilyq.ini", entry.replace("messages = 100000", "messages = 50000")
+                     .replace("attempts = 3", "attempts = 2"))
+    repository.commit()
+    repository.run("push", {"plan": 0, "apply": 4})
+    repository.prepare(repository.log.splitlines()[-1].rpartition(": ")[2])
+    repository.run("schedule", {"diff": 0})
+    assert repository.holds("orders.created") == list(range(5))
+
+
+def the_second_pipeline_with_entries(shop):
     repository = Repository(shop)
-    repository.adapted = {"definitions.json": "lilyq.ini"}  # what lint reads
     repository.write("lilyq.ini", SECTIONS["lilyq"].files[0] + "[broker]\nowner = orders\n")
     repository.commit()
     repository.deploy("orders.created.retry.v2.4000ms")
@@ -333,11 +364,11 @@ def a_pull_request_that_loses_messages(shop):
     repository.edit("definitions.json", '"dlx"}}', '"nowhere"}}')
     repository.commit()
     repository.propose(3)
-    assert "::error file=definitions.json" in repository.log
+    assert "error: LQ047" in repository.log, repository.log
 
 
 def only_protected_jobs_can_write(shop):
-    for job in WORKFLOW["jobs"].values():
+    for job in *WORKFLOW["jobs"].values(), *SECTIONS[FIRST_HEADING].documents[0]["jobs"].values():
         assert ("RABBITMQ_PASSWORD" in str(job)) == ("environment" in job), job
     repository = Repository(shop)
     write_definitions(repository, "shop")
@@ -348,6 +379,6 @@ def only_protected_jobs_can_write(shop):
     assert "orders" not in repository.queues()
 
 
-CASES = [a_history_of_twelve_commits, a_pipeline_for_entries,
+CASES = [a_history_of_twelve_commits, the_first_pipeline, the_second_pipeline_with_entries,
          a_manual_run_confirms_stopped_publishers, a_manual_run_confirms_another_file,
          a_pull_request_that_loses_messages, only_protected_jobs_can_write]

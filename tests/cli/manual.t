@@ -50,10 +50,11 @@ for page in "${pages[@]##*/}"; do
         "$page is dated with a day that exists"
 done
 
-# A newcomer meets one cycle, wherever they begin.
+# A newcomer meets one way of working, wherever they begin.
 "$lilyq" --help >help.txt
 for file in help.txt "$root/README.md" "$man"/lilyq{.1,-guide.7}; do
-    has "$(<"$file")" 'The cycle is plan, diff, sync' "${file##*/} gives the cycle"
+    has "$(tr '\n' ' ' <"$file")" 'something must be replaced or removed' \
+        "${file##*/} says when to use sync"
 done
 
 # What lilyq.h exports is in liblilyq(3), and nothing else.
@@ -231,7 +232,7 @@ ln -s "$lilyq" bin/lilyq
     section lilyq-plan.1 EXAMPLES | sed -n 's/^\.Dl //p'
     display lilyq-explain.1 EXAMPLES 1
 } >examples.sh
-is "$(grep -c lilyq examples.sh)" 5 'the manual has five examples without a broker'
+is "$(grep -c lilyq examples.sh)" 6 'the manual has six examples without a broker'
 run env PATH="$PWD/bin:$PATH" bash -c \
     'cd shell && set -eo pipefail && . ../examples.sh'
 exits 0 'the examples of plan and explain run'
@@ -263,7 +264,7 @@ END
 run "$lilyq" plan rules.ini
 exits 0 'a file with every lexical rule of lilyq.ini(5) plans'
 is "$(jq -c '.logical_queues | map([.name, .routing_key])' "$out_file")" \
-    '[["a]b","x;y"],["c","\"x\" #y"],["d ;",":="]]' \
+    '[["a]b","x;y"],["c","x"],["d ;",":="]]' \
     'and means what the manual says'
 pad() {
     printf "%$(($1 - $(wc -c <pad.txt)))s"
