@@ -346,6 +346,50 @@ static bool advises_migrate(const struct invocation *invocation)
     return false;
 }
 
+/* Names what the advised sync removes. False: out of memory. */
+static bool show_left_over(const struct invocation *invocation)
+{
+    const struct lilyq_diff_style style = {
+        .colour = invocation->reporter.colour,
+        .columns = invocation->reporter.columns};
+    struct lq_buffer text = {.arena = invocation->arena};
+    const struct lilyq_sink sink = {lq_buffer_write, &text};
+
+    if (lilyq_render_diff(invocation->run, LILYQ_DIFF_LEFT_OVER, &style,
+                          &sink) != LILYQ_OK) {
+        return false;
+    }
+    if (text.length > 0) {
+        report_note(invocation, "sync also removes what the files lack:");
+        (void)fputs(lq_buffer_text(&text), stderr);
+    }
+    return true;
+}
+
+/* Compares once more, without a write. Shows none of its problems. */
+static bool compare(struct invocation *invocation,
+                    struct lilyq_connection connection,
+                    const struct lilyq_policy_options *policies)
+{
+    const struct lilyq_source source = {.connection = &connection,
+                                        .policies = policies};
+    struct lilyq_drift drift;
+    bool owns = false;
+
+    /* the apply has checked that both URLs lead to one broker */
+    if (lilyq_set_broker_check(invocation->run, LILYQ_CHECK_NONE, false,
+                               &connection.read_management_url) != LILYQ_OK ||
+        input_answer(invocation, "owns_vhost", &owns) != EXIT_DONE ||
+        option_set(invocation, LILYQ_OPTION_OWNS_VHOST, owns) != EXIT_DONE) {
+        return false;
+    }
+    const enum lilyq_status status =
+        lilyq_diff(invocation->run, &source, watch_begin(invocation), &drift);
+
+    watch_end(invocation);
+    return status == LILYQ_OK;
+}
+
 /*
  * Prints the commands that end the conflicts. Sync also deletes what is left
  * over, which apply has not read, so only a diff can find its options.
@@ -353,25 +397,11 @@ static bool advises_migrate(const struct invocation *invocation)
 static void advise(struct invocation *invocation, const struct target *target,
                    const struct lilyq_policy_options *policies)
 {
-    const struct lilyq_source source = {.connection = &target->connection,
-                                        .policies = policies};
-    struct lilyq_drift drift;
-    bool owns = false;
-
-    if (advises_migrate(invocation) && !invocation->reporter.quiet) {
-        const bool is_compared =
-            input_answer(invocation, "owns_vhost", &owns) == EXIT_DONE &&
-            option_set(invocation, LILYQ_OPTION_OWNS_VHOST, owns) ==
-                EXIT_DONE &&
-            lilyq_diff(invocation->run, &source, watch_begin(invocation),
-                       &drift) == LILYQ_OK;
-
-        watch_end(invocation);
-        if (!is_compared) {
-            return;
-        }
+    if (!advises_migrate(invocation) || invocation->reporter.quiet ||
+        (compare(invocation, target->connection, policies) &&
+         show_left_over(invocation))) {
+        remedy_report_commands(invocation, false);
     }
-    remedy_report_commands(invocation, false);
 }
 
 /* Shows how an apply ended, and returns the exit code. */

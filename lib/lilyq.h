@@ -368,8 +368,8 @@ enum lilyq_info {
      */
     LILYQ_INFO_PASSES_IF_IDLE,
     /*
-     * Text: a line for each loaded file that names an owner, with the owner, a
-     * tab and the file, printable.
+     * Text: a line for each loaded file, with the owner that it names or
+     * nothing, a tab and the file, printable.
      */
     LILYQ_INFO_OWNER_FILES,
 };
@@ -1011,7 +1011,8 @@ enum lilyq_diff_format {
     LILYQ_DIFF_JSON,  /* the lilyq-diff document */
     LILYQ_DIFF_JUNIT, /* a JUnit report, a test for each entry */
     LILYQ_DIFF_GITHUB, /* annotations for GitHub Actions */
-    LILYQ_DIFF_MARKDOWN /* for a pull request's comment */
+    LILYQ_DIFF_MARKDOWN, /* for a pull request's comment */
+    LILYQ_DIFF_LEFT_OVER /* the text of only what the advised command removes */
 };
 
 /* How findings are shown; zeroed fields mean the default. */

@@ -38,6 +38,12 @@ enum lq_status lq_diff_text_render(const struct lq_diff_document *about,
                                    struct lq_arena *arena,
                                    const struct lilyq_sink *sink) LQ_CHECK;
 
+/* The same text as LILYQ_DIFF_LEFT_OVER, without advice. */
+enum lq_status lq_diff_left_over_render(const struct lq_diff_document *about,
+                                        const struct lilyq_diff_style *style,
+                                        struct lq_arena *arena,
+                                        const struct lilyq_sink *sink) LQ_CHECK;
+
 /* The counts, the advice and the findings, in at most 65536 bytes of Markdown. */
 enum lq_status lq_diff_markdown_render(const struct lq_diff_document *about,
                                        struct lq_arena *arena,

@@ -405,3 +405,33 @@ enum lq_status lq_diff_text_render(const struct lq_diff_document *about,
     }
     return lq_writer_end(&printer.writer);
 }
+
+enum lq_status lq_diff_left_over_render(const struct lq_diff_document *about,
+                                        const struct lilyq_diff_style *style,
+                                        struct lq_arena *arena,
+                                        const struct lilyq_sink *sink)
+{
+    struct lq_diff_document shown = *about;
+
+    shown.since_review = true; /* which leaves the advice out */
+    shown.diff = (struct lq_diff){.counts = {0}};
+    lq_array_init(&shown.records, sizeof(struct lq_record_finding));
+    for (size_t i = 0; i < about->diff.findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(&about->diff, i);
+
+        if (lq_finding_kind(at->code) == LILYQ_UNEXPECTED && at->command) {
+            lq_diff_add(&shown.diff, at, arena);
+        }
+    }
+    for (size_t i = 0; about->records_command && i < about->records.count;
+         ++i) {
+        const struct lq_record_finding *const at =
+            lq_array_at(&about->records, i);
+
+        if (at->kind == LILYQ_UNEXPECTED &&
+            at->record->kind != LQ_RECORD_VHOST) {
+            lq_array_add(&shown.records, at, arena);
+        }
+    }
+    return lq_diff_text_render(&shown, style, arena, sink);
+}

@@ -79,8 +79,9 @@ is "$(grep -o 'nothing was changed' <<<"$failures" | wc -l) $(contents | jq '.bi
 write '.exchanges[0].type = "topic" | .queues[0].arguments["x-max-length"] = 9 |
     .queues += [{name: "c"}] | .bindings += [{source: "in", destination: "c"}]'
 apply d.json "${managed[@]}"
-is "$status $(commands)" '4 migrate --publishers-stopped d.json' \
-    'after a conflict, apply advises a command that deletes nothing'
+is "$status $(commands)" '4 sync --publishers-stopped --yes --max-deletions 2 d.json' \
+    'after a conflict, apply advises sync'
+is "$(grep -c '^  - binding' <<<"$err")" 2 'and names what that would remove'
 compare d.json
 is "$(commands)" 'sync --publishers-stopped --yes --max-deletions 2 d.json' \
     'one command replaces an exchange and a queue, declares and unbinds'
