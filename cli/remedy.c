@@ -286,13 +286,18 @@ struct owner_files {
     struct lq_array files; /* char * */
 };
 
-/* Returns pointers to a struct owner_files for each owner. */
-static struct lq_array group_by_owner(const struct invocation *invocation)
+/*
+ * Returns pointers to a struct owner_files for each owner. `unowned` names the
+ * other files, or is "".
+ */
+static struct lq_array group_by_owner(const struct invocation *invocation,
+                                      const char **unowned)
 {
     struct lq_arena *const arena = invocation->arena;
     const char *rest = info_text(invocation, LILYQ_INFO_OWNER_FILES);
     struct lq_array groups = {.item_size = sizeof(struct owner_files *)};
     struct lq_map by_owner = {.arena = arena};
+    struct lq_buffer others = {.arena = arena};
 
     while (rest && *rest) {
         const char *const owner = lq_next_part(&rest, "\t", arena);
@@ -300,7 +305,10 @@ static struct lq_array group_by_owner(const struct invocation *invocation)
         const char *const file = lq_str_equal(name, STDIN_NAME) ? "-" : name;
         struct owner_files *group = lq_map_get(&by_owner, owner);
 
-        if (!group && (group = lq_alloc(arena, sizeof(*group)))) {
+        if (!*owner) {
+            lq_buffer_add(&others, others.length > 0 ? ", " : "");
+            lq_buffer_add(&others, name);
+        } else if (!group && (group = lq_alloc(arena, sizeof(*group)))) {
             *group = (struct owner_files){owner, {.item_size = sizeof(file)}};
             lq_map_keep(&by_owner, owner, group);
             lq_array_add(&groups, &group, arena);
@@ -309,22 +317,39 @@ static struct lq_array group_by_owner(const struct invocation *invocation)
             lq_array_add(&group->files, &file, arena);
         }
     }
+    *unowned = lq_buffer_text(&others);
     return groups;
+}
+
+/* Whether an option speaks of all files, so that no command for some has it. */
+static bool covers_all_files(const struct invocation *invocation)
+{
+    static const char *const names[] = {"owner", "force-owner", "against",
+                                        "steps", "owns-vhost"};
+    bool covers = invocation->saved_plan != NULL;
+
+    for (size_t i = 0; i < LQ_COUNT_OF(names); ++i) {
+        covers |= option_named(invocation, names[i]) != NULL;
+    }
+    return covers;
 }
 
 void remedy_report_owners(const struct invocation *invocation)
 {
-    /* these speak of all files, and would let one owner delete another's */
-    static const char *const of_all[] = {"against", "steps", "owns-vhost",
-                                         "force-owner"};
     const struct command *const command = invocation->command;
     const struct options *const given = &invocation->options;
-    const struct lq_array groups = group_by_owner(invocation);
+    const char *unowned = NULL;
+    const struct lq_array groups = group_by_owner(invocation, &unowned);
 
-    if (groups.count < 2 || option_named(invocation, "owner") ||
-        (command->operands != OPERAND_FILES &&
-         command->operands != OPERAND_PLAN)) {
+    if (groups.count < 2 || covers_all_files(invocation) ||
+        command->operands == OPERAND_QUEUE) {
         return;
+    }
+    if (*unowned) {
+        report_error(invocation,
+                     "no owner is named in %s: add each such file to its "
+                     "owner's command, or sync deletes the file's objects",
+                     unowned);
     }
     for (size_t i = 0; i < groups.count; ++i) {
         const struct owner_files *const group = lq_array_pointer(&groups, i);
@@ -333,8 +358,8 @@ void remedy_report_owners(const struct invocation *invocation)
         struct command_line line = begin(invocation, command->name);
 
         for (size_t k = 0; k < given->count; ++k) {
-            if (lq_word_index(given->values[k].row->name, of_all,
-                              LQ_COUNT_OF(of_all)) == LQ_COUNT_OF(of_all)) {
+            /* a command that may lack a file has to ask */
+            if (!*unowned || given->values[k].row != &option_yes) {
                 add_option(&line, &given->values[k]);
             }
         }
@@ -344,8 +369,6 @@ void remedy_report_owners(const struct invocation *invocation)
                    lq_format(invocation->arena, "for owner '%s'", group->owner),
                    invocation->reporter.terminal));
     }
-    report_error(invocation,
-                 "add any file that names no owner to its owner's command");
 }
 
 void remedy_report_duplicates(const struct invocation *invocation)

@@ -42,9 +42,15 @@ for directory in ini json mixed; do
     done
 done
 
-run "$lilyq" sync --dry-run --owns-vhost json
+run "$lilyq" sync --yes --owns-vhost json
+unlike "$status $err" '^[^2]|for owner' 'no command is printed with an option that speaks of all files'
+entries news | sed '/^.broker/,$d' >unowned.ini
+run "$lilyq" sync --yes ini unowned.ini
+like "$err" "no owner is named in unowned.ini: .*deletes.*'mail': lilyq sync ini/a.ini" \
+    'beside a file without an owner, the commands ask, and the risk is named'
+run "$lilyq" sync --dry-run json
 has "$err" $'\'mail\': lilyq sync --dry-run json/a.json json/c.json\n' \
-    'the files of an owner share a command, without the options that speak of all files'
+    'the files of an owner share a command'
 run "$lilyq" apply ini
 eval "words=($(sed -n "s/.*for owner 'shop': lilyq //p" "$err_file"))"
 # shellcheck disable=SC2154 # set by eval
@@ -70,6 +76,12 @@ like "$status $err" '^2 same.ini:.*.broker. is already defined' 'one owner has o
 entries shop '[broker]' >twice.ini
 run "$lilyq" plan ini/a.ini twice.ini
 like "$status $err" '^2 twice.ini:.*already defined at twice.ini' 'and so has one file'
+
+# The line of an error that is only counted keeps no memory.
+{ entries shop | sed '/^owner/d' && printf 'key%d = 1\n' {1..120} &&
+    printf '%s\n' 'owner = not a name of an owner at all' 'url = amqp://user:secret@somewhere'; } >many.ini
+run "$lilyq" diff ini/a.ini many.ini
+unlike "$status $err" '^[^2]|secret|for owner' 'a wrong owner after many errors is not used'
 
 unset LILYQ_URL
 entries shop 'vhost = shop' 'policies = yes' >elsewhere.ini

@@ -129,11 +129,18 @@ static const struct {
     const char *typed;
     const char *meant;
 } other_names[] = {
-    {"exchange", "exchange_name"}, {"exchange_type", "exchange_kind"},
-    {"key", "routing_key"},        {"binding_key", "routing_key"},
-    {"retries", "retry_attempts"}, {"max_retries", "retry_attempts"},
-    {"retry", "retry_attempts"},   {"attempts", "retry_attempts"},
-    {"ttl", "message_ttl_ms"},     {"type", "queue_type"},
+    {"exchange", "exchange_name"},
+    {"exchange_type", "exchange_kind"},
+    {"key", "routing_key"},
+    {"binding_key", "routing_key"},
+    {"retries", "retry_attempts"},
+    {"max_retries", "retry_attempts"},
+    {"retry", "retry_attempts"},
+    {"attempts", "retry_attempts"},
+    {"max-retries", "retry_attempts"},
+    {"exchange-type", "exchange_kind"},
+    {"ttl", "message_ttl_ms"},
+    {"type", "queue_type"},
 };
 
 const struct lq_key *lq_keys_suggest(const struct lq_keys *keys,

@@ -15,7 +15,7 @@
 /* Whoever resolves a reference checks its value. */
 static bool is_wrong_owner(const struct lq_key *key, const char *text)
 {
-    return key == &lq_keys[LQ_BROKER_KEY_owner] &&
+    return key == &lq_keys[LQ_BROKER_KEY_owner] && *text &&
            lq_reference_read(text).kind == LQ_REFERENCE_NONE &&
            !lq_owner_name_valid(text, strlen(text));
 }
@@ -26,14 +26,15 @@ const char *lq_ini_store(const struct lq_key *key, const char *text,
 {
     const struct lq_value value = {LQ_VALUE_PLAIN, text, strlen(text)};
 
-    if (broker ? !lq_value_store(key, &value, arena, broker)
-               : !lq_fill_set(entry, key, &value, arena)) {
-        return lq_value_fault(key, &value, arena);
+    /* a wrong value is not stored, since its memory may go with its error */
+    if (is_wrong_owner(key, text)) {
+        return lq_format(arena, "'%s' must be " LQ_OWNER_RULE ", not %s",
+                         key->name, lq_value_found(&value, false, arena));
     }
-    return is_wrong_owner(key, text)
-               ? lq_format(arena, "'%s' must be " LQ_OWNER_RULE ", not %s",
-                           key->name, lq_value_found(&value, false, arena))
-               : NULL;
+    return (broker ? lq_value_store(key, &value, arena, broker)
+                   : lq_fill_set(entry, key, &value, arena))
+               ? NULL
+               : lq_value_fault(key, &value, arena);
 }
 
 /* Where the comments of a file accept NAME_AS_WRITTEN. */

@@ -231,6 +231,7 @@ enum lq_status lq_load_text(struct lq_config *config,
         if (source.text && strstr(source.text, LQ_OWNER_MEMBER)) {
             lq_config_note_owner(config, &source, diags->arena);
         }
+        lq_config_list_file(config, file, diags->arena);
         return lq_arena_status(diags->arena, LQ_OK);
     }
     if (decoded.input == LILYQ_INPUT_BROKERS) {
@@ -250,6 +251,7 @@ enum lq_status lq_load_text(struct lq_config *config,
         lq_buffer_add(&config->entry_files, document->name);
         lq_buffer_add(&config->entry_files, "\n");
         load_entries(config, file, &decoded, diags);
+        lq_config_list_file(config, file, diags->arena);
     }
     for (struct lq_broker_settings *broker = &config->broker; broker;
          broker = broker->next) {

@@ -53,12 +53,20 @@ static void add_owner(struct lq_config *config, struct lq_named_owner owner,
         end = &(*end)->next;
     }
     *end = lq_clone(arena, &owner, sizeof(owner));
-    config->owner_files.arena = arena;
-    if (owner.name) {
-        lq_buffer_add(
-            &config->owner_files,
-            lq_format(arena, "%s\t%s\n", owner.name, owner.place.file));
+}
+
+void lq_config_list_file(struct lq_config *config, const char *file,
+                         struct lq_arena *arena)
+{
+    const struct lq_named_owner *at = config->owners;
+
+    while (at && at->place.file != file) {
+        at = at->next;
     }
+    config->owner_files.arena = arena;
+    lq_buffer_add(
+        &config->owner_files,
+        lq_format(arena, "%s\t%s\n", at && at->name ? at->name : "", file));
 }
 
 void lq_config_note_owner(struct lq_config *config,

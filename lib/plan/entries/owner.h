@@ -24,6 +24,10 @@ void lq_config_note_owner(struct lq_config *config,
 void lq_config_note_ini_owner(struct lq_config *config, const char *file,
                               struct lq_diags *diags);
 
+/* Adds a file to `owner_files`, once its owner has been noted. */
+void lq_config_list_file(struct lq_config *config, const char *file,
+                         struct lq_arena *arena);
+
 /* The place of any top-level member of a document. */
 struct lq_place lq_member_place(const struct lq_json_source *source,
                                 const char *key);
