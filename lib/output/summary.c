@@ -149,8 +149,9 @@ static const char *queue_text(const struct lq_change *change,
     }
     if (lq_json_as_count(json_object_get(arguments, "x-max-length-bytes"),
                          &most)) {
-        bounds =
-            lq_joined(arena, bounds, " or ", lq_size_about((double)most).text);
+        bounds = lq_joined(arena, bounds, " or ",
+                           most % 1024 == 0 ? lq_size_about((double)most).text
+                                            : lq_counted(arena, most, "byte"));
     }
     return lq_joined(
         arena,
@@ -234,7 +235,7 @@ static const char *entry_verb(const struct entry_changes *entry)
         (main->retained && !find_route(entry, LQ_ACTION_DELETE))) {
         return NULL;
     }
-    return main->retained || entry->dlq->retained ? "retire" : "delete";
+    return main->retained ? "retire" : "delete";
 }
 
 /*
@@ -397,6 +398,15 @@ static const struct lq_change *bucket_of(const struct summary *summary,
     return bucket && bucket->action == binding->action ? bucket : NULL;
 }
 
+/* Whether a change creates or deletes a bucket, or its binding with it. */
+static bool comes_or_goes(const struct summary *summary,
+                          const struct lq_change *change)
+{
+    return (is_queue(change) || bucket_of(summary, change)) &&
+           (change->action == LQ_ACTION_CREATE ||
+            change->action == LQ_ACTION_DELETE);
+}
+
 /* Equal for the changes that share a line; NULL: the change shares none. */
 static const char *bucket_likeness(const struct summary *summary,
                                    const struct lq_change *change)
@@ -417,14 +427,18 @@ static const char *buckets_text(const struct entry_changes *entry,
                                 const struct collection *buckets,
                                 struct lq_arena *arena)
 {
-    const char *const subject = lq_text_in_vhost(
-        lq_format(arena, "%s%s %zu buckets of '%s' (%s)", lq_change_sign(any),
-                  bucket_verb(any), buckets->delays.count,
-                  lq_shown(arena, entry->name),
-                  delays_text(&buckets->delays, arena)),
-        any->vhost, arena);
+    const char *const subject =
+        buckets->delays.count == 1
+            ? any->text
+            : lq_text_in_vhost(lq_format(arena, "%s %zu buckets of '%s' (%s)",
+                                         bucket_verb(any),
+                                         buckets->delays.count,
+                                         lq_shown(arena, entry->name),
+                                         delays_text(&buckets->delays, arena)),
+                               any->vhost, arena);
     const char *const text =
-        lq_joined(arena, subject, ": ", bucket_detail(any, arena));
+        lq_joined(arena, lq_name_join(arena, lq_change_sign(any), subject),
+                  ": ", bucket_detail(any, arena));
     const char *const messages =
         lq_counted(arena, buckets->messages, "message");
 
@@ -459,7 +473,8 @@ static void summarize_buckets(struct summary *summary,
     for (size_t i = 0; i < entry->all.count && !arena->failed; ++i) {
         const struct lq_change *const at = lq_array_pointer(&entry->all, i);
 
-        if (!lines[i] || lines[i]->delays.count < 2) {
+        if (!lines[i] ||
+            (lines[i]->delays.count < 2 && !comes_or_goes(summary, at))) {
             continue;
         }
         (void)collect(summary, lines[i], at);

@@ -4,7 +4,7 @@
 
 #include "change/steps/plan.h"
 
-/* A whole entry, or one change to several of its buckets. Printable. */
+/* A whole entry, or one change to its buckets. Printable. */
 struct lq_summary_item {
     const char *text;   /* with its sign */
     const char *detail; /* a second line, or NULL */

@@ -104,7 +104,8 @@ whole diff base.json --owns-vhost
 PATH=${lilyq%/*}:$PATH run bash -c "$(sed -n 's/^lilyq: to [^:]*: lilyq /lilyq /p' <<<"$err")"
 like "$status $err" '^0 .*synced http.*: 11 steps' 'the command that diff prints deletes them'
 is "$(everything)" "$wanted" 'and nothing else'
-is "$(grep -c '^lilyq: deleted ' <<<"$err")" 11 'and names each'
+is "$(grep -c '^- delete ' <<<"$err") $(grep -c '^lilyq: deleted ' <<<"$err")" '14 0' \
+    'and names each once, with what goes with them'
 
 add_user root administrator shop
 api PUT queues/shop/old '{"durable": true}'

@@ -48,7 +48,7 @@ has "$out" "~ replace queue 'orders'
     x-max-length-bytes: 1000000 -> 91000000
     x-single-active-consumer: true -> not set
     move 20 messages through a temporary queue; keep 1 binding
-~ replace queue 'orders.retry.v2.1000ms'" 'and the queues that differ'
+~ replace 2 buckets of 'orders' (1 s, 2 s): x-max-length: 100 -> 9100, " 'and the queues that differ'
 has "$out" "consumers of 'orders' must be stopped until the run ends" \
     'and says what to know'
 hasnt "$err" 'at least' 'but promises no time'
@@ -108,7 +108,7 @@ queue asked >asked.ini
 confirm no
 exits 4 'at a terminal, the steps can be declined'
 confirm yes
-has "$out" "declare queue 'asked'" 'they are then still to do, and shown'
+has "$out" "create entry 'asked'" 'they are then still to do, and shown'
 exits 0 'and taken after a yes'
 
 # rights that only the stand-ins need

@@ -67,6 +67,15 @@ has "$err" "- retire entry 'news' with key 'k' on exchange 'news'; delete that e
 has "$err" "= do not delete queue 'news': it is retired" 'and its queue stays'
 unlike "$err" 'lilyq: (deleted|unbound)' 'the run does not list the deletions again'
 
+write 100 orders audit
+"$lilyq" apply -q >/dev/null
+api POST "exchanges/$vhost/audit.dlx.v2/publish" \
+    '{"routing_key":"audit","payload":"x","payload_encoding":"string","properties":{}}' >/dev/null
+write 100 orders
+run "$lilyq" sync --yes
+like "$err" "- delete entry 'audit' .*1 message waiting.*= do not delete queue 'audit.dlq.v2'" \
+    'an entry that keeps only dead letters is deleted, but for their queue'
+
 send orders
 write 100 orders retention.main_max_messages=500 retry_attempts=2
 run "$lilyq" apply
@@ -74,9 +83,13 @@ exits 4 'apply refuses another bound'
 hasnt "$err" migrate 'and does not name migrate'
 is "${err##*$'\n'}" 'lilyq: to bring the broker in sync: lilyq sync --yes --max-deletions 2' \
     'its last line is a sync, which agrees to the bucket that is left over'
+like "$err" "sync also removes what the files lack:.*- queue 'orders.retry.v2.4000ms'" \
+    'and that bucket is named'
 read -ra words <<<"${err##*: lilyq }"
 run "$lilyq" "${words[@]}"
 exits 0 'that command ends the drift'
+is "$(changes "$err_file" | grep 4000ms)" "- delete queue 'orders.retry.v2.4000ms'" \
+    'a single bucket that goes takes one line too'
 is "$(api POST "queues/$vhost/orders/get" '{"count":9,"ackmode":"ack_requeue_false","encoding":"auto"}' |
     jq length)" 1 'and keeps the message'
 
@@ -97,9 +110,9 @@ for source in "--url=${user_url/:$user_password/}" "--management-url=$LILYQ_MANA
     login=(env "${variables[@]}" "LILYQ_URL=${user_url/:$user_password/}")
     run "${login[@]}" LILYQ_PASSWORD="$user_password"$'\n' "$lilyq" diff "$source"
     like "$status $err" '^1 .*the password ends in white space' "${source%%=*}: a refused login says why"
+    hasnt "$out$err" "$user_password" 'without the password'
     run "${login[@]}" LILYQ_PASSWORD=wrong "$lilyq" diff "$source"
     unlike "$status $err" '^[^1]|white space' 'but not for another wrong password'
 done
 
-no_password_shown
 done_testing

@@ -250,7 +250,7 @@ def shows_changed_entries(test):
     test.run(entry(retry_attempts=2), "apply")
     fill(test)
     said = compare(test, entry(limit=2000, retry_attempts=1) + entry("mail"))
-    for change in "replace queue 'jobs'", "declare queue 'mail'", "delete queue 'jobs.retry":
+    for change in "replace queue 'jobs'", "create entry 'mail'", "delete queue 'jobs.retry":
         assert change in said, said
 
 
