@@ -102,6 +102,7 @@ def names_the_owner_that_keeps_a_queue(test, kind, command):
         assert "nothing to do" not in text and "--owner shpo" in text, text
     assert keys_of(test, "audit")
     former, exchange = re.search(r"'--owner (\S+)', then delete exchange '(\S+)'", text).groups()
+    assert f"that sync deletes every object of '{former}'" in text, text
     deploy(test, jobs, owner=former)
     test.vhost.channel.exchange_delete(exchange)
     assert "nothing to do" in deploy(test, jobs).stderr and "audit" not in queues(test)

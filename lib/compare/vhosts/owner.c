@@ -233,8 +233,8 @@ static void warn_of_reverts(const struct lq_topology *plan,
 
         if (later) {
             lq_warning(diags, NULL,
-                       "queue '%s' keeps its messages: 'lilyq sync' "
-                       "renames it back to '%s'",
+                       "queue '%s' keeps its messages: use 'lilyq sync' to "
+                       "rename it back to '%s'",
                        later, plan->queues[i].name);
         }
     }

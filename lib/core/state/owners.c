@@ -428,12 +428,11 @@ const char *lq_keeper_advice(struct lq_keeper keeper, struct lq_arena *arena)
                   "a sync of the environment in vhost '%s' deletes what leaves "
                   "its files too; if there is none, see lilyq-owner(7)",
                   keeper.vhost)
-            : lq_format(
-                  arena,
-                  "if '%s' is a mistyped or former name, also sync with "
-                  "'--owner %s', which deletes every object of '%s' that "
-                  "these files lack, then delete exchange '" LQ_OWNER_PREFIX
-                  "%s' in the files' vhosts",
-                  keeper.owner, lq_shell_quoted(arena, keeper.owner),
-                  keeper.owner, keeper.owner));
+            : lq_format(arena,
+                        "if '%s' is a mistyped or former name, also sync with "
+                        "'--owner %s', then delete exchange '" LQ_OWNER_PREFIX
+                        "%s' in the files' vhosts; that sync deletes every "
+                        "object of '%s' that these files lack",
+                        keeper.owner, lq_shell_quoted(arena, keeper.owner),
+                        keeper.owner, keeper.owner));
 }
