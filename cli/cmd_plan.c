@@ -56,7 +56,7 @@ static const struct option_row fail_on_option = {
     .kind = OPTION_CHOICE,
     .metavar = "SEVERITY",
     .choices = findings_severities,
-    .preset = "never",
+    .preset = "no failure",
     .help = "exit with 3 when a finding of lint is at least this severe"};
 
 static const struct option_row *const options[] = {
@@ -96,8 +96,7 @@ static bool is_consistent(const struct invocation *invocation)
     return true;
 }
 
-/* Shows what lint finds. Under '--fail-on', `found` has what lint would count.
- */
+/* Shows what lint finds. `found` has its counts only under '--fail-on'. */
 static enum exit_code check_plan(struct invocation *invocation,
                                  struct lilyq_policy_options policies,
                                  struct lilyq_findings *found)

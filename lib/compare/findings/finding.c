@@ -114,7 +114,7 @@ static const char *advise_on_unseen_policy(const struct lq_finding *finding)
 #define UPDATE "update with 'lilyq apply --policies'"
 #define REPLACE_EXCHANGE                                                       \
     "an exchange cannot be changed in place: change the file to match, or "    \
-    "stop its publishers and replace it with 'lilyq sync "                  \
+    "stop its publishers and replace it with 'lilyq sync "                     \
     "--publishers-stopped', which keeps its bindings"
 #define BOUND                                                                  \
     "a binding needs it: add it to the file, or have its owner declare it"
@@ -144,7 +144,8 @@ static const char *const defined_advice[LQ_FINDING_CODE_COUNT] = {
     [LQ_QUEUE_SHADOWED] = NOT_AS_DEFINED,
     [LQ_EXCHANGE_ORPHANED] = LEFT,
     [LQ_QUEUE_ORPHANED] = LEFT,
-    [LQ_QUEUE_STAND_IN] = "it may hold messages: finish the run with 'lilyq sync'",
+    [LQ_QUEUE_STAND_IN] =
+        "it may hold messages: finish the run with 'lilyq sync'",
 };
 
 static const struct finding_row rows[] = {
