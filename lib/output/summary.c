@@ -530,9 +530,10 @@ struct lq_map lq_summarize(const struct lq_change_plan *plan,
 
     for (size_t i = 0; i < entries.count && !arena->failed; ++i) {
         const struct entry_changes *const entry = lq_array_pointer(&entries, i);
+        const char *const verb = entry_verb(entry);
 
-        if (entry_verb(entry)) {
-            summarize_entry(&summary, entry, entry_verb(entry));
+        if (verb) {
+            summarize_entry(&summary, entry, verb);
         }
         summarize_buckets(&summary, entry);
     }

@@ -138,8 +138,9 @@ static enum lq_status find_setting(struct lilyq *run, const char *key,
     if (!row) {
         return lq_error(&run->diags, NULL, "[broker] has no key '%s'", key);
     }
-    if (find_other_value(run, row)) {
-        return report_other_value(run, find_other_value(run, row), row);
+    const struct lq_broker_settings *const other = find_other_value(run, row);
+    if (other) {
+        return report_other_value(run, other, row);
     }
     if (!broker || !written(broker, row, &run->arena)) {
         broker = &run->config.broker;

@@ -90,13 +90,14 @@ static const char *find_notation(const struct lq_key *key, const char *text,
     const bool is_setting = key->section == LQ_SECTION_BROKER;
     const bool is_binding_key = key == lq_key_of(LQ_ROUTING_KEY) ||
                                 key == lq_key_of(LQ_DEAD_LETTER_ROUTING_KEY);
+    const char *const comment = was_quoted ? NULL : find_comment(text);
     const uint32_t invisible = find_invisible(text);
 
     if (has_quotes(text)) {
         return ", quotes included; write one name, without them";
     }
-    if (!was_quoted && find_comment(text)) {
-        return find_comment(text);
+    if (comment) {
+        return comment;
     }
     if (invisible) {
         return lq_format(arena,

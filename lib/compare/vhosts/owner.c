@@ -151,8 +151,7 @@ const char *lq_owner_mismatch(const struct lq_owner_job *job,
                      "somebody else takes it over, give a renamed "
                      "queue 'renamed_from' or '--rename OLD=NEW', or deploy "
                      "the input as it is with '--force-owner', after which "
-                     "sync "
-                     "deletes what the input lacks",
+                     "sync deletes what the input lacks",
                      owner, lq_counted(arena, serving.count, "queue"),
                      where ? lq_format(arena, " with vhost '%s'",
                                        lq_shown(arena, where))
