@@ -12,33 +12,6 @@
 
 #include <inttypes.h>
 
-static enum lq_status take_steps(struct lq_switch_run *run)
-{
-    const struct lq_stage stage = lq_switch_stage(run);
-    const enum lq_status status = lq_take_stage(&stage);
-
-    run->next += status == LQ_OK ? stage.count : 0;
-    return status;
-}
-
-/* A long move pauses, so that other switches go on. */
-static enum lq_status refill(struct lq_switch_run *run)
-{
-    const struct lq_stage stage = lq_switch_stage(run);
-
-    if (stage.steps->kind != LQ_STEP_MOVE) {
-        return take_steps(run);
-    }
-    const enum lq_status status =
-        lq_move_for(run->execution, stage.steps, run->extras.move_millis);
-
-    if (status == LQ_OK && !lq_run_at(&stage, 0)->paused) {
-        lq_stage_done(&stage);
-        ++run->next;
-    }
-    return status;
-}
-
 /* Says what is left, and how long that takes. */
 static void report_backlog(const struct lq_switch_run *run)
 {
@@ -242,7 +215,7 @@ enum lq_status lq_switch_act(struct lq_switch_run *run)
 {
     static enum lq_status (*const actions[LQ_SWITCH_STATE_COUNT])(
         struct lq_switch_run *
-        run) = {[LQ_SWITCH_UNBINDING] = take_steps,
+        run) = {[LQ_SWITCH_UNBINDING] = lq_switch_take_steps,
                 [LQ_SWITCH_DRAINING] = drain,
                 [LQ_SWITCH_FEEDING] = feed,
                 [LQ_SWITCH_STARTING_HOLD] = start_hold,
@@ -250,9 +223,9 @@ enum lq_status lq_switch_act(struct lq_switch_run *run)
                 [LQ_SWITCH_WATCHING] = lq_watch_begin,
                 [LQ_SWITCH_CLOSING] = lq_attempt_close,
                 [LQ_SWITCH_REPLACING] = lq_attempt_replace,
-                [LQ_SWITCH_DECLARING] = take_steps,
+                [LQ_SWITCH_DECLARING] = lq_switch_take_steps,
                 [LQ_SWITCH_ON_TRIAL] = hold_trial,
-                [LQ_SWITCH_REFILLING] = refill,
+                [LQ_SWITCH_REFILLING] = lq_switch_refill,
                 [LQ_SWITCH_BACK_UNBINDING] = unbind_new_queues,
                 [LQ_SWITCH_BACK_HOLDING] = hold_for_way_back,
                 [LQ_SWITCH_BACK_CLOSING] = lq_attempt_close,

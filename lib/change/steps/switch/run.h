@@ -91,6 +91,12 @@ void lq_await_again(struct lq_execution *execution, const struct lq_step *step);
 /* read.c: the same for the present stage, whose messages came until a hold. */
 void lq_forget_depths(const struct lq_switch_run *run);
 
+/* listed.c: takes the next stage of the listed steps. */
+enum lq_status lq_switch_take_steps(struct lq_switch_run *run) LQ_CHECK;
+
+/* listed.c: the same for refilling. A long move pauses for other switches. */
+enum lq_status lq_switch_refill(struct lq_switch_run *run) LQ_CHECK;
+
 /* act.c: runs the action of the present state, with the run's `extras`. */
 enum lq_status lq_switch_act(struct lq_switch_run *run) LQ_CHECK;
 
