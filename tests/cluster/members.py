@@ -310,6 +310,37 @@ def says_that_the_renewal_of_the_new_queue_has_left_it_missing(test):
     assert_resumes(test)
 
 
+def holds_while_the_rollback_renews_the_new_queue(test, breaks=1):
+    """The connection breaks at the first declarations of the new queue, which is then suspect."""
+    class Breaking(relay.Link):
+        def forward(self, side, data):
+            if DELETE_JOBS in data:
+                was_held.append(held.exists())
+            if was_held and DECLARED_JOBS in data and self.declares and len(broken) < 1:
+                broken.append(True)
+                raise ConnectionAbortedError
+            self.declares = DECLARE_JOBS in data
+            if self.declares and len(was_held) == 2 and len(broken) < breaks:
+                broken.append(True)
+                raise ConnectionAbortedError
+            super().forward(side, data)
+
+    test.run(QUORUM, "apply")
+    test.fill(NUMBERS)
+    held, was_held, broken = test.file.with_name("held"), [], []
+    command = "echo >>holds; touch held; echo held; cat; rm held"
+    with relay.Relay(broker.setting("PORT"), Breaking) as link:
+        result = test.run(RAISED, "migrate", "--hold-publishers", command, port=link.port, status=5)
+    assert len(broken) == breaks and was_held == [True, True], (broken, was_held, result)
+    assert test.file.with_name("holds").read_text() == "\n" and not held.exists(), result
+    assert "every queue is in service" in result.last_line and "lost" not in result.stderr, result
+    assert_migrated(test)
+
+
+def holds_until_the_rollback_has_declared_the_queue_that_it_renews(test):
+    holds_while_the_rollback_renews_the_new_queue(test, breaks=2)
+
+
 def rolls_back_when_a_node_stops_before_the_deletion(test):
     result, left = migrate_while_a_node_stops(test, UNBIND_JOBS)
     assert "30 messages moved; every queue is in service" in result.last_line, result
@@ -369,6 +400,8 @@ SLOW_CASES = (
     resumes_although_the_new_queue_comes_into_use,
     holds_publishers_while_it_renews_the_new_queue,
     says_that_the_renewal_of_the_new_queue_has_left_it_missing,
+    holds_while_the_rollback_renews_the_new_queue,
+    holds_until_the_rollback_has_declared_the_queue_that_it_renews,
     rolls_back_when_a_node_stops_before_the_deletion,
     withholds_messages_when_a_member_misses_the_deletion,
     deletions.deletes_through_a_proxy_that_serves_one_connection_at_a_time,
@@ -389,4 +422,5 @@ def run_cases(cases):
 
 
 if __name__ == "__main__":
-    sys.exit(run_cases(SLOW_CASES if "--slow" in sys.argv else CASES))
+    named = [case for case in CASES + SLOW_CASES if case.__name__ in sys.argv]
+    sys.exit(run_cases(named or (SLOW_CASES if "--slow" in sys.argv else CASES)))

@@ -2,7 +2,7 @@
 #
 # plan, apply, diff, migrate, prune and rehearse on three nodes, with all of them
 # and without one. The cases are in members.py, deletions.py, hidden.py and
-# partitions.py.
+# partitions.py. Arguments name the cases to run; --slow chooses the slow cases.
 
 cluster_size=3
 # shellcheck disable=SC2034 # for node.sh
