@@ -188,14 +188,10 @@ static enum lq_status verify(struct lq_session *session,
                : status;
 }
 
-/* Whether the steps declare the queue with that name; any queue for NULL. */
-static bool declares_a_queue(const struct lq_steps *steps, const char *name)
+static bool declares_a_queue(const struct lq_steps *steps)
 {
     for (size_t i = 0; i < steps->items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(steps, i);
-
-        if (step->kind == LQ_STEP_DECLARE_QUEUE &&
-            (!name || lq_str_equal(step->name, name))) {
+        if (lq_step_at(steps, i)->kind == LQ_STEP_DECLARE_QUEUE) {
             return true;
         }
     }
@@ -219,10 +215,6 @@ static bool leave_out(const struct lq_rollback *rollback,
     const size_t count = steps->items.count;
     size_t kept = 0;
 
-    /* the hold ends although the queue is not declared */
-    if (rollback->hold.command && declares_a_queue(steps, queue->name)) {
-        lq_error(diags, NULL, LQ_MISSING_TEXT, queue->name);
-    }
     for (size_t i = 0; i < count; ++i) {
         if (items[i].planned
                 ? !lq_str_equal(items[i].planned->name, queue->name)
@@ -434,7 +426,7 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
             session->surveyed
                 ? verify(session, &back, rollback->unverified, &execution.hold)
                 : LQ_REFUSED;
-        if (verified == LQ_LOST && execution.hold.covers_gap) {
+        if (verified == LQ_LOST && execution.hold.missing.count > 0) {
             /* the next attempt declares what the renewal has deleted */
             rollback->hold = execution.hold;
             return verified;
@@ -458,7 +450,7 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
             lq_worse(verified, restore_default_type(rollback, session, &back));
         lq_steps_add_all(&steps, &back.steps, arena);
         /* a client must find its queue when it returns */
-        const bool declares = declares_a_queue(&steps, NULL);
+        const bool declares = declares_a_queue(&steps);
         if (!declares) {
             close_cancelled(rollback, session);
         }

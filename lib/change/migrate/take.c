@@ -47,16 +47,12 @@ static enum lq_status restore(struct lq_session *session,
 }
 
 /* Ends a hold that has outlasted all attempts to declare what is missing. */
-static void end_hold(const struct lq_migrate_job *job, struct lq_hold hold)
+static void end_hold(const struct lq_migrate_job *job, struct lq_hold *hold)
 {
-    if (hold.state == LQ_HOLD_ON) {
-        lq_error(
-            job->session->diags, NULL,
-            "publishers are released although a replaced queue or exchange "
-            "may be missing: stop them until the next run has declared it");
-        hold.covers_gap = false;
+    if (hold->state == LQ_HOLD_ON) {
+        (void)lq_hold_give_up(hold, job->session);
         lq_arena_note(job->session->diags->arena,
-                      lq_hold_end(&hold, job->session));
+                      lq_hold_end(hold, job->session));
     }
 }
 
@@ -83,10 +79,14 @@ static enum lq_status renew_replacements(const struct lq_migrate_job *job,
         lq_alloc_array(arena, queues.count + 1, sizeof(*saved_at));
     const struct lq_renewal renewal = {queues.items, queues.count, hold,
                                        is_polled, saved_at};
-    const enum lq_status status =
+    enum lq_status status =
         arena->failed ? LQ_NOMEM : lq_leader_renew(job->session, &renewal);
 
-    end_hold(job, *hold); /* no rollback follows a failure here */
+    /* no rollback follows a failure here */
+    if (status == LQ_REFUSED) {
+        status = lq_worse(status, lq_hold_find_declared(hold, job->session));
+    }
+    end_hold(job, hold);
     /* the consumers of other queues need not wait for the new queues */
     for (size_t i = 0; i < queues.count && status == LQ_OK; ++i) {
         const struct lq_queue *const queue = lq_array_pointer(&queues, i);
@@ -283,7 +283,7 @@ static void roll_back(struct lq_migrate_job *job,
         }
     }
     lq_roll_back(&rollback);
-    end_hold(job, rollback.hold);
+    end_hold(job, &rollback.hold);
     if (!lq_exchanges_are_bound(&job->exchanges)) {
         lq_error(job->session->diags, NULL,
                  "a replaced exchange may be missing or lack bindings: "
@@ -310,7 +310,7 @@ enum lq_status lq_migrate_finish(struct lq_migrate_job *job,
     if (status != LQ_OK && status != LQ_NOMEM) {
         roll_back(job, execution, plan);
     } else {
-        end_hold(job, execution->hold);
+        end_hold(job, (struct lq_hold[]){execution->hold});
     }
     return status == LQ_OK && lq_migrate_sets_policies_last(job)
                ? update_policies(job)

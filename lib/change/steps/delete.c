@@ -70,6 +70,11 @@ delete_transfer_exchanges(const struct lq_stage *stage,
     return demand.count > 0 ? lq_demand(session, &demand) : LQ_OK;
 }
 
+static bool is_held(const struct lq_stage *stage)
+{
+    return stage->execution->hold.command && stage->steps->replacement;
+}
+
 /* At most DELETIONS_PER_GUARD queues. */
 static enum lq_status delete_guarded(const struct lq_stage *stage)
 {
@@ -86,7 +91,15 @@ static enum lq_status delete_guarded(const struct lq_stage *stage)
     if (status != LQ_OK) {
         return status;
     }
-    status = lq_delete_queues(session, deletions, stage->count);
+    status = lq_deletions_prepare(session, deletions, stage->count);
+    if (status == LQ_OK) {
+        status =
+            is_held(stage)
+                ? lq_hold_replace(&stage->execution->hold, session, deletions,
+                                  stage->count, LQ_REPLACED_TOGETHER)
+                : lq_deletions_take(session, deletions, stage->count,
+                                    LQ_REPLACED_TOGETHER);
+    }
     lq_note_deletions(stage->execution, deletions, stage->count);
     return status;
 }
@@ -177,9 +190,9 @@ static enum lq_status find_empty(struct lq_execution *execution,
  * Replaces those of the queues that one hold finds empty; they are the first
  * `*done` steps afterwards.
  */
-static enum lq_status delete_during_hold(struct lq_execution *execution,
-                                         struct lq_step *steps, size_t count,
-                                         size_t *done)
+static enum lq_status replace_empty(struct lq_execution *execution,
+                                    struct lq_step *steps, size_t count,
+                                    size_t *done)
 {
     struct lq_session *const session = execution->session;
     struct lq_stage stage = {execution, steps, count};
@@ -192,20 +205,7 @@ static enum lq_status delete_during_hold(struct lq_execution *execution,
     /* if none is empty, the deletion of the first says what it holds */
     stage.count = *done = *done > 0 ? *done : 1;
     lq_hold_defer_stop(&execution->hold, session);
-    status = status == LQ_OK ? lq_hold_poll(&execution->hold, session) : status;
-    if (status == LQ_OK) {
-        execution->hold.covers_gap = true;
-        status = delete_guarded(&stage);
-        status = lq_worse(status, lq_hold_poll(&execution->hold, session));
-        execution->hold.covers_gap &= status != LQ_OK;
-    }
-    /* a queue must survive a crash before it gets messages */
-    for (size_t i = 0; i < stage.count && status == LQ_OK; ++i) {
-        const uint64_t now = lq_now_millis();
-
-        status = lq_session_sleep(
-            session, lq_max(lq_run_at(&stage, i)->saved_at, now) - now);
-    }
+    status = status == LQ_OK ? delete_guarded(&stage) : status;
     return lq_worse(status, lq_hold_end(&execution->hold, session));
 }
 
@@ -220,7 +220,7 @@ static enum lq_status delete_held(const struct lq_stage *stage)
     for (size_t first = 0; first < stage->count && status == LQ_OK;) {
         size_t done = 0;
 
-        status = delete_during_hold(
+        status = replace_empty(
             stage->execution, steps + first,
             lq_min_size(stage->count - first, QUEUES_PER_HOLD), &done);
         first += done;
@@ -259,7 +259,7 @@ enum lq_status lq_delete_stage(const struct lq_stage *stage)
 {
     enum lq_status status = LQ_OK;
 
-    if (stage->execution->hold.command && stage->steps->replacement) {
+    if (is_held(stage)) {
         return delete_held(stage);
     }
     for (size_t first = 0; first < stage->count && status == LQ_OK;) {

@@ -229,15 +229,21 @@ static enum lq_status unbind_queues(const struct lq_stage *stage)
 
 static enum lq_status delete_exchanges(const struct lq_stage *stage)
 {
+    struct lq_session *const session = stage->execution->session;
+    const struct lq_step *const step = stage->steps;
     enum lq_status status = lq_hold_exchange(stage);
 
     if (status == LQ_OK) {
-        status =
-            stage->steps->change
-                ? lq_exchange_guard(stage->execution->session, stage->steps)
-                : lq_guard_bindings(stage);
+        status = step->change ? lq_exchange_guard(session, step)
+                              : lq_guard_bindings(stage);
     }
-    return status == LQ_OK ? send_requests(stage) : status;
+    if (status != LQ_OK) {
+        return status;
+    }
+    lq_hold_note(&stage->execution->hold, (struct lq_missing){step->name, true},
+                 step->change && step->change->lacks_bindings,
+                 session->diags->arena);
+    return send_requests(stage);
 }
 
 /* Sets or deletes in order; a policy that is gone already counts as deleted. */
@@ -518,14 +524,14 @@ static void choose_barrier(const struct lq_execution *execution)
 }
 
 /*
- * Ends the hold that a rollback has taken over, once the missing queues
- * exist.
+ * Ends the hold that a rollback has taken over, once it has declared the queues
+ * that it can.
  */
 static enum lq_status end_hold(struct lq_execution *execution)
 {
     struct lq_session *const session = execution->session;
+    struct lq_hold *const hold = &execution->hold;
     enum lq_status status = LQ_OK;
-    uint64_t saved_at = 0;
 
     for (size_t i = 0; i < execution->steps->items.count && status != LQ_LOST;
          ++i) {
@@ -533,25 +539,32 @@ static enum lq_status end_hold(struct lq_execution *execution)
                                      1};
 
         if (one.steps->kind == LQ_STEP_DECLARE_QUEUE) {
-            const enum lq_status declared =
-                i < execution->done ? LQ_OK : declare_queues(&one);
-
-            if (declared == LQ_REFUSED) {
-                lq_error(session->diags, NULL, LQ_MISSING_TEXT,
-                         one.steps->name);
-            }
-            status = lq_worse(status, declared);
-            saved_at = lq_max(saved_at, lq_run_at(&one, 0)->saved_at);
+            status = lq_worse(
+                status, i < execution->done ? LQ_OK : declare_queues(&one));
+            hold->saved_at =
+                lq_max(hold->saved_at, lq_run_at(&one, 0)->saved_at);
         }
+    }
+    if (status != LQ_LOST) {
+        status = lq_worse(status, lq_hold_find_declared(hold, session));
     }
     if (status == LQ_LOST) {
         return status;
     }
-    status =
-        lq_worse(status, lq_session_sleep(session, lq_millis_until(saved_at)));
-    status = lq_worse(status, lq_hold_poll(&execution->hold, session));
-    execution->hold.covers_gap = false;
-    return lq_worse(status, lq_hold_end(&execution->hold, session));
+    status = lq_worse(status, lq_hold_give_up(hold, session));
+    return lq_worse(status, lq_hold_end(hold, session));
+}
+
+/* What a rollback does before it moves or waits for messages, and at its end.
+ */
+static enum lq_status let_messages_move(struct lq_execution *execution,
+                                        enum lq_status status)
+{
+    if (execution->rollback && status != LQ_LOST &&
+        execution->hold.state == LQ_HOLD_ON) {
+        status = lq_worse(status, end_hold(execution));
+    }
+    return status;
 }
 
 /* After the last step: counts the messages and consumers of the new queues. */
@@ -582,11 +595,9 @@ enum lq_status lq_execute(struct lq_execution *execution)
     for (size_t next = 0; next < execution->steps->items.count;) {
         const struct lq_stage stage = lq_stage_at(execution, next);
 
-        if (execution->rollback && execution->hold.covers_gap &&
-            status != LQ_LOST &&
-            (stage.steps->to || stage.steps->kind == LQ_STEP_DRAIN ||
-             stage.steps->kind == LQ_STEP_DELETE_QUEUE)) {
-            status = lq_worse(status, end_hold(execution));
+        if (stage.steps->to || stage.steps->kind == LQ_STEP_DRAIN ||
+            stage.steps->kind == LQ_STEP_DELETE_QUEUE) {
+            status = let_messages_move(execution, status);
         }
         if (!may_run(&stage, status)) {
             break;
@@ -605,7 +616,7 @@ enum lq_status lq_execute(struct lq_execution *execution)
         }
     }
     lq_session_share_publisher(execution->session, false);
-    execution->hold.covers_gap &= !execution->rollback || status == LQ_LOST;
+    status = let_messages_move(execution, status);
     status =
         lq_worse(status, lq_hold_end(&execution->hold, execution->session));
     status = status == LQ_OK ? count_results(execution) : status;

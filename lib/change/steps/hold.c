@@ -1,5 +1,7 @@
 #include "change/steps/hold.h"
 
+#include "broker/read/cluster.h"
+#include "core/base/buffer.h"
 #include "core/base/clock.h"
 #include "core/base/hooks.h"
 #include "core/base/quantity.h"
@@ -100,10 +102,70 @@ enum lq_status lq_hold_start(struct lq_hold *hold, struct lq_session *session)
 void lq_hold_release(struct lq_hold *hold)
 {
     if (hold->state == LQ_HOLD_STARTING ||
-        (hold->state == LQ_HOLD_ON && !hold->covers_gap)) {
+        (hold->state == LQ_HOLD_ON && hold->missing.count == 0)) {
         (void)close(hold->input);
         enter(hold, LQ_HOLD_RELEASING);
     }
+}
+
+enum lq_status lq_hold_give_up(struct lq_hold *hold, struct lq_session *session)
+{
+    struct lq_buffer names = {.arena = session->diags->arena};
+
+    for (size_t i = 0; i < hold->missing.count; ++i) {
+        const struct lq_missing *const at = lq_array_at(&hold->missing, i);
+
+        lq_buffer_add(&names,
+                      lq_format(names.arena, "%s%s '%s'", i > 0 ? ", " : "",
+                                at->is_exchange ? "exchange" : "queue",
+                                at->name));
+    }
+    if (hold->missing.count == 0) {
+        return LQ_OK;
+    }
+    hold->missing.count = 0;
+    return lq_session_refuse(
+        session,
+        "the hold ends while %s may be missing, so what is "
+        "sent there may be lost: stop the publishers "
+        "until all is declared again",
+        lq_buffer_text(&names));
+}
+
+void lq_hold_note(struct lq_hold *hold, struct lq_missing object,
+                  bool is_missing, struct lq_arena *arena)
+{
+    struct lq_missing *const all = hold->missing.items;
+
+    for (size_t i = hold->missing.count; i-- > 0;) {
+        if (all[i].is_exchange == object.is_exchange &&
+            lq_str_equal(all[i].name, object.name)) {
+            all[i] = all[--hold->missing.count];
+        }
+    }
+    hold->missing.item_size = sizeof(object);
+    if (is_missing && hold->state == LQ_HOLD_ON) {
+        lq_array_add(&hold->missing, &object, arena);
+    }
+}
+
+enum lq_status lq_hold_find_declared(struct lq_hold *hold,
+                                     struct lq_session *session)
+{
+    enum lq_status status = lq_hold_poll(hold, session);
+
+    for (size_t i = hold->missing.count; i-- > 0 && status == LQ_OK;) {
+        const struct lq_missing *const at = lq_array_at(&hold->missing, i);
+        struct lq_queue_stats stats = {.exists = false};
+
+        if (!at->is_exchange) {
+            status = lq_queue_stats_read(session, at->name, &stats);
+        }
+        if (stats.exists) {
+            lq_hold_note(hold, *at, false, session->diags->arena);
+        }
+    }
+    return status;
 }
 
 enum lq_status lq_hold_is_alarm(struct lq_session *session, bool *out)
@@ -167,12 +229,8 @@ static enum lq_status fail(struct lq_hold *hold, struct lq_session *session,
 {
     bool is_alarm = false;
 
-    if (hold->covers_gap) {
-        lq_error(session->diags, NULL,
-                 "the hold has ended while a queue or exchange was missing, so "
-                 "what was sent to it may be lost");
-    }
-    hold->covers_gap = false;
+    ++hold->failures;
+    (void)lq_hold_give_up(hold, session);
     lq_hold_release(hold);
     const enum lq_status status =
         hold->pid ? LQ_OK : lq_hold_is_alarm(session, &is_alarm);
@@ -320,9 +378,46 @@ enum lq_status lq_hold_begin(struct lq_hold *hold, struct lq_session *session)
     return status;
 }
 
+static void note_queue(struct lq_hold *hold, const struct lq_deletion *deletion,
+                       bool is_missing, const struct lq_session *session)
+{
+    lq_hold_note(hold, (struct lq_missing){.name = deletion->depth->queue},
+                 is_missing, session->diags->arena);
+}
+
+enum lq_status lq_hold_replace(struct lq_hold *hold, struct lq_session *session,
+                               struct lq_deletion *deletions, size_t count,
+                               size_t together)
+{
+    enum lq_status status = lq_hold_poll(hold, session);
+
+    if (status != LQ_OK || (hold->command && hold->state != LQ_HOLD_ON)) {
+        return lq_worse(status, LQ_REFUSED);
+    }
+    status = lq_deletions_take(session, deletions, count, together);
+    /* the command may have ended while any of the queues was missing */
+    for (const struct lq_deletion *at = deletions; at < deletions + count;
+         ++at) {
+        if (at->deleted || at->is_missing) {
+            note_queue(hold, at, true, session);
+        }
+    }
+    status = lq_worse(status, lq_hold_poll(hold, session));
+    for (const struct lq_deletion *at = deletions; at < deletions + count;
+         ++at) {
+        if (at->deleted || at->is_missing) {
+            note_queue(hold, at, at->is_missing || at->unverified, session);
+        }
+        if (at->replaced_at > 0 && lq_queue_is_quorum(at->replacement)) {
+            hold->saved_at = at->replaced_at + LQ_QUORUM_SAVE_MILLIS;
+        }
+    }
+    return status;
+}
+
 void lq_hold_defer_stop(struct lq_hold *hold, struct lq_session *session)
 {
-    if (!hold->hooks) {
+    if (hold->command && !hold->hooks) {
         hold->hooks = session->hooks;
         hold->unstoppable = *session->hooks;
         hold->unstoppable.stop = NULL;
@@ -345,6 +440,9 @@ enum lq_status lq_hold_end(struct lq_hold *hold, struct lq_session *session)
         return LQ_OK;
     }
     lq_hold_defer_stop(hold, session);
+    while (hold->state == LQ_HOLD_ON && lq_now_millis() < hold->saved_at) {
+        pause_for(session, POLL_MILLIS);
+    }
     enum lq_status status = lq_hold_poll(hold, session);
     lq_hold_release(hold);
     while (hold->state == LQ_HOLD_RELEASING) {

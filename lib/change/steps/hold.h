@@ -7,7 +7,7 @@
 #ifndef LQ_STEPS_HOLD_H
 #define LQ_STEPS_HOLD_H
 
-#include "messages/transfer/session.h"
+#include "messages/transfer/delete.h"
 
 #include <stdio.h>
 #include <sys/types.h>
@@ -17,16 +17,17 @@
     "queue '%s' got a message by name during the hold: make the command of "   \
     "'--hold-publishers' hold that publisher too, or stop it"
 
-/* The error for a queue that cannot be declared before the hold ends. */
-#define LQ_MISSING_TEXT                                                        \
-    "queue '%s' is missing, so what is sent to it by name is lost: stop its "  \
-    "publishers until it is declared"
-
 enum lq_hold_state {
     LQ_HOLD_OFF,
     LQ_HOLD_STARTING, /* the command has not printed its line yet */
     LQ_HOLD_ON,
     LQ_HOLD_RELEASING /* its input is closed */
+};
+
+/* A queue or exchange that lilyq has deleted, and has not declared again. */
+struct lq_missing {
+    const char *name;
+    bool is_exchange; /* it counts as missing until it has its bindings */
 };
 
 /* A refusal that is about the command leaves the state LQ_HOLD_OFF. */
@@ -36,10 +37,14 @@ struct lq_hold {
     enum lq_hold_state state;
     uint64_t since; /* lq_now_millis() when it entered that state */
     /*
-     * Set by the caller from a deletion until the declaration. The hold is not
-     * released meanwhile: after a failure, the rollback takes it over.
+     * struct lq_missing. The hold is not released while it has any: after a
+     * failure, the rollback takes the hold over.
      */
-    bool covers_gap;
+    struct lq_array missing;
+    /* lq_now_millis() from which its new queues would survive a crash. */
+    uint64_t saved_at;
+    unsigned failures; /* of the command */
+    bool is_alarm;     /* the broker has one, since the command has started */
     /* Private. */
     pid_t pid; /* 0: it has ended, or is no longer waited for */
     int input;
@@ -47,7 +52,6 @@ struct lq_hold {
     FILE *output;
     FILE *errors;
     uint64_t asked_at; /* when the broker was last asked about alarms */
-    bool is_alarm;     /* its answer, since the command has started */
     /* The session's hooks during lq_hold_defer_stop(), and before; or NULL. */
     struct lilyq_hooks unstoppable;
     const struct lilyq_hooks *hooks;
@@ -66,16 +70,44 @@ enum lq_status lq_hold_start(struct lq_hold *hold,
 enum lq_status lq_hold_poll(struct lq_hold *hold,
                             struct lq_session *session) LQ_CHECK;
 
-/* Closes the input of a command that starts or holds, and does not wait. */
+/*
+ * Closes the input of a command that starts, or that holds while nothing is
+ * missing. Does not wait.
+ */
 void lq_hold_release(struct lq_hold *hold);
+
+/*
+ * Empties `missing`, so that the hold can end. Refuses, with one error that
+ * names the objects, if there were any.
+ */
+enum lq_status lq_hold_give_up(struct lq_hold *hold,
+                               struct lq_session *session);
+
+/* Adds an object to `missing` of a hold that is on, or takes it out. */
+void lq_hold_note(struct lq_hold *hold, struct lq_missing object,
+                  bool is_missing, struct lq_arena *arena);
+
+/* As lq_hold_poll(), and takes the queues that exist by now out of `missing`.
+ */
+enum lq_status lq_hold_find_declared(struct lq_hold *hold,
+                                     struct lq_session *session) LQ_CHECK;
+
+/*
+ * As lq_deletions_take(), but refuses if the hold ends before or meanwhile, and
+ * notes what stays missing. A replacement that is `unverified` counts as
+ * missing, since it must get no message. Without a command, it only replaces.
+ */
+enum lq_status lq_hold_replace(struct lq_hold *hold, struct lq_session *session,
+                               struct lq_deletion *deletions, size_t count,
+                               size_t together) LQ_CHECK;
 
 /* Starts the command unless it runs, and waits until it holds. */
 enum lq_status lq_hold_begin(struct lq_hold *hold,
                              struct lq_session *session) LQ_CHECK;
 
 /*
- * Releases if need be, and waits for LQ_HOLD_OFF, even after a stop. Neither
- * function ends a hold that `covers_gap`.
+ * Calls lq_hold_release() once `saved_at` has come, and waits until the release
+ * is done, even after a stop.
  */
 enum lq_status lq_hold_end(struct lq_hold *hold,
                            struct lq_session *session) LQ_CHECK;

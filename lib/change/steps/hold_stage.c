@@ -190,7 +190,8 @@ enum lq_status lq_hold_exchange(const struct lq_stage *stage)
     if (!lq_str_equal(stage->steps->name, change->planned->name)) {
         const enum lq_status held = lq_hold_poll(hold, session);
 
-        hold->covers_gap = false;
+        lq_hold_note(hold, (struct lq_missing){change->planned->name, true},
+                     false, session->diags->arena);
         return lq_worse(held, lq_hold_end(hold, session));
     }
     struct lq_depth *const sources = change->sources.items;
@@ -206,7 +207,5 @@ enum lq_status lq_hold_exchange(const struct lq_stage *stage)
                                LQ_DEPTH_DECIDED);
     }
     lq_hold_defer_stop(hold, session);
-    status = status == LQ_OK ? lq_hold_poll(hold, session) : status;
-    hold->covers_gap = status == LQ_OK;
-    return status;
+    return status == LQ_OK ? lq_hold_poll(hold, session) : status;
 }

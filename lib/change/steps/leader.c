@@ -210,18 +210,22 @@ static bool is_any_missing(const struct lq_deletion *deletions, size_t count)
     bool is_missing = false;
 
     for (size_t i = 0; i < count; ++i) {
-        is_missing |= deletions[i].deleted && deletions[i].replaced_at == 0;
+        is_missing |= deletions[i].is_missing;
     }
     return is_missing;
 }
 
-/* Proves the queues empty, and holds their publishers. */
-static enum lq_status prepare_hold(struct lq_session *session,
-                                   const struct lq_renewal *renewal,
-                                   struct lq_deletion *deletions, size_t count)
+/* Proves the queues empty, and holds their publishers if there is a command. */
+static enum lq_status prepare_renewal(struct lq_session *session,
+                                      const struct lq_renewal *renewal,
+                                      struct lq_deletion *deletions,
+                                      size_t count)
 {
     enum lq_status status = lq_deletions_prepare(session, deletions, count);
 
+    if (!renewal->hold->command) {
+        return status;
+    }
     status = status == LQ_OK ? lq_hold_begin(renewal->hold, session) : status;
     status =
         status == LQ_OK ? lq_session_sleep(session, IN_FLIGHT_MILLIS) : status;
@@ -235,53 +239,26 @@ static enum lq_status prepare_hold(struct lq_session *session,
     return lq_deletions_prepare(session, deletions, count);
 }
 
-/* As lq_delete_queues(). If the connection is lost, the hold may stay on. */
-static enum lq_status replace_during_hold(struct lq_session *session,
-                                          const struct lq_renewal *renewal,
-                                          struct lq_deletion *deletions,
-                                          size_t count)
-{
-    struct lq_hold *const hold = renewal->hold;
-    const bool covers_other_gap = hold->covers_gap;
-    enum lq_status status = prepare_hold(session, renewal, deletions, count);
-
-    lq_hold_defer_stop(hold, session);
-    status = status == LQ_OK ? lq_hold_poll(hold, session) : status;
-    if (status == LQ_OK) {
-        hold->covers_gap = true;
-        status = lq_deletions_take(session, deletions, count, count);
-        status = lq_worse(status, lq_hold_poll(hold, session));
-        hold->covers_gap &= covers_other_gap || status == LQ_LOST;
-        /* a queue must survive a crash before it gets messages by name */
-        status = status == LQ_LOST
-                     ? status
-                     : lq_worse(status, lq_leader_settle(session));
-    }
-    for (size_t i = 0; i < count && status != LQ_LOST; ++i) {
-        /* a client may have declared it first, which is an obstacle */
-        if (is_any_missing(&deletions[i], 1) && !*session->busy) {
-            lq_error(session->diags, NULL, LQ_MISSING_TEXT,
-                     deletions[i].depth->queue);
-        }
-    }
-    return lq_worse(status, lq_hold_end(hold, session));
-}
-
 /* A queue that a client begins to use meanwhile stays, and that is LQ_OK. */
 static enum lq_status replace_unless_used(struct lq_session *session,
                                           const struct lq_renewal *renewal,
                                           struct lq_deletion *deletions,
                                           size_t count)
 {
+    struct lq_hold *const hold = renewal->hold;
     const size_t errors = session->diags->error_count;
     const char *busy = NULL;
 
     session->busy = &busy;
-    const enum lq_status status =
-        renewal->hold->command
-            ? replace_during_hold(session, renewal, deletions, count)
-            : lq_delete_queues(session, deletions, count);
+    enum lq_status status = prepare_renewal(session, renewal, deletions, count);
+
+    if (status == LQ_OK) {
+        lq_hold_defer_stop(hold, session);
+        status = lq_hold_replace(hold, session, deletions, count,
+                                 LQ_REPLACED_TOGETHER);
+    }
     session->busy = NULL;
+    status = lq_worse(status, lq_hold_end(hold, session));
     if (status != LQ_REFUSED || !busy) {
         return status;
     }

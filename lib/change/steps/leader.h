@@ -51,7 +51,7 @@ struct lq_renewal {
 /*
  * Deletes and declares again those of the queues that were never used. That
  * ends a member of the former queue which missed its deletion, and whose log is
- * too short to show that. After LQ_LOST, the hold may still cover a gap.
+ * too short to show that. After a failure, the hold may still be on.
  */
 enum lq_status lq_leader_renew(struct lq_session *session,
                                const struct lq_renewal *renewal) LQ_CHECK;

@@ -21,8 +21,6 @@
 #define BUSY_MEMBER_MILLIS 1500
 /* What the broker may take for its work, if nothing is wrong with a node. */
 #define WORK_MILLIS 200
-/* Replacements that are declared at once; more would be missing for longer. */
-#define TOGETHER 8
 
 /*
  * Reads the depths if a caller cannot wait for a second proof, and refuses a
@@ -224,6 +222,7 @@ static enum lq_status delete_if_empty(struct lq_session *session,
     status = lq_stages_run(&stages, true);
     series->counted_at = lq_now_millis();
     deletion->deleted |= answer.kind == LQ_DONE; /* even if the count fails */
+    deletion->is_missing |= deletion->deleted || answer.kind == LQ_UNKNOWN;
     return judge(session, request, &answer, status);
 }
 
@@ -293,6 +292,7 @@ static enum lq_status replace(struct lq_session *session,
     status = lq_worse(status, lq_stages_run(&session->stages, true));
     for (struct lq_deletion *at = first; at <= last; ++at) {
         at->replaced_at = at->answer.kind == LQ_DONE ? lq_now_millis() : 0;
+        at->is_missing &= at->replaced_at == 0;
         status = judge(session, declaration_of(at), &at->answer, status);
     }
     if (status == LQ_OK && last->unverified) {
@@ -323,7 +323,7 @@ static enum lq_status run_deletion(struct lq_session *session,
     if (status != LQ_OK) {
         return status;
     }
-    deletion->deleted = true;
+    deletion->deleted = deletion->is_missing = true;
     deletion->may_have_cancelled =
         deletion->expects_consumer && !deletion->depth->classic;
     series->needs_barrier |= deletion->depth->classic;
@@ -402,7 +402,7 @@ enum lq_status lq_delete_queues(struct lq_session *session,
     const enum lq_status status =
         lq_deletions_prepare(session, deletions, count);
 
-    return status == LQ_OK
-               ? lq_deletions_take(session, deletions, count, TOGETHER)
-               : status;
+    return status == LQ_OK ? lq_deletions_take(session, deletions, count,
+                                               LQ_REPLACED_TOGETHER)
+                           : status;
 }

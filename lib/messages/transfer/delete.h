@@ -4,6 +4,9 @@
 
 #include "messages/transfer/depth.h"
 
+/* Replacements that are declared at once; more would be missing for longer. */
+#define LQ_REPLACED_TOGETHER 8
+
 /* A queue to delete, and what follows it. */
 struct lq_deletion {
     struct lq_depth *depth; /* starts anew once the queue is deleted */
@@ -21,7 +24,9 @@ struct lq_deletion {
     bool must_stay_empty;
     bool expects_consumer; /* a closed client may subscribe at any moment */
     bool deleted;          /* result; also true for a queue that was missing */
-    uint64_t replaced_at;  /* result: lq_now_millis(); 0: it was not replaced */
+    /* Result: it was deleted, or may be, and no declaration was granted. */
+    bool is_missing;
+    uint64_t replaced_at; /* result: lq_now_millis(); 0: it was not replaced */
     /*
      * Result: a member may have missed the deletion, as not all were seen
      * afterwards. The replacement must get no messages: see members.h.

@@ -355,16 +355,14 @@ static enum lq_status close_gaps(const struct lq_switch_run *run)
         const enum lq_status read =
             lq_queue_stats_read(session, step->name, &stats);
 
-        const enum lq_status declared = read == LQ_OK && !stats.exists
-                                            ? lq_demand_one(session, request)
-                                            : LQ_OK;
-
-        if (declared == LQ_REFUSED) {
-            lq_error(session->diags, NULL, LQ_MISSING_TEXT, step->name);
-        }
-        status = lq_worse(status, lq_worse(read, declared));
+        status = lq_worse(status, read == LQ_OK && !stats.exists
+                                      ? lq_demand_one(session, request)
+                                      : read);
     }
-    return status;
+    return status == LQ_LOST
+               ? status
+               : lq_worse(status, lq_hold_find_declared(&run->execution->hold,
+                                                        session));
 }
 
 /* Deletes and declares, unless the hold on which that relies has ended. */
@@ -372,18 +370,12 @@ static enum lq_status take(struct lq_switch_run *run,
                            struct lq_deletion *deletions, size_t count)
 {
     struct lq_execution *const execution = run->execution;
-    enum lq_status status = lq_hold_poll(&execution->hold, execution->session);
+    enum lq_status status = lq_hold_replace(
+        &execution->hold, execution->session, deletions, count, count);
 
-    if (status == LQ_OK) {
-        execution->hold.covers_gap = execution->hold.state == LQ_HOLD_ON;
-        status = lq_deletions_take(execution->session, deletions, count, count);
-        lq_note_deletions(execution, deletions, count);
-        if (status == LQ_REFUSED && execution->hold.command) {
-            status = lq_worse(status, close_gaps(run));
-        }
-        status = lq_worse(status,
-                          lq_hold_poll(&execution->hold, execution->session));
-        execution->hold.covers_gap &= status == LQ_LOST;
+    lq_note_deletions(execution, deletions, count);
+    if (status == LQ_REFUSED && execution->hold.command) {
+        status = lq_worse(status, close_gaps(run));
     }
     for (size_t i = 0; i < count; ++i) {
         run->attempt.deleted += deletions[i].deleted;

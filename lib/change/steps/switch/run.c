@@ -106,6 +106,7 @@ static enum lq_status enter(struct scheduler *scheduler,
     } else if (scheduler->holder == run &&
                !lq_switch_has(to, LQ_SWITCH_HOLDS)) {
         scheduler->holder = NULL;
+        status = lq_hold_give_up(&execution->hold, execution->session);
         lq_hold_release(&execution->hold);
     }
     if (to == LQ_SWITCH_GAVE_UP && lq_switch_has(from, LQ_SWITCH_GOES_BACK)) {
