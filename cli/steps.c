@@ -191,6 +191,14 @@ static const char *aftermath(const struct invocation *invocation)
                    ? "run the command again to resume"
                    : "fix the cause, then run the command again to resume";
     }
+    if (info_count(invocation, LILYQ_INFO_LOCKED_OUT_COUNT) > 0) {
+        return lq_format(invocation->arena,
+                         "new queues stay, with their messages, but their "
+                         "consumers have not returned: run 'lilyq %s' with the "
+                         "former file, or start a release that fits the new "
+                         "queues",
+                         command);
+    }
     if (info_count(invocation, LILYQ_INFO_NO_CONSUMER_COUNT) > 0) {
         return "the rest was rolled back, but consumers have not returned: "
                "restart their application";

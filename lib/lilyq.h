@@ -372,6 +372,11 @@ enum lilyq_info {
      * nothing, a tab and the file, printable.
      */
     LILYQ_INFO_OWNER_FILES,
+    /*
+     * Number, after a rollback: the queues of LILYQ_INFO_NO_CONSUMER_COUNT whose
+     * application has not got all its former queues back.
+     */
+    LILYQ_INFO_LOCKED_OUT_COUNT,
 };
 
 /* A command of the program that ends drift. The run owns it. */

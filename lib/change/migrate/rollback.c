@@ -351,10 +351,23 @@ static uint64_t consumers_to_await(const struct lq_rollback *rollback,
                : 0;
 }
 
+/* Whether a queue of a handover is new, as far as the rollback can tell. */
+static bool has_new_queue(const struct lq_handover *handover,
+                          const struct lq_migration *back)
+{
+    bool has_any = handover->state == LQ_SWITCH_BACK_FAILED;
+
+    for (size_t i = 0; i < handover->queues.items.count; ++i) {
+        has_any |= !is_old(back, lq_step_at(&handover->queues, i)->name);
+    }
+    return has_any;
+}
+
 /* Waits for the consumers that were closed, and names the queues that get none.
  */
 static enum lq_status await_return(struct lq_rollback *rollback,
-                                   struct lq_session *session)
+                                   struct lq_session *session,
+                                   const struct lq_migration *back)
 {
     const struct lq_array *const items = &rollback->migration->replaced;
     const uint64_t began = lq_now_millis();
@@ -384,6 +397,7 @@ static enum lq_status await_return(struct lq_rollback *rollback,
             lq_error(session->diags, NULL,
                      "no consumer has returned to queue '%s'", queue);
             ++rollback->deserted;
+            rollback->locked_out += has_new_queue(handover, back);
         }
     }
     return status;
@@ -466,7 +480,7 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
     rollback->moved += execution.moved;
     rollback->duplicates += execution.duplicates;
     return rollback->in_service && status != LQ_LOST
-               ? lq_worse(status, await_return(rollback, session))
+               ? lq_worse(status, await_return(rollback, session, &back))
                : status;
 }
 

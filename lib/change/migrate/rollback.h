@@ -23,6 +23,8 @@ struct lq_rollback {
     bool in_service; /* all is bound, and each queue has its messages */
     bool complete;   /* and no temporary queue is left */
     size_t deserted; /* queues whose closed consumers have not returned */
+    /* Those of them whose application has a new queue, which may not fit it. */
+    size_t locked_out;
     uint64_t moved;
     uint64_t duplicates;
 };

@@ -291,6 +291,7 @@ static void roll_back(struct lq_migrate_job *job,
                  "restored them");
     }
     plan->deserted = rollback.deserted;
+    plan->locked_out = rollback.locked_out;
     plan->report.moved += rollback.moved;
     plan->report.doubled += rollback.duplicates;
     plan->rollback = rollback.complete     ? "complete"

@@ -3,6 +3,7 @@
 #include "broker/read/cluster.h"
 #include "broker/url.h"
 #include "change/apply/policies.h"
+#include "change/steps/aside.h"
 #include "change/steps/backup.h"
 #include "change/steps/demand.h"
 #include "change/steps/exchange.h"
@@ -560,11 +561,17 @@ static enum lq_status end_hold(struct lq_execution *execution)
 static enum lq_status let_messages_move(struct lq_execution *execution,
                                         enum lq_status status)
 {
-    if (execution->rollback && status != LQ_LOST &&
-        execution->hold.state == LQ_HOLD_ON) {
+    if (!execution->rollback || execution->lets_messages_move) {
+        return status;
+    }
+    execution->lets_messages_move = true;
+    if (status != LQ_LOST && execution->hold.state == LQ_HOLD_ON) {
         status = lq_worse(status, end_hold(execution));
     }
-    return status;
+    return status == LQ_LOST
+               ? status
+               : lq_worse(status, lq_asides_return(execution->session,
+                                                   &execution->duplicates));
 }
 
 /* After the last step: counts the messages and consumers of the new queues. */

@@ -56,8 +56,9 @@ struct lq_execution {
     /* Private. */
     struct lq_map queues; /* struct lq_queue_run by name */
     struct lq_seen seen;
-    size_t replaced; /* queues that the steps put back in service */
-    size_t finished; /* and have, so far */
+    size_t replaced;         /* queues that the steps put back in service */
+    size_t finished;         /* and have, so far */
+    bool lets_messages_move; /* a rollback has come to its first move */
 };
 
 /* LQ_OK once all steps are done without a loss, or a status of

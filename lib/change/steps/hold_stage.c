@@ -4,7 +4,8 @@
  * during an alarm if it was empty when the alarm began. Each message is
  * therefore forwarded at once while the command starts. If the alarm catches
  * one on its way, the hold ends, the broker confirms the message, and a new
- * hold begins.
+ * hold begins. A switch that goes back tries that only once: it then holds
+ * without forwarding, and sets aside what has come (aside.h).
  */
 #include "change/steps/hold_stage.h"
 
@@ -23,6 +24,7 @@
 struct forwarding {
     struct lq_execution *execution;
     const char *queue;
+    bool may_leave_messages; /* in the queue when the hold begins */
     unsigned holds;
     uint64_t lowest; /* backlog since the last hold */
     uint64_t lowest_at;
@@ -31,7 +33,8 @@ struct forwarding {
 
 /* Starts a hold once the backlog is gone. */
 static enum lq_status follow_released(struct forwarding *it,
-                                      const struct lq_drain_state *drain)
+                                      const struct lq_drain_state *drain,
+                                      bool *is_done)
 {
     struct lq_session *const session = it->execution->session;
     struct lq_hold *const hold = &it->execution->hold;
@@ -49,6 +52,11 @@ static enum lq_status follow_released(struct forwarding *it,
     }
     if (drain->is_blocked && now - it->lowest_at > STALL_MILLIS) {
         return lq_session_refuse(session, "the broker is blocked by an alarm");
+    }
+    if (it->may_leave_messages && !drain->is_blocked &&
+        (it->holds > 0 || now - it->lowest_at > STALL_MILLIS)) {
+        *is_done = true;
+        return LQ_OK;
     }
     if (it->holds == MAX_HOLDS || now - it->lowest_at > STALL_MILLIS) {
         return lq_session_refuse(
@@ -93,7 +101,7 @@ static enum lq_status follow(void *data, const struct lq_drain_state *drain,
     if (hold->state != LQ_HOLD_OFF || drain->is_cancelled) {
         return lq_hold_poll(hold, session);
     }
-    return follow_released(it, drain);
+    return follow_released(it, drain, is_done);
 }
 
 /* Whether lilyq may consume the queue of a step. */
@@ -151,7 +159,8 @@ enum lq_status lq_move_until_held(const struct lq_stage *stage)
     enum lq_status status = move_backlogs(stage, &busiest);
 
     if (status == LQ_OK && busiest) {
-        struct forwarding it = {execution, busiest->name, .lowest = UINT64_MAX};
+        struct forwarding it = {execution, busiest->name, lq_goes_back(busiest),
+                                .lowest = UINT64_MAX};
 
         status = lq_move_rest(execution, busiest,
                               &(struct lq_follower){follow, &it});

@@ -12,7 +12,8 @@
  *
  * With LQ_OK the hold is on, and the proof that the queues are empty begins.
  * An alarm may leave messages in all of them but one: replace those that are
- * empty, end the hold, and call this again. Otherwise the hold is off.
+ * empty, end the hold, and call this again. On the way back of a switch, it may
+ * leave messages in all. With another status, the hold is off.
  */
 enum lq_status lq_move_until_held(const struct lq_stage *stage) LQ_CHECK;
 

@@ -1,5 +1,6 @@
 #include "change/steps/move.h"
 
+#include "change/steps/aside.h"
 #include "change/steps/hold_stage.h"
 #include "change/steps/private_copy.h"
 #include "change/steps/temporary.h"
@@ -230,6 +231,7 @@ static enum lq_status prepare(void *data, struct lq_message *message,
         move->moved_through &&
         lq_bytes_equal(message->exchange, lq_bytes_of(move->moved_through));
     const uint64_t largest = move->target->got.largest_message;
+    const struct lq_message delivered = *message;
     enum lq_status status = pause_if_due(move);
 
     if (status != LQ_OK) {
@@ -254,9 +256,16 @@ static enum lq_status prepare(void *data, struct lq_message *message,
             move->target->got.largest_message > largest ? 0 : move->room;
         status = await_room(move);
     }
-    return status == LQ_OK ? lq_transfer_exchange_bind(&move->exchange,
-                                                       message->routing_key)
-                           : status;
+    if (status == LQ_OK) {
+        status =
+            lq_transfer_exchange_bind(&move->exchange, message->routing_key);
+    }
+    if (status == LQ_OK && move->source->aside && !scratch->failed) {
+        status = lq_aside_add(move->source->aside, move->execution->session,
+                              &delivered, message);
+        *drop = true;
+    }
+    return status;
 }
 
 static enum lq_status poll_headroom(void *data)

@@ -1,5 +1,6 @@
 #include "change/steps/private_copy.h"
 
+#include "change/steps/aside.h"
 #include "change/steps/temporary.h"
 #include "core/base/shell.h"
 #include "core/base/text.h"
@@ -22,6 +23,7 @@ void lq_private_copy_init(struct lq_private_copy *copy, struct lq_arena *arena)
     *copy = (struct lq_private_copy){.spill.diags = &copy->spill_errors};
     lq_diags_init(&copy->spill_errors, arena);
     lq_array_init(&copy->list, sizeof(struct lq_queue_copy *));
+    lq_array_init(&copy->asides, sizeof(struct lq_aside *));
     lq_map_init(&copy->by_name, arena);
 }
 
@@ -191,6 +193,9 @@ void lq_private_copy_end(struct lq_private_copy *copy, const char *vhost,
     struct lq_arena *const arena = diags->arena;
 
     lq_spill_free(&copy->spill);
+    for (size_t i = 0; i < copy->asides.count; ++i) {
+        lq_aside_end(lq_array_pointer(&copy->asides, i), vhost, diags);
+    }
     for (size_t i = 0; i < copy->list.count; ++i) {
         const struct lq_rescue_file *const file = &queues[i]->file;
 

@@ -4,6 +4,7 @@
 
 #include "change/steps/execute.h"
 #include "change/steps/replaced.h"
+#include "change/steps/switch/decide.h"
 #include "core/base/quantity.h"
 #include "messages/transfer/delete.h"
 #include "messages/transfer/inspect.h"
@@ -47,7 +48,9 @@ struct lq_queue_run {
     uint64_t excess;     /* messages moved in after it was full */
     uint64_t by_name;    /* moved out; published to the default exchange */
     struct lq_move *paused; /* the move from it that lq_move_for() has paused */
-    unsigned late_moves;    /* of what arrived after it was unbound */
+    struct lq_aside
+        *aside;          /* takes what a move from it cannot publish; or NULL */
+    unsigned late_moves; /* of what arrived after it was unbound */
     /* Of a queue of a handover. */
     /* When a count of 0 proves that its backlog is gone; 0: it is bound. */
     uint64_t provable_at;
@@ -125,6 +128,13 @@ static inline uint64_t lq_explaining_ttl(const struct lq_replaced *item,
 static inline bool lq_holds_nothing(const struct lq_queue_limits *limits)
 {
     return limits->known && !limits->at_least_once && !limits->delays_requeues;
+}
+
+/* Whether the switch of a step is putting its former queues back. */
+static inline bool lq_goes_back(const struct lq_step *step)
+{
+    return step->handover &&
+           lq_switch_has(step->handover->state, LQ_SWITCH_GOES_BACK);
 }
 
 /* Names the queue to count for the step at `index` of a stage; NULL: none. */

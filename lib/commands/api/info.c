@@ -99,6 +99,8 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
         return text(run->command_lines);
     case LILYQ_INFO_ROLLBACK:
         return text(run->steps.rollback);
+    case LILYQ_INFO_LOCKED_OUT_COUNT:
+        return number(run->steps.rollback, run->steps.locked_out);
     case LILYQ_INFO_DELETIONS:
         return text(run->steps.deletions);
     case LILYQ_INFO_DELETION_COUNT:

@@ -202,8 +202,12 @@ static enum lq_status unbind_new_queues(struct lq_switch_run *run)
                : status;
 }
 
+/* The hold of the trial, or of the last attempt, may still be on. */
 static enum lq_status hold_for_way_back(struct lq_switch_run *run)
 {
+    if (run->execution->hold.state == LQ_HOLD_ON) {
+        return LQ_OK;
+    }
     const struct lq_stage stage = lq_switch_stage(run);
     const enum lq_status status = lq_move_until_held(&stage);
 
@@ -292,13 +296,6 @@ enum lq_status lq_switch_refuse_trial(const struct lq_switch_run *run,
     if (run->lacked_queue) { /* the broker's refusal is the cause */
         return LQ_REFUSED;
     }
-    if (!is_back && run->present.options.holds_publishers) {
-        lq_error(
-            run->execution->session->diags, NULL,
-            "the application of queue '%s' cannot return, since not all of its "
-            "former queues are back: fix the cause, and sync the former file",
-            run->deserted);
-    }
     return lq_session_refuse(
         run->execution->session,
         "no consumer has attached to the new queue '%s'%s%s; lilyq has "
@@ -306,7 +303,9 @@ enum lq_status lq_switch_refuse_trial(const struct lq_switch_run *run,
         "arguments (406), has a global prefetch (540) or does not "
         "reconnect, so read its log; if it declares new arguments for "
         "unrelated queues too, replace those first with '--only'",
-        run->deserted, is_back ? ", so the former queue is back" : "",
+        run->deserted,
+        is_back ? ", so the former queue is back"
+                : ", and lilyq could not put all former queues back",
         is_back && run->back.items.count > 1
             ? ", with all that were switched together"
             : "",

@@ -5,6 +5,7 @@
  */
 #include "change/steps/switch/run.h"
 
+#include "change/steps/aside.h"
 #include "change/steps/closing.h"
 #include "change/steps/closing_keys.h"
 #include "change/steps/default_type.h"
@@ -102,6 +103,23 @@ static enum lq_status check_alarm(const struct lq_switch_run *run)
 }
 
 /*
+ * Empties a new queue during an alarm. Only the way back may do so, since it
+ * cannot give up without leaving the application locked out.
+ */
+static enum lq_status set_aside(struct lq_execution *execution,
+                                const struct lq_step *step)
+{
+    struct lq_queue_run *const queue = lq_queue_run_of(execution, step->name);
+
+    queue->aside = lq_aside_open(execution->session, step->name);
+    const enum lq_status status =
+        queue->aside ? lq_move_late(execution, step) : LQ_NOMEM;
+
+    queue->aside = NULL;
+    return status;
+}
+
+/*
  * What a queue has got since it was empty came through a binding that the
  * temporary queue has too, or the move refuses. So the deletion needs no
  * further proof, which a client that keeps binding would never allow.
@@ -118,6 +136,9 @@ enum lq_status lq_vacate(struct lq_execution *execution,
         return status;
     }
     status = is_blocked(execution, &blocked);
+    if (blocked && lq_goes_back(step)) {
+        return set_aside(execution, step);
+    }
     if (blocked) {
         return lq_session_busy(execution->session,
                                "queue '%s' has messages, which the alarm of "

@@ -62,6 +62,7 @@
 #define RETRY_MILLIS 500
 #define ATTEMPTS_MILLIS 30000
 #define MAX_CLOSINGS 6
+#define MAX_FAILED_HOLDS 3 /* before the way back gives up on the command */
 
 /* Refilling beside other switches. */
 #define MOVE_MILLIS 1000
@@ -92,6 +93,8 @@ static void fail(struct lq_switch_decision *out,
         enter(out, in, LQ_SWITCH_STOPPED, why);
     } else if (state < LQ_SWITCH_ON_TRIAL && in->is_switched) {
         enter(out, in, LQ_SWITCH_ON_TRIAL, why);
+    } else if (lq_switch_has(state, LQ_SWITCH_GOES_BACK) && !in->is_back) {
+        enter(out, in, LQ_SWITCH_BACK_FAILED, why);
     } else {
         enter(out, in, LQ_SWITCH_GAVE_UP, why);
     }
@@ -444,17 +447,18 @@ static void replacing(struct lq_switch_decision *out,
           "the queues are replaced");
 }
 
-/* After an attempt that a client or a late message has obstructed. */
+/* After an attempt that was obstructed, or that has lost its hold. */
 static void retry(struct lq_switch_decision *out,
-                  const struct lq_switch_reading *in)
+                  const struct lq_switch_reading *in,
+                  enum lq_switch_failure failure, const char *why)
 {
     struct lq_switch *const next = &out->next;
-    const char *const why = "a client or a message was in the way";
     enum lq_switch_state then =
         next->options.holds_publishers ? LQ_SWITCH_HOLDING : LQ_SWITCH_DRAINING;
 
     if (lq_switch_has(next->state, LQ_SWITCH_GOES_BACK)) {
-        then = LQ_SWITCH_BACK_UNBINDING;
+        then =
+            in->is_back ? LQ_SWITCH_BACK_DECLARING : LQ_SWITCH_BACK_UNBINDING;
     }
     if (in->has_put_back) { /* each queue may need a hold of its own */
         next->failed_at = 0;
@@ -463,8 +467,9 @@ static void retry(struct lq_switch_decision *out,
     next->closes_busy = false;
     next->failed_at = next->failed_at > 0 ? next->failed_at : in->now;
     if (next->closings >= MAX_CLOSINGS ||
+        in->failed_holds >= MAX_FAILED_HOLDS ||
         in->now > next->failed_at + ATTEMPTS_MILLIS) {
-        fail(out, in, LQ_SWITCH_STAYS_OBSTRUCTED, why);
+        fail(out, in, failure, why);
     } else {
         enter(out, in, then, why);
         out->pause_millis = RETRY_MILLIS;
@@ -551,7 +556,8 @@ static const struct {
     [LQ_SWITCH_DECLARING] = {"declaring", taking_steps, false, HOLD},
     [LQ_SWITCH_ON_TRIAL] = {"on trial", on_trial, true, 0},
     [LQ_SWITCH_REFILLING] = {"refilling", taking_steps, false, STOP},
-    [LQ_SWITCH_BACK_UNBINDING] = {"back: unbinding", going_back, true, BACK},
+    [LQ_SWITCH_BACK_UNBINDING] = {"back: unbinding", going_back, true,
+                                  BACK | HOLD},
     [LQ_SWITCH_BACK_HOLDING] = {"back: holding", going_back, true,
                                 BACK | ATTEMPT},
     [LQ_SWITCH_BACK_CLOSING] = {"back: closing", closing, true, BACK | ATTEMPT},
@@ -563,7 +569,8 @@ static const struct {
                                   BACK | HOLD},
     [LQ_SWITCH_DONE] = {"done", NULL, false, LQ_SWITCH_ENDS},
     [LQ_SWITCH_STOPPED] = {"stopped", NULL, false, LQ_SWITCH_ENDS},
-    [LQ_SWITCH_GAVE_UP] = {"gave up", NULL, false, LQ_SWITCH_ENDS}};
+    [LQ_SWITCH_GAVE_UP] = {"gave up", NULL, false, LQ_SWITCH_ENDS},
+    [LQ_SWITCH_BACK_FAILED] = {"back: failed", NULL, false, LQ_SWITCH_ENDS}};
 
 static void enter(struct lq_switch_decision *out,
                   const struct lq_switch_reading *in,
@@ -600,14 +607,20 @@ lq_switch_decide(const struct lq_switch *present,
     if (lq_switch_has(state, LQ_SWITCH_ENDS)) {
         return out;
     }
+    const bool lacks_hold = reading->result == LQ_SWITCH_LOST_HOLD ||
+                            has_lost_hold(present, reading);
+
     if (reading->result == LQ_SWITCH_FAILED) {
         fail(&out, reading, LQ_SWITCH_NO_FAILURE, "an error has occurred");
     } else if (reading->stop && lq_switch_has(state, LQ_SWITCH_MAY_STOP)) {
         fail(&out, reading, LQ_SWITCH_NO_FAILURE, "the run stops");
     } else if (reading->result == LQ_SWITCH_OBSTRUCTED &&
                lq_switch_has(state, LQ_SWITCH_ATTEMPTS)) {
-        retry(&out, reading);
-    } else if (has_lost_hold(present, reading)) {
+        retry(&out, reading, LQ_SWITCH_STAYS_OBSTRUCTED,
+              "a client or a message was in the way");
+    } else if (lacks_hold && lq_switch_has(state, LQ_SWITCH_GOES_BACK)) {
+        retry(&out, reading, LQ_SWITCH_NO_FAILURE, "the hold has ended");
+    } else if (lacks_hold) {
         fail(&out, reading, LQ_SWITCH_NO_FAILURE, "the hold has ended");
     } else {
         states[state].decide(&out, reading);

@@ -72,6 +72,7 @@ struct lq_switch_backlog {
 enum lq_switch_result {
     LQ_SWITCH_ACTED,
     LQ_SWITCH_OBSTRUCTED, /* by a client or a late message; no error yet */
+    LQ_SWITCH_LOST_HOLD,  /* its command has failed, with an error */
     LQ_SWITCH_FAILED      /* with an error */
 };
 
@@ -89,8 +90,9 @@ struct lq_switch_reading {
     enum lq_switch_state listed;  /* that takes the next listed step */
     /* From when new quorum queues may get messages: see lq_leader_settle(). */
     uint64_t saved_at;
-    uint64_t held_at;     /* when publishers were held; 0: they are not */
-    uint64_t released_at; /* from the last hold of any switch; 0: none */
+    uint64_t held_at;      /* when publishers were held; 0: they are not */
+    uint64_t released_at;  /* from the last hold of any switch; 0: none */
+    unsigned failed_holds; /* times that the command has failed in the run */
     struct lq_switch_backlog backlog;
     bool default_exchange_is_used;
     bool has_moved_by_name; /* from a queue without consumers, in this run */
@@ -100,6 +102,7 @@ struct lq_switch_reading {
     bool has_consumer;     /* a queue that is awaited to have none */
     bool has_paused_move;
     bool has_put_back;       /* the last attempt has restored some queue */
+    bool is_back;            /* all former queues are, on the way back */
     bool is_switched;        /* an old queue is gone, in this run or before */
     bool lacks_queue;        /* neither the old nor the new */
     bool lacks_consumer;     /* a new queue */

@@ -353,6 +353,12 @@ static void recall(const struct lq_switch_run *run,
     out->has_put_back = run->back.items.count > 0 && run->attempt.replaced > 0;
     out->is_switched = run->attempt.deleted > 0;
     out->trial_began_at = run->handover->closed.trial_began_at;
+    out->is_back = true;
+    for (size_t i = 0; i < run->back.items.count; ++i) {
+        out->is_back &=
+            lq_queue_run_of(run->execution, lq_step_at(&run->back, i)->name)
+                ->is_replaced;
+    }
     for (size_t i = 0; i < all.count; ++i) {
         const struct lq_queue_run *const queue = lq_run_at(&all, i);
         const struct lq_queue_run *const temporary =

@@ -36,6 +36,7 @@ static struct lq_switch_reading look_around(const struct scheduler *scheduler,
         .stop = scheduler->status != LQ_OK,
         .may_begin = true,
         .released_at = hold->state == LQ_HOLD_OFF ? hold->since : 0,
+        .failed_holds = hold->failures,
         .is_free = holds || hold->state == LQ_HOLD_OFF,
         .held_at = holds && hold->state == LQ_HOLD_ON ? hold->since : 0};
     size_t running = 0;
@@ -109,8 +110,9 @@ static enum lq_status enter(struct scheduler *scheduler,
         status = lq_hold_give_up(&execution->hold, execution->session);
         lq_hold_release(&execution->hold);
     }
-    if (to == LQ_SWITCH_GAVE_UP && lq_switch_has(from, LQ_SWITCH_GOES_BACK)) {
-        status = lq_switch_refuse_trial(run, from == LQ_SWITCH_BACK_DECLARING);
+    if (lq_switch_has(to, LQ_SWITCH_ENDS) &&
+        lq_switch_has(from, LQ_SWITCH_GOES_BACK)) {
+        status = lq_switch_refuse_trial(run, to == LQ_SWITCH_GAVE_UP);
     }
     return lq_switch_has(to, LQ_SWITCH_ENDS) && to != LQ_SWITCH_DONE
                ? lq_worse(status, LQ_REFUSED)
@@ -139,6 +141,7 @@ static enum lq_status act(struct scheduler *scheduler,
     struct lq_session *const session = run->execution->session;
     const enum lq_switch_state state = run->present.state;
     const size_t errors = session->diags->error_count;
+    const unsigned failed_holds = run->execution->hold.failures;
     const uint64_t by_name = count_by_name(run);
     const char *obstacle = NULL;
 
@@ -157,6 +160,11 @@ static enum lq_status act(struct scheduler *scheduler,
     run->obstacle = obstacle;
     if (state == LQ_SWITCH_ON_TRIAL) { /* it must still end with a verdict */
         run->is_trial_passive |= status != LQ_OK;
+        return status;
+    }
+    if (run->execution->hold.failures > failed_holds &&
+        !run->execution->unverified) {
+        run->result = LQ_SWITCH_LOST_HOLD;
         return status;
     }
     if (status != LQ_REFUSED || !obstacle) {
@@ -228,13 +236,11 @@ static void advance(struct scheduler *scheduler, struct lq_switch_run *run)
 static uint64_t advance_all(struct scheduler *scheduler)
 {
     struct lq_execution *const execution = scheduler->execution;
-    const enum lq_status held =
-        lq_hold_poll(&execution->hold, execution->session);
     uint64_t due = UINT64_MAX;
 
-    note(scheduler, held);
-    if (held != LQ_OK && scheduler->holder) {
-        scheduler->holder->result = LQ_SWITCH_FAILED;
+    note(scheduler, lq_hold_poll(&execution->hold, execution->session));
+    if (execution->hold.state == LQ_HOLD_OFF) {
+        scheduler->holder = NULL;
     }
     for (size_t i = 0; i < scheduler->runs.count; ++i) {
         struct lq_switch_run *const run = lq_array_at(&scheduler->runs, i);

@@ -24,12 +24,13 @@ enum lq_switch_state {
     LQ_SWITCH_BACK_DETACHING,
     LQ_SWITCH_BACK_REPLACING,
     LQ_SWITCH_BACK_DECLARING,
-    /* The ends. After the last two, the rollback refills the queues. */
+    /* The ends. After all but the first, the rollback refills the queues. */
     LQ_SWITCH_DONE,
-    LQ_SWITCH_STOPPED, /* after its trial was passed */
-    LQ_SWITCH_GAVE_UP
+    LQ_SWITCH_STOPPED,    /* after its trial was passed */
+    LQ_SWITCH_GAVE_UP,    /* the former queues have stayed, or are back */
+    LQ_SWITCH_BACK_FAILED /* a new queue stays, although its trial has failed */
 };
 
-#define LQ_SWITCH_STATE_COUNT (LQ_SWITCH_GAVE_UP + 1)
+#define LQ_SWITCH_STATE_COUNT (LQ_SWITCH_BACK_FAILED + 1)
 
 #endif

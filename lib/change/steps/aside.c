@@ -1,0 +1,155 @@
+#include "change/steps/aside.h"
+
+#include "change/steps/private_copy.h"
+#include "core/base/clock.h"
+#include "core/base/hooks.h"
+#include "core/base/shell.h"
+#include "core/base/text.h"
+#include "messages/transfer/drain.h"
+#include "messages/transfer/mover.h"
+#include "messages/transfer/republish.h"
+
+#include <unistd.h>
+
+#define RETURN_MILLIS                                                          \
+    60000 /* since an alarm that stays would block for ever                    \
+           */
+
+struct lq_aside *lq_aside_open(struct lq_session *session, const char *queue)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    struct lq_aside *aside =
+        lq_clone(arena,
+                 &(struct lq_aside){
+                     .file = {arena, queue, session->rescue_directory},
+                     .spill = {.diags = session->diags,
+                               .directory = session->copy->spill.directory},
+                     .positions.item_size = sizeof(uint64_t)},
+                 sizeof(*aside));
+
+    return aside && lq_array_add(&session->copy->asides, &aside, arena) ? aside
+                                                                        : NULL;
+}
+
+/* The command that publishes the messages of the file, printable. */
+static const char *restore_command(const struct lq_rescue_file *file,
+                                   const char *vhost)
+{
+    return lq_format(file->arena, "lilyq dlq restore %s --vhost %s",
+                     lq_shell_quoted(file->arena, file->path),
+                     lq_shell_quoted(file->arena, vhost));
+}
+
+enum lq_status lq_aside_add(struct lq_aside *aside, struct lq_session *session,
+                            const struct lq_message *delivered,
+                            const struct lq_message *published)
+{
+    struct lq_rescue_file *const file = &aside->file;
+    uint64_t at = 0;
+
+    if (file->count >= LQ_MOST_ASIDE) {
+        return lq_session_refuse(
+            session,
+            "queue '%s' has more than the %d messages that "
+            "lilyq sets aside during an alarm",
+            file->queue, LQ_MOST_ASIDE);
+    }
+    lq_rescue_file_reopen(file);
+    lq_rescue_file_add(file, delivered);
+    lq_rescue_file_close(file, true);
+    if (file->failed || lq_spill_add(&aside->spill, published, &at) != LQ_OK ||
+        !lq_array_add(&aside->positions, &at, file->arena)) {
+        return lq_session_refuse(session,
+                                 "cannot set the messages of queue '%s' aside: "
+                                 "name a directory with room in "
+                                 "LILYQ_RESCUE_DIR",
+                                 file->queue);
+    }
+    if (file->count == 1) {
+        lq_hooks_notice(
+            session->hooks,
+            lq_shown(
+                file->arena,
+                lq_format(file->arena,
+                          "setting the last messages of queue '%s' aside "
+                          "until the alarm ends; if lilyq is killed, run: %s",
+                          file->queue,
+                          restore_command(file, session->connection.vhost))));
+    }
+    return LQ_OK;
+}
+
+static enum lq_status read_message(void *data, size_t index,
+                                   struct lq_arena *scratch,
+                                   struct lq_message *out)
+{
+    struct lq_aside *const aside = data;
+    const uint64_t *const positions = aside->positions.items;
+    const enum lq_status status =
+        lq_spill_read(&aside->spill, positions[index], out);
+
+    if (status == LQ_OK) {
+        lq_message_copy(out, scratch);
+    }
+    return lq_arena_status(scratch, status);
+}
+
+static enum lq_status publish(struct lq_aside *aside,
+                              struct lq_session *session, uint64_t *duplicates)
+{
+    static const struct lq_mover_callbacks callbacks = {.prepare =
+                                                            read_message};
+    struct lq_mover mover = {
+        .callbacks = &callbacks,
+        .data = aside,
+        .hooks = session->hooks,
+        .arena = session->diags->arena,
+        .count = aside->positions.count,
+        .pace = {.window = LQ_DRAIN_WINDOW,
+                 .flight = LQ_DRAIN_WINDOW,
+                 .until = lq_now_millis() + RETURN_MILLIS}};
+    enum lq_status status = lq_publisher_open(&session->connection,
+                                              session->diags, &mover.publisher);
+
+    status = status == LQ_OK ? lq_mover_run(&mover) : status;
+    lq_publisher_close(mover.publisher);
+    aside->is_returned = status == LQ_OK;
+    if (!aside->is_returned) { /* all of them will be published again */
+        *duplicates += mover.counts.confirmed + mover.counts.doubtful;
+    } else if (aside->file.path) {
+        (void)unlink(aside->file.path);
+    }
+    return status == LQ_IO ? LQ_REFUSED : status;
+}
+
+enum lq_status lq_asides_return(struct lq_session *session,
+                                uint64_t *duplicates)
+{
+    const struct lq_array *const all = &session->copy->asides;
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < all->count && status != LQ_LOST; ++i) {
+        struct lq_aside *const aside = lq_array_pointer(all, i);
+
+        if (!aside->is_returned) {
+            status = lq_worse(status, publish(aside, session, duplicates));
+        }
+    }
+    return status;
+}
+
+void lq_aside_end(struct lq_aside *aside, const char *vhost,
+                  struct lq_diags *diags)
+{
+    const struct lq_rescue_file *const file = &aside->file;
+
+    lq_spill_free(&aside->spill);
+    if (!aside->is_returned && file->count > 0) {
+        lq_error(
+            diags, NULL,
+            "queue '%s' lacks %s that the run has set aside, and could not "
+            "publish again; run: %s",
+            file->queue, lq_counted(diags->arena, file->count, "message"),
+            restore_command(file, vhost));
+    }
+}
