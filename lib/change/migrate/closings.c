@@ -1,5 +1,7 @@
 #include "change/migrate/closings.h"
 
+#include "change/steps/overflow.h"
+
 #include <string.h>
 
 /* Only the run can tell which queues get those messages. */
@@ -117,6 +119,27 @@ static void warn_of_closings(const struct lq_consumers *consumers, bool holds,
     }
 }
 
+/* Messages by name cannot wait in the temporary queue. */
+static void warn_of_overflow(const struct lq_replaced *item,
+                             struct lq_diags *diags)
+{
+    const char *const before = "the length limit or TTL of ";
+    const char *const after = lq_format(
+        diags->arena,
+        " can drop messages by name while its consumers are away, and when "
+        "released publishers catch up%s",
+        item->is_polled || item->handover->resumes
+            ? ""
+            : ": the hold lasts until a consumer is back, at most "
+              "45 s longer");
+    const char *const queue = item->planned[LQ_ORIGINAL]->name;
+
+    if (lq_is_tightly_bounded(&item->limits[LQ_ORIGINAL])) {
+        lq_warning(diags, NULL, "%squeue '%s'%s", before, queue, after);
+        lq_warning_about(diags, LQ_HARM_LOSS, before, queue, after);
+    }
+}
+
 enum lq_status lq_closings_review(const struct lq_migrate_job *job,
                                   const struct lq_consumers *consumers)
 {
@@ -127,6 +150,9 @@ enum lq_status lq_closings_review(const struct lq_migrate_job *job,
             lq_array_pointer(&job->migration.replaced, i);
 
         switches |= item->handover && !item->handover->resumes;
+        if (item->handover && job->input.holds_publishers) {
+            warn_of_overflow(item, job->session->diags);
+        }
     }
     warn_of_closings(consumers, job->input.holds_publishers,
                      job->session->diags);

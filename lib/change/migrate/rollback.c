@@ -6,6 +6,7 @@
 #include "change/steps/default_type.h"
 #include "change/steps/execute.h"
 #include "change/steps/leader.h"
+#include "change/steps/overflow.h"
 #include "change/steps/private_copy.h"
 #include "change/steps/stage.h"
 #include "core/base/clock.h"
@@ -303,34 +304,6 @@ static void close_cancelled(const struct lq_rollback *rollback,
 }
 
 /*
- * Waits from `began` on for a closed consumer to return to a queue. While a
- * client that was back too early may lack its consumer, it waits for as many as
- * there were `before`.
- */
-static enum lq_status await_consumer(struct lq_session *session,
-                                     const char *queue,
-                                     struct lq_closed *closed, uint64_t began,
-                                     uint64_t before, bool *is_back)
-{
-    struct lq_poll poll = lq_poll_of(session, 0, RETURN_POLL_MILLIS);
-    enum lq_status status = LQ_OK;
-
-    while (lq_poll_next(&poll, &status)) {
-        struct lq_queue_stats stats;
-
-        status = lq_queue_stats_read(session, queue, &stats);
-        *is_back = stats.consumers > 0;
-        poll.is_done =
-            *is_back && (stats.consumers >= before || closed->early.count == 0);
-        if (status == LQ_OK && !poll.is_done) {
-            status = lq_close_early(session, closed);
-        }
-        poll.until = lq_max(began, closed->trial_began_at) + RETURN_MILLIS;
-    }
-    return status;
-}
-
-/*
  * How many consumers are worth the closing of a client that may be at work: 0
  * if the queue hides some, or could drop the messages that it gets back.
  */
@@ -349,6 +322,41 @@ static uint64_t consumers_to_await(const struct lq_rollback *rollback,
                    limits->deliveries >= LQ_SAFE_DELIVERIES
                ? run->consumers
                : 0;
+}
+
+/*
+ * Waits from `began` on for a closed consumer to return to a queue. While a
+ * client that was back too early may lack its consumer, it waits for as many as
+ * there were before.
+ */
+static enum lq_status await_consumer(const struct lq_rollback *rollback,
+                                     struct lq_session *session,
+                                     const struct lq_replaced *item,
+                                     uint64_t began, bool *is_back)
+{
+    const char *const queue = item->planned[LQ_ORIGINAL]->name;
+    struct lq_closed *const closed = &item->handover->closed;
+    const uint64_t before = consumers_to_await(rollback, item);
+    struct lq_poll poll = lq_poll_of(session, 0, RETURN_POLL_MILLIS);
+    enum lq_status status = LQ_OK;
+
+    while (lq_poll_next(&poll, &status)) {
+        struct lq_queue_stats stats;
+
+        status = lq_queue_stats_read(session, queue, &stats);
+        *is_back = stats.consumers > 0;
+        if (status == LQ_OK && !*is_back) {
+            (void)lq_watch_overflow(rollback->execution, queue, &item->former,
+                                    stats);
+        }
+        poll.is_done =
+            *is_back && (stats.consumers >= before || closed->early.count == 0);
+        if (status == LQ_OK && !poll.is_done) {
+            status = lq_close_early(session, closed);
+        }
+        poll.until = lq_max(began, closed->trial_began_at) + RETURN_MILLIS;
+    }
+    return status;
 }
 
 /* Whether a queue of a handover is new, as far as the rollback can tell. */
@@ -389,9 +397,7 @@ static enum lq_status await_return(struct lq_rollback *rollback,
                      queue);
             ++rollback->deserted;
         } else if (handover->resumes || handover->closed.clients.count > 0) {
-            status =
-                await_consumer(session, queue, &handover->closed, began,
-                               consumers_to_await(rollback, item), &is_back);
+            status = await_consumer(rollback, session, item, began, &is_back);
         }
         if (status == LQ_OK && !is_back) {
             lq_error(session->diags, NULL,

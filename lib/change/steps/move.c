@@ -25,7 +25,6 @@
 /* For consumers to make room; the broker soon misses heartbeats after that. */
 #define ROOM_MILLIS 10000
 #define ROOM_POLL_MILLIS 20
-#define USUAL_MESSAGE_BYTES 4096 /* assumed until a larger message comes */
 
 /* Messages that expire within this time are noted together. */
 #define EXPIRY_MILLIS 100
@@ -212,7 +211,7 @@ static size_t paced_window(const struct lq_step *step)
         return 0;
     }
     const uint64_t most =
-        lq_min(limits->messages, limits->bytes / USUAL_MESSAGE_BYTES);
+        lq_min(limits->messages, limits->bytes / LQ_USUAL_MESSAGE_BYTES);
     return (size_t)lq_min(most / 4 + 1, LQ_DRAIN_WINDOW);
 }
 

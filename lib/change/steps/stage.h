@@ -17,6 +17,9 @@
 /* The most moves that are counted together. */
 #define LQ_MOVES_TOGETHER 16
 
+/* Assumed until a larger message is seen. */
+#define LQ_USUAL_MESSAGE_BYTES 4096
+
 /* Messages that were published one after another, and expire together. */
 struct lq_expiry {
     uint64_t at; /* lq_now_millis() at the earliest */
@@ -59,6 +62,9 @@ struct lq_queue_run {
     bool was_fed;         /* with messages of its temporary queue */
     bool accepts_by_name; /* late messages by name prove no publisher */
     bool warned_of_expiry;
+    bool warned_of_overflow;
+    /* lq_now_millis() since when it has neither consumers nor a hold; or 0. */
+    uint64_t unconsumed_since;
     uint64_t waiting;       /* in its temporary queue, when last counted */
     uint64_t waiting_since; /* lq_now_millis(); 0: not known */
     uint64_t

@@ -298,12 +298,13 @@ enum lq_status lq_switch_refuse_trial(const struct lq_switch_run *run,
     }
     return lq_session_refuse(
         run->execution->session,
-        "no consumer has attached to the new queue '%s'%s%s; lilyq has "
+        "no consumer has attached to the new queue '%s'%s%s%s; lilyq has "
         "closed %s: most likely the application declares the former "
         "arguments (406), has a global prefetch (540) or does not "
         "reconnect, so read its log; if it declares new arguments for "
         "unrelated queues too, replace those first with '--only'",
         run->deserted,
+        run->was_filling ? " before it would have dropped messages" : "",
         is_back ? ", so the former queue is back"
                 : ", and lilyq could not put all former queues back",
         is_back && run->back.items.count > 1

@@ -1,7 +1,7 @@
 /*
  * The invariant: from unbinding until refilling, each temporary queue has every
  * binding of its queue. A message that an exchange routes is therefore safe,
- * whatever happens to the queue. Three rules protect the other messages:
+ * whatever happens to the queue. Four rules protect the other messages:
  *
  * 1. Closing follows only a reading that proves the backlog gone, unless the
  *    user lets busy consumers be closed. Their messages are then moved.
@@ -11,6 +11,10 @@
  * 3. Only refilling takes bindings from a temporary queue, and it follows only
  *    a trial that was passed. A stop never ends a switch between the closing
  *    and the end of the trial, or on the way back.
+ * 4. After a release, messages by name reach the queue itself. So if a pause
+ *    could make that queue drop them, the hold lasts until it has a consumer,
+ *    or for as long as a hold may. After a release, a queue that is half way to
+ *    dropping them fails its trial at once, and the way back empties it.
  */
 #include "change/steps/switch/decide.h"
 
@@ -47,6 +51,11 @@
  */
 #define HOLD_PAUSE_MILLIS 3000
 #define MAX_HOLDS 4
+/* For the consumers of a bounded queue to return; more than a default trial. */
+#define TRIAL_HOLD_MILLIS 45000
+/* For a client that publishes before it consumes, which an alarm has blocked.
+ */
+#define UNBLOCKED_MILLIS 5000
 
 /* Watching for messages by name. */
 #define WATCH_MILLIS 4000 /* if the default exchange is in use */
@@ -476,6 +485,30 @@ static void retry(struct lq_switch_decision *out,
     }
 }
 
+/* Whether the hold goes on while a new queue waits for its consumers. */
+static bool holds_during_trial(const struct lq_switch *present,
+                               const struct lq_switch_reading *in)
+{
+    const uint64_t longest =
+        in->is_alarm
+            ? lq_min(present->options.attach_millis, LONGEST_HOLD_MILLIS)
+            : TRIAL_HOLD_MILLIS;
+
+    return in->is_bounded && in->now < present->entered_at + longest;
+}
+
+/* Whether consumers may still attach. No trial fails during an alarm. */
+static bool has_time_left(const struct lq_switch *present,
+                          const struct lq_switch_reading *in)
+{
+    if (in->lacks_queue || (in->is_filling && present->holds > 0)) {
+        return false;
+    }
+    return in->now <= in->trial_began_at + present->options.attach_millis ||
+           (in->is_bounded &&
+            (in->is_alarm || in->now <= in->released_at + UNBLOCKED_MILLIS));
+}
+
 static void on_trial(struct lq_switch_decision *out,
                      const struct lq_switch_reading *in)
 {
@@ -487,9 +520,9 @@ static void on_trial(struct lq_switch_decision *out,
         out->ends_step = !in->stop && in->listed == LQ_SWITCH_ON_TRIAL;
         enter(out, in, in->stop ? LQ_SWITCH_STOPPED : LQ_SWITCH_REFILLING,
               "each consumed queue has a consumer");
-    } else if (!in->lacks_queue &&
-               in->now <= in->trial_began_at + next->options.attach_millis) {
-        out->acts = true;
+    } else if (has_time_left(next, in)) {
+        /* closing a client would drop what an alarm has kept waiting */
+        out->acts = !in->is_alarm;
     } else if (in->is_free) {
         next->closings = 0;
         next->failed_at = 0;
@@ -521,7 +554,11 @@ static void going_back(struct lq_switch_decision *out,
 static void back_declaring(struct lq_switch_decision *out,
                            const struct lq_switch_reading *in)
 {
-    if (in->now >= in->saved_at) {
+    out->releases = in->now >= in->saved_at &&
+                    !(in->is_bounded && in->lacks_consumer &&
+                      in->now < out->next.entered_at + LONGEST_HOLD_MILLIS);
+    /* the readings go on until the released messages have come */
+    if (in->now >= in->saved_at && in->held_at == 0 && in->is_free) {
         enter(out, in, LQ_SWITCH_GAVE_UP, "the former queues are back");
     }
 }
@@ -554,7 +591,7 @@ static const struct {
     [LQ_SWITCH_DETACHING] = {"detaching", detaching, false, ATTEMPT},
     [LQ_SWITCH_REPLACING] = {"replacing", replacing, true, ATTEMPT},
     [LQ_SWITCH_DECLARING] = {"declaring", taking_steps, false, HOLD},
-    [LQ_SWITCH_ON_TRIAL] = {"on trial", on_trial, true, 0},
+    [LQ_SWITCH_ON_TRIAL] = {"on trial", on_trial, true, HOLD},
     [LQ_SWITCH_REFILLING] = {"refilling", taking_steps, false, STOP},
     [LQ_SWITCH_BACK_UNBINDING] = {"back: unbinding", going_back, true,
                                   BACK | HOLD},
@@ -625,6 +662,9 @@ lq_switch_decide(const struct lq_switch *present,
     } else {
         states[state].decide(&out, reading);
     }
+    out.releases |= !lq_switch_has(out.next.state, LQ_SWITCH_HOLDS) ||
+                    (out.next.state == LQ_SWITCH_ON_TRIAL &&
+                     !holds_during_trial(&out.next, reading));
     return out;
 }
 

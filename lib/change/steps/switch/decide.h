@@ -14,7 +14,7 @@
 /* What holds in a state. */
 enum lq_switch_trait {
     LQ_SWITCH_MAY_STOP = 1, /* a signal or another's failure ends it */
-    LQ_SWITCH_HOLDS = 2,    /* publishers are held, if there is a command */
+    LQ_SWITCH_HOLDS = 2,    /* a hold of publishers may go on */
     LQ_SWITCH_WATCHES = 4,  /* a consumer of lilyq's may be on the queues */
     LQ_SWITCH_ATTEMPTS = 8, /* a client that is in the way causes a retry */
     LQ_SWITCH_GOES_BACK = 16,
@@ -92,6 +92,7 @@ struct lq_switch_reading {
     uint64_t saved_at;
     uint64_t held_at;      /* when publishers were held; 0: they are not */
     uint64_t released_at;  /* from the last hold of any switch; 0: none */
+    bool is_alarm;         /* the hold blocks every client that publishes */
     unsigned failed_holds; /* times that the command has failed in the run */
     struct lq_switch_backlog backlog;
     bool default_exchange_is_used;
@@ -101,11 +102,14 @@ struct lq_switch_reading {
     bool has_unwatched;    /* queues, which only a closing lays open */
     bool has_consumer;     /* a queue that is awaited to have none */
     bool has_paused_move;
-    bool has_put_back;       /* the last attempt has restored some queue */
-    bool is_back;            /* all former queues are, on the way back */
-    bool is_switched;        /* an old queue is gone, in this run or before */
-    bool lacks_queue;        /* neither the old nor the new */
-    bool lacks_consumer;     /* a new queue */
+    bool has_put_back; /* the last attempt has restored some queue */
+    bool is_back;      /* all former queues are, on the way back */
+    bool is_switched;  /* an old queue is gone, in this run or before */
+    bool lacks_queue;  /* neither the old nor the new */
+    /* A consumed queue could drop messages by name during a pause. */
+    bool is_bounded;
+    bool is_filling;     /* a queue without consumers is half way to doing so */
+    bool lacks_consumer; /* a new queue */
     uint64_t trial_began_at; /* again after each late closing */
 };
 
@@ -133,6 +137,7 @@ struct lq_switch_decision {
     const char *why; /* a constant for a new state; else NULL */
     enum lq_switch_failure failure;
     bool ends_step; /* the listed step that was waited for is done */
+    bool releases;  /* the publishers, if this switch holds them */
     bool acts;      /* the action of the next state runs now */
     struct lq_switch_extras extras;
     uint64_t pause_millis; /* from the action to the next reading */

@@ -2,6 +2,7 @@
 #include "change/steps/switch/run.h"
 
 #include "change/steps/closing.h"
+#include "change/steps/overflow.h"
 #include "change/steps/switch/resume.h"
 #include "core/base/clock.h"
 #include "messages/transfer/poll.h"
@@ -273,8 +274,28 @@ static const char *own_queue(const struct lq_stage *stage, size_t index)
     return stage->steps[index].name;
 }
 
-static enum lq_status read_trial(struct lq_switch_run *run,
-                                 struct lq_switch_reading *out)
+/* The limits of the queue that the switch is putting in service. */
+static const struct lq_queue_limits *limits_of(const struct lq_step *step)
+{
+    return lq_goes_back(step) ? &step->replaced->former
+                              : &step->replaced->limits[LQ_ORIGINAL];
+}
+
+bool lq_switch_is_bounded(const struct lq_switch_run *run)
+{
+    const struct lq_stage all = lq_switch_queues(run);
+    bool is_bounded = false;
+
+    for (size_t i = 0; i < all.count; ++i) {
+        is_bounded |= lq_has_trial(all.steps[i].replaced) &&
+                      lq_is_tightly_bounded(limits_of(&all.steps[i]));
+    }
+    return is_bounded && run->present.options.holds_publishers;
+}
+
+/* Counts the queues that wait for their consumers. */
+static enum lq_status read_consumed(struct lq_switch_run *run,
+                                    struct lq_switch_reading *out)
 {
     const struct lq_stage all = lq_switch_queues(run);
     struct lq_queue_stats *counts = NULL;
@@ -289,14 +310,39 @@ static enum lq_status read_trial(struct lq_switch_run *run,
         out->is_switched |=
             !stats.exists || lq_is_switched(step, lq_run_at(&all, i));
         out->lacks_queue |= !stats.exists;
-        run->lacked_queue = out->lacks_queue && out->stop;
+        if (lq_has_trial(step->replaced)) {
+            out->is_filling |= lq_watch_overflow(run->execution, step->name,
+                                                 limits_of(step), stats);
+        }
         if (!stats.exists ||
             (lq_has_trial(step->replaced) && stats.consumers == 0)) {
             out->lacks_consumer = true;
-            run->deserted = step->name;
+            run->suspect = step->name;
         }
     }
-    return status == LQ_OK ? lq_count_waiting(&all) : status;
+    return status;
+}
+
+static enum lq_status read_trial(struct lq_switch_run *run,
+                                 struct lq_switch_reading *out)
+{
+    const enum lq_status status = read_consumed(run, out);
+
+    run->deserted = run->suspect;
+    run->lacked_queue = out->lacks_queue && out->stop;
+    run->was_filling = out->is_filling;
+    return status == LQ_OK
+               ? lq_count_waiting((struct lq_stage[]){lq_switch_queues(run)})
+               : status;
+}
+
+/* Publishers that an alarm has blocked send all that they have at once. */
+static enum lq_status read_release(struct lq_switch_run *run,
+                                   struct lq_switch_reading *out)
+{
+    return out->is_bounded && run->execution->hold.state != LQ_HOLD_OFF
+               ? read_consumed(run, out)
+               : LQ_OK;
 }
 
 static enum lq_status read_way_back(struct lq_switch_run *run,
@@ -306,9 +352,17 @@ static enum lq_status read_way_back(struct lq_switch_run *run,
     const enum lq_status status = lq_read_depths(&stage);
 
     for (size_t i = 0; i < stage.count; ++i) {
+        const struct lq_step *const step = &stage.steps[i];
         const struct lq_depth *const depth = &lq_run_at(&stage, i)->depth;
 
         out->backlog.has_ready |= depth->consumers > 0 && depth->ready > 0;
+        if (lq_has_trial(step->replaced) &&
+            !lq_run_at(&stage, i)->is_replaced) {
+            (void)lq_watch_overflow(
+                run->execution, step->name,
+                &step->replaced->limits[LQ_ORIGINAL],
+                (struct lq_queue_stats){true, depth->ready, depth->consumers});
+        }
     }
     return status;
 }
@@ -353,6 +407,7 @@ static void recall(const struct lq_switch_run *run,
     out->has_put_back = run->back.items.count > 0 && run->attempt.replaced > 0;
     out->is_switched = run->attempt.deleted > 0;
     out->trial_began_at = run->handover->closed.trial_began_at;
+    out->is_bounded = lq_switch_is_bounded(run);
     out->is_back = true;
     for (size_t i = 0; i < run->back.items.count; ++i) {
         out->is_back &=
@@ -386,9 +441,11 @@ enum lq_status lq_switch_read(struct lq_switch_run *run,
         [LQ_SWITCH_HOLDING] = read_backlog,
         [LQ_SWITCH_DETACHING] = read_closed,
         [LQ_SWITCH_ON_TRIAL] = read_trial,
+        [LQ_SWITCH_REFILLING] = read_release,
         [LQ_SWITCH_BACK_UNBINDING] = read_way_back,
         [LQ_SWITCH_BACK_HOLDING] = read_way_back,
-        [LQ_SWITCH_BACK_DETACHING] = read_closed};
+        [LQ_SWITCH_BACK_DETACHING] = read_closed,
+        [LQ_SWITCH_BACK_DECLARING] = read_release};
     const enum lq_switch_state state = run->present.state;
     struct lq_scratch_arena scratch;
 

@@ -36,6 +36,7 @@ static struct lq_switch_reading look_around(const struct scheduler *scheduler,
         .stop = scheduler->status != LQ_OK,
         .may_begin = true,
         .released_at = hold->state == LQ_HOLD_OFF ? hold->since : 0,
+        .is_alarm = holds && hold->state == LQ_HOLD_ON && hold->is_alarm,
         .failed_holds = hold->failures,
         .is_free = holds || hold->state == LQ_HOLD_OFF,
         .held_at = holds && hold->state == LQ_HOLD_ON ? hold->since : 0};
@@ -45,9 +46,12 @@ static struct lq_switch_reading look_around(const struct scheduler *scheduler,
         const struct lq_switch_run *const other =
             lq_array_at(&scheduler->runs, i);
         const enum lq_switch_state state = other->present.state;
-
-        running +=
+        const bool runs =
             state != LQ_SWITCH_PENDING && !lq_switch_has(state, LQ_SWITCH_ENDS);
+
+        running += runs;
+        /* no other switch could move messages during so long a hold */
+        reading.may_begin &= !(runs && (other->is_bounded || run->is_bounded));
         reading.may_begin &= !lq_switch_has(state, LQ_SWITCH_GOES_BACK) &&
                              (other >= run || state != LQ_SWITCH_PENDING);
         reading.is_free &=
@@ -104,11 +108,6 @@ static enum lq_status enter(struct scheduler *scheduler,
     }
     if (begins_hold(to)) {
         scheduler->holder = run;
-    } else if (scheduler->holder == run &&
-               !lq_switch_has(to, LQ_SWITCH_HOLDS)) {
-        scheduler->holder = NULL;
-        status = lq_hold_give_up(&execution->hold, execution->session);
-        lq_hold_release(&execution->hold);
     }
     if (lq_switch_has(to, LQ_SWITCH_ENDS) &&
         lq_switch_has(from, LQ_SWITCH_GOES_BACK)) {
@@ -216,6 +215,12 @@ static void advance(struct scheduler *scheduler, struct lq_switch_run *run)
         lq_stage_done(&stage);
         run->next += stage.count;
     }
+    if (decision.releases && scheduler->holder == run) {
+        scheduler->holder = NULL;
+        note(scheduler,
+             lq_hold_give_up(&run->execution->hold, run->execution->session));
+        lq_hold_release(&run->execution->hold);
+    }
     if (decision.why) {
         note(scheduler, enter(scheduler, run, &decision));
     } else {
@@ -282,6 +287,7 @@ static void list_runs(struct scheduler *scheduler, size_t *next)
                lq_step_at(steps, run.end)->handover == run.handover) {
             ++run.end;
         }
+        run.is_bounded = lq_switch_is_bounded(&run);
         lq_array_add(&scheduler->runs, &run, execution->session->diags->arena);
     }
     *next = run.end;

@@ -29,9 +29,10 @@ struct lq_switch_run {
     struct lq_switch present;
     struct lq_execution *execution;
     struct lq_handover *handover;
-    size_t next;  /* the index of its next listed step */
-    size_t end;   /* and behind its last */
-    uint64_t due; /* lq_now_millis() of its next reading */
+    size_t next;     /* the index of its next listed step */
+    size_t end;      /* and behind its last */
+    bool is_bounded; /* lq_switch_is_bounded() before it begins */
+    uint64_t due;    /* lq_now_millis() of its next reading */
     /* Of the last action. */
     struct lq_switch_extras extras;
     uint64_t acted_at;
@@ -45,6 +46,7 @@ struct lq_switch_run {
     bool default_exchange_is_used; /* when the watch began */
     bool lacked_queue; /* a declaration was denied, so the trial could not pass
                         */
+    bool was_filling;  /* `is_filling` of the trial's last reading */
     bool is_trial_passive; /* its action has failed, and is not repeated */
     struct lq_switch_attempt attempt;
     const char *closed_for_trial; /* the connections, as in struct lq_closed */
@@ -78,6 +80,9 @@ static inline bool lq_is_switched(const struct lq_step *step,
 /* read.c: adds to `out` what the broker shows, and the present state needs. */
 enum lq_status lq_switch_read(struct lq_switch_run *run,
                               struct lq_switch_reading *out) LQ_CHECK;
+
+/* read.c: `is_bounded` of a reading, for the new queues or the way back. */
+bool lq_switch_is_bounded(const struct lq_switch_run *run);
 
 /* read.c: an lq_pick_fn for the queues that this run has not replaced. */
 const char *lq_unreplaced_queue(const struct lq_stage *stage, size_t index);
