@@ -2,6 +2,7 @@
 #include "change/steps/stage.h"
 
 #include "broker/read/cluster.h"
+#include "change/steps/by_name.h"
 #include "change/steps/demand.h"
 #include "change/steps/exchange.h"
 #include "change/steps/hold_stage.h"
@@ -177,7 +178,7 @@ static enum lq_status find_empty(struct lq_execution *execution,
 
         lq_queue_run_of(execution, step.name)->depth = depths[i];
         if (depths[i].ready > before[i].ready) {
-            status = lq_session_refuse(session, LQ_NOT_HELD_TEXT, step.name);
+            status = lq_refuse_unheld(execution, step.name);
         } else if (depths[i].empty) {
             steps[i] = steps[*empty];
             steps[(*empty)++] = step;

@@ -277,7 +277,7 @@ static enum lq_status read_alarm(struct lq_hold *hold,
 static enum lq_status poll_hold(struct lq_hold *hold,
                                 struct lq_session *session)
 {
-    const bool was_alarm = hold->is_alarm;
+    const bool had_alarm = hold->is_alarm;
     /* a rollback without the API cannot tell */
     const enum lq_status status =
         session->management ? read_alarm(hold, session) : LQ_OK;
@@ -286,7 +286,8 @@ static enum lq_status poll_hold(struct lq_hold *hold,
         lq_hold_release(hold);
         return status;
     }
-    return was_alarm && !hold->is_alarm
+    hold->was_alarm |= hold->is_alarm;
+    return had_alarm && !hold->is_alarm
                ? fail(hold, session, "has lost its alarm during the hold",
                       "let nothing else clear it, such as another run")
                : LQ_OK;

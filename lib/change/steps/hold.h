@@ -12,11 +12,6 @@
 #include <stdio.h>
 #include <sys/types.h>
 
-/* The refusal for a queue that gets a message although the hold is on. */
-#define LQ_NOT_HELD_TEXT                                                       \
-    "queue '%s' got a message by name during the hold: make the command of "   \
-    "'--hold-publishers' hold that publisher too, or stop it"
-
 enum lq_hold_state {
     LQ_HOLD_OFF,
     LQ_HOLD_STARTING, /* the command has not printed its line yet */
@@ -45,6 +40,7 @@ struct lq_hold {
     uint64_t saved_at;
     unsigned failures; /* of the command */
     bool is_alarm;     /* the broker has one, since the command has started */
+    bool was_alarm;    /* during any hold of the run */
     /* Private. */
     pid_t pid; /* 0: it has ended, or is no longer waited for */
     int input;

@@ -10,6 +10,7 @@
 #include "change/steps/hold_stage.h"
 
 #include "change/steps/backup.h"
+#include "change/steps/by_name.h"
 #include "core/base/clock.h"
 #include "core/base/text.h"
 
@@ -48,7 +49,7 @@ static enum lq_status follow_released(struct forwarding *it,
         return LQ_OK;
     }
     if (it->is_missed) {
-        return lq_session_refuse(session, LQ_NOT_HELD_TEXT, it->queue);
+        return lq_refuse_unheld(it->execution, it->queue);
     }
     if (drain->is_blocked && now - it->lowest_at > STALL_MILLIS) {
         return lq_session_refuse(session, "the broker is blocked by an alarm");
@@ -90,7 +91,11 @@ static enum lq_status follow(void *data, const struct lq_drain_state *drain,
         return LQ_OK;
     }
     if (hold->state == LQ_HOLD_ON &&
-        drain->by_name_at > hold->since + EFFECT_MILLIS) {
+        drain->by_name_at >
+            hold->since +
+                (lq_queue_run_of(it->execution, it->queue)->dead_letter_source
+                     ? LQ_DEAD_LETTER_MILLIS
+                     : EFFECT_MILLIS)) {
         it->is_missed = true;
         lq_hold_release(hold);
         return LQ_OK;
@@ -167,8 +172,7 @@ enum lq_status lq_move_until_held(const struct lq_stage *stage)
     }
     if (status == LQ_OK && hold->state == LQ_HOLD_RELEASING) {
         /* a message has come just as the forwarding ended */
-        status = lq_session_refuse(execution->session, LQ_NOT_HELD_TEXT,
-                                   busiest ? busiest->name : "");
+        status = lq_refuse_unheld(execution, busiest ? busiest->name : "");
     }
     status = status == LQ_OK ? lq_hold_begin(hold, execution->session) : status;
     if (status == LQ_OK && busiest && stage->count > 1) {

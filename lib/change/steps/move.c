@@ -1,6 +1,7 @@
 #include "change/steps/move.h"
 
 #include "change/steps/aside.h"
+#include "change/steps/by_name.h"
 #include "change/steps/hold_stage.h"
 #include "change/steps/private_copy.h"
 #include "change/steps/temporary.h"
@@ -240,8 +241,14 @@ static enum lq_status prepare(void *data, struct lq_message *message,
     if (status == LQ_OK) {
         status = copy_message(move, message, returns);
     }
-    move->source->by_name += message->exchange.length == 0;
-    move->by_name += move->is_held && message->exchange.length == 0;
+    if (message->exchange.length == 0) {
+        ++move->source->by_name;
+        move->by_name += move->is_held;
+    }
+    /* a backlog says nothing about what comes now, and reading it takes time */
+    if (message->exchange.length == 0 && move->step->overlaps) {
+        lq_note_by_name(move->execution->session, move->source, message);
+    }
     move->target->has_exchange = true;
     message->exchange = lq_bytes_of(move->exchange.exchange.name);
     (void)lq_republish(&how, message, scratch);

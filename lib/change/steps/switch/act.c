@@ -1,6 +1,7 @@
 /* The action of each state of a switch, and the errors of its decisions. */
 #include "change/steps/switch/run.h"
 
+#include "change/steps/by_name.h"
 #include "change/steps/closing.h"
 #include "change/steps/closing_keys.h"
 #include "change/steps/default_type.h"
@@ -239,6 +240,22 @@ enum lq_status lq_switch_act(struct lq_switch_run *run)
                                        : LQ_OK;
 }
 
+/* What '--close-busy' would do for consumers that keep their messages. */
+static const char *close_busy_text(const struct lq_switch_run *run,
+                                   const struct lq_switch_reading *reading)
+{
+    if (reading->backlog.could_drop) {
+        return "cannot help, as the queue could drop the held messages";
+    }
+    if (run->execution->hold.was_alarm) {
+        return "cannot help with a hold that raises an alarm";
+    }
+    return run->present.options.holds_publishers && run->present.holds == 0
+               ? "has held messages delivered again, unless the hold raises an "
+                 "alarm"
+               : "has held messages delivered again";
+}
+
 enum lq_status lq_switch_refuse(const struct lq_switch_run *run,
                                 const struct lq_switch_reading *reading,
                                 enum lq_switch_failure failure)
@@ -256,9 +273,7 @@ enum lq_status lq_switch_refuse(const struct lq_switch_run *run,
             "'--drain-timeout'; '--close-busy' %s",
             fullest->queue, lq_depth_text(fullest, arena),
             lq_counted(arena, fullest->consumers, "consumer"),
-            reading->backlog.could_drop
-                ? "cannot help, as the queue could drop the held messages"
-                : "has held messages delivered again");
+            close_busy_text(run, reading));
     case LQ_SWITCH_NOT_DRAINED_IN_HOLD:
         return lq_session_refuse(
             session,
@@ -269,12 +284,14 @@ enum lq_status lq_switch_refuse(const struct lq_switch_run *run,
             fullest ? fullest->queue : run->handover->name, run->present.holds);
     case LQ_SWITCH_GETS_BY_NAME:
         return run->present.options.holds_publishers
-                   ? lq_session_refuse(session, LQ_NOT_HELD_TEXT, run->suspect)
-                   : lq_session_refuse(session, LQ_BY_NAME_TEXT "%s",
-                                       run->suspect,
-                                       run->present.closes_busy
-                                           ? ", and add '--publishers-stopped'"
-                                           : ", or add '--hold-publishers'");
+                   ? lq_refuse_unheld(run->execution, run->suspect)
+                   : lq_session_refuse(
+                         session, "%s",
+                         lq_by_name_text(
+                             run->execution, run->suspect, false,
+                             run->present.closes_busy
+                                 ? ", and add '--publishers-stopped'"
+                                 : ", or add '--hold-publishers'"));
     case LQ_SWITCH_RETURNED_TOO_SOON:
         return lq_session_refuse(
             session,

@@ -393,7 +393,11 @@ static void watching(struct lq_switch_decision *out,
         until = lq_max(until, lq_min(in->acted_at + millis,
                                      in->backlog.idle_since + IDLE_MILLIS));
     }
-    if (in->has_message_by_name) {
+    if (in->has_message_by_name && in->is_dead_letter && is_held &&
+        in->now < in->held_at + LQ_DEAD_LETTER_MILLIS) {
+        enter(out, in, LQ_SWITCH_HOLDING, "a dead letter came by name");
+        out->pause_millis = RETRY_MILLIS;
+    } else if (in->has_message_by_name) {
         fail(out, in, LQ_SWITCH_GETS_BY_NAME, "a message came by name");
     } else if (in->has_lost_watcher || in->now >= until) {
         out->next.has_watched = true;

@@ -11,6 +11,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* In a hold, dead letters may come for this long while their source empties. */
+#define LQ_DEAD_LETTER_MILLIS 10000
+
 /* What holds in a state. */
 enum lq_switch_trait {
     LQ_SWITCH_MAY_STOP = 1, /* a signal or another's failure ends it */
@@ -98,6 +101,7 @@ struct lq_switch_reading {
     bool default_exchange_is_used;
     bool has_moved_by_name; /* from a queue without consumers, in this run */
     bool has_message_by_name;
+    bool is_dead_letter;   /* that message */
     bool has_lost_watcher; /* the broker has ended its subscriptions */
     bool has_unwatched;    /* queues, which only a closing lays open */
     bool has_consumer;     /* a queue that is awaited to have none */

@@ -7,6 +7,7 @@
 #include "change/steps/switch/run.h"
 
 #include "broker/redelivered.h"
+#include "change/steps/by_name.h"
 #include "core/base/text.h"
 
 /*
@@ -82,14 +83,19 @@ static enum lq_status take_deliveries(struct lq_switch_run *run,
         const char *const name =
             lq_strndup(session->diags->arena, (const char *)got.consumer.at,
                        got.consumer.length);
+        struct lq_queue_run *const queue =
+            lq_queue_run_of(run->execution, name);
 
         lq_redelivered_note(session->client, name, 0, !got.redelivered);
-        if (lq_queue_run_of(run->execution, name)) {
-            lq_forget_messages(run->execution, name);
+        if (!queue) {
+            continue;
         }
+        lq_forget_messages(run->execution, name);
         if (got.message.exchange.length == 0 && !got.redelivered &&
             !is_excused) {
+            lq_note_by_name(session, queue, &got.message);
             out->has_message_by_name = true;
+            out->is_dead_letter = queue->dead_letter_source != NULL;
             run->suspect = name;
         }
     }
