@@ -271,6 +271,22 @@ static void warn_of_kept_policies(const struct checker *checker)
     }
 }
 
+/* The temporary queue has got only what came through bindings. */
+static void warn_if_missing(const struct checker *checker,
+                            const struct lq_replaced *item)
+{
+    const struct lq_queue *const queue = item->planned[LQ_ORIGINAL];
+
+    if (!item->live[LQ_ORIGINAL] && !item->renames &&
+        queue->role == LQ_ROLE_MAIN && !checker->about->publishers_stopped) {
+        lq_warning(
+            checker->diags, NULL,
+            "an earlier run has left queue '%s' missing, so messages that "
+            "were sent to it by name since then may be lost",
+            queue->name);
+    }
+}
+
 void lq_migration_check(const struct lq_migration_input *about,
                         const struct lq_migration *migration,
                         struct lq_diags *diags)
@@ -297,6 +313,7 @@ void lq_migration_check(const struct lq_migration_input *about,
         if (lq_old_queue(items[i])) {
             check_queue(&checker, items[i]);
         }
+        warn_if_missing(&checker, items[i]);
     }
     if (about->limited && migration->needed_queues > about->free_queues) {
         (void)lq_error(diags, NULL,

@@ -147,6 +147,12 @@ static enum lq_status plan_exchange(struct lq_exchange_changes *changes,
     if (!change->why && !change->lacks_bindings) {
         return LQ_OK;
     }
+    if (!old && !changes->input->publishers_stopped) {
+        lq_warning(changes->session->diags, NULL,
+                   "an earlier run has left exchange '%s' missing, so messages "
+                   "that were sent to it since then may be lost",
+                   planned->name);
+    }
     /* no steps yet, so this makes a copy that outlasts the changes to `live` */
     if (changes->items.count == 0 &&
         lq_live_take_steps(&changes->before, out) != LQ_OK) {

@@ -227,7 +227,7 @@ enum lq_status lq_handovers_check_cancelled(const struct lq_migrate_job *job)
 {
     struct lq_array cancelled = {.item_size = sizeof(json_t *)};
     struct lq_closed closed = {.clients.arena = job->session->diags->arena};
-    bool is_missing = false;
+    bool was_missing = false;
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < job->migration.replaced.count && status == LQ_OK &&
@@ -240,9 +240,10 @@ enum lq_status lq_handovers_check_cancelled(const struct lq_migrate_job *job)
             job->session, item->planned[LQ_TEMPORARY]->name, &cancelled);
         lq_clients_read(&job->session->live, item->planned[LQ_TEMPORARY]->name,
                         &closed);
-        is_missing |= item->is_live && !item->live[LQ_ORIGINAL];
+        was_missing |= item->is_live && (!item->live[LQ_ORIGINAL] ||
+                                         (item->is_on_trial && !item->why));
     }
-    if (status == LQ_OK && is_missing && cancelled.count == 0) {
+    if (status == LQ_OK && was_missing && cancelled.count == 0) {
         status = lq_returned_find(job->session, &closed, &cancelled);
     }
     for (size_t i = 0; i < cancelled.count; ++i) {

@@ -154,16 +154,10 @@ void lq_closing_keys_read(const struct lq_stage *all)
 {
     const struct lq_session *const session = all->execution->session;
     struct lq_closed *const closed = &all->steps->handover->closed;
-    bool was_missing = false;
 
-    for (size_t i = 0; i < all->count; ++i) {
-        was_missing |= !all->steps[i].replaced->live[LQ_ORIGINAL];
-    }
     closed->clients.arena = session->diags->arena;
     for (size_t i = 0; i < all->count; ++i) {
-        if (was_missing) {
-            lq_clients_read(&session->live, all->steps[i].partner, closed);
-        }
+        lq_clients_read(&session->live, all->steps[i].partner, closed);
         for (const struct lq_live_binding *at =
                  lq_live_bindings_to(&session->live, all->steps[i].partner);
              at; at = at->next) {

@@ -22,9 +22,8 @@ enum lq_status lq_closing_keys_write(const struct lq_stage *stage,
                                      bool cancels) LQ_CHECK;
 
 /*
- * Gives the queues of a handover the counts of an earlier run. The handover
- * gets the clients only if that run has left a queue missing, since each later
- * connection of a client has then met the missing queue.
+ * Gives the queues of a handover the counts of an earlier run, and the handover
+ * the clients. Any later connection of a client may have met a missing queue.
  */
 void lq_closing_keys_read(const struct lq_stage *all);
 
