@@ -3,6 +3,23 @@
 #include "core/base/text.h"
 #include "messages/format/letter.h"
 
+static bool dead_letters_by_name(const struct lq_live *live,
+                                 const struct lq_live_queue *queue)
+{
+    struct lq_arena scratch;
+    struct lq_policies policies;
+
+    lq_arena_init(&scratch);
+    const struct lq_queue_facts facts = lq_facts_of_live(
+        queue, lq_policies_init(&policies, live, &scratch) == LQ_OK ? &policies
+                                                                    : NULL);
+    const bool by_name = lq_str_equal_or_null(
+        lq_setting_of(&facts, "x-dead-letter-exchange").text, "");
+
+    lq_arena_free(&scratch);
+    return by_name;
+}
+
 void lq_note_by_name(const struct lq_session *session, struct lq_queue_run *run,
                      const struct lq_message *message)
 {
@@ -17,15 +34,10 @@ void lq_note_by_name(const struct lq_session *session, struct lq_queue_run *run,
     const struct lq_live_queue *const source =
         lq_live_queue(&session->live, name);
 
-    run->dead_letter_source = NULL;
-    if (source) {
-        const struct lq_queue_facts facts = lq_facts_of_live(source, NULL);
-        const char *const exchange =
-            lq_setting_of(&facts, "x-dead-letter-exchange").text;
-
-        /* a client that retries a message publishes it with its x-death */
-        run->dead_letter_source = exchange && *exchange ? NULL : source->name;
-    }
+    /* a client that retries a message publishes it with its x-death */
+    run->dead_letter_source =
+        source && dead_letters_by_name(&session->live, source) ? source->name
+                                                               : NULL;
 }
 
 const char *lq_by_name_text(const struct lq_execution *execution,

@@ -51,7 +51,7 @@ bool lq_watch_overflow(const struct lq_execution *execution, const char *queue,
         run->unconsumed_since = now;
     }
     const uint64_t millis =
-        run->unconsumed_since > 0 ? now - run->unconsumed_since : 0;
+        run->unconsumed_since != 0 ? now - run->unconsumed_since : 0;
     const char *const reached = limit_reached(limits, count.ready, millis);
 
     if (reached && !run->warned_of_overflow) {

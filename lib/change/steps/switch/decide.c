@@ -486,6 +486,9 @@ static void retry(struct lq_switch_decision *out,
     } else {
         enter(out, in, then, why);
         out->pause_millis = RETRY_MILLIS;
+        /* the next attempt needs the hold for its proof, but publishers wait */
+        out->releases = then == LQ_SWITCH_BACK_UNBINDING && !in->is_bounded &&
+                        in->now > in->held_at + LONGEST_HOLD_MILLIS;
     }
 }
 
