@@ -34,7 +34,7 @@ enum fact {
     LOST_WATCHER = 1 << 15,
     UNWATCHED = 1 << 16,
     CONSUMER = 1 << 17,
-    PUT_BACK = 1 << 18,
+    PUT_BACK = 1 << 18, /* some former queue */
     SWITCHED = 1 << 19,
     DESERTED = 1 << 20,
     PAUSED = 1 << 21,
@@ -42,7 +42,12 @@ enum fact {
     MOVED_BY_NAME = 1 << 23,
     MISSING = 1 << 24,
     JUST_RELEASED = 1 << 25,
-    FACT_END = 1 << 26
+    BOUNDED = 1 << 26,
+    FILLING = 1 << 27,
+    ALARM = 1 << 28,
+    DEAD_LETTER = 1 << 29, /* by name */
+    ALL_BACK = 1 << 30,
+    LAST_FACT = ALL_BACK
 };
 
 /* What a switch may remember, and the user's options. */
@@ -53,7 +58,10 @@ enum memory {
     FORCED = 1 << 3,
     LAST_TRY = 1 << 4,
     MEMORY_END = 1 << 5,
-    TIMEOUT = 1 << 5 /* of 2 s; only in examples */
+    /* Only in examples. */
+    TIMEOUT = 1 << 5,    /* of 2 s */
+    HAS_HELD = 1 << 6,   /* once */
+    BAD_COMMAND = 1 << 7 /* it has just failed; with LAST_TRY, a third time */
 };
 
 static struct lq_switch switch_of(enum lq_switch_state state, unsigned memory)
@@ -67,8 +75,8 @@ static struct lq_switch switch_of(enum lq_switch_state state, unsigned memory)
         .entered_at = START,
         .progress = {START, START, START, 1, 0, 1},
         .feedings = tries,
-        .holds = tries,
-        .closings = tries,
+        .holds = memory & HAS_HELD ? 1 : tries,
+        .closings = memory & BAD_COMMAND ? 0 : tries,
         .has_watched = memory & WATCHED,
         .closes_busy = memory & FORCED};
 }
@@ -106,6 +114,7 @@ static struct lq_switch_reading reading_of(const struct lq_switch *present,
         .saved_at = facts & UNSAVED ? START + elapsed + 1 : 0,
         .released_at = facts & JUST_RELEASED ? START : 0,
         .held_at = is_held ? START : 0,
+        .is_alarm = is_held && facts & ALARM,
         .backlog = {.is_empty = facts & EMPTY && left == 0,
                     .left = left,
                     .has_ready = facts & BACKLOG,
@@ -117,13 +126,17 @@ static struct lq_switch_reading reading_of(const struct lq_switch *present,
                     .is_starved = facts & STARVED},
         .default_exchange_is_used = facts & DEFAULT_EXCHANGE,
         .has_moved_by_name = facts & MOVED_BY_NAME,
-        .has_message_by_name = facts & BY_NAME,
+        .has_message_by_name = facts & (BY_NAME | DEAD_LETTER),
+        .is_dead_letter = facts & DEAD_LETTER,
         .has_lost_watcher = facts & LOST_WATCHER,
         .has_unwatched = facts & UNWATCHED,
         .has_consumer = facts & CONSUMER,
         .has_paused_move = facts & PAUSED,
         .has_put_back = facts & PUT_BACK,
+        .is_back = facts & ALL_BACK,
         .is_switched = facts & SWITCHED,
+        .is_bounded = present->options.holds_publishers && facts & BOUNDED,
+        .is_filling = facts & FILLING,
         .lacks_queue = facts & MISSING,
         .lacks_consumer = facts & (DESERTED | MISSING),
         .trial_began_at = START};
@@ -137,6 +150,7 @@ static const struct example {
     enum lq_switch_state next;
     enum lq_switch_failure failure;
 } examples[] = {
+#define WAITING (SWITCHED | DESERTED | BOUNDED)
 #define ROW(state, memory, facts, elapsed, next)                               \
     {                                                                          \
         S(state), memory, facts, elapsed, S(next), S(NO_FAILURE)               \
@@ -145,8 +159,7 @@ static const struct example {
     {                                                                          \
         S(state), memory, facts, elapsed, S(next), S(failure)                  \
     }
-    ROW(PENDING, 0, 0, 0, UNBINDING),
-    ROW(PENDING, 0, NO_TURN, 0, PENDING),
+    ROW(PENDING, 0, 0, 0, UNBINDING), ROW(PENDING, 0, NO_TURN, 0, PENDING),
     ROW(PENDING, 0, STOP, 0, GAVE_UP),
     ROW(PENDING, 0, STOP | SWITCHED, 0, ON_TRIAL),
     ROW(UNBINDING, 0, UNSAVED, 0, UNBINDING),
@@ -160,8 +173,7 @@ static const struct example {
     FAILS(DRAINING, LAST_TRY, UNACKED, 0, GAVE_UP, NOT_DRAINED),
     ROW(DRAINING, 0, UNACKED | STARVED, 0, FEEDING),
     ROW(DRAINING, WATCHED, EMPTY | STARVED, 0, FEEDING),
-    ROW(DRAINING, 0, 0, 0, WATCHING),
-    ROW(DRAINING, WATCHED, 0, 0, DRAINING),
+    ROW(DRAINING, 0, 0, 0, WATCHING), ROW(DRAINING, WATCHED, 0, 0, DRAINING),
     ROW(DRAINING, WATCHED, EMPTY, 0, CLOSING),
     ROW(DRAINING, CLOSE_BUSY, UNACKED | STARVED, 0, WATCHING),
     ROW(DRAINING, CLOSE_BUSY | WATCHED, BACKLOG, 31000, CLOSING),
@@ -193,8 +205,7 @@ static const struct example {
     ROW(HOLDING, HOLDS | WATCHED, 0, 15001, DRAINING),
     FAILS(HOLDING, HOLDS | LAST_TRY, UNACKED, 5001, GAVE_UP,
           NOT_DRAINED_IN_HOLD),
-    ROW(WATCHING, 0, 0, 799, WATCHING),
-    ROW(WATCHING, 0, 0, 800, DRAINING),
+    ROW(WATCHING, 0, 0, 799, WATCHING), ROW(WATCHING, 0, 0, 800, DRAINING),
     ROW(WATCHING, 0, DEFAULT_EXCHANGE, 3999, WATCHING),
     ROW(WATCHING, 0, DEFAULT_EXCHANGE, 4000, DRAINING),
     ROW(WATCHING, 0, DEFAULT_EXCHANGE | MOVED_BY_NAME, 9999, WATCHING),
@@ -204,6 +215,9 @@ static const struct example {
     ROW(WATCHING, HOLDS, 0, 2000, HOLDING),
     FAILS(WATCHING, 0, BY_NAME, 4000, GAVE_UP, GETS_BY_NAME),
     FAILS(WATCHING, HOLDS, BY_NAME, 0, GAVE_UP, GETS_BY_NAME),
+    ROW(WATCHING, HOLDS, DEAD_LETTER, 9999, HOLDING),
+    FAILS(WATCHING, HOLDS, DEAD_LETTER, 10000, GAVE_UP, GETS_BY_NAME),
+    FAILS(WATCHING, 0, DEAD_LETTER, 0, GAVE_UP, GETS_BY_NAME),
     ROW(CLOSING, 0, STOP, 0, DETACHING),
     ROW(CLOSING, 0, OBSTRUCTED, 0, DRAINING),
     ROW(CLOSING, HOLDS, OBSTRUCTED, 0, HOLDING),
@@ -235,6 +249,13 @@ static const struct example {
     ROW(ON_TRIAL, 0, SWITCHED | DESERTED | STOP, ATTACH_MILLIS, ON_TRIAL),
     ROW(ON_TRIAL, 0, SWITCHED | DESERTED, ATTACH_MILLIS + 1, BACK_UNBINDING),
     ROW(ON_TRIAL, 0, SWITCHED | MISSING, 0, BACK_UNBINDING),
+    ROW(ON_TRIAL, HOLDS, WAITING, ATTACH_MILLIS + 1, BACK_UNBINDING),
+    ROW(ON_TRIAL, HOLDS, WAITING | ALARM, ATTACH_MILLIS + 1, ON_TRIAL),
+    ROW(ON_TRIAL, HOLDS | HAS_HELD, WAITING | FILLING | HOLD_OFF, 0,
+        BACK_UNBINDING),
+    /* the messages may have waited since a kill */
+    ROW(ON_TRIAL, HOLDS, WAITING | FILLING | HOLD_OFF, 0, ON_TRIAL),
+    ROW(ON_TRIAL, HOLDS | HAS_HELD, SWITCHED | FILLING, 0, REFILLING),
     ROW(REFILLING, 0, STOP | SWITCHED, 0, STOPPED),
     ROW(BACK_UNBINDING, 0, STOP, 999, BACK_UNBINDING),
     ROW(BACK_UNBINDING, 0, STOP, 1000, BACK_CLOSING),
@@ -245,10 +266,21 @@ static const struct example {
     ROW(BACK_DETACHING, 0, 0, 0, BACK_REPLACING),
     ROW(BACK_REPLACING, 0, 0, 0, BACK_DECLARING),
     ROW(BACK_REPLACING, LAST_TRY, OBSTRUCTED | PUT_BACK, 0, BACK_UNBINDING),
-    FAILS(BACK_REPLACING, LAST_TRY, OBSTRUCTED | SWITCHED, 0, GAVE_UP,
+    FAILS(BACK_REPLACING, LAST_TRY, OBSTRUCTED | SWITCHED, 0, BACK_FAILED,
           STAYS_OBSTRUCTED),
+    ROW(BACK_REPLACING, 0, FAILED, 0, BACK_FAILED),
+    ROW(BACK_REPLACING, 0, FAILED | ALL_BACK, 0, GAVE_UP),
+    ROW(BACK_HOLDING, HOLDS | BAD_COMMAND, HOLD_OFF, 0, BACK_UNBINDING),
+    ROW(BACK_HOLDING, HOLDS | BAD_COMMAND | LAST_TRY, HOLD_OFF, 0, BACK_FAILED),
+    ROW(BACK_DETACHING, HOLDS, HOLD_OFF, 0, BACK_UNBINDING),
+    ROW(BACK_REPLACING, HOLDS | BAD_COMMAND, HOLD_OFF, 0, BACK_UNBINDING),
+    ROW(BACK_REPLACING, HOLDS | BAD_COMMAND, HOLD_OFF | ALL_BACK, 0,
+        BACK_DECLARING),
+    ROW(REPLACING, HOLDS | BAD_COMMAND, HOLD_OFF, 0, GAVE_UP),
+    ROW(REPLACING, HOLDS | BAD_COMMAND, HOLD_OFF | SWITCHED, 0, ON_TRIAL),
     ROW(BACK_DECLARING, HOLDS, UNSAVED, 0, BACK_DECLARING),
-    ROW(BACK_DECLARING, HOLDS, 0, 0, GAVE_UP),
+    ROW(BACK_DECLARING, HOLDS, HOLD_OFF | NOT_FREE, 0, BACK_DECLARING),
+    ROW(BACK_DECLARING, HOLDS, HOLD_OFF, 0, GAVE_UP),
     ROW(DONE, 0, STOP | FAILED, 0, DONE)};
 
 static void follows_the_examples(void **state)
@@ -257,8 +289,13 @@ static void follows_the_examples(void **state)
     for (size_t i = 0; i < LQ_COUNT_OF(examples); ++i) {
         const struct example *const row = &examples[i];
         const struct lq_switch present = switch_of(row->state, row->memory);
-        const struct lq_switch_reading reading =
+        struct lq_switch_reading reading =
             reading_of(&present, row->facts, row->elapsed);
+
+        if (row->memory & BAD_COMMAND) {
+            reading.result = S(LOST_HOLD);
+            reading.failed_holds = row->memory & LAST_TRY ? 3 : 2;
+        }
         const struct lq_switch_decision made =
             lq_switch_decide(&present, &reading);
 
@@ -270,12 +307,79 @@ static void follows_the_examples(void **state)
     }
 }
 
+static void releases_a_bounded_queue_once_it_has_a_consumer(void **state)
+{
+    static const struct {
+        enum lq_switch_state state;
+        unsigned facts;
+        unsigned elapsed;
+        bool releases;
+    } rows[] = {
+        {S(ON_TRIAL), SWITCHED | DESERTED, 0, true},
+        {S(ON_TRIAL), WAITING, ATTACH_MILLIS, false},
+        {S(ON_TRIAL), WAITING | STOP, 0, false},
+        {S(ON_TRIAL), SWITCHED | BOUNDED, 0, true},
+        {S(ON_TRIAL), WAITING | ALARM, 14999, false},
+        {S(ON_TRIAL), WAITING | ALARM, 15000, true},
+        {S(ON_TRIAL), WAITING, ATTACH_MILLIS + 1, false}, /* goes back */
+        {S(BACK_REPLACING), OBSTRUCTED, 0, false},
+        {S(BACK_REPLACING), FAILED, 0, true},
+        {S(BACK_DECLARING), DESERTED, 0, true},
+        {S(BACK_DECLARING), UNSAVED, 0, false},
+        {S(BACK_DECLARING), BOUNDED, 0, true},
+        {S(BACK_DECLARING), WAITING, 14999, false},
+        {S(BACK_DECLARING), WAITING, 15000, true}};
+
+    (void)state;
+    for (size_t i = 0; i < LQ_COUNT_OF(rows); ++i) {
+        const struct lq_switch present = switch_of(rows[i].state, HOLDS);
+        const struct lq_switch_reading reading =
+            reading_of(&present, rows[i].facts, rows[i].elapsed);
+
+        if (lq_switch_decide(&present, &reading).releases != rows[i].releases) {
+            fail_msg("row %zu", i);
+        }
+    }
+}
+
+static void bounds_the_hold_of_a_long_trial(void **state)
+{
+    struct lq_switch present = switch_of(S(ON_TRIAL), HOLDS);
+    struct lq_switch_reading reading = reading_of(&present, WAITING, 44999);
+
+    (void)state;
+    present.options.attach_millis = 3600000;
+    assert_false(lq_switch_decide(&present, &reading).releases);
+    ++reading.now;
+    assert_true(lq_switch_decide(&present, &reading).releases);
+}
+
+/* A client that publishes before it consumes gets time without the alarm. */
+static void lets_a_short_trial_outlast_its_alarm(void **state)
+{
+    struct lq_switch present = switch_of(S(ON_TRIAL), HOLDS);
+    struct lq_switch_reading reading =
+        reading_of(&present, WAITING | ALARM, 3001);
+
+    (void)state;
+    present.options.attach_millis = 3000;
+    struct lq_switch_decision made = lq_switch_decide(&present, &reading);
+    assert_true(made.releases && !made.acts && !made.why);
+    reading = reading_of(&present, WAITING | HOLD_OFF, 9000);
+    reading.released_at = START + 4000;
+    assert_null(lq_switch_decide(&present, &reading).why);
+    ++reading.now;
+    made = lq_switch_decide(&present, &reading);
+    assert_int_equal(made.next.state, S(BACK_UNBINDING));
+}
+
 #define FAILS_EARLY (TO(ON_TRIAL) | TO(GAVE_UP))
 #define RETRIES (FAILS_EARLY | TO(DRAINING) | TO(HOLDING))
 #define DRAINED                                                                \
     (FAILS_EARLY | TO(UNBINDING) | TO(STARTING_HOLD) | TO(WATCHING) |          \
      TO(CLOSING))
-#define RETRIES_BACK (TO(GAVE_UP) | TO(BACK_UNBINDING))
+#define FAILS_BACK (TO(GAVE_UP) | TO(BACK_FAILED))
+#define RETRIES_BACK (FAILS_BACK | TO(BACK_UNBINDING) | TO(BACK_DECLARING))
 
 /* Every transition that there is. */
 static const unsigned transitions[LQ_SWITCH_STATE_COUNT] = {
@@ -294,12 +398,12 @@ static const unsigned transitions[LQ_SWITCH_STATE_COUNT] = {
     [S(ON_TRIAL)] =
         TO(GAVE_UP) | TO(STOPPED) | TO(REFILLING) | TO(BACK_UNBINDING),
     [S(REFILLING)] = TO(STOPPED) | TO(DONE),
-    [S(BACK_UNBINDING)] = TO(GAVE_UP) | TO(BACK_HOLDING) | TO(BACK_CLOSING),
+    [S(BACK_UNBINDING)] = FAILS_BACK | TO(BACK_HOLDING) | TO(BACK_CLOSING),
     [S(BACK_HOLDING)] = RETRIES_BACK | TO(BACK_CLOSING),
     [S(BACK_CLOSING)] = RETRIES_BACK | TO(BACK_DETACHING),
     [S(BACK_DETACHING)] = RETRIES_BACK | TO(BACK_REPLACING),
-    [S(BACK_REPLACING)] = RETRIES_BACK | TO(BACK_DECLARING),
-    [S(BACK_DECLARING)] = TO(GAVE_UP)};
+    [S(BACK_REPLACING)] = RETRIES_BACK,
+    [S(BACK_DECLARING)] = FAILS_BACK};
 
 /* The listed steps that can be next in a state, as a set of their states. */
 static unsigned possible_steps(enum lq_switch_state state)
@@ -314,7 +418,7 @@ static unsigned possible_steps(enum lq_switch_state state)
                                  : 1U << usual_step(state);
 }
 
-/* The three rules at the top of decide.c. */
+/* The four rules at the top of decide.c. */
 static void check_invariant(const struct lq_switch *present,
                             const struct lq_switch_reading *reading,
                             const struct lq_switch_decision *made)
@@ -346,6 +450,9 @@ static void check_invariant(const struct lq_switch *present,
     }
     if (from < S(ON_TRIAL) && to == S(GAVE_UP)) {
         assert_false(reading->is_switched);
+    }
+    if (from < S(ON_TRIAL) && to == S(ON_TRIAL)) {
+        assert_int_equal(made->releases, !reading->is_bounded);
     }
     if (from >= S(CLOSING) && from != S(REFILLING) && reading->stop) {
         struct lq_switch_reading unstopped = *reading;
@@ -402,8 +509,8 @@ static void has_just_the_listed_transitions(void **state)
             const struct lq_switch present =
                 switch_of((enum lq_switch_state)from, memory);
 
-            for (unsigned a = 1; a <= FACT_END; a <<= 1) {
-                for (unsigned b = a; b <= FACT_END; b <<= 1) {
+            for (unsigned a = 1; a <= LAST_FACT; a <<= 1) {
+                for (unsigned b = a; b <= LAST_FACT; b <<= 1) {
                     reached |= decide_in_all_ways(&present, a | b);
                 }
             }
@@ -423,15 +530,16 @@ static uint64_t run_until_its_end(struct lq_switch *present, unsigned facts)
     uint64_t elapsed = 0;
     uint64_t held_at = 0;
     uint64_t longest = 0;
+    bool is_released = false;
 
     for (unsigned round = 0; !lq_switch_has(present->state, LQ_SWITCH_ENDS);
          ++round) {
         struct lq_switch_reading reading = reading_of(present, facts, elapsed);
 
         assert_in_range(round, 0, 10000);
-        held_at = reading.held_at == 0 ? 0
-                  : held_at > 0        ? held_at
-                                       : reading.now;
+        held_at = reading.held_at == 0 || is_released ? 0
+                  : held_at > 0                       ? held_at
+                                                      : reading.now;
         longest = held_at > 0 && reading.now - held_at > longest
                       ? reading.now - held_at
                       : longest;
@@ -447,6 +555,9 @@ static uint64_t run_until_its_end(struct lq_switch *present, unsigned facts)
         }
         const struct lq_switch_decision made =
             lq_switch_decide(present, &reading);
+        is_released = made.next.state != S(BACK_HOLDING) &&
+                      made.next.state != S(STARTING_HOLD) &&
+                      (is_released || made.releases);
         *present = made.next;
         elapsed += made.pause_millis;
     }
@@ -459,7 +570,7 @@ static void always_ends_and_holds_for_seconds(void **state)
         unsigned facts;
         enum lq_switch_state end;
     } runs[] = {{EMPTY, S(DONE)},
-                {EMPTY | CONSUMER | OBSTRUCTED | DESERTED, S(GAVE_UP)},
+                {EMPTY | CONSUMER | OBSTRUCTED | DESERTED, S(BACK_FAILED)},
                 {EMPTY | DESERTED, S(GAVE_UP)},
                 {UNACKED, S(GAVE_UP)},
                 {UNACKED | STARVED | QUORUM, S(GAVE_UP)},
@@ -548,7 +659,7 @@ static void resumes_after_a_kill_in_every_state(void **state)
                  {S(BACK_REPLACING), S(BACK_REPLACING), "on", S(DRAINING)},
                  {S(BACK_REPLACING), S(BACK_DECLARING), "oo", S(DRAINING)},
                  {S(DONE), S(STOPPED), "nn", S(ON_TRIAL)},
-                 {S(GAVE_UP), S(GAVE_UP), "bn", S(DRAINING)}};
+                 {S(GAVE_UP), S(BACK_FAILED), "bn", S(DRAINING)}};
     unsigned covered = 0;
 
     (void)state;
@@ -563,6 +674,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(follows_the_examples),
+        cmocka_unit_test(releases_a_bounded_queue_once_it_has_a_consumer),
+        cmocka_unit_test(bounds_the_hold_of_a_long_trial),
+        cmocka_unit_test(lets_a_short_trial_outlast_its_alarm),
         cmocka_unit_test(has_just_the_listed_transitions),
         cmocka_unit_test(always_ends_and_holds_for_seconds),
         cmocka_unit_test(holds_once_for_a_task_that_does_not_end),
