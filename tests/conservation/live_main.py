@@ -36,6 +36,7 @@ LONG_TASK = b"long task"  # the body of a message that takes seconds
 COUNTDOWN = b"countdown"  # the body of a message that no consumer acknowledges
 LONGEST_WAIT = 10  # seconds for an idle consumer outside a trial and a hold
 LONGEST_HOLD = 20  # seconds
+LONGEST_RETURN = 15  # seconds for which a hold waits for the consumers of a bounded queue
 FAILING_TRIAL = 8  # seconds
 UNSEEN_HABITS = "next release", "polling"  # the broker lists no such consumer before the run
 EXPIRING = Shape(properties={"expiration": "20000"})
@@ -178,7 +179,10 @@ class PublisherByName(live_apps.Publisher):
     def publish(self, channel, queue, route):
         if self.may_send.is_set():
             shape = UNPROTECTED if queue in self.trial.unprotected else self.shape
-            self.ledger.publish(channel, route, queue, shape, mandatory=False)
+            scenario = self.trial.scenario
+            # some 50 a second in all, which fill a bounded queue while its consumers are away
+            for _ in range(2 * len(scenario.by_name) if queue in scenario.bounded else 1):
+                self.ledger.publish(channel, route, queue, shape, mandatory=False)
         else:
             channel.basic_qos()  # a channel answers in order
             self.has_paused.set()
@@ -354,9 +358,17 @@ class Trial:
             self.lost = self._await_messages([*self.routes, "held"])
         self.expired = self._ids(EXPIRING) - self.handled().keys()
         self.excused = self._ids(UNPROTECTED) - self.handled().keys() - set(self.waiting)
+        self.dropped = self._overflowing() - self.handled().keys() - set(self.waiting)
 
     def _ids(self, shape):
         return {each.id for each in self.ledger.confirmed() if each.shape is shape}
+
+    def _overflowing(self):
+        """Return the ids that may be dropped: an alarm ends with a burst, and lilyq has said so."""
+        said = "".join(each.stderr for each in self.results)
+        return {each.id for name in self.scenario.bounded for each in self.ledger.confirmed(name)
+                if self.scenario.hold == "alarm" and f"queue '{name}' was full" in said
+                and (each.shape is BY_NAME or each.shape is CONFIRMED_BY_NAME)}
 
     def _fill(self):
         channel = self.vhost.channel
@@ -411,7 +423,7 @@ class Trial:
         while True:
             former = missing
             missing = (self.ledger.ids(*queues) - self._ids(EXPIRING) - self._ids(UNPROTECTED)
-                       - self.handled().keys() - set(self.waiting))
+                       - self._overflowing() - self.handled().keys() - set(self.waiting))
             if missing != former:
                 deadline = time.monotonic() + IDLE_PATIENCE
             if not missing or time.monotonic() > deadline:
@@ -481,7 +493,10 @@ def hold_problems(trial):
         return
     for text in trial.hold_problems:
         yield "hold", text
-    if (longest := max(trial.hold.lengths, default=0)) > LONGEST_HOLD:
+    limit = LONGEST_HOLD
+    if trial.scenario.bounded:
+        limit += LONGEST_RETURN + FAILING_TRIAL * bool(trial.scenario.deserted())
+    if (longest := max(trial.hold.lengths, default=0)) > limit:
         yield "hold", f"it lasted {longest:.1f} s"
     if trial.results[-1].status == DONE and not trial.hold.lengths:
         yield "hold", "there was none"
@@ -531,7 +546,8 @@ def judge(scenario, verbose):
               "of them more than once": sum(each.times_closed > 1 for each in trial.consumers)}
     if trial.hold:
         totals |= {"holds": len(trial.hold.lengths),
-                   "lost by name after a kill": len(trial.excused)}
+                   "lost by name after a kill": len(trial.excused),
+                   "dropped after an alarm, with a warning": len(trial.dropped)}
     outcome = {DONE: "completed", PARTLY: "rolled back"}.get(results[-1].status, "failed")
     errors = [f"{each.name} met: {dict(each.errors)}"
               for each in (*trial.publishers, *trial.consumers) if each.errors]

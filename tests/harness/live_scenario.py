@@ -25,6 +25,8 @@ HABITS = {
     "untyped": "declares all its queues without a type, and the file changes the default type",
     "countdown": "holds one message for ever, and handles the others",
 }
+KEEPING_UP = {"plain", "old release", "new release", "fast", "untyped", "binding"}
+LATE = 6  # seconds after which a consumer of a bounded queue connects again
 HARMLESS = ["plain", "plain", "slow", "new release", "binding", "fast"]
 
 # The requests of lilyq that can set off a fault: the port and the bytes of each.
@@ -41,6 +43,7 @@ SIGNALS = [signal.SIGKILL] * 3 + [signal.SIGINT, signal.SIGTERM]
 UNCHANGED = ("audit", "mail")  # the first may share a connection with queues that change
 ARCHIVE = "archive"  # has no consumer, and a long backlog
 LIMIT = 50000  # messages
+LOW_LIMIT = 200  # messages by name fill it during a pause, but the backlog does not
 RETRY_DELAY = 1000  # milliseconds
 
 Change = collections.namedtuple("Change", "kind old_type")
@@ -89,10 +92,12 @@ class Scenario:
         # Each has its own generator, so that a new choice changes no other.
         self._draw_hold(random.Random(f"holds {seed}"))
         self._draw_requests(random.Random(f"requests {seed}"))
+        self._draw_bounds(random.Random(f"bounds {seed}"))
 
     def __str__(self):
         changes = ", ".join(f"{kind} of {old_type}" + " with retries" * (name in self.retrying)
                             + " (expiring)" * (name in self.expiring)
+                            + " (bounded)" * (name in self.bounded)
                             for name, (kind, old_type) in self.changes.items())
         clients = ", ".join(f"{each.habit} on {'+'.join(each.queues)} ({each.delay} s)"
                             for each in self.clients[:-1])
@@ -145,6 +150,23 @@ class Scenario:
             self.rebound += [name] * (rng.random() < 0.6)
             self.by_name += [name] * (bool(self.hold) and rng.random() < 0.5)
 
+    def _draw_bounds(self, rng):
+        """Give a low limit to a queue that gets messages by name, and whose consumers keep up."""
+        self.bounded = []
+        if not self.hold and self.deserted() and rng.random() < 0.7:
+            self.hold, self.by_name = rng.choice(["pause", "pause", "alarm"]), self.deserted()
+        names = [name for name in self.by_name if self.habits(name) and name not in self.rebound
+                 and self.habits(name) <= KEEPING_UP]
+        # After a kill, nothing holds the publishers or empties the queue.
+        is_killed = self.fault and self.fault.signal == signal.SIGKILL
+        if not names or is_killed and rng.random() < 0.5:
+            return
+        if is_killed:
+            self.fault = self.fault._replace(signal=signal.SIGTERM)
+        self.bounded.append(rng.choice([each for each in names if each in self.deserted()] or names))
+        self.clients = [each._replace(delay=LATE) if self.bounded[0] in each.queues else each
+                        for each in self.clients]
+
     def _add_queue(self, name, rng):
         change = Change(rng.choice(["type", "limit"]), rng.choice(["classic", "quorum"]))
         self.changes[name] = Change("type", "classic") if self.sets_default_type else change
@@ -190,6 +212,9 @@ class Scenario:
             queues[name] |= {"x-queue-type": old_type} | (changed if is_new else {})
             if name in self.retrying:
                 queues |= with_retries(name, queues[name])
+        for name in self.bounded:
+            queues[name] = queues[name] | {
+                "x-max-length": queues[name]["x-max-length"] // LIMIT * LOW_LIMIT}
         if self.sets_default_type and is_new:
             return with_quorum_default(as_definitions(queues), vhost)
         return (as_entries if self.has_entries else as_definitions)(queues)
