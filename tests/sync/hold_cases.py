@@ -237,9 +237,12 @@ def script_of_the_manual():
     return text.replace(r"\(aq", "'").replace(r"\e", "\\")
 
 
+def evaluate(expression):
+    return subprocess.check_output(["rabbitmqctl", "eval", expression], text=True).strip()
+
+
 def disk_limit():
-    return subprocess.check_output(
-        ["rabbitmqctl", "eval", "rabbit_disk_monitor:get_disk_free_limit()."], text=True).strip()
+    return evaluate("rabbit_disk_monitor:get_disk_free_limit().")
 
 
 def holds_by_the_alarm_of_the_manual(test):
@@ -255,12 +258,58 @@ def holds_by_the_alarm_of_the_manual(test):
     assert disk_limit() == "12345678" and "duplicated" not in result.stderr, result
 
 
+def has_alarm():
+    return "disk" in evaluate("rabbit_alarm:get_alarms().")
+
+
+@contextlib.contextmanager
+def holding(text):
+    """Yield the process of a script once it holds. Its pipes are closed afterwards."""
+    pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
+    with broker.Process(["sh", "-c", text], **pipes) as script:
+        assert script.stdout.readline() == b"held\n"
+        yield script
+
+
 def restores_the_limit_when_its_output_is_closed(_test):
     """As when the ssh client that has started the script is killed."""
-    pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
-    with broker.Process(["sh", "-c", script_of_the_manual()], **pipes) as script:
-        assert script.stdout.readline() == b"held\n"
+    with holding(script_of_the_manual()) as script:
+        pass
     assert broker.api("GET", "health/checks/alarms")["status"] == "ok"
+    assert script.returncode == 0
+
+
+def refuses_a_second_alarm(_test):
+    former = disk_limit()
+    with holding(script_of_the_manual()):
+        second = subprocess.run(["sh", "-c", script_of_the_manual()], input="", text=True,
+                                capture_output=True, check=False)
+        assert (second.returncode, second.stdout) == (1, ""), second
+        assert "another hold is on" in second.stderr and has_alarm(), second
+    assert disk_limit() == former
+
+
+def ends_the_alarm_of_a_killed_script(_test):
+    """The input stays open and the script's children live on, but none may renew the alarm."""
+    former = disk_limit()
+    try:
+        with holding(script_of_the_manual().replace("after 45000", "after 5000")
+                     .replace("sleep 15", "sleep 3")) as script:
+            script.kill()
+            broker.wait_until(lambda: not has_alarm(), "the alarm has ended")
+        assert disk_limit() == former
+    finally:
+        evaluate(f"rabbit_disk_monitor:set_disk_free_limit({former}).")
+
+
+def renews_the_alarm_while_the_script_runs(test):
+    """The node notes each renewal, so the test need not outwait the timer."""
+    renewed = path(test, "renewed")
+    with holding(script_of_the_manual().replace("sleep 15", "sleep 3").replace(
+            "renew ->", f"renew -> file:write_file('{renewed}', [0], [append]),")):
+        broker.wait_until(lambda: renewed.exists() and renewed.stat().st_size >= 2,
+                          "the alarm is renewed twice")
+        assert has_alarm()
 
 
 def holds_again_if_the_alarm_catches_a_message(test):
@@ -317,7 +366,8 @@ CASES = [
 ]
 # An alarm blocks the publishers of all cases.
 ALONE = [(holds_by_the_alarm_of_the_manual,), (restores_the_limit_when_its_output_is_closed,),
-         (holds_again_if_the_alarm_catches_a_message,),
+         (refuses_a_second_alarm,), (ends_the_alarm_of_a_killed_script,),
+         (renews_the_alarm_while_the_script_runs,), (holds_again_if_the_alarm_catches_a_message,),
          (resumes_once_a_forgotten_alarm_is_cleared,)]
 
 if __name__ == "__main__":
