@@ -23,7 +23,9 @@ for name in SETTINGS.keys() & sys.argv:
     app.conf.update(SETTINGS[name])
 
 
-@app.task(name="work", autoretry_for=[RuntimeError], retry_backoff=True)
+# A worker keeps a retry unacknowledged until it is due. By default, that is after 180 s.
+@app.task(name="work", autoretry_for=[RuntimeError], default_retry_delay=20,
+          retry_backoff="late-retries" not in sys.argv)
 def work(order):
     task.handle(order)
 

@@ -60,12 +60,14 @@ ALWAYS, AFTERWARDS, NEVER = "with retries", "with retries after the run", "witho
 
 
 class Case(collections.namedtuple("Case", "client settings statuses holds sets_default recovers "
-                                  "fails", defaults=["", {DONE}, False, True, True, ALWAYS])):
+                                  "fails options",
+                                  defaults=["", {DONE}, False, True, True, ALWAYS, ()])):
     """`statuses` are the allowed ones. Unless it `recovers`, the workers need a restart."""
 
     def __str__(self):
         return ", ".join([" ".join([self.client, *self.settings.split()]), self.fails,
-                          *["default type"] * self.sets_default, *["held"] * self.holds])
+                          *["default type"] * self.sets_default, *["held"] * self.holds,
+                          *self.options])
 
 
 def passive(client, settings="", **others):
@@ -94,6 +96,7 @@ CASES = [
     *(Case(client, "exchange") for client in LIBRARIES),
     *(passive(client, "exchange") for client in LIBRARIES),
     Case("celery", "exchange no-prefetch"),
+    Case("celery", "exchange no-prefetch late-retries", options=["--close-busy"]),
     passive("celery", "exchange no-prefetch"),
     passive("rascal"),
     # What does not work must lose nothing either.
@@ -229,7 +232,7 @@ def move(case, test, hold, notes):
     result = test.lilyq.run(
         "sync", "-v", "--live", "--yes", *["--whole-file"] * case.sets_default,
         "--attach-timeout", "2m" if DONE in case.statuses else "20s",
-        *["--hold-publishers", hold.command] * case.holds, "definitions.json")
+        *["--hold-publishers", hold.command] * case.holds, *case.options, "definitions.json")
     notes.append(result.stderr)
     return result.status
 
