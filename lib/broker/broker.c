@@ -30,6 +30,14 @@ const char *lq_request_subject(const struct lq_request *request,
                                        : request->of.queue->name));
 }
 
+bool lq_can_name_in_error(struct lq_version version, const char *name)
+{
+    while (*name && (unsigned char)*name < 0xc4) { /* begins U+0100 and up */
+        ++name;
+    }
+    return !*name || !lq_broker_does(version, LQ_DOES_ERRORS_NEED_LATIN_1);
+}
+
 void lq_batch_reset(const struct lq_batch *batch)
 {
     for (size_t i = 0; i < batch->count; ++i) {
@@ -112,6 +120,7 @@ enum lq_status lq_stages_run(struct lq_stages *stages, bool writes)
         .answers = stages->answers,
         .writes = writes,
         .in_order = stages->in_order,
+        .per_channel = stages->per_channel,
         .max_in_flight = stages->max_in_flight,
         .barrier = stages->barrier,
         .tick = tick,

@@ -62,6 +62,12 @@ bool lq_is_about_binding(const struct lq_request *request);
 const char *lq_request_subject(const struct lq_request *request,
                                struct lq_arena *arena);
 
+/*
+ * Whether a broker can deny a request about a name. Some before RabbitMQ 4.0
+ * close the connection instead, if it has a character beyond Latin-1.
+ */
+bool lq_can_name_in_error(struct lq_version version, const char *name);
+
 enum lq_answer_kind {
     LQ_UNSENT, /* never reached the broker */
     LQ_DONE,   /* the broker said ok */
@@ -163,6 +169,7 @@ struct lq_stages {
     size_t max_in_flight;   /* as in struct lq_batch */
     const struct lq_binding *barrier; /* the same */
     bool in_order;                    /* the same */
+    size_t per_channel;               /* the same */
     bool fail_when_blocked; /* an alarm ends the run, instead of a wait */
     /* the stage being made; room for every request of any stage */
     struct lq_request *requests;

@@ -21,7 +21,7 @@ struct lq_client {
     /* A plan is made as if no queue had consumers, and only streams messages.
      */
     bool assumes_idle;
-    /* The lock of another run that has refused a session last. */
+    /* The lock of another run that has refused this one last. */
     struct {
         const char *vhost;
         const char *name; /* NULL: none has */

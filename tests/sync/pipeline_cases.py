@@ -12,6 +12,7 @@ from harness import broker, program, relay
 from harness.fixture import entry, run_cases
 from harness.migrations import DECLARE, Before, binding, definitions, policy, queue, run, type_of
 
+import pipeline_apply
 import views
 from live_cases import Worker, listed, typed
 from plan_cases import (DIRECT, WHOLE, attempt, await_count, await_published, shovel, whole,
@@ -556,6 +557,7 @@ CASES = [
     (names_a_leaving_shovel_that_has_to_stay,),
     (removes_a_shovel_from_an_exchange_without_a_successor,),
     (removes_a_shovel_that_reaches_a_replaced_exchange,),
+    *pipeline_apply.CASES,
 ]
 if broker.version() >= (3, 11):
     CASES.append((creates_a_vhost_with_the_default_type_of_the_file,))

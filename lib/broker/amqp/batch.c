@@ -87,18 +87,13 @@ static size_t last_number(const char *text)
 static const char *find_unspeakable(const struct lq_flight *flight)
 {
     const struct lq_link *const link = flight->link;
-    const bool is_old = lq_broker_does(lq_version_of(link->version),
-                                       LQ_DOES_ERRORS_NEED_LATIN_1);
-    const size_t count = is_old ? flight->batch->count : 0;
 
-    for (size_t i = 0; i < count; ++i) {
+    for (size_t i = 0; i < flight->batch->count; ++i) {
         const char *const subject =
             lq_request_subject(&flight->batch->requests[i], link->diags->arena);
 
-        for (const char *at = subject; *at; ++at) {
-            if ((unsigned char)*at >= 0xc4) { /* begins U+0100 and up */
-                return subject;
-            }
+        if (!lq_can_name_in_error(lq_version_of(link->version), subject)) {
+            return subject;
         }
     }
     return NULL;

@@ -1,10 +1,12 @@
 #include "change/apply/apply.h"
 
+#include "broker/busy_lock.h"
 #include "broker/redelivered.h"
 #include "broker/url.h"
 #include "change/apply/backlog.h"
 #include "change/apply/job.h"
 #include "change/apply/policy_guard.h"
+#include "change/apply/under_way.h"
 #include "compare/findings/amqp.h"
 #include "compare/findings/unfinished.h"
 #include "compare/records/default_type.h"
@@ -224,7 +226,7 @@ static void end_vhost(struct lq_apply_run *run, struct vhost_apply *job,
         report->in_conflict = job->options.live;
     }
     /* a first deployment has no migration to look for */
-    if (!client->management &&
+    if (!client->management && !client->busy_lock.name &&
         (status == LQ_OK || report->ending == LILYQ_ENDED_CONFLICT) &&
         any_outcome(report->exchanges,
                     lq_v2_part(job->vhost->plan)->exchange_count,
@@ -278,6 +280,55 @@ static enum lq_status guard_vhost(struct lq_apply_run *run,
                                                      : &run->consent,
                                     &run->backlogs, plan, live)
                : status;
+}
+
+/*
+ * Whether another run's replacement matters after a comparison with that
+ * status: apply would write, or the replacement may end a conflict. A sync
+ * takes the locks instead.
+ */
+static bool heeds_locks(const struct lq_apply_run *run,
+                        const struct vhost_apply *job, enum lq_status status)
+{
+    const struct lq_job *const topology = &job->topology;
+
+    if (run->request->survey || !lq_survey_has_vhost(run->survey) ||
+        job->options.mode == LILYQ_NO_PREFLIGHT) {
+        return false;
+    }
+    if (status != LQ_OK) {
+        return status == LQ_REFUSED && topology->conflict;
+    }
+    /* a first deployment: no replacement removes both ends of a binding */
+    if (topology->plan->binding_count > 0 &&
+        !lq_job_has(topology, LQ_EXISTING) &&
+        !lq_job_has(topology, LQ_VERIFIED)) {
+        return false;
+    }
+    return lq_job_has(topology, LQ_NOT_DONE) ||
+           lq_job_has(topology, LQ_PENDING) || job->policies.order.count > 0;
+}
+
+/* Compares a vhost, and looks for a migration that is running or unfinished. */
+static enum lq_status compare_vhost(const struct lq_apply_run *run,
+                                    struct vhost_apply *job)
+{
+    struct lq_client *const client = run->survey->client;
+    enum lq_status status =
+        lq_worse(lq_job_check(&job->topology),
+                 job->policies.conflict ? LQ_REFUSED : LQ_OK);
+
+    if (heeds_locks(run, job, status)) {
+        status = lq_worse(
+            status, lq_job_check_locks(&job->topology, client,
+                                       lq_deployment_name(run->request->wanted,
+                                                          run->diags->arena)));
+    }
+    if (client->management && !job->options.is_migrated &&
+        !client->busy_lock.name) {
+        lq_warn_unfinished(job->vhost->plan, &job->live, run->diags);
+    }
+    return status;
 }
 
 /* Reads a vhost, guards its policies, and compares it. Writes nothing. */
@@ -338,13 +389,9 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
     if (status != LQ_OK) {
         return status;
     }
-    status = lq_worse(lq_job_check(&job->topology),
-                      job->policies.conflict ? LQ_REFUSED : LQ_OK);
+    status = compare_vhost(run, job);
     if (status == LQ_OK && !records && job->policies.order.count > 0) {
         status = lq_policy_require_tag(client, "set");
-    }
-    if (client->management && !job->options.is_migrated) {
-        lq_warn_unfinished(lq_v2_part(plan), &job->live, run->diags);
     }
     if (status != LQ_OK || options->mode == LILYQ_DRY_RUN) {
         end_vhost(run, job, status);
@@ -728,9 +775,20 @@ enum lq_status lq_apply_write(struct lq_apply_run *run)
 enum lq_status lq_apply(const struct lq_apply_request *request,
                         struct lq_diags *diags, struct lq_apply_report *out)
 {
+    const struct lq_diags before = *diags;
+    struct lilyq_connection connection = *request->connection;
+    struct lq_apply_request again = *request;
     struct lq_apply_run *run = NULL;
     enum lq_status status = lq_apply_check(request, diags, out, &run);
 
+    again.connection = &connection;
+    while (status == LQ_REFUSED &&
+           lq_client_can_await_lock(run->survey->client) &&
+           lq_client_await_lock(run->survey->client, &before)) {
+        lq_client_pass_time(run->survey->client, &connection);
+        lq_client_close(run->survey->client);
+        status = lq_apply_check(&again, diags, out, &run);
+    }
     if (status == LQ_OK && out->mode != LILYQ_DRY_RUN) {
         status = lq_apply_write(run);
     }

@@ -37,9 +37,10 @@ const struct lq_live *lq_migrated(const struct lq_apply_request *request,
 
 /*
  * Gives the broker all that is wanted, unless something is in the way. Never
- * deletes. Fills in `out`, but for LQ_NOMEM at the very start. LQ_OK,
- * LQ_INVALID, LQ_REFUSED (a conflict, a failure or a stop), LQ_LOST, LQ_IO or
- * LQ_NOMEM.
+ * deletes. Waits for another run's replacement as long as the connection may
+ * wait, and then checks everything again. Fills in `out`, but for LQ_NOMEM at
+ * the very start. LQ_OK, LQ_INVALID, LQ_REFUSED (a conflict, a failure or a
+ * stop), LQ_LOST, LQ_IO or LQ_NOMEM.
  */
 enum lq_status lq_apply(const struct lq_apply_request *request,
                         struct lq_diags *diags,

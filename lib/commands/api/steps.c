@@ -1,6 +1,7 @@
 /* The commands that take steps: migrate, prune and sync. */
 #include "commands/api/session.h"
 
+#include "broker/busy_lock.h"
 #include "commands/api/skipped.h"
 #include "commands/sync/run.h"
 #include "core/base/clock.h"
@@ -281,18 +282,13 @@ static enum lq_status take_in_turn(struct lilyq *run, struct lq_steps_run *job,
             !lq_run_await_lock(job, &before)) {
             return status;
         }
-        const struct lq_route *const route = &job->survey.client->route;
+        const struct lq_client *const client = job->survey.client;
         struct lilyq_connection *const rest =
             lq_clone(&run->arena, job->connection, sizeof(*rest));
         if (!rest || lq_run_end(job, status) == LQ_NOMEM) {
             return LQ_NOMEM;
         }
-        /* the next attempt gets the time that is left */
-        rest->wait_millis = lq_route_wait_left(route);
-        if (rest->timeout_millis > 0) {
-            rest->timeout_millis =
-                (unsigned)lq_max(lq_millis_until(lq_route_deadline(route)), 1);
-        }
+        lq_client_pass_time(client, rest);
         reset(job, settings);
         job->connection = rest;
     }

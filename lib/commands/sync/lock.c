@@ -1,11 +1,12 @@
 /* How a run waits for other runs. */
 #include "commands/sync/run.h"
 
+#include "broker/busy_lock.h"
 #include "broker/read/status.h"
 #include "broker/url.h"
+#include "change/apply/under_way.h"
 #include "core/base/text.h"
 
-#define HTTP_OK 200
 #define HEARTBEAT_SECONDS 30
 /* A run may need five connections, beside those of replicas that wait. */
 #define FEW_CONNECTIONS 20
@@ -79,17 +80,6 @@ static enum lq_status try_deployment_lock(void *data)
     return answer.kind == LQ_DONE ? LQ_OK : LQ_REFUSED;
 }
 
-/* Tries for what is left of the time that the run may wait. */
-static enum lq_status persist(const struct lq_client *client,
-                              struct lq_diags *diags,
-                              enum lq_status (*attempt)(void *data), void *data)
-{
-    struct lq_route route = client->route;
-
-    route.wait_from = 0;
-    return lq_persist(&route, client->hooks, diags, attempt, data);
-}
-
 /* Connects by the first URL that leads to a broker, without waiting. */
 static void connect_for_lock(struct lq_steps_run *run)
 {
@@ -112,7 +102,6 @@ bool lq_run_lock_deployment(struct lq_steps_run *run)
 {
     const struct lq_client *const client = run->survey.client;
     const struct lq_vhost *const vhost = &run->wanted.first;
-    const struct lq_topology *const plan = vhost->all;
 
     if (run->lock_diags.arena || lq_route_wait_left(&client->route) == 0 ||
         !lq_run_holder(run) || client->is_preview || client->assumes_idle ||
@@ -129,17 +118,15 @@ bool lq_run_lock_deployment(struct lq_steps_run *run)
     if (!run->lock) {
         return false;
     }
-    const char *const deployment = run->wanted.owner       ? run->wanted.owner
-                                   : plan->queue_count > 0 ? plan->queues->name
-                                                           : "";
     struct deployment_lock lock = {
         run->lock, &run->lock_diags,
         lq_session_lock_name(
             &(struct lq_session){.diags = run->diags},
-            lq_name_join(run->diags->arena, "lilyq.sync.", deployment)),
+            lq_deployment_name(&run->wanted, run->diags->arena)),
         lq_run_holder(run)};
 
-    if (persist(client, lock.diags, try_deployment_lock, &lock) != LQ_OK) {
+    if (lq_client_persist(client, lock.diags, try_deployment_lock, &lock) !=
+        LQ_OK) {
         lq_run_unlock_deployment(run);
     }
     return true;
@@ -178,46 +165,16 @@ enum lq_status lq_run_check_locks(const struct lq_steps_run *run,
     return status;
 }
 
-/* An attempt for lq_persist(): LQ_LOST while the `busy_lock` exists. */
-static enum lq_status look_for_lock(void *data)
-{
-    const struct lq_client *const client = data;
-    struct lq_arena *const arena = client->diags->arena;
-    struct lq_response response;
-    const enum lq_status status = lq_management_get(
-        client->management,
-        lq_format(arena, "queues/%s/%s?disable_stats=true&columns=name",
-                  lq_url_encode(arena, client->busy_lock.vhost),
-                  lq_url_encode(arena, client->busy_lock.name)),
-        &response);
-
-    if (status == LQ_OK && response.status == HTTP_OK) {
-        lq_error(client->diags, NULL, "another run holds the lock '%s'",
-                 client->busy_lock.name);
-        return LQ_LOST;
-    }
-    return status;
-}
-
 bool lq_run_await_lock(struct lq_steps_run *run, const struct lq_diags *before)
 {
     struct lq_client *const client = run->survey.client;
 
-    if (!client || !client->busy_lock.name || run->plan.rollback ||
-        lq_route_wait_left(&client->route) == 0) {
+    if (!lq_client_can_await_lock(client) || run->plan.rollback) {
         return false;
     }
     /* the other run may be waiting for a lock that this run has taken */
     for (size_t i = 0; i < run->parts.count; ++i) {
         lq_session_close(&lq_part_at(run, i)->session);
     }
-    const struct lq_diags refused = *run->diags;
-    const enum lq_status status =
-        persist(client, run->diags, look_for_lock, client);
-    const bool goes_on = status != LQ_NOMEM && !lq_client_is_stopped(client) &&
-                         lq_route_has_time(&client->route);
-
-    client->busy_lock.name = NULL;
-    lq_diags_rewind(run->diags, goes_on ? before : &refused);
-    return goes_on;
+    return lq_client_await_lock(client, before);
 }

@@ -10,6 +10,7 @@
 #include "broker/amqp/amqp.h"
 #include "broker/read/source.h"
 #include "core/base/clock.h"
+#include "core/base/text.h"
 #include "no_requests.h"
 
 /* What the broker will do; set by each test. */
@@ -25,11 +26,21 @@ static struct {
     uint64_t last_left;    /* millis until its deadline, at the last try */
     unsigned last_timeout; /* millis, that it was made of */
     const char *password;
+    const char *lock;      /* that another run holds, or NULL */
+    unsigned locked_looks; /* how often it is found before it is gone */
     /* the management API */
     unsigned lost_surveys; /* first surveys that fail */
     enum lq_status survey; /* of the next one, which shows an empty vhost */
     unsigned surveys;
 } script;
+
+enum lq_status lq_live_ask_list(const struct lq_client *client,
+                                enum lq_live_document list, struct lq_live *out)
+{
+    assert_int_equal(list, LQ_DOCUMENT_QUEUES);
+    lq_live_init(out, client->vhost, client->diags->arena);
+    return LQ_OK;
+}
 
 enum lq_status lq_live_ask(struct lq_management *management, const char *vhost,
                            const struct lq_live_wants *wants,
@@ -60,6 +71,15 @@ enum lq_status lq_live_count(struct lq_management *management,
 
 static struct lq_answer answer_to(const struct lq_request *request)
 {
+    if (request->kind == LQ_CHECK_QUEUE &&
+        lq_has_prefix(request->of.queue->name, "lilyq.lock.")) {
+        const bool is_held = script.locked_looks > 0 &&
+                             strcmp(request->of.queue->name, script.lock) == 0;
+
+        script.locked_looks -= is_held;
+        return (struct lq_answer){.kind = LQ_DENIED,
+                                  .code = is_held ? 405 : 404};
+    }
     switch (request->kind) {
     case LQ_CHECK_EXCHANGE:
     case LQ_CHECK_QUEUE:
@@ -390,6 +410,49 @@ static void tells_what_was_done_before_a_refusal(void **state)
     lilyq_free(run);
 }
 
+static void heeds_the_lock_of_a_replacement(void **state)
+{
+    static const char main_lock[] = "lilyq.lock.orders.created";
+    static const char dlq_lock[] = "lilyq.lock.orders.created.dlq.v2";
+    static const struct {
+        const char *lock;
+        unsigned looks;
+        unsigned wait_millis;
+        enum lilyq_apply_mode mode;
+        enum lilyq_ending ending;
+        unsigned tries;
+    } cases[] = {
+        {dlq_lock, 1, 0, LILYQ_PREFLIGHT, LILYQ_ENDED_CONFLICT, 1},
+        {main_lock, 1, 0, LILYQ_PREFLIGHT, LILYQ_ENDED_CONFLICT, 1},
+        {dlq_lock, 3, 5000, LILYQ_PREFLIGHT, LILYQ_APPLIED, 2},
+        {dlq_lock, 999, 5000, LILYQ_PREFLIGHT, LILYQ_ENDED_CONFLICT, 2},
+        {dlq_lock, 1, 0, LILYQ_DRY_RUN, LILYQ_ENDED_DRY, 1}, /* lacks nothing */
+        {NULL, 0, 5000, LILYQ_PREFLIGHT, LILYQ_APPLIED, 1},
+    };
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); ++i) {
+        const struct lilyq_connection connection = {
+            .url = "amqp://nowhere", .wait_millis = cases[i].wait_millis};
+        const struct lilyq_apply_options options = {.mode = cases[i].mode};
+        struct lilyq *const run = plan_orders();
+        struct lilyq_report report;
+
+        (void)reset(state);
+        script.lock = cases[i].lock;
+        script.locked_looks = cases[i].looks;
+        script.first = LQ_DONE; /* temporary queues exist too */
+        assert_int_equal(lilyq_apply(run, &connection, &options, NULL, &report),
+                         cases[i].ending == LILYQ_ENDED_CONFLICT ? LILYQ_REFUSED
+                                                                 : LILYQ_OK);
+        assert_int_equal(report.ending, cases[i].ending);
+        assert_int_equal(report.bindings.ensured,
+                         cases[i].ending == LILYQ_APPLIED ? 5 : 0);
+        assert_int_equal(script.tries, cases[i].tries);
+        assert_int_equal(script.closes, cases[i].tries);
+        lilyq_free(run);
+    }
+}
+
 static void counts_external_resources(void **state)
 {
     struct lilyq *const run = lilyq_new();
@@ -684,6 +747,7 @@ int main(void)
         cmocka_unit_test_setup(rejects_a_wrong_management_url, reset),
         cmocka_unit_test_setup(tells_a_conflict_before_the_first_write, reset),
         cmocka_unit_test_setup(tells_what_was_done_before_a_refusal, reset),
+        cmocka_unit_test_setup(heeds_the_lock_of_a_replacement, reset),
         cmocka_unit_test_setup(counts_external_resources, reset),
         cmocka_unit_test_setup(tells_why_a_broker_is_not_reached, reset),
         cmocka_unit_test_setup(waits_for_a_broker_to_come, reset),

@@ -71,6 +71,14 @@ static enum lq_status add_policies(struct lq_live *live)
                          : LQ_OK;
 }
 
+enum lq_status lq_live_ask_list(const struct lq_client *client,
+                                enum lq_live_document list, struct lq_live *out)
+{
+    assert_int_equal(list, LQ_DOCUMENT_QUEUES);
+    lq_live_init(out, client->vhost, client->diags->arena);
+    return LQ_OK;
+}
+
 enum lq_status lq_live_ask(struct lq_management *management, const char *vhost,
                            const struct lq_live_wants *wants,
                            struct lq_diags *diags, struct lq_live *out)
