@@ -95,7 +95,7 @@ def live(bench: Bench) -> None:
             1, Job(f"--live, pause with {name}, {AWAY}", partial(pause, millis=MILLIS),
                    slack_seconds=migrate.PAUSE_SLACK),
             baseline("without the delay", partial(pause, millis=0)))
-        bench.figure(f"{far.name}, s", far.seconds)
+        bench.figure(f"{far.name}, s", far.seconds, 6)
         bench.figure("round trips in that pause", round_trips(far, near))
 
 

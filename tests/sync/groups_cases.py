@@ -11,6 +11,7 @@ from harness.migrations import transfer_exchange
 from harness.workloads import assert_declared, definitions, names_of, save
 
 import gates
+import groups_live
 import views
 
 NAMES = FIRST, SECOND, THIRD, LAST = names_of(4)
@@ -382,6 +383,7 @@ CASES = [
     (keeps_a_queue_that_gets_a_message_during_the_deletion_before, "sync", LAST),
     (names_the_one_of_three_queues_that_is_locked, "early"),
     (names_the_one_of_three_queues_that_is_locked, "late"),
+    *groups_live.CASES,
 ]
 # These follow the others, whose load would hide the delay.
 ALONE = [

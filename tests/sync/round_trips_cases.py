@@ -6,6 +6,9 @@ from functools import partial
 from harness import lockstep, tap, workloads
 from harness.fixture import fixture, run_cases
 
+import gates
+import groups_live
+
 
 def count(test, *arguments):
     """Run lilyq, which must exit with 0, and return its round trips."""
@@ -33,6 +36,28 @@ def a_replaced_queue_costs_round_trips_up_to(test, limit):
     check_growth("sync", sizes, side_by_side(test, workload, *sizes), limit)
 
 
+def paused_rounds(test, _count, queues):
+    """Return the round trips from the first unbind until each new queue has got a message."""
+    names = workloads.names_of(queues)
+    with groups_live.Application(test, names, 1) as application:
+        rounds = lockstep.record(test, *groups_live.SYNC)
+        application.await_all()
+
+    def first_with(request):
+        # `rounds` has the numbers of a method as two bytes, and not as four
+        wanted = request[1:4:2] + request[4:]
+        return next(at for at, sent in enumerate(rounds)
+                    if any(each.startswith(wanted) for each in sent))
+
+    return (max(first_with(groups_live.refill_of(name)) for name in names)
+            - first_with(gates.unbind(names[0], "shop", names[0])))
+
+
+def a_queue_of_a_switch_adds_to_its_pause_round_trips_up_to(test, limit):
+    sizes = 4, 16
+    check_growth("--live", sizes, side_by_side(test, paused_rounds, *sizes), limit)
+
+
 def a_deleted_queue_costs_round_trips_up_to(test, limit):
     sizes = 10, 50
     check_growth("prune", sizes, side_by_side(test, workloads.prune, *sizes), limit)
@@ -47,6 +72,7 @@ def an_applied_or_compared_queue_costs_round_trips_up_to(test, limit):
 
 CASES = [
     (a_replaced_queue_costs_round_trips_up_to, 30),
+    (a_queue_of_a_switch_adds_to_its_pause_round_trips_up_to, 9),
     (a_deleted_queue_costs_round_trips_up_to, 2),
     (an_applied_or_compared_queue_costs_round_trips_up_to, 0.25),
 ]

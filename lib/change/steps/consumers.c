@@ -154,7 +154,8 @@ static bool loses_unhandled(const struct lq_session *session,
 static enum lq_status check_consumer(struct lq_session *session,
                                      const struct lq_listed_consumer *consumer,
                                      const struct lq_replaced *item,
-                                     struct lq_closing *closing)
+                                     struct lq_closing *closing,
+                                     struct lq_map *channels)
 {
     struct lq_arena *const arena = session->diags->arena;
     const char *const quoted = lq_format(arena, "'%s'", consumer->queue);
@@ -162,10 +163,15 @@ static enum lq_status check_consumer(struct lq_session *session,
         item ? item->planned[LQ_ORIGINAL] : NULL;
     const bool quorum = planned && lq_queue_is_quorum(planned);
     const bool single = planned && lq_is_single_active(planned);
-    json_t *channel = NULL;
-    const enum lq_status status =
-        quorum ? lq_ask_about(session, "channels", consumer->channel, &channel)
-               : LQ_OK;
+    json_t *channel = quorum ? lq_map_get(channels, consumer->channel) : NULL;
+    enum lq_status status = LQ_OK;
+
+    if (quorum && !channel) {
+        status = lq_ask_about(session, "channels", consumer->channel, &channel);
+    }
+    if (channel) {
+        lq_map_keep(channels, consumer->channel, channel);
+    }
     const struct {
         bool applies;
         bool refuses;
@@ -286,6 +292,7 @@ enum lq_status lq_closings_find(struct lq_session *session,
     const struct lq_listed_consumer *const all = consumers->listed.items;
     const size_t count = consumers->listed.count;
     const size_t refused = session->refused;
+    struct lq_map channels = {.arena = session->diags->arena};
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < count && status == LQ_OK; ++i) {
@@ -302,7 +309,8 @@ enum lq_status lq_closings_find(struct lq_session *session,
 
         if (closing) {
             status = check_consumer(session, &all[i],
-                                    lq_map_get(queues, all[i].queue), closing);
+                                    lq_map_get(queues, all[i].queue), closing,
+                                    &channels);
         }
     }
     if (status == LQ_OK && consumers->closings.count > 0) {

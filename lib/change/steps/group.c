@@ -1,7 +1,8 @@
 /*
  * Empties queues with short backlogs, and switches their routes, in shared
  * round trips. Each queue's steps keep their order: the move of its backlog,
- * its binds, its unbinds, and the move of what has arrived meanwhile.
+ * its binds, its unbinds, and the move of what has arrived meanwhile. The
+ * queues of a switch share only the beginning of the first move.
  */
 #include "change/steps/stage.h"
 
@@ -162,4 +163,49 @@ enum lq_status lq_take_group(struct lq_execution *execution, size_t *next)
         take_parts(execution, members, count, BACKLOG, BACKLOG);
 
     return status == LQ_OK ? switch_routes(execution, members, count) : status;
+}
+
+/*
+ * A queue that its application has bound gets messages already, and would get
+ * more of them twice if it waited for other backlogs.
+ */
+static enum lq_status prepare_unbound(struct lq_execution *execution,
+                                      struct lq_step *moves, size_t count)
+{
+    bool bound[LQ_EARLY_REQUESTS];
+    const enum lq_status status =
+        lq_find_bound(&(struct lq_stage){execution, moves, count}, bound);
+    size_t kept = 0;
+
+    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
+        moves[kept] = moves[i];
+        kept += !bound[i];
+    }
+    return kept > 0
+               ? lq_move_prepare(&(struct lq_stage){execution, moves, kept})
+               : status;
+}
+
+enum lq_status lq_prepare_refills(const struct lq_stage *rest)
+{
+    struct lq_arena *const arena = rest->execution->session->diags->arena;
+    struct lq_array moves = {.item_size = sizeof(struct lq_step)};
+
+    for (const struct lq_step *step = rest->steps;
+         step < rest->steps + rest->count; ++step) {
+        if (step->to && !step->overlaps &&
+            step->replaced->limits[LQ_ORIGINAL].deliveries >=
+                LEAST_DELIVERIES) {
+            lq_array_add(&moves, step, arena);
+        }
+    }
+    enum lq_status status = lq_arena_status(arena, LQ_OK);
+
+    for (size_t at = 0; at < moves.count && moves.count > 1 && status == LQ_OK;
+         at += LQ_EARLY_REQUESTS) {
+        status =
+            prepare_unbound(rest->execution, lq_array_at(&moves, at),
+                            lq_min_size(moves.count - at, LQ_EARLY_REQUESTS));
+    }
+    return status;
 }

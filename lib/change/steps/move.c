@@ -258,8 +258,10 @@ static enum lq_status prepare(void *data, struct lq_message *message,
         measure(move, message, returns);
     }
     if (status == LQ_OK && move->paced > 0) {
-        move->room =
-            move->target->got.largest_message > largest ? 0 : move->room;
+        if (move->target->got.largest_message > largest &&
+            move->limits->bytes != LQ_UNLIMITED) {
+            move->room = 0;
+        }
         status = await_room(move);
     }
     if (status == LQ_OK) {

@@ -40,9 +40,10 @@ struct lq_move {
     uint64_t full_since; /* lq_now_millis() since when `room` is 0; or 0 */
     /* As for lq_move_for(); 0: it does not pause. */
     uint64_t slice_millis;
-    uint64_t slice_ends; /* lq_now_millis(); 0: no message has come yet */
-    bool is_paused;      /* the drain was ended for that */
-    bool was_over_limit; /* the target, before this move */
+    uint64_t slice_ends;   /* lq_now_millis(); 0: no message has come yet */
+    uint64_t slices_until; /* `moved` at the end of the counted backlog */
+    bool is_paused;        /* the drain was ended for that */
+    bool was_over_limit;   /* the target, before this move */
     bool deduplicates;
     bool reordered;
     uint64_t moved;

@@ -7,6 +7,8 @@
 
 /* A pause requeues messages, so the source must allow so many deliveries. */
 #define PAUSE_DELIVERIES 100000
+/* For which a move ahead of its step may keep the next queues waiting. */
+#define AHEAD_MILLIS 1000
 
 /* Ends a move without a count of its target, which only a failure may skip. */
 static enum lq_status end_uncounted(const struct lq_move *move,
@@ -149,13 +151,47 @@ enum lq_status lq_move_stage(const struct lq_stage *stage)
     return status;
 }
 
+enum lq_status lq_move_prepare(const struct lq_stage *stage)
+{
+    struct lq_move *const moves = lq_alloc_array(
+        stage->execution->session->diags->arena, stage->count, sizeof(*moves));
+
+    for (size_t i = 0; moves && i < stage->count; ++i) {
+        moves[i] = lq_move_of(stage->execution, &stage->steps[i]);
+        moves[i].source->paused = &moves[i];
+    }
+    return moves ? prepare_moves(moves, stage->count) : LQ_NOMEM;
+}
+
+static bool may_pause(const struct lq_step *step)
+{
+    return step->replaced->limits[LQ_TEMPORARY].deliveries >= PAUSE_DELIVERIES;
+}
+
+enum lq_status lq_move_ahead(struct lq_move *move)
+{
+    enum lq_status status =
+        move->has_work && may_pause(move->step)
+            ? count_between(move->execution->session, NULL, move)
+            : LQ_OK;
+
+    if (status == LQ_OK && move->is_counted) {
+        move->slice_millis = AHEAD_MILLIS;
+        status = lq_move_drain(move);
+        move->is_grouped = false; /* the next drain must reach the end */
+    }
+    return status == LQ_OK && move->is_begun ? LQ_OK
+                                             : end_uncounted(move, status);
+}
+
 enum lq_status lq_move_for(struct lq_execution *execution,
                            const struct lq_step *step, uint64_t millis)
 {
     struct lq_move *const paused =
         lq_queue_run_of(execution, step->name)->paused;
+    enum lq_status status = LQ_OK;
 
-    if (step->replaced->limits[LQ_TEMPORARY].deliveries < PAUSE_DELIVERIES) {
+    if (!may_pause(step)) {
         millis = 0;
     }
     if (!paused) {
@@ -164,21 +200,31 @@ enum lq_status lq_move_for(struct lq_execution *execution,
         move.slice_millis = millis;
         return run_moves(&move, 1);
     }
+    if (millis > 0 && paused->slices_until == 0) {
+        struct lq_queue_stats left;
+
+        status = lq_queue_stats_read(execution->session, step->name, &left);
+        paused->slices_until = paused->moved + left.ready;
+    }
     /* only a drain that runs on sees that publishers keep it from ending */
     paused->slice_millis =
-        step->is_fed && paused->moved >= paused->source_before.ready ? 0
-                                                                     : millis;
-    const enum lq_status status = lq_move_drain(paused);
-
+        step->is_fed && paused->moved >= paused->slices_until ? 0 : millis;
+    status = status == LQ_OK ? lq_move_drain(paused) : status;
     return status == LQ_OK ? end_or_pause(paused)
                            : end_uncounted(paused, status);
 }
 
-void lq_move_abandon(struct lq_queue_run *source)
+enum lq_status lq_move_abandon(struct lq_queue_run *source, bool is_connected)
 {
-    if (source->paused) {
-        (void)end_uncounted(source->paused, LQ_REFUSED);
+    const struct lq_move *const move = source->paused;
+
+    if (!move) {
+        return LQ_OK;
     }
+    /* a whole backlog that has moved ahead of its step is judged as usual */
+    return is_connected && !move->is_paused
+               ? count_between(move->execution->session, move, NULL)
+               : end_uncounted(move, LQ_REFUSED);
 }
 
 enum lq_status lq_move_more(struct lq_execution *execution,

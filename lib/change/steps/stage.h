@@ -196,6 +196,9 @@ enum lq_status lq_take_group(struct lq_execution *execution,
 /* group.c: whether such steps begin at an index. */
 bool lq_begins_group(const struct lq_execution *execution, size_t index);
 
+/* group.c: readies the refills among these steps for lq_move_ahead(). */
+enum lq_status lq_prepare_refills(const struct lq_stage *rest) LQ_CHECK;
+
 /* switch/read.c: updates `waiting` of each queue, and warns if it falls. */
 enum lq_status lq_count_waiting(const struct lq_stage *stage) LQ_CHECK;
 
@@ -208,6 +211,9 @@ enum lq_status lq_unbind_again(const struct lq_stage *stage) LQ_CHECK;
 /* unbind.c: whether a queue may have a binding other than lilyq's for moves. */
 enum lq_status lq_may_be_bound(struct lq_session *session, const char *queue,
                                bool *out) LQ_CHECK;
+
+/* unbind.c: the same for up to LQ_EARLY_REQUESTS planned queues at once. */
+enum lq_status lq_find_bound(const struct lq_stage *stage, bool *out) LQ_CHECK;
 
 /* tally.c: says once that messages may have expired while they waited for it.
  */
@@ -236,8 +242,15 @@ enum lq_status lq_move_for(struct lq_execution *execution,
                            const struct lq_step *step,
                            uint64_t millis) LQ_CHECK;
 
+/* move_stage.c: readies moves together, and keeps each as `paused`. */
+enum lq_status lq_move_prepare(const struct lq_stage *stage) LQ_CHECK;
+
+/* move_stage.c: begins such a move before its step; lq_move_for() ends it. */
+enum lq_status lq_move_ahead(struct lq_move *move) LQ_CHECK;
+
 /* move_stage.c: ends the paused move from a queue, if any, and counts it. */
-void lq_move_abandon(struct lq_queue_run *source);
+enum lq_status lq_move_abandon(struct lq_queue_run *source,
+                               bool is_connected) LQ_CHECK;
 
 /*
  * move_stage.c: moves what has reached the unbound queue of a step to its

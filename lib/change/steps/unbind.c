@@ -11,6 +11,8 @@
 #include "core/state/object.h"
 #include "core/state/planned.h"
 
+#define ANSWER_MILLIS 5000 /* for requests that are sent together */
+
 /* The lq_live_binding_id() of an element of a list of bindings. */
 static const char *listed_id(const json_t *object, struct lq_session *session)
 {
@@ -78,65 +80,118 @@ enum lq_status lq_unbind_remaining(const struct lq_stage *stage)
     return lq_arena_status(arena, status);
 }
 
-enum lq_status lq_may_be_bound(struct lq_session *session, const char *queue,
-                               bool *out)
+static const char *bindings_path(struct lq_session *session, const char *queue)
 {
     struct lq_arena *const arena = session->diags->arena;
-    json_t *list = NULL;
-    const enum lq_status status =
-        session->surveyed
-            ? lq_management_json(
-                  session->management,
-                  lq_format(arena, "queues/%s/%s/bindings",
-                            lq_url_encode(arena, session->connection.vhost),
-                            lq_url_encode(arena, queue)),
-                  LQ_JSON_IF_ANY, &list)
-            : LQ_OK;
 
-    *out = !list;
+    return lq_format(arena, "queues/%s/%s/bindings",
+                     lq_url_encode(arena, session->connection.vhost),
+                     lq_url_encode(arena, queue));
+}
+
+/* Whether a list of bindings is missing, or has more than those for moves. */
+static bool may_have_route(const json_t *list)
+{
+    bool found = !list;
+
     for (size_t i = 0; i < json_array_size(list); ++i) {
         const char *const source =
             lq_json_get_text(json_array_get(list, i), "source", "");
 
-        *out |= *source && !lq_name_is_road(source);
+        found |= *source && !lq_name_is_road(source);
+    }
+    return found;
+}
+
+enum lq_status lq_may_be_bound(struct lq_session *session, const char *queue,
+                               bool *out)
+{
+    json_t *list = NULL;
+    const enum lq_status status =
+        session->surveyed ? lq_management_json(session->management,
+                                               bindings_path(session, queue),
+                                               LQ_JSON_IF_ANY, &list)
+                          : LQ_OK;
+
+    *out = may_have_route(list);
+    return status;
+}
+
+enum lq_status lq_find_bound(const struct lq_stage *stage, bool *out)
+{
+    struct lq_session *const session = stage->execution->session;
+    const bool sends = session->surveyed && stage->count > 1;
+    const char *paths[LQ_EARLY_REQUESTS] = {NULL};
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < stage->count; ++i) {
+        paths[i] = bindings_path(session, stage->steps[i].planned->name);
+    }
+    if (sends) {
+        lq_management_send(session->management, paths, stage->count,
+                           ANSWER_MILLIS);
+    }
+    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
+        struct lq_response answer;
+
+        if (sends &&
+            lq_management_receive(session->management, paths[i], &answer) &&
+            answer.status == 200) {
+            out[i] =
+                may_have_route(lq_response_try(&answer, session->diags->arena));
+        } else {
+            status = lq_may_be_bound(session, stage->steps[i].planned->name,
+                                     &out[i]);
+        }
     }
     return status;
 }
 
-static enum lq_status unbind_routes(struct lq_session *session,
-                                    const struct lq_step *step)
+static enum lq_status unbind_routes(const struct lq_stage *stage)
 {
-    struct lq_arena *const arena = session->diags->arena;
-    const struct lq_array *const routes = &step->replaced->routes;
-    struct lq_binding *const bindings =
-        lq_alloc_array(arena, routes->count + 1, sizeof(*bindings));
+    struct lq_session *const session = stage->execution->session;
+    struct lq_array bindings = {.item_size = sizeof(struct lq_binding)};
 
-    for (size_t i = 0; bindings && i < routes->count; ++i) {
-        bindings[i] = lq_route_binding(lq_array_at(routes, i), step);
+    for (const struct lq_step *step = stage->steps;
+         step < stage->steps + stage->count; ++step) {
+        const struct lq_array *const routes = &step->replaced->routes;
+
+        for (size_t i = 0; i < routes->count; ++i) {
+            const struct lq_binding binding =
+                lq_route_binding(lq_array_at(routes, i), step);
+
+            lq_array_add(&bindings, &binding, session->diags->arena);
+        }
     }
-    return bindings ? lq_demand_bindings(session, LQ_UNBIND_QUEUE, bindings,
-                                         routes->count)
-                    : LQ_NOMEM;
+    return session->diags->arena->failed
+               ? LQ_NOMEM
+               : lq_demand_bindings(session, LQ_UNBIND_QUEUE, bindings.items,
+                                    bindings.count);
 }
 
 enum lq_status lq_unbind_again(const struct lq_stage *stage)
 {
-    struct lq_execution *const execution = stage->execution;
     enum lq_status status = LQ_OK;
 
-    for (size_t at = 0; at < stage->count && status == LQ_OK; ++at) {
-        const struct lq_stage one = {execution, &stage->steps[at], 1};
-        struct lq_queue_run *const run = lq_run_at(stage, at);
-        bool bound = false;
+    /* the unbind follows the reading closely, or it would hide a new binding */
+    for (size_t at = 0; at < stage->count && status == LQ_OK;
+         at += LQ_EARLY_REQUESTS) {
+        const struct lq_stage some = {
+            stage->execution, &stage->steps[at],
+            lq_min_size(stage->count - at, LQ_EARLY_REQUESTS)};
+        bool bound[LQ_EARLY_REQUESTS] = {false};
 
-        status = lq_may_be_bound(execution->session, one.steps->name, &bound);
-        status = status == LQ_OK ? unbind_routes(execution->session, one.steps)
-                                 : status;
-        status = status == LQ_OK ? lq_count_waiting(&one) : status;
-        if (bound && run->waiting > run->checked) {
-            execution->duplicates += run->waiting - run->checked;
+        status = lq_find_bound(&some, bound);
+        status = status == LQ_OK ? unbind_routes(&some) : status;
+        status = status == LQ_OK ? lq_count_waiting(&some) : status;
+        for (size_t i = 0; i < some.count; ++i) {
+            struct lq_queue_run *const run = lq_run_at(&some, i);
+
+            if (bound[i] && run->waiting > run->checked) {
+                stage->execution->duplicates += run->waiting - run->checked;
+            }
+            run->checked = run->waiting;
         }
-        run->checked = run->waiting;
     }
     return status;
 }

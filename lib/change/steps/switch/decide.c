@@ -527,6 +527,8 @@ static void on_trial(struct lq_switch_decision *out,
         out->ends_step = !in->stop && in->listed == LQ_SWITCH_ON_TRIAL;
         enter(out, in, in->stop ? LQ_SWITCH_STOPPED : LQ_SWITCH_REFILLING,
               "each consumed queue has a consumer");
+        /* the first action only prepares, so the queues need not be saved */
+        out->acts = !in->stop && in->is_free;
     } else if (has_time_left(next, in)) {
         /* closing a client would drop what an alarm has kept waiting */
         out->acts = !in->is_alarm;

@@ -400,6 +400,7 @@ static void recall(const struct lq_switch_run *run,
 
     out->result = run->result;
     out->acted_at = run->acted_at;
+    out->has_paused_move = run->has_paused_move;
     out->found = lq_switch_state_in(run->handover);
     out->listed = listed_state(run);
     out->backlog.idle_since = out->now;
@@ -420,7 +421,6 @@ static void recall(const struct lq_switch_run *run,
             lq_queue_run_of(run->execution, all.steps[i].partner);
 
         out->has_moved_by_name |= queue->by_name > 0;
-        out->has_paused_move |= temporary->paused != NULL;
         out->saved_at =
             lq_max(lq_max(out->saved_at, queue->saved_at), temporary->saved_at);
         out->is_switched |= lq_is_switched(&all.steps[i], queue);

@@ -294,13 +294,15 @@ static void list_runs(struct scheduler *scheduler, size_t *next)
 }
 
 /* Ends what a stop or a lost connection has left open. */
-static void end_run(struct lq_switch_run *run)
+static void end_run(struct scheduler *scheduler, struct lq_switch_run *run)
 {
     const struct lq_stage all = lq_switch_queues(run);
 
     lq_watch_end(run);
     for (size_t i = 0; i < all.count; ++i) {
-        lq_move_abandon(lq_queue_run_of(run->execution, all.steps[i].partner));
+        note(scheduler, lq_move_abandon(lq_queue_run_of(run->execution,
+                                                        all.steps[i].partner),
+                                        can_go_on(scheduler)));
     }
 }
 
@@ -322,7 +324,7 @@ enum lq_status lq_run_switches(struct lq_execution *execution, size_t *next)
                  session, lq_min(lq_millis_until(due), LONGEST_SLEEP_MILLIS)));
     }
     for (size_t i = 0; i < scheduler.runs.count; ++i) {
-        end_run(lq_array_at(&scheduler.runs, i));
+        end_run(&scheduler, lq_array_at(&scheduler.runs, i));
     }
     lq_session_use_hooks(session, session->client->hooks);
     return lq_worse(scheduler.status, lq_hold_end(&execution->hold, session));

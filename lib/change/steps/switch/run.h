@@ -38,6 +38,8 @@ struct lq_switch_run {
     uint64_t acted_at;
     enum lq_switch_result result;
     const char *obstacle; /* the reason for LQ_SWITCH_OBSTRUCTED */
+    bool has_paused_move; /* for other switches */
+    bool has_prepared_refills;
     /* The queues that the last readings were about, for texts; or NULL. */
     const struct lq_depth *fullest;
     const char *suspect;           /* has a message by name, or a consumer */
