@@ -352,7 +352,7 @@ static enum lq_status await_consumer(const struct lq_rollback *rollback,
         poll.is_done =
             *is_back && (stats.consumers >= before || closed->early.count == 0);
         if (status == LQ_OK && !poll.is_done) {
-            status = lq_close_early(session, closed);
+            status = lq_close_early(session, closed, *is_back);
         }
         poll.until = lq_max(began, closed->trial_began_at) + RETURN_MILLIS;
     }

@@ -130,9 +130,23 @@ enum lq_status lq_returned_find(struct lq_session *session,
     return status;
 }
 
-enum lq_status lq_close_early(struct lq_session *session,
-                              struct lq_closed *closed)
+/* Whether a connection has a consumer, or the API cannot tell yet. */
+static bool may_consume(const struct lq_consumers *consumers, const char *name)
 {
+    const struct lq_listed_consumer *const all = consumers->listed.items;
+    bool found = consumers->unconnected.count > 0 || !all;
+
+    for (size_t i = 0; i < consumers->listed.count; ++i) {
+        found |= lq_str_equal(all[i].connection, name);
+    }
+    return found;
+}
+
+enum lq_status lq_close_early(struct lq_session *session,
+                              struct lq_closed *closed, bool is_consumed)
+{
+    const bool spares = is_consumed && closed->may_be_at_work;
+    struct lq_consumers consumers = {.listed.count = 0};
     struct lq_arena *const arena = session->diags->arena;
     const char **const names = closed->early.items;
     enum lq_status status = LQ_OK;
@@ -140,10 +154,16 @@ enum lq_status lq_close_early(struct lq_session *session,
     if (!session->surveyed || lq_now_millis() < closed->early_due) {
         return LQ_OK;
     }
+    if (spares) {
+        status = lq_consumers_list(session, &consumers);
+    }
     for (size_t i = closed->early.count; i-- > 0 && status == LQ_OK;) {
         json_t *found = NULL;
         bool closes = false;
 
+        if (spares && may_consume(&consumers, names[i])) {
+            continue;
+        }
         status = lq_ask_about(session, "connections", names[i], &found);
         if (has_returned(closed, found, arena)) {
             /* it may be another process of that user and host */
@@ -195,7 +215,7 @@ enum lq_status lq_count_consumers(struct lq_execution *execution,
         status = count_attached(session, step->planned, &count);
         poll.is_done = count >= before;
         if (status == LQ_OK && !poll.is_done) {
-            status = lq_close_early(session, closed);
+            status = lq_close_early(session, closed, count > 0);
         }
         poll.until = closed->trial_began_at + execution->attach_millis;
     }

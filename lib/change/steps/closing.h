@@ -47,9 +47,12 @@ enum lq_status lq_returned_find(struct lq_session *session,
 
 /*
  * To be called while consumers are missing. Closes each early connection of a
- * client that was closed before, once, and lets the trial begin again.
+ * client that was closed before, once, and lets the trial begin again. If the
+ * awaited queue `is_consumed`, it spares a connection that `may_be_at_work` and
+ * has a consumer.
  */
 enum lq_status lq_close_early(struct lq_session *session,
-                              struct lq_closed *closed) LQ_CHECK;
+                              struct lq_closed *closed,
+                              bool is_consumed) LQ_CHECK;
 
 #endif

@@ -154,9 +154,11 @@ void lq_closing_keys_read(const struct lq_stage *all)
 {
     const struct lq_session *const session = all->execution->session;
     struct lq_closed *const closed = &all->steps->handover->closed;
+    bool was_missing = false;
 
     closed->clients.arena = session->diags->arena;
     for (size_t i = 0; i < all->count; ++i) {
+        was_missing |= !all->steps[i].replaced->live[LQ_ORIGINAL];
         lq_clients_read(&session->live, all->steps[i].partner, closed);
         for (const struct lq_live_binding *at =
                  lq_live_bindings_to(&session->live, all->steps[i].partner);
@@ -168,6 +170,7 @@ void lq_closing_keys_read(const struct lq_stage *all)
             }
         }
     }
+    closed->may_be_at_work = closed->earlier_at > 0 && !was_missing;
 }
 
 struct lq_map lq_switch_keys_read(const struct lq_live *live,

@@ -46,6 +46,8 @@ struct lq_closed {
         earlier_at; /* lq_unix_millis() of an earlier run's closing; or 0 */
     /* lq_now_millis() from which consumers are given time to attach. */
     uint64_t trial_began_at;
+    /* `early` has all since an earlier run, which has left no queue missing. */
+    bool may_be_at_work;
     bool has_cancelled; /* consumers whose connections it failed to close */
 };
 

@@ -163,8 +163,9 @@ static enum lq_status hold_trial(struct lq_switch_run *run)
         handover->resumes ? lq_default_type_set(session, handover->default_type)
                           : LQ_OK;
     return lq_scratch_leave(
-        &scratch,
-        status == LQ_OK ? lq_close_early(session, &handover->closed) : status);
+        &scratch, status == LQ_OK
+                      ? lq_close_early(session, &handover->closed, false)
+                      : status);
 }
 
 /* Lists the queues that go back: all that are new or missing. */
