@@ -1,6 +1,7 @@
 /* Runs moves in turn, between counts and binds that they share. */
 #include "change/steps/move.h"
 
+#include "change/steps/by_name.h"
 #include "change/steps/hold_stage.h"
 
 #include <stdlib.h>
@@ -263,7 +264,8 @@ enum lq_status lq_move_late(struct lq_execution *execution,
 
     run->by_name = run->accepts_by_name ? by_name : run->by_name;
     return status == LQ_OK && run->by_name > by_name
-               ? lq_session_busy(execution->session, LQ_BY_NAME_TEXT,
-                                 step->name)
+               ? lq_session_busy(
+                     execution->session, "%s",
+                     lq_by_name_text(execution, step->name, false, ""))
                : status;
 }

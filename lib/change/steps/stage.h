@@ -9,11 +9,6 @@
 #include "messages/transfer/delete.h"
 #include "messages/transfer/inspect.h"
 
-/* The refusal for a queue that gets messages although it is unbound. */
-#define LQ_BY_NAME_TEXT                                                        \
-    "somebody publishes to queue '%s' by name, through the default exchange, " \
-    "which cannot be redirected: stop that publisher first"
-
 /* The most moves that are counted together. */
 #define LQ_MOVES_TOGETHER 16
 
