@@ -44,6 +44,7 @@ struct risk {
     /* The steps for which people are told; NULL: all for which it holds. */
     bool (*matters)(const struct lq_step *step);
     bool needs_publishers; /* '--publishers-stopped' rules it out */
+    bool needs_consumers;  /* people are not told if there are none */
 };
 
 /* The last move of a queue that is replaced. */
@@ -100,12 +101,6 @@ static bool changes_parameter(const struct lq_step *step)
 static bool replaces(const struct lq_step *step)
 {
     return step->replacement != NULL;
-}
-
-/* For a handover, a warning says whether the former declaration is accepted. */
-static bool replaces_without_trial(const struct lq_step *step)
-{
-    return !step->handover && !(step->replaced && step->replaced->restored);
 }
 
 static bool moves_amqp10(const struct lq_step *step)
@@ -189,7 +184,7 @@ static const struct risk risks[] = {
      .brief = {.harm = LQ_HARM_OTHER,
                "consumers of ",
                " must be stopped until the run ends"},
-     .matters = is_main},
+     .matters = is_main, .needs_consumers = true},
     {"connections-closed", is_trial,
      "consumers pause for some seconds and must reconnect, or the former "
      "queue is put back; a client of the same user, host and name that "
@@ -214,8 +209,7 @@ static const struct risk risks[] = {
      .announced = true,
      .brief = {.harm = LQ_HARM_OTHER,
                "a client that declares ",
-               " as before may be refused (406): give it the new arguments"},
-     .matters = replaces_without_trial},
+               " as before may be refused (406): give it the new arguments"}},
     {"messages-doubled", comes_back,
      "a message is duplicated if it arrives while both a queue and its "
      "temporary queue are bound",
@@ -421,6 +415,14 @@ static void add_text(struct lq_array *texts, const char *text,
     }
 }
 
+/* Of a replaced queue. Only a preview depends on statistics for that. */
+static bool may_have_consumers(const struct lq_step *step, bool is_preview)
+{
+    const struct lq_live_queue *const queue = step->replaced->live[LQ_ORIGINAL];
+
+    return queue && (queue->consumers > 0 || (is_preview && !queue->counted));
+}
+
 /* Adds the risks that apply: `all`, or those that are announced. */
 static void add_risks(struct lq_notes *notes, const struct lq_change_plan *plan,
                       bool all)
@@ -447,7 +449,9 @@ static void add_risks(struct lq_notes *notes, const struct lq_change_plan *plan,
             const struct lq_step *const step = lq_step_at(&plan->steps, i);
 
             if (has_risk(step, risk) &&
-                (!risk->matters || risk->matters(step))) {
+                (!risk->matters || risk->matters(step)) &&
+                (!risk->needs_consumers ||
+                 may_have_consumers(step, plan->is_preview))) {
                 brief.object = lq_format(arena, step->record ? "%s" : "'%s'",
                                          object_name(step, arena));
                 lq_notes_add(notes, brief, step->vhost);
@@ -456,8 +460,8 @@ static void add_risks(struct lq_notes *notes, const struct lq_change_plan *plan,
     }
 }
 
-struct lq_array lq_plan_notes(const struct lq_change_plan *plan, bool brief,
-                              struct lq_arena *arena)
+static struct lq_notes notes_of_warnings(const struct lq_change_plan *plan,
+                                         struct lq_arena *arena)
 {
     struct lq_notes notes = lq_notes_new(arena);
 
@@ -478,6 +482,14 @@ struct lq_array lq_plan_notes(const struct lq_change_plan *plan, bool brief,
                 diag->vhost);
         }
     }
+    return notes;
+}
+
+struct lq_array lq_plan_notes(const struct lq_change_plan *plan, bool brief,
+                              struct lq_arena *arena)
+{
+    struct lq_notes notes = notes_of_warnings(plan, arena);
+
     add_risks(&notes, plan, true);
     struct lq_array texts = lq_notes_texts(&notes, brief);
     const struct lq_array advice = lq_claims_advice(&plan->claims, arena);
@@ -491,8 +503,9 @@ struct lq_array lq_plan_notes(const struct lq_change_plan *plan, bool brief,
 void lq_steps_announce(const struct lq_change_plan *about,
                        const struct lilyq_hooks *hooks, struct lq_arena *arena)
 {
-    struct lq_notes notes = lq_notes_new(arena);
+    struct lq_notes notes = notes_of_warnings(about, arena);
 
+    notes.items.count = 0; /* they were shown, and stand for some risks */
     add_risks(&notes, about, false);
     const struct lq_array texts = lq_notes_texts(&notes, true);
     for (size_t i = 0; i < texts.count; ++i) {
@@ -598,6 +611,7 @@ const char *lq_duration_text(const struct lq_change_plan *plan,
     uint64_t millis = lq_steps_least_millis(steps);
     uint64_t round = 0; /* the waits that neighbouring deletions share */
     bool moves = false;
+    bool awaits_consumers = false;
     /* also one that expires or is consumed; a preview's counts may be stale */
     bool may_have_backlog = plan->is_preview;
 
@@ -609,6 +623,9 @@ const char *lq_duration_text(const struct lq_change_plan *plan,
 
         moves |= step->kind == LQ_STEP_MOVE;
         may_have_backlog |= step->messages > 0;
+        awaits_consumers |= step->kind == LQ_STEP_DRAIN && step->replaced &&
+                            step->replaced->handover &&
+                            (step->messages > 0 || plan->is_preview);
         /* the move back counts the messages of both queues */
         if (step->kind == LQ_STEP_MOVE && !lq_is_temporary(step->to)) {
             messages += step->messages;
@@ -628,10 +645,13 @@ const char *lq_duration_text(const struct lq_change_plan *plan,
     millis += network > millis / 2 ? network : 0;
     const char *const idle =
         moves && !may_have_backlog ? "No messages wait now. This" : "This";
-    return lq_format(arena, "%s takes about %s.",
-                     messages > 0
-                         ? lq_format(arena, "This moves %s, and",
-                                     lq_counted(arena, messages, "message"))
-                         : idle,
-                     lq_duration_about((1 + millis / 1000) * 1000).text);
+    return lq_format(
+        arena, "%s takes about %s%s.",
+        messages > 0 ? lq_format(arena, "This moves %s, and",
+                                 lq_counted(arena, messages, "message"))
+                     : idle,
+        lq_duration_about((1 + millis / 1000) * 1000).text,
+        awaits_consumers
+            ? ",\nplus the time that consumers need for the backlog"
+            : "");
 }

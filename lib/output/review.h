@@ -28,7 +28,10 @@ const char *lq_change_sign(const struct lq_change *change);
 struct lq_array lq_change_details(const struct lq_change *change,
                                   struct lq_arena *arena);
 
-/* "This moves 200 messages, and takes about 7 s." */
+/*
+ * "This moves 200 messages, and takes about 7 s." A second line says if
+ * consumers must take a backlog first. Their rate varies, so it has no figure.
+ */
 const char *lq_duration_text(const struct lq_change_plan *plan,
                              struct lq_arena *arena);
 

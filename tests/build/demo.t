@@ -21,14 +21,15 @@ sync_output() {
     sed -n '/^~ replace queue/,/^lilyq: in sync$/p' "$1" |
         grep -vE 'in another order$|may be duplicated$|back before its queues$' |
         grep -vE '^ +[0-9]+ messages moved$' |
-        sed -E 's/.*(; keep|takes about)/\1/; s/(steps in).*/\1/; s/[0-9]+/N/g' |
+        grep -v '^plus the time that consumers need' |
+        sed -E 's/.*(; keep|takes about)/\1/; s/(steps in|takes about).*/\1/; s/[0-9]+/N/g' |
         uniq | tr -s ' \n' ' '
 }
 sed -e '/^lilyq: in sync$/q' -e 's/\\&//g; s/\\-/-/g' -e "s/\\\\(aq/'/g" -e 's/\\e/\\/g' \
     "$root/man/lilyq-live.7" >shown
 is "$(sync_output "$out_file")" "$(sync_output shown)" 'lilyq-live(7) shows its output whole'
-is "$(sed '/takes about/q' "$out_file" | grep -cE '^  ! |warning: ')" 3 \
-    'whose review has three risks, and no warning'
+is "$(sed '/takes about/q' "$out_file" | grep -cE '^  ! |warning: ')" 2 \
+    'whose review has two risks, and no warning'
 ok 'in two screens' test "$(wc -l <"$out_file")" -le 54
 is "$(ls -A scratch)" '' 'it leaves no file'
 port=$(grep -m 1 -oE '127\.0\.0\.1:[0-9]+' "$out_file" | head -n 1)

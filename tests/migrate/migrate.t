@@ -49,8 +49,8 @@ has "$out" "~ replace queue 'orders'
     x-single-active-consumer: true -> not set
     move 20 messages through a temporary queue; keep 1 binding
 ~ replace 2 buckets of 'orders' (1 s, 2 s): x-max-length: 100 -> 9100, " 'and the queues that differ'
-has "$out" "consumers of 'orders' must be stopped until the run ends" \
-    'and says what to know'
+has "$out" 'What to know' 'and says what to know'
+hasnt "$out" 'must be stopped' 'but nothing of consumers, since there are none'
 hasnt "$err" 'at least' 'but promises no time'
 migrate -n -v new.ini
 like "$out" "[0-9]+  declare queue 'orders.lilyq-migrate'" "'-v' lists the steps"

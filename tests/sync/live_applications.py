@@ -153,7 +153,7 @@ def switches_the_default_type(test, outcome):
             assert "as before is accepted" in said, said
             run(test, after, *LIVE, "--whole-file", *PATIENT)
         else:
-            assert "set x-delivery-limit" in said, said
+            assert "x-delivery-limit: set that by a policy" in said, said
             in_background(lambda: worker.errors[406] > 2, lambda: test.lilyq.process.kill())
             run(test, after, *LIVE, "--whole-file", *PATIENT, status=-signal.SIGKILL)
             run(test, after, *LIVE, "--whole-file", *HASTY, status=5)
@@ -312,8 +312,23 @@ def says_that_consumers_have_not_returned(test):
     with listed(test, Worker(test, delay=10 * broker.PATIENCE)):
         assert "'jobs' as before is normally refused" in warnings_of(test, typed("quorum"))
         said = run(test, typed("quorum"), *LIVE, *HASTY, status=5).stderr
-    assert "without x-queue-type will be refused" in said, said
+    assert "checks are relaxed" not in said, said
     assert "have not returned" in said and "in service" not in said, said
+
+
+def names_406_once(test, *command):
+    """'audit' and 'mail' are not switched, and 'mail' is refused for another reason."""
+    def document(kind, **more):
+        return definitions(queue("jobs", queue_type=kind), queue("mail", queue_type=kind, **more),
+                           queue("audit", queue_type=kind))
+
+    deploy(test, document("classic"))
+    with listed(test, Worker(test)):
+        said = run(test, document("quorum", max_length=9), *command, "--live", *PATIENT).stderr
+    said = " ".join(said.split())
+    assert said.count("(406)") == 1 and said.count(" as before ") == 2, said
+    assert "lilyq-live(7) for ways" in said and "Symfony" not in said, said
+    assert "must be stopped" not in said, said
 
 
 def feeds_consumers_beside_a_long_task(test):
@@ -566,6 +581,8 @@ CASES = [
     (closes_a_client_again_that_came_just_before_the_deletion, "quorum"),
     (closes_a_consumer_that_a_killed_run_has_cancelled,),
     (says_that_consumers_have_not_returned,),
+    (names_406_once, "sync", "--yes"),
+    (names_406_once, "migrate"),
     (feeds_consumers_beside_a_long_task,),
     (feeds_the_neighbour_of_a_busy_queue,),
     (closes_a_busy_consumer, "classic", "quorum"),

@@ -59,6 +59,12 @@ def a_dry_run_marks_nothing(test, command):
     assert marked(test.vhost) == 0
 
 
+def the_run_does_not_defer_to_itself(test):
+    deploy(test)
+    said = words(run(test, NEW, "sync", "--yes").stderr)
+    assert "What to know" in said and UNREAD not in said, said
+
+
 def a_dry_run_spares_dead_letters(test):
     test.run(entry(), "apply")
     name = next(name for name in test.vhost.topology().queues if "dlq" in name)
@@ -235,6 +241,7 @@ def dlq_show_warns_of_a_work_queue(test):
 CASES = [
     (sizes_another_queue_while_it_holds_its_locks,),
     *((a_dry_run_marks_nothing, command) for command in ("sync", "migrate")),
+    (the_run_does_not_defer_to_itself,),
     (a_dry_run_spares_dead_letters,),
     (a_name_makes_no_delay_queue,),
     *((delayed_messages_arrive_unmarked, kind) for kind in ("classic", "quorum")),

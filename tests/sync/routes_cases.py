@@ -261,6 +261,23 @@ def names_only_a_key_that_loses_its_last_route(test):
     assert not risks(test, document("order.*"))
 
 
+def tells_people_of_a_pattern_unless_it_is_left_to_others(test):
+    def document(audit, *jobs):
+        return definitions(queue("jobs"), queue("audit"), bindings=[
+            binding("shop", "audit", audit), *(binding("shop", "jobs", key) for key in jobs)])
+
+    def review(*keys):
+        return " ".join(run(test, document(*keys), "sync", "-n", status=3).stdout.split())
+
+    deploy(test, document("order.#", "order.paid"))
+    assert "reach no queue" not in review("user.#", "order.paid")
+    assert "'order.#'" in risks(test, document("user.#", "order.paid"))["unbound"]
+    assert "'order.#' will reach no queue, unless" in review("order.*", "order.paid")
+    assert "'order.#' will reach no queue, unless" in review("user.#", "order.*")
+    said = review("user.#", "user.new")
+    assert "reach no queue" in said and "unless" not in said, said
+
+
 def names_the_former_key_of_an_entry(test):
     test.run(entry(), "apply")
     test.file.with_name("old.ini").write_text(entry())
@@ -326,6 +343,7 @@ CASES = [
     (waits_for_a_delay_whose_key_loses_its_route,),
     (names_the_policy_whose_route_an_empty_queue_loses,),
     (names_only_a_key_that_loses_its_last_route,),
+    (tells_people_of_a_pattern_unless_it_is_left_to_others,),
     (names_the_former_key_of_an_entry,),
     (moves_a_key_after_the_migration, "jobs"),
     (moves_a_key_after_the_migration, "mail"),

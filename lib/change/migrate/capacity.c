@@ -617,12 +617,12 @@ static void check_outage(const struct lq_flows *flows,
         lq_warning(
             diags, queue->place,
             "queue '%s' has a TTL of %" PRIu64
-            " ms and no dead-letter exchange, and its consumers may have to "
-            "stay away for longer: what expires meanwhile is deleted",
+            " ms and no dead-letter exchange, and the run may take longer: "
+            "what expires meanwhile is deleted",
             demand->name, ttl);
         lq_warning_about(diags, LQ_HARM_LOSS, "what expires in ", demand->name,
-                         " while the consumers are away is deleted, for lack "
-                         "of a dead-letter exchange");
+                         " during the run is deleted, for lack of a "
+                         "dead-letter exchange");
     }
     if ((expires > LQ_EXPIRY_HORIZON_MILLIS || lq_queue_is_grouped(queue)) &&
         expires <= run_millis) {
@@ -897,7 +897,7 @@ void lq_flows_mark(const struct lq_flows *flows, const struct lq_steps *steps,
             step->amqp10 |= own->has_amqp10;
             /* a preview has a line of its own for all that it leaves out */
             step->is_unread = own->is_moved && own->keys.count == 0 &&
-                              !flows->input->is_preview;
+                              flows->input->is_dry && !flows->input->is_preview;
         }
     }
 }

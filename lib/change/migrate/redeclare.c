@@ -4,15 +4,18 @@
 #include "change/steps/demand.h"
 #include "change/steps/exchange.h"
 #include "change/steps/probe.h"
+#include "change/steps/temporary.h"
 #include "core/base/hooks.h"
 #include "core/base/text.h"
 #include "core/model/arguments.h"
 #include "core/model/violations.h"
-#include "core/routing/worker.h"
 #include "core/state/planned.h"
+
+#include <string.h>
 
 /* Nodes with relaxed checks accept it, which only a spare queue can show. */
 #define NORMALLY "normally "
+#define WAYS "see lilyq-live(7) for ways to avoid that"
 
 static bool is_limit(const struct lq_argument *argument)
 {
@@ -25,13 +28,13 @@ static bool is_limit(const struct lq_argument *argument)
  * argument. The argument wins over a policy, but of two limits the lower does.
  * Entries state all that is in force, so there such a policy would be drift.
  */
-static bool policy_would_do(const struct lq_replaced *item, const char *key)
+static bool policy_would_do(const struct lq_queue *planned,
+                            const struct lq_queue *old, const char *key)
 {
-    const struct lq_queue *const planned = item->planned[LQ_ORIGINAL];
     const struct lq_argument *const wanted =
         lq_argument_find(planned->arguments, planned->argument_count, key);
-    const struct lq_argument *const former = lq_argument_find(
-        item->restored->arguments, item->restored->argument_count, key);
+    const struct lq_argument *const former =
+        lq_argument_find(old->arguments, old->argument_count, key);
 
     return !planned->logical && lq_policy_can_set(key) && wanted &&
            (!former || (is_limit(wanted) && is_limit(former) &&
@@ -43,12 +46,11 @@ static bool policy_would_do(const struct lq_replaced *item, const char *key)
  * With `beyond_policy`, only what no policy can set instead.
  */
 static const char *difference(const struct lq_session *session,
-                              const struct lq_replaced *item,
-                              bool beyond_policy)
+                              const struct lq_queue *planned,
+                              const struct lq_queue *old, bool beyond_policy)
 {
     struct lq_arena *const arena = session->diags->arena;
-    const struct lq_queue *const sides[] = {item->planned[LQ_ORIGINAL],
-                                            item->restored};
+    const struct lq_queue *const sides[] = {planned, old};
     const char *const type =
         lq_queue_is_quorum(sides[0]) ? "quorum" : "classic";
 
@@ -61,7 +63,7 @@ static const char *difference(const struct lq_session *session,
 
             if (!lq_str_equal(own->key, "x-queue-type") &&
                 lq_queue_knows(session->version, type, own->key) &&
-                !(beyond_policy && policy_would_do(item, own->key)) &&
+                !(beyond_policy && policy_would_do(planned, old, own->key)) &&
                 (!other ||
                  !lq_str_equal_or_null(lq_live_value_of(own, arena).text,
                                        lq_live_value_of(other, arena).text))) {
@@ -76,24 +78,35 @@ static const char *difference(const struct lq_session *session,
                                                           : NULL;
 }
 
-/* What becomes of a client that declares a queue as before. */
+/*
+ * What becomes of a client that declares a queue as before; NULL if its former
+ * declaration is not known. `code` follows the word "refused".
+ */
 static const char *verdict_on(const struct lq_session *session,
-                              const struct lq_replaced *item)
+                              const struct lq_replaced *item, const char *code)
 {
-    const char *const fixed = difference(session, item, true);
-    const char *const key = fixed ? fixed : difference(session, item, false);
-    const char *const changed = lq_switched_by(item)->default_type;
-    const bool quorum = lq_queue_is_quorum(item->planned[LQ_ORIGINAL]);
+    struct lq_arena *const arena = session->diags->arena;
+    const struct lq_handover *const handover = lq_switched_by(item);
+    const struct lq_queue *const planned = item->planned[LQ_ORIGINAL];
+    const struct lq_queue *const old =
+        handover || item->renames
+            ? item->restored
+            : lq_former_queue(lq_old_queue(item), NULL, arena);
+
+    if (!old) {
+        return NULL;
+    }
+    const char *const fixed = difference(session, planned, old, true);
+    const char *const key =
+        fixed ? fixed : difference(session, planned, old, false);
+    const char *const changed = handover ? handover->default_type : NULL;
+    const bool quorum = lq_queue_is_quorum(planned);
 
     if (key) {
-        return lq_format(
-            session->diags->arena,
-            !fixed ? "is refused (406): start the new release first, or "
-                     "set %s by a policy"
-                   : "is refused (406) for its %s: start the new release first",
-            key);
+        return lq_format(arena, "is refused%s for its %s: %s" WAYS, code, key,
+                         fixed ? "" : "set that by a policy, or ");
     }
-    if (quorum == lq_queue_is_quorum(item->restored)) {
+    if (quorum == lq_queue_is_quorum(old)) {
         return "is accepted";
     }
     if (quorum ==
@@ -101,33 +114,33 @@ static const char *verdict_on(const struct lq_session *session,
             changed ? changed : session->live.default_queue_type, "quorum")) {
         return "is accepted, unless it names the former type";
     }
-    return lq_format(session->diags->arena,
-                     "is %srefused (406): start the new release first, or set "
-                     "default_queue_type with '--whole-file'",
-                     quorum ? NORMALLY : "");
+    return lq_format(arena, "is %srefused%s: " WAYS, quorum ? NORMALLY : "",
+                     code);
 }
 
-/* Names the hazard of a default of quorum, if a verdict advises that default.
- */
-static void warn_of_advised_default(const struct lq_migrate_job *job)
+/* The queues that share a warning. */
+struct alike {
+    const char *verdict;
+    struct lq_array names; /* const char *, in quotes */
+};
+
+static void warn_of(const struct alike *queues, struct lq_diags *diags)
 {
-    struct lq_session *const session = job->session;
-    bool advises_default = false;
+    struct lq_buffer list = {.arena = diags->arena};
+    struct lq_review_brief brief = {
+        LQ_HARM_OTHER, "declaring ",
+        lq_format(list.arena, " as before %s", queues->verdict),
+        .code = "declarations"};
 
-    for (size_t i = 0; i < job->migration.replaced.count; ++i) {
-        const struct lq_replaced *const item =
-            lq_array_pointer(&job->migration.replaced, i);
-
-        advises_default |=
-            item->restored &&
-            lq_has_prefix(verdict_on(session, item), "is " NORMALLY);
+    for (size_t i = 0; i < queues->names.count; ++i) {
+        lq_buffer_add(&list, i > 0 ? ", " : "");
+        lq_buffer_add(&list, lq_array_pointer(&queues->names, i));
     }
-    if (advises_default) {
-        lq_warning(session->diags, NULL, "%s", LQ_DEFAULT_TYPE_HAZARD);
-        lq_warning_about(
-            session->diags, LQ_HARM_OTHER, "a ", "default_queue_type",
-            " of quorum loses the messages of delay queues that "
-            "clients declare with x-expires, as Symfony and Laravel do");
+    lq_warning(diags, NULL, "a client that declares %s%s",
+               lq_buffer_text(&list), brief.after);
+    for (size_t i = 0; i < queues->names.count; ++i) {
+        brief.object = lq_array_pointer(&queues->names, i);
+        lq_warning_brief(diags, brief);
     }
 }
 
@@ -135,54 +148,41 @@ enum lq_status lq_redeclarations_review(const struct lq_migrate_job *job)
 {
     struct lq_session *const session = job->session;
     struct lq_arena *const arena = session->diags->arena;
-    const char *verdict = NULL;
-    size_t briefed = 0; /* replaced queues before those of `verdict` */
-    struct lq_buffer queues = {.arena = arena};
-    const enum lq_status status =
-        job->input.handovers.count > 0
-            ? lq_live_ask_types(
-                  session->management,
-                  &(struct lq_topology){.default_queue_type = "classic"},
-                  &session->live)
-            : LQ_OK;
+    const struct lq_array *const items = &job->migration.replaced;
+    struct lq_map by_verdict = {.arena = arena}; /* struct alike */
+    const char *code = " (406)";                 /* for the first refusal */
 
-    /* neighbours with one verdict share a warning */
-    for (size_t i = 0; i <= job->migration.replaced.count && status == LQ_OK;
-         ++i) {
-        const struct lq_replaced *const item =
-            i < job->migration.replaced.count
-                ? lq_array_pointer(&job->migration.replaced, i)
-                : NULL;
+    if (job->input.handovers.count == 0) {
+        return LQ_OK;
+    }
+    const enum lq_status status = lq_live_ask_types(
+        session->management,
+        &(struct lq_topology){.default_queue_type = "classic"}, &session->live);
+    /* each is at the index of its first queue */
+    struct alike *const all = lq_alloc_array(arena, items->count, sizeof(*all));
 
-        if (item && !item->restored) {
-            continue;
+    for (size_t i = 0; all && i < items->count; ++i) {
+        const struct lq_replaced *const item = lq_array_pointer(items, i);
+        const char *const verdict = verdict_on(session, item, "");
+        const char *const name =
+            lq_format(arena, "'%s'", item->planned[LQ_ORIGINAL]->name);
+        struct alike *const queues =
+            verdict ? lq_map_keep(&by_verdict, verdict, &all[i]) : NULL;
+
+        if (queues == &all[i]) {
+            *queues = (struct alike){verdict_on(session, item, code),
+                                     {.item_size = sizeof(name)}};
+            code = strstr(verdict, "refused") ? "" : code;
         }
-        const char *const next = item ? verdict_on(session, item) : "";
-        if (verdict && !lq_str_equal(verdict, next)) {
-            lq_warning(session->diags, NULL,
-                       "a client that declares %s as before %s",
-                       lq_buffer_text(&queues), verdict);
-            queues.length = 0;
-            for (; briefed < i; ++briefed) {
-                const struct lq_replaced *const each =
-                    lq_array_pointer(&job->migration.replaced, briefed);
-
-                if (each->restored) {
-                    lq_warning_about(
-                        session->diags, LQ_HARM_OTHER, "declaring ",
-                        each->restored->name,
-                        lq_format(arena, " as before %s", verdict));
-                }
-            }
-        }
-        verdict = next;
-        if (item) {
-            lq_buffer_add(&queues, lq_format(arena, "%s'%s'",
-                                             queues.length > 0 ? ", " : "",
-                                             item->restored->name));
+        if (queues) {
+            lq_array_add(&queues->names, &name, arena);
         }
     }
-    warn_of_advised_default(job);
+    for (size_t i = 0; all && i < items->count && status == LQ_OK; ++i) {
+        if (all[i].verdict) {
+            warn_of(&all[i], session->diags);
+        }
+    }
     return lq_arena_status(arena, status);
 }
 
@@ -214,13 +214,11 @@ static enum lq_status probe(struct lq_session *session, const char *name)
     if (status != LQ_OK) {
         return status;
     }
-    lq_hooks_notice(
-        session->hooks,
-        answer.kind == LQ_DONE
-            ? "this broker's checks are relaxed: clients may still declare the "
-              "new quorum queues without x-queue-type"
-            : "clients that declare the new quorum queues without "
-              "x-queue-type will be refused (406)");
+    if (answer.kind == LQ_DONE) {
+        lq_hooks_notice(session->hooks,
+                        "this broker's checks are relaxed: clients may still "
+                        "declare the new quorum queues without x-queue-type");
+    }
     return lq_demand_one(session, deletion);
 }
 
@@ -231,7 +229,7 @@ enum lq_status lq_redeclarations_probe(const struct lq_migrate_job *job)
             lq_array_pointer(&job->migration.replaced, i);
 
         if (item->restored && !item->live[LQ_TEMPORARY] &&
-            strstr(verdict_on(job->session, item), NORMALLY) &&
+            strstr(verdict_on(job->session, item, ""), NORMALLY) &&
             lq_can_probe(job->session, item->restored->name)) {
             return probe(job->session,
                          lq_transfer_exchange_name(item->restored->name,

@@ -4,13 +4,16 @@
 
 #include "change/migrate/migrate.h"
 
-/* Warns with the answer that the arguments give. It only reads the API. */
+/*
+ * If there is a handover, warns with the answer that the arguments give, for
+ * all replaced queues. It only reads the API.
+ */
 enum lq_status
 lq_redeclarations_review(const struct lq_migrate_job *job) LQ_CHECK;
 
 /*
  * No API shows whether the nodes relax their checks. Where that decides, asks a
- * spare queue, and gives the answer as a notice. Returns as lq_demand().
+ * spare queue, and gives a notice if they do. Returns as lq_demand().
  */
 enum lq_status
 lq_redeclarations_probe(const struct lq_migrate_job *job) LQ_CHECK;

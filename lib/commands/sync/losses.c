@@ -96,7 +96,7 @@ static void add_risk(const struct vhost_check *check, const char *code,
     struct lq_arena *const arena = check->change.arena;
 
     text = lq_text_in_vhost(lq_shown(arena, text), check->vhost, arena);
-    brief.before = lq_shown(arena, brief.before);
+    brief.before = brief.before ? lq_shown(arena, brief.before) : NULL;
     brief.object = lq_shown(arena, brief.object);
     brief.after = lq_shown(arena, brief.after);
     lq_array_add(&check->run->plan.risks,
@@ -178,17 +178,42 @@ static void list_later_losses(const struct vhost_check *check,
     }
 }
 
-/* Other bindings may still take some of the keys that a pattern matches. */
+/*
+ * Whether the bindings that still match some keys are all of other queues, and
+ * not new. A binding that narrows or splits a pattern may miss a key by
+ * mistake.
+ */
+static bool is_left_to_others(struct lq_routing will, const char *queue,
+                              const struct lq_live *before)
+{
+    for (size_t i = 0; i < will.count; ++i) {
+        const struct lq_live_binding *const at = will.items[i].binding;
+        const struct lq_live_binding *old =
+            lq_live_bindings_to(before, at->destination);
+
+        while (old && !(lq_str_equal(old->source, at->source) &&
+                        lq_str_equal(old->routing_key, at->routing_key))) {
+            old = old->next;
+        }
+        if (!old || lq_str_equal(at->destination, queue)) {
+            return false;
+        }
+    }
+    return will.count > 0;
+}
+
 static struct lq_review_brief unbound_brief(const struct lq_live_binding *ends,
                                             struct lq_routing_key keys,
+                                            enum lq_match will,
                                             struct lq_arena *arena)
 {
     return (struct lq_review_brief){
         LQ_HARM_LOSS,
         lq_format(arena, "what is published to exchange '%s' with %s ",
                   ends->source, keys.is_pattern ? "a key like" : "key"),
-        keys.is_pattern ? " will reach no queue, unless another binding matches"
-                        : " will reach no queue",
+        will == LQ_MATCH_NO
+            ? " will reach no queue"
+            : " will reach no queue, unless another binding matches",
         .object = lq_format(arena, "'%s'", keys.text)};
 }
 
@@ -218,17 +243,25 @@ static void list_unbound_keys(const struct vhost_check *check)
             lq_binding_keys(before->router, &ends);
         const enum lq_match was =
             lq_router_route(before->router, ends.source, keys).routed;
-        const enum lq_match will =
-            lq_router_route(after->router, ends.source, keys).routed;
+        const struct lq_routing will =
+            lq_router_route(after->router, ends.source, keys);
 
-        if (was != will && was != LQ_MATCH_NO && will != LQ_MATCH_YES) {
+        if (was != will.routed && was != LQ_MATCH_NO &&
+            will.routed != LQ_MATCH_YES) {
+            struct lq_review_brief brief =
+                unbound_brief(&ends, keys, will.routed, arena);
+
+            if (keys.is_pattern &&
+                is_left_to_others(will, step->name, before->live)) {
+                brief.before = NULL;
+            }
             add_risk(
                 check, "unbound",
                 lq_format(arena,
                           "what is still published with key '%s' is dropped, "
                           "since no queue gets it from exchange '%s'",
                           ends.routing_key, ends.source),
-                unbound_brief(&ends, keys, arena));
+                brief);
         }
     }
 }

@@ -273,6 +273,6 @@ void lq_default_type_warn(const struct lq_records_job *job,
         lq_warning_about(job->diags, LQ_HARM_OTHER,
                          "with the new default type, clients must declare ",
                          lq_array_pointer(&queues, i),
-                         " with 'x-queue-type', or are refused (406)");
+                         " with 'x-queue-type', or are refused");
     }
 }

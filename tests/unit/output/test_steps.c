@@ -1,8 +1,10 @@
 #include "output/steps.h"
 
 #include "change/migrate/plan.h"
+#include "change/steps/replaced.h"
 #include "change/steps/saved.h"
 #include "core/base/buffer.h"
+#include "output/review.h"
 #include "plan/v2/plan.h"
 
 #include "../migrate/world.h"
@@ -130,7 +132,6 @@ static void numbers_the_steps_and_tells_what_to_know(void **state)
         "What to know\n"
         "  ! what is sent to 'q' through the default exchange can be lost "
         "during the run: stop such publishers\n"
-        "  ! consumers of 'q' must be stopped until the run ends\n"
         "  ! a client that declares 'q' as before may be refused (406): give "
         "it the new arguments\n" POINTER);
 }
@@ -183,10 +184,83 @@ static void sums_up_each_risk_that_applies_once(void **state)
         "What to know\n"
         "  ! what is sent to 'q' through the default exchange can be lost "
         "during the run: stop such publishers\n"
-        "  ! consumers of 'q' must be stopped until the run ends\n"
         "  ! a client that declares 'q.dlq.v2', 'q', 'q.retry.v2.1000ms' and 3 "
         "more as before may be refused (406): give it the new "
         "arguments\n" POINTER);
+}
+
+static bool has_note(const struct lq_change_plan *plan, const char *words,
+                     struct lq_arena *arena)
+{
+    const struct lq_array notes = lq_plan_notes(plan, true, arena);
+
+    for (size_t i = 0; i < notes.count; ++i) {
+        if (strstr(lq_array_pointer(&notes, i), words)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void names_consumers_unless_there_are_none(void **state)
+{
+    static const struct {
+        uint64_t consumers;
+        bool counted, is_preview, is_named;
+    } rows[] = {{0, true, false, false}, {0, false, false, false},
+                {1, true, false, true},  {0, true, true, false},
+                {0, false, true, true},  {1, true, true, true}};
+    struct fixture *const fixture = *state;
+    struct lq_entry entries[] = {entry_at(1, "q"), entry_at(1, "q")};
+    struct lq_migration migration;
+
+    entries[0].main_max_messages = 7;
+    derive(fixture, entries, &migration);
+    struct lq_replaced *const item = lq_array_pointer(&migration.replaced, 0);
+    for (size_t i = 0; i < COUNT(rows); ++i) {
+        const struct lq_live_queue queue = {.consumers = rows[i].consumers,
+                                            .counted = rows[i].counted};
+        const struct lq_change_plan plan = {.steps = migration.steps,
+                                            .is_preview = rows[i].is_preview};
+        const struct lq_array risks = lq_plan_risks(&plan, &fixture->arena);
+
+        item->live[LQ_ORIGINAL] = &queue;
+        assert_int_equal(has_note(&plan, "must be stopped", &fixture->arena),
+                         rows[i].is_named);
+        assert_string_equal(((const struct lq_risk *)risks.items)->code,
+                            "consumers");
+    }
+}
+
+static void leaves_the_time_of_consumers_open(void **state)
+{
+    static const struct {
+        uint64_t messages;
+        bool is_consumed, is_preview, is_open;
+    } rows[] = {{9, true, false, true},
+                {0, true, false, false},
+                {0, true, true, true},
+                {9, false, true, false}};
+    struct lq_arena *const arena = &((struct fixture *)*state)->arena;
+    struct lq_handover handover = {.name = "q"};
+
+    for (size_t i = 0; i < COUNT(rows); ++i) {
+        const struct lq_replaced item = {
+            .handover = rows[i].is_consumed ? &handover : NULL};
+        struct lq_change_plan plan = {.steps.items.item_size =
+                                          sizeof(struct lq_step),
+                                      .is_preview = rows[i].is_preview};
+
+        lq_steps_add(&plan.steps,
+                     &(struct lq_step){LQ_STEP_DRAIN, "q", .replaced = &item,
+                                       .messages = rows[i].messages},
+                     arena);
+        assert_string_equal(lq_duration_text(&plan, arena),
+                            rows[i].is_open
+                                ? "This takes about 1 s,\nplus the time that "
+                                  "consumers need for the backlog."
+                                : "This takes about 1 s.");
+    }
 }
 
 static void gives_programs_every_detail(void **state)
@@ -314,6 +388,8 @@ int main(void)
         TEST(tells_what_a_quorum_queue_may_lose),
         TEST(names_every_bucket),
         TEST(sums_up_each_risk_that_applies_once),
+        TEST(names_consumers_unless_there_are_none),
+        TEST(leaves_the_time_of_consumers_open),
         TEST(gives_programs_every_detail),
         TEST(accepts_saved_steps_while_they_fit),
         TEST(says_which_saved_step_no_longer_fits),

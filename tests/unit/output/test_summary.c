@@ -125,7 +125,6 @@ static struct row rows[] = {
              "  ! what is sent to 'a' through the default exchange can be lost "
              "during the run:\n"
              "    stop such publishers\n"
-             "  ! consumers of 'a' must be stopped until the run ends\n"
              "  ! a client that declares 'a' as before may be refused (406): "
              "give it the new\n"
              "    arguments\n"
