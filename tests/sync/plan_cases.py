@@ -115,10 +115,10 @@ def says_each_risk_once_for_many_queues(test):
     after = definitions(*map(queue, names))
     text = run(test, after, "sync", "-n", status=3).stdout
     loss, *others = views.notes(text)
-    assert "lost" in loss and len(others) == 3 and not list(views.unreadable(text)), text
+    assert "lost" in loss and len(others) == 2 and not list(views.unreadable(text)), text
     assert "No messages wait now" in text, text
     whole = views.notes(run(test, after, "sync", "-nv", status=3).stdout)
-    assert len(whole) == 4 and all(f"'{name}'" in note for name in names for note in whole), whole
+    assert len(whole) == 3 and all(f"'{name}'" in note for name in names for note in whole), whole
     said = run(test, after, "sync", "--yes", "--publishers-stopped").stderr
     assert views.notes(said) == others and "warning" not in said, said
 

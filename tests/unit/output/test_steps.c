@@ -59,8 +59,9 @@ static const char *render(struct fixture *fixture,
 
     lq_buffer_init(&buffer, arena);
     assert_int_equal(
-        form == JSON ? lq_steps_json_render(&document, arena, &sink)
-        : lq_steps_text_render(&document, formats[form], arena, &sink),
+        form == JSON
+            ? lq_steps_json_render(&document, arena, &sink)
+            : lq_steps_text_render(&document, formats[form], arena, &sink),
         LQ_OK);
     return lq_buffer_text(&buffer);
 }
