@@ -897,7 +897,7 @@ void lq_flows_mark(const struct lq_flows *flows, const struct lq_steps *steps,
             step->amqp10 |= own->has_amqp10;
             /* a preview has a line of its own for all that it leaves out */
             step->is_unread = own->is_moved && own->keys.count == 0 &&
-                              flows->input->is_dry && !flows->input->is_preview;
+                              flows->is_dry && !flows->input->is_preview;
         }
     }
 }

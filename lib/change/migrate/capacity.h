@@ -47,6 +47,7 @@ struct lq_flows {
     struct lq_array
         backlogs;    /* struct lq_backlog *, for the caller to update */
     bool has_unread; /* a backlog `is_read_later` */
+    bool is_dry;     /* only a later run will read those */
     /* private */
     struct lq_array targets;
     struct lq_map backlog_index; /* by queue */

@@ -313,7 +313,6 @@ enum lq_status lq_migrate_plan(struct lq_migrate_job *job)
         .plan = job->vhost->plan,
         .live = &job->session->live,
         .no_lock = !job->holder,
-        .is_dry = request->dry_run,
         .is_preview = job->session->client->is_preview,
         .publishers_stopped = request->publishers_stopped,
         .holds_publishers = request->hold_command != NULL};

@@ -18,7 +18,6 @@ struct lq_migration_input {
     bool limited;            /* the virtual host has max-queues */
     size_t free_queues;      /* how many more it then takes */
     bool is_preview;         /* the deployment will check the shovels */
-    bool is_dry;             /* a later run will read the messages */
     bool no_lock;            /* no queues are declared as locks */
     bool publishers_stopped; /* those that send by name, says the user */
     bool holds_publishers;   /* the run has a command for that */

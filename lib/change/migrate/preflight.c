@@ -542,6 +542,7 @@ enum lq_status lq_preflight_messages(struct lq_session *session,
     const bool is_allowed = session->client->reads_messages;
     enum lq_status status = LQ_OK;
 
+    flows->is_dry = dry_run;
     for (size_t i = 0; i < flows->backlogs.count && status == LQ_OK; ++i) {
         struct lq_backlog *const backlog =
             lq_array_pointer(&flows->backlogs, i);

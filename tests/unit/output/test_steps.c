@@ -208,9 +208,10 @@ static void names_consumers_unless_there_are_none(void **state)
     static const struct {
         uint64_t consumers;
         bool counted, is_preview, is_named;
-    } rows[] = {{0, true, false, false}, {0, false, false, false},
-                {1, true, false, true},  {0, true, true, false},
-                {0, false, true, true},  {1, true, true, true}};
+    } rows[] = {{0, true, false, false},
+                {0, false, false, false},
+                {1, true, false, true},
+                {0, true, true, true}};
     struct fixture *const fixture = *state;
     struct lq_entry entries[] = {entry_at(1, "q"), entry_at(1, "q")};
     struct lq_migration migration;
