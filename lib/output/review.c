@@ -415,12 +415,13 @@ static void add_text(struct lq_array *texts, const char *text,
     }
 }
 
-/* Of a replaced queue. Only AMQP proves that it has none. */
+/* Of a replaced queue. Only a preview depends on statistics for that. */
 static bool may_have_consumers(const struct lq_step *step, bool is_preview)
 {
     const struct lq_live_queue *const queue = step->replaced->live[LQ_ORIGINAL];
 
-    return queue && (queue->consumers > 0 || is_preview);
+    return queue &&
+           (queue->consumers > 0 || (is_preview && !queue->has_statistics));
 }
 
 /* Adds the risks that apply: `all`, or those that are announced. */

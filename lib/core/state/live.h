@@ -64,6 +64,7 @@ struct lq_live_queue {
     enum lq_live_flag exclusive;
     bool consumed; /* LQ_LIVE_HAS_SUMS: it has consumers */
     bool counted;  /* messages and consumers are known */
+    bool has_statistics; /* the reading itself has shown both */
     bool down;     /* the broker says so, or most of its members are offline */
     bool leaderless; /* a quorum queue that is known to have no leader */
     struct lq_live_arguments arguments;

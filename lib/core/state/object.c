@@ -334,7 +334,7 @@ void lq_take_figures(struct lq_intake *intake, const json_t *object)
         queue->messages = take_count(intake, object, "messages");
         queue->consumers = take_count(intake, object, "consumers");
         queue->bytes = bytes ? take_count(intake, object, "message_bytes") : 0;
-        queue->counted = true;
+        queue->counted = queue->has_statistics = true;
     }
 }
 

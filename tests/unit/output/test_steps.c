@@ -207,11 +207,12 @@ static void names_consumers_unless_there_are_none(void **state)
 {
     static const struct {
         uint64_t consumers;
-        bool counted, is_preview, is_named;
+        bool has_statistics, is_preview, is_named;
     } rows[] = {{0, true, false, false},
                 {0, false, false, false},
                 {1, true, false, true},
-                {0, true, true, true}};
+                {0, true, true, false},
+                {0, false, true, true}};
     struct fixture *const fixture = *state;
     struct lq_entry entries[] = {entry_at(1, "q"), entry_at(1, "q")};
     struct lq_migration migration;
@@ -221,7 +222,8 @@ static void names_consumers_unless_there_are_none(void **state)
     struct lq_replaced *const item = lq_array_pointer(&migration.replaced, 0);
     for (size_t i = 0; i < COUNT(rows); ++i) {
         const struct lq_live_queue queue = {.consumers = rows[i].consumers,
-                                            .counted = rows[i].counted};
+                                            .has_statistics =
+                                                rows[i].has_statistics};
         const struct lq_change_plan plan = {.steps = migration.steps,
                                             .is_preview = rows[i].is_preview};
         const struct lq_array risks = lq_plan_risks(&plan, &fixture->arena);
