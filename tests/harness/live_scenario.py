@@ -163,7 +163,8 @@ class Scenario:
             return
         if is_killed:
             self.fault = self.fault._replace(signal=signal.SIGTERM)
-        self.bounded.append(rng.choice([each for each in names if each in self.deserted()] or names))
+        deserted = [each for each in names if each in self.deserted()]
+        self.bounded.append(rng.choice(deserted or names))
         self.clients = [each._replace(delay=LATE) if self.bounded[0] in each.queues else each
                         for each in self.clients]
 

@@ -129,8 +129,8 @@ def says_that_released_publishers_have_filled_the_queue(test):
 
 def fails_on_the_way_back(test, failures):
     """The command fails so often after its first hold."""
-    command = (f"echo >>holds; n=$(wc -l <holds); [ $n = 1 ] || [ $n -gt {failures + 1} ] || exit 3;"
-               " echo; cat")
+    command = (f"echo >>holds; n=$(wc -l <holds); [ $n = 1 ] || [ $n -gt {failures + 1} ] || "
+               "exit 3; echo; cat")
     return switch(test, typed("quorum"), command, *HASTY, "-v", status=5)
 
 

@@ -136,7 +136,7 @@ static bool may_consume(const struct lq_consumers *consumers, const char *name)
     const struct lq_listed_consumer *const all = consumers->listed.items;
     bool found = consumers->unconnected.count > 0 || !all;
 
-    for (size_t i = 0; i < consumers->listed.count; ++i) {
+    for (size_t i = 0; all && i < consumers->listed.count; ++i) {
         found |= lq_str_equal(all[i].connection, name);
     }
     return found;
