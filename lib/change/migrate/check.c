@@ -2,6 +2,7 @@
 
 #include "change/migrate/lapses.h"
 #include "change/migrate/rename.h"
+#include "change/steps/aside.h"
 #include "change/steps/exchange.h"
 #include "change/steps/temporary.h"
 #include "compare/findings/advice.h"
@@ -284,6 +285,9 @@ static void warn_if_missing(const struct checker *checker,
             "an earlier run has left queue '%s' missing, so messages that "
             "were sent to it by name since then may be lost",
             queue->name);
+        lq_warning_about(checker->diags, LQ_HARM_LOSS,
+                         "an earlier run has left queue ", queue->name,
+                         " missing: messages by name may be lost");
     }
 }
 
@@ -314,6 +318,8 @@ void lq_migration_check(const struct lq_migration_input *about,
             check_queue(&checker, items[i]);
         }
         warn_if_missing(&checker, items[i]);
+        lq_warn_of_asides(about->live, items[i]->planned[LQ_TEMPORARY]->name,
+                          diags);
     }
     if (about->limited && migration->needed_queues > about->free_queues) {
         (void)lq_error(diags, NULL,

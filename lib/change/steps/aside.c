@@ -1,19 +1,23 @@
 #include "change/steps/aside.h"
 
+#include "change/steps/demand.h"
+#include "change/steps/exchange.h"
 #include "change/steps/private_copy.h"
 #include "core/base/clock.h"
 #include "core/base/hooks.h"
 #include "core/base/shell.h"
 #include "core/base/text.h"
+#include "core/model/names.h"
 #include "messages/transfer/drain.h"
 #include "messages/transfer/mover.h"
 #include "messages/transfer/republish.h"
 
+#include <string.h>
 #include <unistd.h>
 
-#define RETURN_MILLIS                                                          \
-    60000 /* since an alarm that stays would block for ever                    \
-           */
+/* To publish the messages; an alarm that stays would block that for ever. */
+#define RETURN_MILLIS 60000
+#define ASIDE_KEY "lilyq-aside " /* PATH */
 
 struct lq_aside *lq_aside_open(struct lq_session *session, const char *queue)
 {
@@ -40,6 +44,31 @@ static const char *restore_command(const struct lq_rescue_file *file,
                      lq_shell_quoted(file->arena, vhost));
 }
 
+/* Tells the user and the next run where the messages are. */
+static enum lq_status announce(struct lq_aside *aside,
+                               struct lq_session *session)
+{
+    const struct lq_rescue_file *const file = &aside->file;
+    struct lq_arena *const arena = file->arena;
+    const char *const temporary =
+        lq_name_join(arena, file->queue, LQ_TEMPORARY_SUFFIX);
+
+    lq_hooks_notice(
+        session->hooks,
+        lq_shown(
+            arena,
+            lq_format(arena,
+                      "setting the last messages of queue '%s' aside until "
+                      "the alarm ends; if lilyq is killed, run: %s",
+                      file->queue,
+                      restore_command(file, session->connection.vhost))));
+    aside->mark = (struct lq_binding){
+        .source = lq_transfer_exchange_name(temporary, arena),
+        .destination = temporary,
+        .routing_key = lq_format(arena, ASIDE_KEY "%.240s", file->path)};
+    return lq_demand_bindings(session, LQ_BIND_QUEUE, &aside->mark, 1);
+}
+
 enum lq_status lq_aside_add(struct lq_aside *aside, struct lq_session *session,
                             const struct lq_message *delivered,
                             const struct lq_message *published)
@@ -47,13 +76,6 @@ enum lq_status lq_aside_add(struct lq_aside *aside, struct lq_session *session,
     struct lq_rescue_file *const file = &aside->file;
     uint64_t at = 0;
 
-    if (file->count >= LQ_MOST_ASIDE) {
-        return lq_session_refuse(
-            session,
-            "queue '%s' has more than the %d messages that "
-            "lilyq sets aside during an alarm",
-            file->queue, LQ_MOST_ASIDE);
-    }
     lq_rescue_file_reopen(file);
     lq_rescue_file_add(file, delivered);
     lq_rescue_file_close(file, true);
@@ -65,18 +87,30 @@ enum lq_status lq_aside_add(struct lq_aside *aside, struct lq_session *session,
                                  "LILYQ_RESCUE_DIR",
                                  file->queue);
     }
-    if (file->count == 1) {
-        lq_hooks_notice(
-            session->hooks,
-            lq_shown(
-                file->arena,
-                lq_format(file->arena,
-                          "setting the last messages of queue '%s' aside "
-                          "until the alarm ends; if lilyq is killed, run: %s",
-                          file->queue,
-                          restore_command(file, session->connection.vhost))));
+    return file->count == 1 ? announce(aside, session) : LQ_OK;
+}
+
+void lq_warn_of_asides(const struct lq_live *live, const char *temporary,
+                       struct lq_diags *diags)
+{
+    for (const struct lq_live_binding *at =
+             lq_live_bindings_to(live, temporary);
+         at; at = at->next) {
+        if (lq_name_is_road(at->source) &&
+            lq_has_prefix(at->routing_key, ASIDE_KEY)) {
+            lq_warning(
+                diags, NULL,
+                "an earlier run has set messages aside in its file '%s', "
+                "and no queue may have them: after this run, give that "
+                "file to 'lilyq dlq restore'",
+                at->routing_key + strlen(ASIDE_KEY));
+            lq_warning_about(
+                diags, LQ_HARM_LOSS,
+                "an earlier run has left messages in its file ",
+                at->routing_key + strlen(ASIDE_KEY),
+                ": after this run, give it to 'lilyq dlq restore'");
+        }
     }
-    return LQ_OK;
 }
 
 static enum lq_status read_message(void *data, size_t index,
@@ -118,6 +152,9 @@ static enum lq_status publish(struct lq_aside *aside,
         *duplicates += mover.counts.confirmed + mover.counts.doubtful;
     } else if (aside->file.path) {
         (void)unlink(aside->file.path);
+    }
+    if (aside->is_returned && aside->mark.source) {
+        status = lq_demand_bindings(session, LQ_UNBIND_QUEUE, &aside->mark, 1);
     }
     return status == LQ_IO ? LQ_REFUSED : status;
 }

@@ -11,15 +11,14 @@
 #include "messages/transfer/session.h"
 #include "messages/transfer/spill.h"
 
-/* The most for one queue. Each is written to disk while the alarm lasts. */
-#define LQ_MOST_ASIDE 10000
-
 /* The messages of one queue. The session's `copy` lists it. */
 struct lq_aside {
     struct lq_rescue_file file; /* as they were delivered; for a kill */
     struct lq_spill spill;      /* as they are to be published */
     struct lq_array positions;  /* uint64_t: of each message in the spill */
-    bool is_returned;           /* all are confirmed, and the file is deleted */
+    /* Names the file on the broker, for the run after a kill. */
+    struct lq_binding mark;
+    bool is_returned; /* all are confirmed, and the file is deleted */
 };
 
 /* Returns NULL if out of memory. The queue's name is borrowed. */
@@ -36,6 +35,10 @@ enum lq_status lq_aside_add(struct lq_aside *aside, struct lq_session *session,
 /* Publishes all that the run has set aside. Adds to `*duplicates`. */
 enum lq_status lq_asides_return(struct lq_session *session,
                                 uint64_t *duplicates) LQ_CHECK;
+
+/* Warns of each file that a killed run has named on a temporary queue. */
+void lq_warn_of_asides(const struct lq_live *live, const char *temporary,
+                       struct lq_diags *diags);
 
 /* Frees the spill. If the file stays, an error says how to restore it. */
 void lq_aside_end(struct lq_aside *aside, const char *vhost,
