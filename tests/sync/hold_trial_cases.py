@@ -9,12 +9,13 @@ import time
 
 from harness import broker, live_hold, relay
 from harness.fixture import run_cases
-from harness.messages import Ledger
-from harness.migrations import DELETE, definitions, policy, queue, run, type_of
+from harness.messages import Ledger, ids_in
+from harness.migrations import (DELETE, TEMPORARY, bindings_of, definitions, policy, queue, run,
+                                type_of)
 
-from live_cases import (HASTY, LIVE, PATIENT, PORT, Worker, await_handling, declaring,
+from live_cases import (HASTY, LIVE, PATIENT, PORT, ROUTE, Worker, await_handling, declaring,
                         in_background, is_quorum, listed, typed)
-from live_switches import Late, after_the_deletion, is_shown, kinds
+from live_switches import NEVER, Late, after_the_deletion, is_shown, kinds
 from sync_cases import deploy, request
 
 BOUNDED = {"max_length": 40}
@@ -96,7 +97,7 @@ def releases_before_the_trial_of_a_roomy_queue(test):
     assert re.search("on trial.*released.*-> refilling", result.stderr, re.S), result
 
 
-def goes_back_within_the_hold_of_a_bounded_queue(test):
+def holds_until_a_former_bounded_queue_has_its_consumer(test):
     deploy(test, typed("classic", **BOUNDED))
     worker = Worker(test, lambda channel: channel.queue_declare(
         "jobs", durable=True, arguments={"x-queue-type": "classic", "x-max-length": 40}))
@@ -108,7 +109,66 @@ def goes_back_within_the_hold_of_a_bounded_queue(test):
 
     with listed(test, worker), hold(end=count) as held:
         result = switch(test, typed("quorum", **BOUNDED), held, *HASTY, status=5)
-    assert consumers == [1] and type_of(test) == "classic", (consumers, result)
+    assert consumers == [0, 1] and type_of(test) == "classic", (consumers, result)
+
+
+def releases_a_consumer_that_the_command_stops(test):
+    def stop():
+        first.stopping.set()
+        first.join()
+
+    deploy(test, typed("classic", **BOUNDED))
+    first, second = Worker(test), Worker(test)
+    with listed(test, first), contextlib.ExitStack() as stack:
+        with hold(stop, lambda: stack.enter_context(second)) as held:
+            said = switch(test, typed("quorum", **BOUNDED), held, *PATIENT, "-v").stderr
+    assert held.lengths[0] < 30 and "-> refilling" in said, said
+
+
+def releases_before_a_trial_fails(test):
+    """The client is closed, and does not subscribe again while the hold is on."""
+    def await_the_release(_channel):
+        if worker.times_closed:
+            broker.wait_until(lambda: held.lengths, "the hold has ended")
+
+    deploy(test, typed("classic", **BOUNDED))
+    worker = Worker(test, await_the_release)
+    with listed(test, worker), hold() as held:
+        switch(test, typed("quorum", **BOUNDED), held, *HASTY)
+
+
+def keeps_a_copy_of_what_messages_by_name_push_out(test):
+    """The consumer never returns, so the rollback refills a queue that then overflows."""
+    def flood():
+        send(test, Ledger(), 100)
+
+    def is_refilled():
+        return len(held.lengths) == 2 and test.vhost.channel.queue_declare(
+            "jobs", passive=True).method.message_count
+
+    deploy(test, typed("classic", **BOUNDED))
+    ledger = Ledger()
+    with (listed(test, Worker(test, delay=NEVER)),
+          hold(end=lambda: held.lengths[1:] or send(test, ledger, 10)) as held):
+        in_background(is_refilled, flood)
+        said = switch(test, typed("quorum", **BOUNDED), held, *HASTY, status=5).stderr
+    [copy] = rescue_files(test)
+    assert "was full" in said and ledger.ids() <= ids_in(copy.read_text()), said
+
+
+def leaves_routed_messages_waiting_while_the_queue_overflows(test):
+    def fill():
+        if held.lengths[1:]:
+            send(test, Ledger(), 100)
+        else:
+            ledger.fill(test.vhost.connect(), ROUTE, "jobs", 10)
+
+    deploy(test, typed("classic", **BOUNDED))
+    ledger = Ledger()
+    with listed(test, Worker(test, delay=NEVER)), hold(end=fill) as held:
+        switch(test, typed("quorum", **BOUNDED), held, *HASTY, status=5)
+    assert not bindings_of(test) and bindings_of(test, TEMPORARY)
+    assert test.vhost.channel.queue_declare(TEMPORARY, passive=True).method.message_count == 10
 
 
 def says_that_released_publishers_have_filled_the_queue(test):
@@ -277,17 +337,31 @@ def leaves_a_file_that_restores_what_a_kill_has_left_aside(test):
             said = switch(test, typed("quorum"), held, *HASTY, port=proxy.port,
                           status=-signal.SIGKILL).stderr
         test.vhost.await_no_locks()
-        switch(test, typed("quorum"), "echo; cat", *HASTY, status=5)
+        [file] = rescue_files(test)
+        assert file.name in switch(test, typed("quorum"), "echo; cat", *HASTY, status=5).stderr
         advice = shlex.split(re.search(r"run: lilyq (dlq restore .*)", said)[1])
         test.lilyq.require(*advice, "--yes")
         await_handling(worker, ledger)
 
 
 def lets_a_client_publish_before_it_consumes_a_bounded_queue(test):
+    """The alarm ends at lilyq's first look after the API has shown the client blocked."""
+    def note(data):
+        if re.match(rb"GET /api/vhosts/[^/]+/connections ", data) and is_blocked():
+            looks.append(data)
+
+    def is_blocked():
+        return any(each.get("state") == "blocked"
+                   for each in broker.api("GET", f"vhosts/{test.vhost.name}/connections"))
+
     deploy(test, typed("classic", **BOUNDED))
+    looks = []
     worker = Worker(test, lambda channel: channel.basic_publish("amq.fanout", "", b"hello"))
-    with listed(test, worker), alarm() as held:
-        switch(test, typed("quorum", **BOUNDED), held, *HASTY)
+    with (listed(test, worker), alarm() as held,
+          relay.Relay(broker.setting("API_PORT"), relay.Watch, note) as api):
+        test.lilyq.ports["API_PORT"] = api.port
+        switch(test, typed("quorum", **BOUNDED), held, *PATIENT)
+    assert len(looks) <= 1 and worker.times_closed == 1, looks
 
 
 def ends_the_trial_before_a_released_queue_is_full(test):
@@ -321,7 +395,11 @@ CASES = [
     *((holds_until_a_bounded_queue_has_its_consumer, bound)
       for bound in ("max_length", "max_length_bytes", "message_ttl", "policy")),
     (releases_before_the_trial_of_a_roomy_queue,),
-    (goes_back_within_the_hold_of_a_bounded_queue,),
+    (holds_until_a_former_bounded_queue_has_its_consumer,),
+    (releases_a_consumer_that_the_command_stops,),
+    (releases_before_a_trial_fails,),
+    (keeps_a_copy_of_what_messages_by_name_push_out,),
+    (leaves_routed_messages_waiting_while_the_queue_overflows,),
     (says_that_released_publishers_have_filled_the_queue,),
     (goes_back_although_the_command_fails_once,),
     (waits_for_the_last_dead_letter_by_name,),

@@ -130,8 +130,8 @@ static void warn_of_overflow(const struct lq_replaced *item,
         "released publishers catch up%s",
         item->is_polled || item->handover->resumes
             ? ""
-            : ": the hold lasts until a consumer is back, at most "
-              "45 s longer");
+            : ": the hold goes on until a consumer is back, for up to 30 s of "
+              "the trial");
     const char *const queue = item->planned[LQ_ORIGINAL]->name;
 
     if (lq_is_tightly_bounded(&item->limits[LQ_ORIGINAL])) {

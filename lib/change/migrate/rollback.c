@@ -324,19 +324,28 @@ static uint64_t consumers_to_await(const struct lq_rollback *rollback,
                : 0;
 }
 
+/* The plan of a rollback, and its execution. */
+struct restoration {
+    const struct lq_migration *migration;
+    const struct lq_execution *execution;
+};
+
 /*
  * Waits from `began` on for a closed consumer to return to a queue. While a
  * client that was back too early may lack its consumer, it waits for as many as
  * there were before.
  */
 static enum lq_status await_consumer(const struct lq_rollback *rollback,
-                                     struct lq_session *session,
+                                     const struct restoration *back,
                                      const struct lq_replaced *item,
                                      uint64_t began, bool *is_back)
 {
+    struct lq_session *const session = back->execution->session;
     const char *const queue = item->planned[LQ_ORIGINAL]->name;
     struct lq_closed *const closed = &item->handover->closed;
     const uint64_t before = consumers_to_await(rollback, item);
+    const struct lq_replaced *const stays =
+        lq_map_get(&back->migration->replaced_index, queue);
     struct lq_poll poll = lq_poll_of(session, 0, RETURN_POLL_MILLIS);
     enum lq_status status = LQ_OK;
 
@@ -345,9 +354,9 @@ static enum lq_status await_consumer(const struct lq_rollback *rollback,
 
         status = lq_queue_stats_read(session, queue, &stats);
         *is_back = stats.consumers > 0;
-        if (status == LQ_OK && !*is_back) {
-            (void)lq_watch_overflow(rollback->execution, queue, &item->former,
-                                    stats);
+        if (status == LQ_OK && !*is_back && stays) {
+            (void)lq_watch_overflow(back->execution, queue,
+                                    &stays->limits[LQ_ORIGINAL], stats);
         }
         poll.is_done =
             *is_back && (stats.consumers >= before || closed->early.count == 0);
@@ -374,9 +383,9 @@ static bool has_new_queue(const struct lq_handover *handover,
 /* Waits for the consumers that were closed, and names the queues that get none.
  */
 static enum lq_status await_return(struct lq_rollback *rollback,
-                                   struct lq_session *session,
-                                   const struct lq_migration *back)
+                                   const struct restoration *back)
 {
+    struct lq_session *const session = back->execution->session;
     const struct lq_array *const items = &rollback->migration->replaced;
     const uint64_t began = lq_now_millis();
     enum lq_status status = LQ_OK;
@@ -397,13 +406,13 @@ static enum lq_status await_return(struct lq_rollback *rollback,
                      queue);
             ++rollback->deserted;
         } else if (handover->resumes || handover->closed.clients.count > 0) {
-            status = await_consumer(rollback, session, item, began, &is_back);
+            status = await_consumer(rollback, back, item, began, &is_back);
         }
         if (status == LQ_OK && !is_back) {
             lq_error(session->diags, NULL,
                      "no consumer has returned to queue '%s'", queue);
             ++rollback->deserted;
-            rollback->locked_out += has_new_queue(handover, back);
+            rollback->locked_out += has_new_queue(handover, back->migration);
         }
     }
     return status;
@@ -486,7 +495,9 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
     rollback->moved += execution.moved;
     rollback->duplicates += execution.duplicates;
     return rollback->in_service && status != LQ_LOST
-               ? lq_worse(status, await_return(rollback, session, &back))
+               ? lq_worse(status, await_return(
+                                      rollback,
+                                      &(struct restoration){&back, &execution}))
                : status;
 }
 

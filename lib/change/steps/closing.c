@@ -40,6 +40,8 @@ enum lq_status lq_close_connections(struct lq_session *session,
                                          closed->text, closing->text)
                              : closing->text;
         lq_map_keep(&closed->clients, closing->client, closing);
+        closed->closed_at = closed->closed_at > 0 ? closed->closed_at
+                                                  : (uint64_t)lq_unix_millis();
         status = close_one(session, closing->name, closing->text);
     }
     return status;
@@ -102,14 +104,34 @@ enum lq_status lq_note_connections(struct lq_session *session,
     return status;
 }
 
-/* Whether the API's connection is of a closed client, and opened since then. */
-static bool has_returned(const struct lq_closed *closed,
+/* Whether the API's connection is of a closed client, and opened `since`. */
+static bool has_returned(const struct lq_closed *closed, uint64_t since,
                          const json_t *connection, struct lq_arena *arena)
 {
     return connection &&
            lq_map_get(&closed->clients, lq_client_of(connection, arena)) &&
            lq_count_in(connection, "connected_at").value + CLOCK_SKEW_MILLIS >=
-               closed->earlier_at;
+               since;
+}
+
+enum lq_status lq_is_client_blocked(struct lq_session *session,
+                                    const struct lq_closed *closed, bool *out)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    json_t *list = NULL;
+    const enum lq_status status = lq_management_json(
+        session->management,
+        lq_format(arena, "vhosts/%s/connections",
+                  lq_url_encode(arena, session->connection.vhost)),
+        LQ_JSON_IF_ANY, &list);
+
+    for (size_t i = 0; i < json_array_size(list); ++i) {
+        const json_t *const connection = json_array_get(list, i);
+
+        *out |= lq_json_text_is(connection, "state", "blocked") &&
+                has_returned(closed, closed->closed_at, connection, arena);
+    }
+    return status;
 }
 
 enum lq_status lq_returned_find(struct lq_session *session,
@@ -123,7 +145,8 @@ enum lq_status lq_returned_find(struct lq_session *session,
 
         status = lq_ask_about(session, "connections",
                               lq_array_pointer(&closed->early, i), &found);
-        if (has_returned(closed, found, session->diags->arena)) {
+        if (has_returned(closed, closed->earlier_at, found,
+                         session->diags->arena)) {
             lq_array_add(out, &found, session->diags->arena);
         }
     }
@@ -165,7 +188,7 @@ enum lq_status lq_close_early(struct lq_session *session,
             continue;
         }
         status = lq_ask_about(session, "connections", names[i], &found);
-        if (has_returned(closed, found, arena)) {
+        if (has_returned(closed, closed->earlier_at, found, arena)) {
             /* it may be another process of that user and host */
             status = lq_closing_is_safe(session, names[i], &closes);
         }

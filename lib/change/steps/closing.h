@@ -46,6 +46,14 @@ enum lq_status lq_returned_find(struct lq_session *session,
                                 struct lq_array *out) LQ_CHECK;
 
 /*
+ * Sets `*out` if an alarm blocks a connection that a closed client has opened
+ * since. The API shows that seconds late.
+ */
+enum lq_status lq_is_client_blocked(struct lq_session *session,
+                                    const struct lq_closed *closed,
+                                    bool *out) LQ_CHECK;
+
+/*
  * To be called while consumers are missing. Closes each early connection of a
  * client that was closed before, once, and lets the trial begin again. If the
  * awaited queue `is_consumed`, it spares a connection that `may_be_at_work` and

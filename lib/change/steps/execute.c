@@ -155,7 +155,10 @@ static enum lq_status declare_queues(const struct lq_stage *stage)
 
 static enum lq_status bind_queues(const struct lq_stage *stage)
 {
-    const enum lq_status status = send_requests(stage);
+    /* a rollback gets here after that refusal; the temporary queue stays bound
+     */
+    const enum lq_status status =
+        lq_run_at(stage, 0)->is_overflowing ? LQ_REFUSED : send_requests(stage);
 
     for (size_t i = 0; i < stage->count; ++i) {
         lq_queue_run_of(stage->execution, stage->steps[i].name)->bind_failed |=

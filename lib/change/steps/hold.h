@@ -91,7 +91,8 @@ enum lq_status lq_hold_find_declared(struct lq_hold *hold,
 /*
  * As lq_deletions_take(), but refuses if the hold ends before or meanwhile, and
  * notes what stays missing. A replacement that is `unverified` counts as
- * missing, since it must get no message. Without a command, it only replaces.
+ * missing, so that a rollback can renew it within the hold. Without a command,
+ * it only replaces.
  */
 enum lq_status lq_hold_replace(struct lq_hold *hold, struct lq_session *session,
                                struct lq_deletion *deletions, size_t count,

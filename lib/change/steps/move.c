@@ -3,6 +3,7 @@
 #include "change/steps/aside.h"
 #include "change/steps/by_name.h"
 #include "change/steps/hold_stage.h"
+#include "change/steps/overflow.h"
 #include "change/steps/private_copy.h"
 #include "change/steps/temporary.h"
 #include "core/base/clock.h"
@@ -142,6 +143,11 @@ static enum lq_status find_room(struct lq_move *move, uint64_t latest)
         if (status != LQ_OK) {
             return status;
         }
+        /* a paced move leaves room, so only others fill the target */
+        if (stats.ready >= move->limits->messages && stats.ready > 1) {
+            (void)lq_watch_overflow(move->execution, move->step->to,
+                                    move->limits, stats);
+        }
         move->full_since =
             move->full_since > 0 ? move->full_since : lq_now_millis();
         if (stats.ready == 0 ||
@@ -149,6 +155,8 @@ static enum lq_status find_room(struct lq_move *move, uint64_t latest)
             move->room = move->paced;
             move->full_since = 0;
         } else if (lq_now_millis() > move->full_since + ROOM_MILLIS) {
+            move->target->is_overflowing =
+                move->is_held && stats.consumers == 0;
             return lq_session_refuse(
                 session,
                 "queue '%s' is full, and would drop messages: start its "
@@ -211,9 +219,7 @@ static size_t paced_window(const struct lq_step *step)
         lq_min(limits->messages, limits->bytes) == LQ_UNLIMITED) {
         return 0;
     }
-    const uint64_t most =
-        lq_min(limits->messages, limits->bytes / LQ_USUAL_MESSAGE_BYTES);
-    return (size_t)lq_min(most / 4 + 1, LQ_DRAIN_WINDOW);
+    return (size_t)lq_min(lq_usual_capacity(limits) / 4 + 1, LQ_DRAIN_WINDOW);
 }
 
 static enum lq_status prepare(void *data, struct lq_message *message,

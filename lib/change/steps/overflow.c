@@ -1,20 +1,15 @@
 #include "change/steps/overflow.h"
 
+#include "change/steps/private_copy.h"
 #include "core/base/clock.h"
 
 /* Assumed: 1000 messages a second, during a trial of the default length. */
 #define PAUSE_MESSAGES 30000
 #define PAUSE_TTL_MILLIS 60000 /* such a trial, and the way back */
 
-/* How many messages a queue takes, if they have the usual size. */
-static uint64_t capacity_of(const struct lq_queue_limits *limits)
-{
-    return lq_min(limits->messages, limits->bytes / LQ_USUAL_MESSAGE_BYTES);
-}
-
 bool lq_is_tightly_bounded(const struct lq_queue_limits *limits)
 {
-    return capacity_of(limits) < PAUSE_MESSAGES ||
+    return lq_usual_capacity(limits) < PAUSE_MESSAGES ||
            limits->ttl_millis < PAUSE_TTL_MILLIS;
 }
 
@@ -58,10 +53,15 @@ bool lq_watch_overflow(const struct lq_execution *execution, const char *queue,
         run->warned_of_overflow = true;
         lq_warning(execution->session->diags, NULL,
                    "queue '%s' %s after its publishers were released: messages "
-                   "by name may have been dropped, dead-lettered or rejected",
+                   "may have been dropped, dead-lettered or rejected",
                    queue, reached);
+        /* messages by name may have pushed out those that lilyq has moved */
+        if (run->got.messages > 0 && limits->drops_head) {
+            (void)lq_queue_copy_save(execution->session, queue);
+        }
     }
+    /* a guess at the size of messages must not fail a trial */
     return millis > 0 && count.ready > 0 &&
-           (count.ready > capacity_of(limits) / 2 ||
+           ((limits->drops_head && count.ready > limits->messages / 2) ||
             millis > limits->ttl_millis / 2);
 }

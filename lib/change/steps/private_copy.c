@@ -151,6 +151,7 @@ bool lq_queue_copy_add(struct lq_private_copy *all, struct lq_queue_copy *copy,
     uint64_t run[2] = {0, 0};
 
     if (all->wanted) {
+        lq_rescue_file_reopen(&copy->file); /* it may be saved during a move */
         lq_rescue_file_add(&copy->file, message);
         return !copy->file.failed;
     }

@@ -43,7 +43,8 @@ struct lq_closed {
         early;          /* const char *: opened before the last attempt ended */
     uint64_t early_due; /* lq_now_millis() when to look at those next */
     uint64_t
-        earlier_at; /* lq_unix_millis() of an earlier run's closing; or 0 */
+        earlier_at;     /* lq_unix_millis() of an earlier run's closing; or 0 */
+    uint64_t closed_at; /* lq_unix_millis() of this run's first closing; or 0 */
     /* lq_now_millis() from which consumers are given time to attach. */
     uint64_t trial_began_at;
     /* `early` has all since an earlier run, which has left no queue missing. */

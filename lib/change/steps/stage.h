@@ -60,6 +60,7 @@ struct lq_queue_run {
     bool accepts_by_name; /* late messages by name prove no publisher */
     bool warned_of_expiry;
     bool warned_of_overflow;
+    bool is_overflowing; /* a move was refused, and it has no consumer */
     /* lq_now_millis() since when it has neither consumers nor a hold; or 0. */
     uint64_t unconsumed_since;
     uint64_t waiting;       /* in its temporary queue, when last counted */
@@ -125,6 +126,12 @@ static inline uint64_t lq_explaining_ttl(const struct lq_replaced *item,
                                         item->former.ttl_millis)
                ? limits->ttl_millis
                : LQ_UNLIMITED;
+}
+
+/* How many messages a queue takes, if they have the usual size. */
+static inline uint64_t lq_usual_capacity(const struct lq_queue_limits *limits)
+{
+    return lq_min(limits->messages, limits->bytes / LQ_USUAL_MESSAGE_BYTES);
 }
 
 /* Whether a queue that only lilyq consumes has none but ready messages. */

@@ -107,6 +107,7 @@ static void says_once_what_a_released_queue_has_reached(void **state)
                 {200, NONE, NONE, 195, 1, false, "was full"},
                 {NONE, 1 << 20, NONE, 0, 0, false, NULL},
                 {NONE, 1 << 20, NONE, 1, 0, false, "max-length-bytes"},
+                {NONE, 1 << 20, NONE, 200, 0, false, "max-length-bytes"},
                 {NONE, 1 << 20, NONE, 1, 1, false, NULL},
                 {NONE, 1 << 20, NONE, 300, 1, false, "max-length-bytes"},
                 {NONE, NONE, 1000000, 1, 0, false, NULL},
@@ -116,7 +117,8 @@ static void says_once_what_a_released_queue_has_reached(void **state)
 
     (void)state;
     for (size_t i = 0; i < LQ_COUNT_OF(rows); ++i) {
-        const struct lq_queue_limits limits = {.messages = rows[i].messages,
+        const struct lq_queue_limits limits = {.drops_head = true,
+                                               .messages = rows[i].messages,
                                                .bytes = rows[i].bytes,
                                                .ttl_millis =
                                                    rows[i].ttl_millis};

@@ -77,6 +77,7 @@ static struct lq_switch switch_of(enum lq_switch_state state, unsigned memory)
         .feedings = tries,
         .holds = memory & HAS_HELD ? 1 : tries,
         .closings = memory & BAD_COMMAND ? 0 : tries,
+        .failed_holds = memory & BAD_COMMAND && memory & LAST_TRY ? 2 : 0,
         .has_watched = memory & WATCHED,
         .closes_busy = memory & FORCED};
 }
@@ -249,7 +250,8 @@ static const struct example {
     ROW(ON_TRIAL, 0, SWITCHED | DESERTED | STOP, ATTACH_MILLIS, ON_TRIAL),
     ROW(ON_TRIAL, 0, SWITCHED | DESERTED, ATTACH_MILLIS + 1, BACK_UNBINDING),
     ROW(ON_TRIAL, 0, SWITCHED | MISSING, 0, BACK_UNBINDING),
-    ROW(ON_TRIAL, HOLDS, WAITING, ATTACH_MILLIS + 1, BACK_UNBINDING),
+    ROW(ON_TRIAL, HOLDS, WAITING, ATTACH_MILLIS + 1, ON_TRIAL),
+    ROW(ON_TRIAL, HOLDS, WAITING | HOLD_OFF, ATTACH_MILLIS + 1, BACK_UNBINDING),
     ROW(ON_TRIAL, HOLDS, WAITING | ALARM, ATTACH_MILLIS + 1, ON_TRIAL),
     ROW(ON_TRIAL, HOLDS | HAS_HELD, WAITING | FILLING | HOLD_OFF, 0,
         BACK_UNBINDING),
@@ -294,7 +296,6 @@ static void follows_the_examples(void **state)
 
         if (row->memory & BAD_COMMAND) {
             reading.result = S(LOST_HOLD);
-            reading.failed_holds = row->memory & LAST_TRY ? 3 : 2;
         }
         const struct lq_switch_decision made =
             lq_switch_decide(&present, &reading);
@@ -314,21 +315,20 @@ static void releases_a_bounded_queue_once_it_has_a_consumer(void **state)
         unsigned facts;
         unsigned elapsed;
         bool releases;
-    } rows[] = {
-        {S(ON_TRIAL), SWITCHED | DESERTED, 0, true},
-        {S(ON_TRIAL), WAITING, ATTACH_MILLIS, false},
-        {S(ON_TRIAL), WAITING | STOP, 0, false},
-        {S(ON_TRIAL), SWITCHED | BOUNDED, 0, true},
-        {S(ON_TRIAL), WAITING | ALARM, 14999, false},
-        {S(ON_TRIAL), WAITING | ALARM, 15000, true},
-        {S(ON_TRIAL), WAITING, ATTACH_MILLIS + 1, false}, /* goes back */
-        {S(BACK_REPLACING), OBSTRUCTED, 0, false},
-        {S(BACK_REPLACING), FAILED, 0, true},
-        {S(BACK_DECLARING), DESERTED, 0, true},
-        {S(BACK_DECLARING), UNSAVED, 0, false},
-        {S(BACK_DECLARING), BOUNDED, 0, true},
-        {S(BACK_DECLARING), WAITING, 14999, false},
-        {S(BACK_DECLARING), WAITING, 15000, true}};
+    } rows[] = {{S(ON_TRIAL), SWITCHED | DESERTED, 0, true},
+                {S(ON_TRIAL), WAITING, ATTACH_MILLIS - 1, false},
+                {S(ON_TRIAL), WAITING | STOP, 0, false},
+                {S(ON_TRIAL), SWITCHED | BOUNDED, 0, true},
+                {S(ON_TRIAL), WAITING | ALARM, 14999, false},
+                {S(ON_TRIAL), WAITING | ALARM, 15000, true},
+                {S(ON_TRIAL), WAITING, ATTACH_MILLIS, true},
+                {S(BACK_REPLACING), OBSTRUCTED, 0, false},
+                {S(BACK_REPLACING), FAILED, 0, true},
+                {S(BACK_DECLARING), DESERTED, 0, true},
+                {S(BACK_DECLARING), UNSAVED, 0, false},
+                {S(BACK_DECLARING), BOUNDED, 0, true},
+                {S(BACK_DECLARING), WAITING, 14999, false},
+                {S(BACK_DECLARING), WAITING, 15000, true}};
 
     (void)state;
     for (size_t i = 0; i < LQ_COUNT_OF(rows); ++i) {
@@ -345,13 +345,40 @@ static void releases_a_bounded_queue_once_it_has_a_consumer(void **state)
 static void bounds_the_hold_of_a_long_trial(void **state)
 {
     struct lq_switch present = switch_of(S(ON_TRIAL), HOLDS);
-    struct lq_switch_reading reading = reading_of(&present, WAITING, 44999);
+    struct lq_switch_reading reading = reading_of(&present, WAITING, 29999);
 
     (void)state;
     present.options.attach_millis = 3600000;
     assert_false(lq_switch_decide(&present, &reading).releases);
     ++reading.now;
     assert_true(lq_switch_decide(&present, &reading).releases);
+}
+
+static void releases_a_consumer_that_the_hold_keeps_away(void **state)
+{
+    static const enum lq_switch_state states[] = {S(ON_TRIAL),
+                                                  S(BACK_DECLARING)};
+
+    (void)state;
+    for (size_t i = 0; i < LQ_COUNT_OF(states); ++i) {
+        const struct lq_switch present = switch_of(states[i], HOLDS);
+        struct lq_switch_reading reading = reading_of(&present, WAITING, 0);
+
+        reading.holds_consumer = true;
+        assert_true(lq_switch_decide(&present, &reading).releases);
+    }
+}
+
+static void counts_a_bounded_queue_while_publishers_catch_up(void **state)
+{
+    struct lq_switch present = switch_of(S(REFILLING), HOLDS);
+    struct lq_switch_reading reading = reading_of(&present, HOLD_OFF, 0);
+
+    (void)state;
+    reading.may_burst = true;
+    assert_false(lq_switch_decide(&present, &reading).acts);
+    present.state = S(BACK_DECLARING);
+    assert_null(lq_switch_decide(&present, &reading).why);
 }
 
 /* A client that publishes before it consumes gets time without the alarm. */
@@ -676,6 +703,8 @@ int main(void)
         cmocka_unit_test(follows_the_examples),
         cmocka_unit_test(releases_a_bounded_queue_once_it_has_a_consumer),
         cmocka_unit_test(bounds_the_hold_of_a_long_trial),
+        cmocka_unit_test(releases_a_consumer_that_the_hold_keeps_away),
+        cmocka_unit_test(counts_a_bounded_queue_while_publishers_catch_up),
         cmocka_unit_test(lets_a_short_trial_outlast_its_alarm),
         cmocka_unit_test(has_just_the_listed_transitions),
         cmocka_unit_test(always_ends_and_holds_for_seconds),

@@ -13,8 +13,9 @@
  *    and the end of the trial, or on the way back.
  * 4. After a release, messages by name reach the queue itself. So if a pause
  *    could make that queue drop them, the hold lasts until it has a consumer,
- *    or for as long as a hold may. After a release, a queue that is half way to
- *    dropping them fails its trial at once, and the way back empties it.
+ *    but not too long, and not if it keeps that consumer away. After a release,
+ *    a queue that is half way to dropping them fails its trial at once, and the
+ *    way back empties it.
  */
 #include "change/steps/switch/decide.h"
 
@@ -51,11 +52,9 @@
  */
 #define HOLD_PAUSE_MILLIS 3000
 #define MAX_HOLDS 4
-/* For the consumers of a bounded queue to return; more than a default trial. */
-#define TRIAL_HOLD_MILLIS 45000
-/* For a client that publishes before it consumes, which an alarm has blocked.
- */
-#define UNBLOCKED_MILLIS 5000
+/* For the consumers of a bounded queue to return, unless there is an alarm. */
+#define TRIAL_HOLD_MILLIS 30000
+#define RELEASED_MILLIS 5000 /* for a consumer that the hold has kept away */
 
 /* Watching for messages by name. */
 #define WATCH_MILLIS 4000 /* if the default exchange is in use */
@@ -131,7 +130,8 @@ static void taking_steps(struct lq_switch_decision *out,
     }
     if (in->listed == state) {
         out->extras.move_millis = in->has_neighbour ? MOVE_MILLIS : 0;
-        out->acts = state == LQ_SWITCH_DECLARING || (is_saved && in->is_free);
+        out->acts = state == LQ_SWITCH_DECLARING ||
+                    (is_saved && in->is_free && !in->may_burst);
         out->pause_millis = out->acts ? 0 : CLOSING_POLL_MILLIS;
     } else if (is_saved || in->held_at == 0) {
         /* a message by name must not reach a queue that a crash would delete */
@@ -480,7 +480,7 @@ static void retry(struct lq_switch_decision *out,
     next->closes_busy = false;
     next->failed_at = next->failed_at > 0 ? next->failed_at : in->now;
     if (next->closings >= MAX_CLOSINGS ||
-        in->failed_holds >= MAX_FAILED_HOLDS ||
+        next->failed_holds >= MAX_FAILED_HOLDS ||
         in->now > next->failed_at + ATTEMPTS_MILLIS) {
         fail(out, in, failure, why);
     } else {
@@ -492,19 +492,26 @@ static void retry(struct lq_switch_decision *out,
     }
 }
 
-/* Whether the hold goes on while a new queue waits for its consumers. */
+/* Whether a hold goes on, up to `longest`, since a queue lacks its consumers.
+ */
+static bool awaits_consumers(const struct lq_switch *present,
+                             const struct lq_switch_reading *in,
+                             uint64_t longest)
+{
+    return in->is_bounded && !in->holds_consumer &&
+           in->now < present->entered_at + longest;
+}
+
 static bool holds_during_trial(const struct lq_switch *present,
                                const struct lq_switch_reading *in)
 {
-    const uint64_t longest =
-        in->is_alarm
-            ? lq_min(present->options.attach_millis, LONGEST_HOLD_MILLIS)
-            : TRIAL_HOLD_MILLIS;
-
-    return in->is_bounded && in->now < present->entered_at + longest;
+    return awaits_consumers(
+        present, in,
+        lq_min(present->options.attach_millis,
+               in->is_alarm ? LONGEST_HOLD_MILLIS : TRIAL_HOLD_MILLIS));
 }
 
-/* Whether consumers may still attach. No trial fails during an alarm. */
+/* Whether consumers may still attach. A hold may keep them away unseen. */
 static bool has_time_left(const struct lq_switch *present,
                           const struct lq_switch_reading *in)
 {
@@ -513,7 +520,7 @@ static bool has_time_left(const struct lq_switch *present,
     }
     return in->now <= in->trial_began_at + present->options.attach_millis ||
            (in->is_bounded &&
-            (in->is_alarm || in->now <= in->released_at + UNBLOCKED_MILLIS));
+            (in->held_at > 0 || in->now <= in->released_at + RELEASED_MILLIS));
 }
 
 static void on_trial(struct lq_switch_decision *out,
@@ -532,6 +539,8 @@ static void on_trial(struct lq_switch_decision *out,
     } else if (has_time_left(next, in)) {
         /* closing a client would drop what an alarm has kept waiting */
         out->acts = !in->is_alarm;
+        /* each reading then lists the connections */
+        out->pause_millis = in->is_alarm ? RETRY_MILLIS : POLL_MILLIS;
     } else if (in->is_free) {
         next->closings = 0;
         next->failed_at = 0;
@@ -563,11 +572,14 @@ static void going_back(struct lq_switch_decision *out,
 static void back_declaring(struct lq_switch_decision *out,
                            const struct lq_switch_reading *in)
 {
-    out->releases = in->now >= in->saved_at &&
-                    !(in->is_bounded && in->lacks_consumer &&
-                      in->now < out->next.entered_at + LONGEST_HOLD_MILLIS);
-    /* the readings go on until the released messages have come */
-    if (in->now >= in->saved_at && in->held_at == 0 && in->is_free) {
+    const bool is_saved = in->now >= in->saved_at;
+
+    out->releases =
+        is_saved && !(in->lacks_consumer &&
+                      awaits_consumers(&out->next, in, LONGEST_HOLD_MILLIS));
+    if (in->is_alarm && !out->releases) {
+        out->pause_millis = RETRY_MILLIS;
+    } else if (is_saved && in->held_at == 0 && in->is_free && !in->may_burst) {
         enter(out, in, LQ_SWITCH_GAVE_UP, "the former queues are back");
     }
 }
@@ -665,6 +677,7 @@ lq_switch_decide(const struct lq_switch *present,
         retry(&out, reading, LQ_SWITCH_STAYS_OBSTRUCTED,
               "a client or a message was in the way");
     } else if (lacks_hold && lq_switch_has(state, LQ_SWITCH_GOES_BACK)) {
+        ++out.next.failed_holds;
         retry(&out, reading, LQ_SWITCH_NO_FAILURE, "the hold has ended");
     } else if (lacks_hold) {
         fail(&out, reading, LQ_SWITCH_NO_FAILURE, "the hold has ended");

@@ -50,6 +50,7 @@ struct lq_switch {
     struct lq_switch_progress progress;
     unsigned feedings;
     unsigned holds;
+    unsigned failed_holds; /* on the way back */
     uint64_t left_in_hold; /* messages when the last hold was given up */
     unsigned closings;     /* in the present direction, as is the next */
     uint64_t failed_at;    /* of the first attempt that failed; 0: none has */
@@ -93,10 +94,9 @@ struct lq_switch_reading {
     enum lq_switch_state listed;  /* that takes the next listed step */
     /* From when new quorum queues may get messages: see lq_leader_settle(). */
     uint64_t saved_at;
-    uint64_t held_at;      /* when publishers were held; 0: they are not */
-    uint64_t released_at;  /* from the last hold of any switch; 0: none */
-    bool is_alarm;         /* the hold blocks every client that publishes */
-    unsigned failed_holds; /* times that the command has failed in the run */
+    uint64_t held_at;     /* when publishers were held; 0: they are not */
+    uint64_t released_at; /* from the last hold of any switch; 0: none */
+    bool is_alarm;        /* the hold blocks every client that publishes */
     struct lq_switch_backlog backlog;
     bool default_exchange_is_used;
     bool has_moved_by_name; /* from a queue without consumers, in this run */
@@ -112,7 +112,10 @@ struct lq_switch_reading {
     bool lacks_queue;  /* neither the old nor the new */
     /* A consumed queue could drop messages by name during a pause. */
     bool is_bounded;
-    bool is_filling;     /* a queue without consumers is half way to doing so */
+    bool holds_consumer; /* the hold has stopped or blocked its client */
+    /* Such a queue may be getting all that an alarm has kept waiting. */
+    bool may_burst;
+    bool is_filling;     /* a queue without consumers is half way to a drop */
     bool lacks_consumer; /* a new queue */
     uint64_t trial_began_at; /* again after each late closing */
 };

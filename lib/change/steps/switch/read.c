@@ -10,6 +10,9 @@
 #include <stdlib.h>
 
 #define LARGEST_MESSAGE_BYTES (16 << 20) /* the default since RabbitMQ 4.0 */
+#define BURST_MILLIS                                                           \
+    2000                 /* for the broker to read what an alarm has blocked   \
+                          */
 #define WORK_MILLIS 3000 /* until a consumer with work is asked about again */
 
 /* The temporary queue of a queue that has consumers. */
@@ -320,7 +323,11 @@ static enum lq_status read_consumed(struct lq_switch_run *run,
             run->suspect = step->name;
         }
     }
-    return status;
+    return status == LQ_OK && out->is_alarm && out->lacks_consumer
+               ? lq_is_client_blocked(run->execution->session,
+                                      &run->handover->closed,
+                                      &out->holds_consumer)
+               : status;
 }
 
 static enum lq_status read_trial(struct lq_switch_run *run,
@@ -340,7 +347,8 @@ static enum lq_status read_trial(struct lq_switch_run *run,
 static enum lq_status read_release(struct lq_switch_run *run,
                                    struct lq_switch_reading *out)
 {
-    return out->is_bounded && run->execution->hold.state != LQ_HOLD_OFF
+    return out->may_burst || (out->is_bounded &&
+                              run->execution->hold.state != LQ_HOLD_OFF)
                ? read_consumed(run, out)
                : LQ_OK;
 }
@@ -397,6 +405,7 @@ static void recall(const struct lq_switch_run *run,
                    struct lq_switch_reading *out)
 {
     const struct lq_stage all = lq_switch_queues(run);
+    const struct lq_hold *const hold = &run->execution->hold;
 
     out->result = run->result;
     out->acted_at = run->acted_at;
@@ -409,6 +418,11 @@ static void recall(const struct lq_switch_run *run,
     out->is_switched = run->attempt.deleted > 0;
     out->trial_began_at = run->handover->closed.trial_began_at;
     out->is_bounded = lq_switch_is_bounded(run);
+    /* the consumers were gone before the closing, so the command stops them */
+    out->holds_consumer = run->handover->closed.clients.count == 0;
+    out->may_burst = out->is_bounded && hold->was_alarm &&
+                     (hold->state == LQ_HOLD_RELEASING ||
+                      out->now < out->released_at + BURST_MILLIS);
     out->is_back = true;
     for (size_t i = 0; i < run->back.items.count; ++i) {
         out->is_back &=

@@ -37,7 +37,6 @@ static struct lq_switch_reading look_around(const struct scheduler *scheduler,
         .may_begin = true,
         .released_at = hold->state == LQ_HOLD_OFF ? hold->since : 0,
         .is_alarm = holds && hold->state == LQ_HOLD_ON && hold->is_alarm,
-        .failed_holds = hold->failures,
         .is_free = holds || hold->state == LQ_HOLD_OFF,
         .held_at = holds && hold->state == LQ_HOLD_ON ? hold->since : 0};
     size_t running = 0;
