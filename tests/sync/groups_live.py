@@ -26,7 +26,6 @@ class Application(live_apps.Consumer):
         self.backlog = backlog
         self.sent = {name: [] for name in names}
         self.got = {name: [] for name in names}
-        self.withheld = {}  # for the queues that it does not acknowledge: what does so
         wanted = json.loads(definitions(names, "quorum"))
         for queue in wanted["queues"]:
             queue["arguments"].update(arguments)
@@ -59,11 +58,7 @@ class Application(live_apps.Consumer):
 
     def handle(self, queue, channel, method, _properties, body):
         self.got[queue].append(int(body))
-        if queue in self.withheld:
-            self.withheld[queue] = lambda: channel.connection.add_callback_threadsafe(
-                lambda: channel.basic_ack(method.delivery_tag))
-        else:
-            channel.basic_ack(method.delivery_tag)
+        channel.basic_ack(method.delivery_tag)
 
     def await_all(self, *names):
         broker.wait_until(lambda: all(set(self.got[name]) == set(self.sent[name])
@@ -113,16 +108,13 @@ def loses_nothing_between_two_refills_to(test, fault):
     assert_declared(test, NAMES, "quorum")
 
 
-def refills_the_other_queues_while_one_is_full(test):
-    """The first queue would drop its oldest messages, so its move waits for its consumer."""
-    def go_on():
-        assert application.got[FIRST] in ([], [0]), application.got
-        broker.wait_until(lambda: application.withheld[FIRST], "the first message has come")
-        application.withheld.pop(FIRST)()
+def refills_a_queue_that_needs_room_before_the_next_gets_its_backlog(test):
+    """A worker that is busy with the other backlogs would not make room in time."""
+    def check():
+        assert FIRST in bound_queues(test), application.got
 
     with Application(test, NAMES, 30, **{"x-max-length": 12}) as application:
-        application.withheld[FIRST] = None
-        result = gates.run(test, [(refill_of(SECOND), go_on)], *SYNC)
+        result = gates.run(test, [(refill_of(SECOND), check)], *SYNC)
         assert result.status == 0, result
         application.await_all()
     assert application.got == application.sent, f"{application.got}\n{result}"
@@ -150,7 +142,7 @@ def counts_the_duplicates_of_a_queue_that_is_bound_during_the_refill_and(test, e
 CASES = [
     (refills_all_queues_before_it_binds_one_and_keeps_the_order,),
     *((loses_nothing_between_two_refills_to, fault) for fault in ("SIGKILL", "SIGINT", "a cut")),
-    (refills_the_other_queues_while_one_is_full,),
+    (refills_a_queue_that_needs_room_before_the_next_gets_its_backlog,),
     *((counts_the_duplicates_of_a_queue_that_is_bound_during_the_refill_and, end)
       for end in ("ends", "stops")),
 ]

@@ -186,6 +186,20 @@ static enum lq_status prepare_unbound(struct lq_execution *execution,
                : status;
 }
 
+/*
+ * Whether a move may have to wait for consumers to make room. They would not
+ * make it in time if their other queues had got their backlogs first.
+ */
+static bool may_need_room(const struct lq_execution *execution,
+                          const struct lq_step *move)
+{
+    const struct lq_queue_limits *const limits =
+        &move->replaced->limits[LQ_ORIGINAL];
+
+    return limits->drops_head && lq_queue_run_of(execution, move->to)->waiting >
+                                     lq_usual_capacity(limits) / 2;
+}
+
 enum lq_status lq_prepare_refills(const struct lq_stage *rest)
 {
     struct lq_arena *const arena = rest->execution->session->diags->arena;
@@ -193,6 +207,9 @@ enum lq_status lq_prepare_refills(const struct lq_stage *rest)
 
     for (const struct lq_step *step = rest->steps;
          step < rest->steps + rest->count; ++step) {
+        if (step->to && may_need_room(rest->execution, step)) {
+            return LQ_OK;
+        }
         if (step->to && !step->overlaps &&
             step->replaced->limits[LQ_ORIGINAL].deliveries >=
                 LEAST_DELIVERIES) {
