@@ -137,7 +137,7 @@ def releases_before_a_trial_fails(test):
         switch(test, typed("quorum", **BOUNDED), held, *HASTY)
 
 
-def keeps_a_copy_of_what_messages_by_name_push_out(test):
+def keeps_a_copy_of_what_messages_by_name_push_out(test, limit):
     """The consumer never returns, so the rollback refills a queue that then overflows."""
     def flood():
         send(test, Ledger(), 100)
@@ -146,14 +146,15 @@ def keeps_a_copy_of_what_messages_by_name_push_out(test):
         return len(held.lengths) == 2 and test.vhost.channel.queue_declare(
             "jobs", passive=True).method.message_count
 
-    deploy(test, typed("classic", **BOUNDED))
+    size = {"max_length": 40, "max_length_bytes": 500}[limit]
+    deploy(test, typed("classic", **{limit: size}))
     ledger = Ledger()
     with (listed(test, Worker(test, delay=NEVER)),
           hold(end=lambda: held.lengths[1:] or send(test, ledger, 10)) as held):
         in_background(is_refilled, flood)
-        said = switch(test, typed("quorum", **BOUNDED), held, *HASTY, status=5).stderr
+        said = switch(test, typed("quorum", **{limit: size}), held, *HASTY, status=5).stderr
     [copy] = rescue_files(test)
-    assert "was full" in said and ledger.ids() <= ids_in(copy.read_text()), said
+    assert ledger.ids() <= ids_in(copy.read_text()), said
 
 
 def leaves_routed_messages_waiting_while_the_queue_overflows(test):
@@ -338,7 +339,9 @@ def leaves_a_file_that_restores_what_a_kill_has_left_aside(test):
                           status=-signal.SIGKILL).stderr
         test.vhost.await_no_locks()
         [file] = rescue_files(test)
-        assert file.name in switch(test, typed("quorum"), "echo; cat", *HASTY, status=5).stderr
+        assert file.name in said, said
+        said = switch(test, typed("classic"), "echo; cat", *PATIENT, "-q").stderr
+        assert str(file.resolve()) in said, said
         advice = shlex.split(re.search(r"run: lilyq (dlq restore .*)", said)[1])
         test.lilyq.require(*advice, "--yes")
         await_handling(worker, ledger)
@@ -398,7 +401,8 @@ CASES = [
     (holds_until_a_former_bounded_queue_has_its_consumer,),
     (releases_a_consumer_that_the_command_stops,),
     (releases_before_a_trial_fails,),
-    (keeps_a_copy_of_what_messages_by_name_push_out,),
+    *((keeps_a_copy_of_what_messages_by_name_push_out, limit)
+      for limit in ("max_length", "max_length_bytes")),
     (leaves_routed_messages_waiting_while_the_queue_overflows,),
     (says_that_released_publishers_have_filled_the_queue,),
     (goes_back_although_the_command_fails_once,),

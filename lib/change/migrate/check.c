@@ -318,7 +318,7 @@ void lq_migration_check(const struct lq_migration_input *about,
             check_queue(&checker, items[i]);
         }
         warn_if_missing(&checker, items[i]);
-        lq_warn_of_asides(about->live, items[i]->planned[LQ_TEMPORARY]->name,
+        lq_warn_of_asides(about->live, items[i]->planned[LQ_ORIGINAL]->name,
                           diags);
     }
     if (about->limited && migration->needed_queues > about->free_queues) {

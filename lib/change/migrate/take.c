@@ -6,6 +6,7 @@
 #include "change/migrate/preflight.h"
 #include "change/migrate/redeclare.h"
 #include "change/migrate/rollback.h"
+#include "change/steps/aside.h"
 #include "change/steps/leader.h"
 #include "core/base/clock.h"
 #include "messages/transfer/members.h"
@@ -160,6 +161,12 @@ enum lq_status lq_migrate_prepare(struct lq_migrate_job *job,
 {
     const enum lq_status status = restore(job->session, &job->migration);
 
+    for (size_t i = 0; i < job->migration.replaced.count; ++i) {
+        const struct lq_replaced *const item =
+            lq_array_pointer(&job->migration.replaced, i);
+
+        lq_asides_inherit(job->session, item->planned[LQ_ORIGINAL]->name);
+    }
     execution->policies = job->policies.policies ? &job->policies : NULL;
     execution->check_backlog = lq_capacity_measured;
     execution->flows = &job->flows;

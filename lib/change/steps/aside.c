@@ -44,6 +44,22 @@ static const char *restore_command(const struct lq_rescue_file *file,
                      lq_shell_quoted(file->arena, vhost));
 }
 
+/* Has the file's whole path, or only its name if a key cannot be so long. */
+static const char *key_of(const struct lq_rescue_file *file)
+{
+    char directory[UINT8_MAX];
+    const bool is_relative =
+        *file->path != '/' && getcwd(directory, sizeof(directory));
+    const char *const key =
+        lq_format(file->arena, ASIDE_KEY "%s%s%s", is_relative ? directory : "",
+                  is_relative ? "/" : "",
+                  file->path + (lq_has_prefix(file->path, "./") ? 2 : 0));
+
+    return strlen(key) <= UINT8_MAX
+               ? key
+               : lq_format(file->arena, ASIDE_KEY "%s", strrchr(key, '/') + 1);
+}
+
 /* Tells the user and the next run where the messages are. */
 static enum lq_status announce(struct lq_aside *aside,
                                struct lq_session *session)
@@ -65,7 +81,7 @@ static enum lq_status announce(struct lq_aside *aside,
     aside->mark = (struct lq_binding){
         .source = lq_transfer_exchange_name(temporary, arena),
         .destination = temporary,
-        .routing_key = lq_format(arena, ASIDE_KEY "%.240s", file->path)};
+        .routing_key = key_of(file)};
     return lq_demand_bindings(session, LQ_BIND_QUEUE, &aside->mark, 1);
 }
 
@@ -90,25 +106,49 @@ enum lq_status lq_aside_add(struct lq_aside *aside, struct lq_session *session,
     return file->count == 1 ? announce(aside, session) : LQ_OK;
 }
 
-void lq_warn_of_asides(const struct lq_live *live, const char *temporary,
-                       struct lq_diags *diags)
+/* The files that a killed run has named on a temporary queue: const char *. */
+static struct lq_array earlier_files(const struct lq_live *live,
+                                     const char *queue, struct lq_arena *arena)
 {
-    for (const struct lq_live_binding *at =
-             lq_live_bindings_to(live, temporary);
+    struct lq_array paths = {.item_size = sizeof(const char *)};
+
+    for (const struct lq_live_binding *at = lq_live_bindings_to(
+             live, lq_name_join(arena, queue, LQ_TEMPORARY_SUFFIX));
          at; at = at->next) {
         if (lq_name_is_road(at->source) &&
             lq_has_prefix(at->routing_key, ASIDE_KEY)) {
-            lq_warning(
-                diags, NULL,
-                "an earlier run has set messages aside in its file '%s', "
-                "and no queue may have them: after this run, give that "
-                "file to 'lilyq dlq restore'",
-                at->routing_key + strlen(ASIDE_KEY));
-            lq_warning_about(
-                diags, LQ_HARM_LOSS,
-                "an earlier run has left messages in its file ",
-                at->routing_key + strlen(ASIDE_KEY),
-                ": after this run, give it to 'lilyq dlq restore'");
+            const char *const path = at->routing_key + strlen(ASIDE_KEY);
+
+            lq_array_add(&paths, &path, arena);
+        }
+    }
+    return paths;
+}
+
+void lq_warn_of_asides(const struct lq_live *live, const char *queue,
+                       struct lq_diags *diags)
+{
+    const struct lq_array paths = earlier_files(live, queue, diags->arena);
+
+    for (size_t i = 0; i < paths.count; ++i) {
+        lq_warning(diags, NULL,
+                   "an earlier run has set messages of queue '%s' aside in its "
+                   "file '%s': restore them after this run",
+                   queue, (const char *)lq_array_pointer(&paths, i));
+    }
+}
+
+void lq_asides_inherit(struct lq_session *session, const char *queue)
+{
+    const struct lq_array paths =
+        earlier_files(&session->live, queue, session->diags->arena);
+
+    for (size_t i = 0; i < paths.count; ++i) {
+        struct lq_aside *const aside = lq_aside_open(session, queue);
+
+        if (aside) {
+            aside->file.path = lq_array_pointer(&paths, i);
+            aside->is_inherited = true;
         }
     }
 }
@@ -168,7 +208,7 @@ enum lq_status lq_asides_return(struct lq_session *session,
     for (size_t i = 0; i < all->count && status != LQ_LOST; ++i) {
         struct lq_aside *const aside = lq_array_pointer(all, i);
 
-        if (!aside->is_returned) {
+        if (!aside->is_returned && !aside->is_inherited) {
             status = lq_worse(status, publish(aside, session, duplicates));
         }
     }
@@ -181,12 +221,11 @@ void lq_aside_end(struct lq_aside *aside, const char *vhost,
     const struct lq_rescue_file *const file = &aside->file;
 
     lq_spill_free(&aside->spill);
-    if (!aside->is_returned && file->count > 0) {
-        lq_error(
-            diags, NULL,
-            "queue '%s' lacks %s that the run has set aside, and could not "
-            "publish again; run: %s",
-            file->queue, lq_counted(diags->arena, file->count, "message"),
-            restore_command(file, vhost));
+    if (!aside->is_returned && (file->count > 0 || aside->is_inherited)) {
+        lq_error(diags, NULL,
+                 "queue '%s' lacks the messages that %s has set aside; run: %s",
+                 file->queue,
+                 aside->is_inherited ? "an earlier run" : "this run",
+                 restore_command(file, vhost));
     }
 }

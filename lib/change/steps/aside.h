@@ -18,6 +18,8 @@ struct lq_aside {
     struct lq_array positions;  /* uint64_t: of each message in the spill */
     /* Names the file on the broker, for the run after a kill. */
     struct lq_binding mark;
+    bool
+        is_inherited; /* a killed run has left it, and only its path is known */
     bool is_returned; /* all are confirmed, and the file is deleted */
 };
 
@@ -36,9 +38,15 @@ enum lq_status lq_aside_add(struct lq_aside *aside, struct lq_session *session,
 enum lq_status lq_asides_return(struct lq_session *session,
                                 uint64_t *duplicates) LQ_CHECK;
 
-/* Warns of each file that a killed run has named on a temporary queue. */
-void lq_warn_of_asides(const struct lq_live *live, const char *temporary,
+/* Warns of each file in which a killed run has left messages of a queue. */
+void lq_warn_of_asides(const struct lq_live *live, const char *queue,
                        struct lq_diags *diags);
+
+/*
+ * Lists each such file for lq_aside_end(), since the steps delete the temporary
+ * queue that names it.
+ */
+void lq_asides_inherit(struct lq_session *session, const char *queue);
 
 /* Frees the spill. If the file stays, an error says how to restore it. */
 void lq_aside_end(struct lq_aside *aside, const char *vhost,

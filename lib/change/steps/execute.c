@@ -155,8 +155,7 @@ static enum lq_status declare_queues(const struct lq_stage *stage)
 
 static enum lq_status bind_queues(const struct lq_stage *stage)
 {
-    /* a rollback gets here after that refusal; the temporary queue stays bound
-     */
+    /* a rollback goes on after a refused move, but such a queue would drop */
     const enum lq_status status =
         lq_run_at(stage, 0)->is_overflowing ? LQ_REFUSED : send_requests(stage);
 
@@ -559,8 +558,7 @@ static enum lq_status end_hold(struct lq_execution *execution)
     return lq_worse(status, lq_hold_end(hold, session));
 }
 
-/* What a rollback does before it moves or waits for messages, and at its end.
- */
+/* What a rollback does before it first moves or waits, or else at its end. */
 static enum lq_status let_messages_move(struct lq_execution *execution,
                                         enum lq_status status)
 {

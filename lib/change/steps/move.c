@@ -130,6 +130,38 @@ static uint64_t capacity_of(const struct lq_move *move)
                       (move->target->got.largest_message + 1));
 }
 
+/* A paced move leaves room, so only other publishers can fill its target. */
+static void watch_overflow(const struct lq_move *move,
+                           struct lq_queue_stats count)
+{
+    struct lq_queue_limits limits = *move->limits;
+
+    limits.messages = capacity_of(move);
+    if (count.ready >= limits.messages && count.ready > 1) {
+        (void)lq_watch_overflow(move->execution, move->step->to, &limits,
+                                count);
+    }
+}
+
+/* Without consumers, messages by name may yet push out what was moved. */
+static enum lq_status refuse_full(const struct lq_move *move,
+                                  struct lq_queue_stats count)
+{
+    struct lq_session *const session = move->execution->session;
+
+    move->target->is_overflowing = move->is_held && count.consumers == 0;
+    /* `got` includes the message that waits for room */
+    if (move->target->is_overflowing && move->target->got.messages > 1) {
+        (void)lq_queue_copy_save(session, move->step->to);
+    }
+    return lq_session_refuse(
+        session,
+        "queue '%s' is full, and would drop messages: start "
+        "its consumers, stop its publishers, or raise its "
+        "limit",
+        move->step->to);
+}
+
 /* Waits until the move has `room`, but not beyond `latest`. */
 static enum lq_status find_room(struct lq_move *move, uint64_t latest)
 {
@@ -143,11 +175,7 @@ static enum lq_status find_room(struct lq_move *move, uint64_t latest)
         if (status != LQ_OK) {
             return status;
         }
-        /* a paced move leaves room, so only others fill the target */
-        if (stats.ready >= move->limits->messages && stats.ready > 1) {
-            (void)lq_watch_overflow(move->execution, move->step->to,
-                                    move->limits, stats);
-        }
+        watch_overflow(move, stats);
         move->full_since =
             move->full_since > 0 ? move->full_since : lq_now_millis();
         if (stats.ready == 0 ||
@@ -155,13 +183,7 @@ static enum lq_status find_room(struct lq_move *move, uint64_t latest)
             move->room = move->paced;
             move->full_since = 0;
         } else if (lq_now_millis() > move->full_since + ROOM_MILLIS) {
-            move->target->is_overflowing =
-                move->is_held && stats.consumers == 0;
-            return lq_session_refuse(
-                session,
-                "queue '%s' is full, and would drop messages: start its "
-                "consumers, stop its publishers, or raise its limit",
-                move->step->to);
+            return refuse_full(move, stats);
         } else if (lq_session_is_cancelled(session)) {
             return LQ_REFUSED;
         } else {

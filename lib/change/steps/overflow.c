@@ -55,10 +55,10 @@ bool lq_watch_overflow(const struct lq_execution *execution, const char *queue,
                    "queue '%s' %s after its publishers were released: messages "
                    "may have been dropped, dead-lettered or rejected",
                    queue, reached);
-        /* messages by name may have pushed out those that lilyq has moved */
-        if (run->got.messages > 0 && limits->drops_head) {
-            (void)lq_queue_copy_save(execution->session, queue);
-        }
+    }
+    /* messages by name may have pushed out those that lilyq has moved */
+    if (reached && run->got.messages > 0 && limits->drops_head) {
+        (void)lq_queue_copy_save(execution->session, queue);
     }
     /* a guess at the size of messages must not fail a trial */
     return millis > 0 && count.ready > 0 &&

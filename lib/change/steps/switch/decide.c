@@ -492,8 +492,7 @@ static void retry(struct lq_switch_decision *out,
     }
 }
 
-/* Whether a hold goes on, up to `longest`, since a queue lacks its consumers.
- */
+/* Whether a hold goes on for consumers that are away, for up to `longest`. */
 static bool awaits_consumers(const struct lq_switch *present,
                              const struct lq_switch_reading *in,
                              uint64_t longest)
