@@ -23,6 +23,11 @@ AT_LEAST_ONCE = {"dead_letter_exchange": "amq.fanout", "dead_letter_strategy": "
                  "overflow": "reject-publish"}
 
 
+class Stalling(Worker):
+    def handle(self, *_):
+        pass
+
+
 def nothing():
     pass
 
@@ -176,10 +181,6 @@ def says_that_released_publishers_have_filled_the_queue(test):
     def burst():
         send(test, Ledger(), 100)
         time.sleep(1)  # lilyq counts the queue until the command has ended
-
-    class Stalling(Worker):
-        def handle(self, *_):
-            pass
 
     deploy(test, typed("classic", **BOUNDED))
     worker = Stalling(test)
@@ -381,14 +382,27 @@ def ends_the_trial_before_a_released_queue_is_full(test):
     assert "before it would have dropped messages" in said and "was full" not in said, said
 
 
-def advises_no_closing_that_an_alarm_rules_out(test):
-    class Stuck(Worker):
-        def handle(self, *_):
-            pass
+def counts_the_queue_after_an_alarm_although_it_is_interrupted(test):
+    def interrupt(_channel):
+        if worker.times_closed:
+            broker.wait_until(lambda: is_quorum(test), "the queue is replaced")
+            test.lilyq.process.send_signal(signal.SIGINT)
 
+    def burst():
+        live_hold.clear_alarm()
+        send(test, Ledger(), 100)
+
+    deploy(test, typed("classic", **BOUNDED))
+    worker = Stalling(test, interrupt)
+    with listed(test, worker), alarm(), hold(live_hold.raise_alarm, burst) as held:
+        said = switch(test, typed("quorum", **BOUNDED), held, *PATIENT, status=5).stderr
+    assert "queue 'jobs' was full" in said, said
+
+
+def advises_no_closing_that_an_alarm_rules_out(test):
     deploy(test, typed("classic"))
     test.fill([0])
-    with listed(test, Stuck(test)), alarm() as held:
+    with listed(test, Stalling(test)), alarm() as held:
         said = switch(test, typed("quorum"), held, "--drain-timeout", "6s", status=5).stderr
     assert "'--close-busy' cannot help with a hold that raises an alarm" in said, said
 
@@ -418,6 +432,7 @@ ALONE = [
     (leaves_a_file_that_restores_what_a_kill_has_left_aside,),
     (lets_a_client_publish_before_it_consumes_a_bounded_queue,),
     (ends_the_trial_before_a_released_queue_is_full,),
+    (counts_the_queue_after_an_alarm_although_it_is_interrupted,),
     (advises_no_closing_that_an_alarm_rules_out,),
 ]
 

@@ -534,7 +534,7 @@ static void on_trial(struct lq_switch_decision *out,
         enter(out, in, in->stop ? LQ_SWITCH_STOPPED : LQ_SWITCH_REFILLING,
               "each consumed queue has a consumer");
         /* the first action only prepares, so the queues need not be saved */
-        out->acts = !in->stop && in->is_free;
+        out->acts = !in->stop && in->is_free && !in->is_alarm;
     } else if (has_time_left(next, in)) {
         /* closing a client would drop what an alarm has kept waiting */
         out->acts = !in->is_alarm;

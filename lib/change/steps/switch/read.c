@@ -198,6 +198,19 @@ static enum lq_status find_starved(const struct lq_stage *all, uint64_t millis,
     return status;
 }
 
+/* Gives lq_watch_overflow() the depth of a queue that was just read. */
+static void watch_depth(const struct lq_switch_run *run,
+                        const struct lq_step *step,
+                        const struct lq_queue_limits *limits)
+{
+    const struct lq_depth *const depth =
+        &lq_queue_run_of(run->execution, step->name)->depth;
+
+    (void)lq_watch_overflow(
+        run->execution, step->name, limits,
+        (struct lq_queue_stats){true, depth->ready, depth->consumers});
+}
+
 static enum lq_status read_backlog(struct lq_switch_run *run,
                                    struct lq_switch_reading *out)
 {
@@ -230,6 +243,9 @@ static enum lq_status read_backlog(struct lq_switch_run *run,
 
         backlog->could_drop |=
             drops_requeued(all.steps[i].replaced, &queue->depth);
+        if (out->may_burst && queue->depth.consumers > 0) {
+            watch_depth(run, &all.steps[i], &all.steps[i].replaced->former);
+        }
         if (is_draining(queue)) {
             add_to_backlog(run, &all.steps[i], out);
         } else {
@@ -366,10 +382,7 @@ static enum lq_status read_way_back(struct lq_switch_run *run,
         out->backlog.has_ready |= depth->consumers > 0 && depth->ready > 0;
         if (lq_has_trial(step->replaced) &&
             !lq_run_at(&stage, i)->is_replaced) {
-            (void)lq_watch_overflow(
-                run->execution, step->name,
-                &step->replaced->limits[LQ_ORIGINAL],
-                (struct lq_queue_stats){true, depth->ready, depth->consumers});
+            watch_depth(run, step, &step->replaced->limits[LQ_ORIGINAL]);
         }
     }
     return status;
@@ -423,6 +436,9 @@ static void recall(const struct lq_switch_run *run,
     out->may_burst = out->is_bounded && hold->was_alarm &&
                      (hold->state == LQ_HOLD_RELEASING ||
                       out->now < out->released_at + BURST_MILLIS);
+    /* a stop waits for the burst, or nobody would say that it overflowed */
+    out->stop &= !out->may_burst && !(out->is_bounded && out->is_alarm &&
+                                      run->present.state == LQ_SWITCH_ON_TRIAL);
     out->is_back = true;
     for (size_t i = 0; i < run->back.items.count; ++i) {
         out->is_back &=
