@@ -19,13 +19,16 @@
 #define RETURN_MILLIS 60000
 #define ASIDE_KEY "lilyq-aside " /* PATH */
 
-struct lq_aside *lq_aside_open(struct lq_session *session, const char *queue)
+struct lq_aside_queue *lq_aside_open(struct lq_session *session,
+                                     const char *queue)
 {
     struct lq_arena *const arena = session->diags->arena;
-    struct lq_aside *aside =
+    struct lq_aside_queue *aside =
         lq_clone(arena,
-                 &(struct lq_aside){
-                     .file = {arena, queue, session->rescue_directory},
+                 &(struct lq_aside_queue){
+                     .file = {.arena = arena,
+                              .queue = queue,
+                              .directory = session->rescue_directory},
                      .spill = {.diags = session->diags,
                                .directory = session->copy->spill.directory},
                      .positions.item_size = sizeof(uint64_t)},
@@ -61,7 +64,7 @@ static const char *key_of(const struct lq_rescue_file *file)
 }
 
 /* Tells the user and the next run where the messages are. */
-static enum lq_status announce(struct lq_aside *aside,
+static enum lq_status announce(struct lq_aside_queue *aside,
                                struct lq_session *session)
 {
     const struct lq_rescue_file *const file = &aside->file;
@@ -85,7 +88,8 @@ static enum lq_status announce(struct lq_aside *aside,
     return lq_demand_bindings(session, LQ_BIND_QUEUE, &aside->mark, 1);
 }
 
-enum lq_status lq_aside_add(struct lq_aside *aside, struct lq_session *session,
+enum lq_status lq_aside_add(struct lq_aside_queue *aside,
+                            struct lq_session *session,
                             const struct lq_message *delivered,
                             const struct lq_message *published)
 {
@@ -144,7 +148,7 @@ void lq_asides_inherit(struct lq_session *session, const char *queue)
         earlier_files(&session->live, queue, session->diags->arena);
 
     for (size_t i = 0; i < paths.count; ++i) {
-        struct lq_aside *const aside = lq_aside_open(session, queue);
+        struct lq_aside_queue *const aside = lq_aside_open(session, queue);
 
         if (aside) {
             aside->file.path = lq_array_pointer(&paths, i);
@@ -157,7 +161,7 @@ static enum lq_status read_message(void *data, size_t index,
                                    struct lq_arena *scratch,
                                    struct lq_message *out)
 {
-    struct lq_aside *const aside = data;
+    struct lq_aside_queue *const aside = data;
     const uint64_t *const positions = aside->positions.items;
     const enum lq_status status =
         lq_spill_read(&aside->spill, positions[index], out);
@@ -168,7 +172,7 @@ static enum lq_status read_message(void *data, size_t index,
     return lq_arena_status(scratch, status);
 }
 
-static enum lq_status publish(struct lq_aside *aside,
+static enum lq_status publish(struct lq_aside_queue *aside,
                               struct lq_session *session, uint64_t *duplicates)
 {
     static const struct lq_mover_callbacks callbacks = {.prepare =
@@ -206,7 +210,7 @@ enum lq_status lq_asides_return(struct lq_session *session,
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < all->count && status != LQ_LOST; ++i) {
-        struct lq_aside *const aside = lq_array_pointer(all, i);
+        struct lq_aside_queue *const aside = lq_array_pointer(all, i);
 
         if (!aside->is_returned && !aside->is_inherited) {
             status = lq_worse(status, publish(aside, session, duplicates));
@@ -215,7 +219,7 @@ enum lq_status lq_asides_return(struct lq_session *session,
     return status;
 }
 
-void lq_aside_end(struct lq_aside *aside, const char *vhost,
+void lq_aside_end(struct lq_aside_queue *aside, const char *vhost,
                   struct lq_diags *diags)
 {
     const struct lq_rescue_file *const file = &aside->file;

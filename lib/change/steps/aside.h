@@ -12,7 +12,7 @@
 #include "messages/transfer/spill.h"
 
 /* The messages of one queue. The session's `copy` lists it. */
-struct lq_aside {
+struct lq_aside_queue {
     struct lq_rescue_file file; /* as they were delivered; for a kill */
     struct lq_spill spill;      /* as they are to be published */
     struct lq_array positions;  /* uint64_t: of each message in the spill */
@@ -24,13 +24,15 @@ struct lq_aside {
 };
 
 /* Returns NULL if out of memory. The queue's name is borrowed. */
-struct lq_aside *lq_aside_open(struct lq_session *session, const char *queue);
+struct lq_aside_queue *lq_aside_open(struct lq_session *session,
+                                     const char *queue);
 
 /*
  * Adds a message, as it was `delivered` and as it is to be published. Only
  * after LQ_OK may it be acknowledged.
  */
-enum lq_status lq_aside_add(struct lq_aside *aside, struct lq_session *session,
+enum lq_status lq_aside_add(struct lq_aside_queue *aside,
+                            struct lq_session *session,
                             const struct lq_message *delivered,
                             const struct lq_message *published) LQ_CHECK;
 
@@ -49,7 +51,7 @@ void lq_warn_of_asides(const struct lq_live *live, const char *queue,
 void lq_asides_inherit(struct lq_session *session, const char *queue);
 
 /* Frees the spill. If the file stays, an error says how to restore it. */
-void lq_aside_end(struct lq_aside *aside, const char *vhost,
+void lq_aside_end(struct lq_aside_queue *aside, const char *vhost,
                   struct lq_diags *diags);
 
 #endif

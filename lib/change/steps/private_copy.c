@@ -23,7 +23,7 @@ void lq_private_copy_init(struct lq_private_copy *copy, struct lq_arena *arena)
     *copy = (struct lq_private_copy){.spill.diags = &copy->spill_errors};
     lq_diags_init(&copy->spill_errors, arena);
     lq_array_init(&copy->list, sizeof(struct lq_queue_copy *));
-    lq_array_init(&copy->asides, sizeof(struct lq_aside *));
+    lq_array_init(&copy->asides, sizeof(struct lq_aside_queue *));
     lq_map_init(&copy->by_name, arena);
 }
 

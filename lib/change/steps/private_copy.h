@@ -33,7 +33,7 @@ struct lq_private_copy {
     struct lq_spill spill; /* of all queues */
     struct lq_diags spill_errors;
     uint64_t room; /* bytes that the spill may take; 0 once it has failed */
-    struct lq_array asides;           /* struct lq_aside * */
+    struct lq_array asides;           /* struct lq_aside_queue * */
     const struct lq_queue_copy *last; /* whose message the spill got last */
 };
 

@@ -48,7 +48,7 @@ struct lq_queue_run {
     /* Of its last message by name; NULL if that was no dead letter. */
     const char *dead_letter_source;
     struct lq_move *paused; /* the move from it that lq_move_for() has paused */
-    struct lq_aside
+    struct lq_aside_queue
         *aside;          /* takes what a move from it cannot publish; or NULL */
     unsigned late_moves; /* of what arrived after it was unbound */
     /* Of a queue of a handover. */
