@@ -10,9 +10,8 @@
 #include <stdlib.h>
 
 #define LARGEST_MESSAGE_BYTES (16 << 20) /* the default since RabbitMQ 4.0 */
-#define BURST_MILLIS                                                           \
-    2000                 /* for the broker to read what an alarm has blocked   \
-                          */
+/* For the broker to read all that an alarm has blocked. */
+#define BURST_MILLIS 2000
 #define WORK_MILLIS 3000 /* until a consumer with work is asked about again */
 
 /* The temporary queue of a queue that has consumers. */
