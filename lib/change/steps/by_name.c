@@ -34,6 +34,10 @@ void lq_note_by_name(const struct lq_session *session, struct lq_queue_run *run,
     const struct lq_live_queue *const source =
         lq_live_queue(&session->live, name);
 
+    /* the check reads all policies, and most letters have the same source */
+    if (source && source->name == run->dead_letter_source) {
+        return;
+    }
     /* a client that retries a message publishes it with its x-death */
     run->dead_letter_source =
         source && dead_letters_by_name(&session->live, source) ? source->name
