@@ -1,4 +1,7 @@
-/* The states of a switch. The table in decide.c has the rules of each. */
+/*
+ * The states of a switch. The table in decide.c has the rules of each, and the
+ * name that -v prints for it. The timings are at the top of that file.
+ */
 #ifndef LQ_STEPS_SWITCH_STATE_H
 #define LQ_STEPS_SWITCH_STATE_H
 

@@ -2,7 +2,9 @@
  * Finds out whether a queue with consumers gets messages by name. The
  * statistics would need over ten seconds. A consumer of the highest priority,
  * the watcher, gets every message that still reaches the unbound queue, and
- * sees its exchange.
+ * sees its exchange. It requeues what it gets, which marks those messages as
+ * redelivered. The watch lasts only seconds (decide.c), so a publisher that
+ * sends less often escapes it.
  */
 #include "change/steps/switch/run.h"
 
