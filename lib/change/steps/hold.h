@@ -2,7 +2,8 @@
  * Runs the user's command that holds publishers while a queue or exchange is
  * missing. The command holds them from its first line of output until its input
  * ends, so it also releases them if this process is killed. It is never sent a
- * signal, since that could end it before it has released them.
+ * signal, since that could end it before it has released them. For the same
+ * reason it runs in a session of its own, which Ctrl-C does not reach.
  */
 #ifndef LQ_STEPS_HOLD_H
 #define LQ_STEPS_HOLD_H
