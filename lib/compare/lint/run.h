@@ -16,7 +16,12 @@ struct lq_lint_run {
     const struct lq_lint_guard *guards; /* one for each entry; NULL: unknown */
 };
 
-/* What policies of the broker do for an entry. */
+/*
+ * What policies of the broker do for an entry, even if its queues do not exist
+ * yet. At-least-once dead-lettering gives LQ033 instead of LQ002, and a raised
+ * delivery limit ends LQ015 and LQ016. With '--policies', lilyq's own policies
+ * count as in force, except where a policy of the broker outranks them.
+ */
 struct lq_lint_guard {
     const struct lq_live_policy *at_least_once; /* keeps what its buckets cannot
                                                    deliver; NULL: not in all

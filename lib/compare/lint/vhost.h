@@ -1,4 +1,12 @@
-/* Lints all queues of a virtual host, whoever declared them. */
+/*
+ * Lints all queues of a virtual host, whoever declared them. Dead letters are
+ * followed through direct, topic, fanout, default and alternate exchanges, and
+ * through bindings between exchanges. core/routing/purpose.c has the signs of a
+ * delay queue and of a dead-letter queue.
+ *
+ * Definitions do not show what applications declare later. So if they list no
+ * exchanges at all, a missing exchange is only a note.
+ */
 #ifndef LQ_LINT_VHOST_H
 #define LQ_LINT_VHOST_H
 
