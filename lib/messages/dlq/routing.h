@@ -24,6 +24,12 @@ bool lq_routing_reaches_only(const struct lq_queue_graph *graph,
  * may remain unknown, or become so by a conflict. Lily records nothing: its
  * messages in "Q.dlq.v2" are from Q. The origin may then point into `logical`
  * or into `graph`, which may be NULL.
+ *
+ * Of several queues on a recorded route, the origin is the one whose dead
+ * letters take the exchange and key by which the message arrived, or else the
+ * one that the dead-letter queue is named after. Without any header, it is the
+ * only queue whose dead letters arrive that way. Where the headers and the
+ * topology disagree, the recorded times and the route decide, if they can.
  */
 void lq_routing_read(const struct lq_queue_graph *graph,
                      const struct lq_logical *logical,

@@ -330,7 +330,11 @@ static const char *choose_key(struct lq_targets *targets,
     return key;
 }
 
-/* Prefers the original exchange, then the default, then the replay exchange. */
+/*
+ * Prefers the original exchange, then the default, then the replay exchange.
+ * The first two must reach the target alone. Without permission for any of
+ * them, the message goes to the default exchange under the target's name.
+ */
 static enum lq_status find_route(struct lq_targets *targets,
                                  struct lq_target_queue *target,
                                  const struct lq_letter *letter,

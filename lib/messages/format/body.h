@@ -21,7 +21,8 @@ struct lq_body_tally {
 
 /*
  * Decompresses a gzip or deflate body into the arena. In every state but
- * LQ_BODY_INFLATED, `out` is the body as it is in the queue.
+ * LQ_BODY_INFLATED, `out` is the body as it is in the queue. Deflate without a
+ * zlib header is recognised only if the message declares its encoding.
  */
 enum lq_body_state lq_body_read(const struct lq_letter *letter,
                                 struct lq_arena *arena, struct lq_bytes *out);
