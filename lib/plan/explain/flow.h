@@ -22,7 +22,12 @@
  * The flow of a class into its retry n at the time t is then R times F to the
  * power of how many of the n failures before, at t, t - d(n-1), t - d(n-1) -
  * d(n-2), ..., are outside the outage. It leaves the bucket dn later. What
- * would be retry N + 1 is dead-lettered.
+ * would be retry N + 1 is dead-lettered. So in normal time, retry n holds
+ * R F^n dn messages, and dead letters grow by R F^(N+1).
+ *
+ * The result is the mean over the classes. It is exact, except that the tally
+ * of curve.h interpolates between sequences that differ by under 0.4 % of the
+ * elapsed time.
  */
 struct lq_flow_case {
     double rate; /* arrivals per millisecond */
