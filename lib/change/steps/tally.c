@@ -1,4 +1,9 @@
-/* Counts a queue after messages have moved to it, and explains what it lacks.
+/*
+ * Counts a queue after messages have moved to it, and explains what it lacks.
+ *
+ * A new queue is counted twice: after the move, and at the end of the run. A
+ * client may have consumed by then, so a low second count is only a warning,
+ * unless the queue is gone or a policy has given it a lower length limit.
  */
 #include "change/steps/stage.h"
 
