@@ -1,4 +1,12 @@
-/* Compares the dead-letter routes of a queue in two topologies. No I/O. */
+/*
+ * Compares the dead-letter routes of a queue in two topologies. No I/O.
+ *
+ * A route leads through delay queues and the default exchange. An exclusive
+ * queue is no destination, nor is an auto-delete queue with a consumer, nor a
+ * cycle of TTLs, which the broker ends by dropping the message. If the route
+ * copies a message, one safe copy is enough. But a retry must reach its own
+ * queue or a substitute: a copy in an audit queue is not processed again.
+ */
 #ifndef LQ_LOSS_ROUTE_H
 #define LQ_LOSS_ROUTE_H
 

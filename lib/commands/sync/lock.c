@@ -1,4 +1,10 @@
-/* How a run waits for other runs. */
+/*
+ * How a run waits for other runs. The lock of a whole deployment keeps replicas
+ * apart. It is lilyq.lock.lilyq.sync.NAME, where NAME is the owner, or else the
+ * first queue of the file. A dry run holds it only while it works out its
+ * steps. A run goes on without it once the time of '--wait' is over, if the
+ * user may not declare it, or if the broker's limits leave no room for it.
+ */
 #include "commands/sync/run.h"
 
 #include "broker/busy_lock.h"
