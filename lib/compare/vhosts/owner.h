@@ -1,4 +1,19 @@
-/* Checks the list of a deployment's owner, and keeps it current on the broker.
+/*
+ * Checks the list of a deployment's owner, and keeps it current on the broker.
+ *
+ * When the list changes:
+ *
+ *  - Sync, migrate and apply list an object before they create it, and adopt
+ *    the objects that exist. Prune adopts nothing.
+ *  - An object leaves the list once it is gone, forgotten or external, or if it
+ *    has left the files and another owner lists it. While a node of the cluster
+ *    is down, no queue or binding counts as gone.
+ *  - The list is written after the user has agreed to the run. A dry run never
+ *    writes it, but is refused if the list has to change and the user may not
+ *    write it.
+ *  - A run with saved steps refuses to adopt an object that they do not name.
+ *  - A run without '--whole-file' leaves the listed records and the scope alone
+ *    in a vhost where the whole file has a topology.
  */
 #ifndef LQ_VHOSTS_OWNER_H
 #define LQ_VHOSTS_OWNER_H

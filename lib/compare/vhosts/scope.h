@@ -6,6 +6,23 @@
  * Each list names the vhosts that were deployed together. The scope begins with
  * the vhosts in which the files have a topology. A further vhost joins it if a
  * list of the scope names that vhost, and its own list names one of the scope.
+ * Any other list of the owner is another environment's. The run respects it
+ * like another owner's list, even with '--force-owner'.
+ *
+ * Two environments of one owner may share a vhost. If each URL names the
+ * environment's own vhost, the environment that deploys first keeps the list of
+ * the shared vhost, and the second gets a warning. With the same URL, the
+ * second file adds one vhost and drops another, and is refused.
+ *
+ * Records belong to no single vhost, so they are listed in each of the first 16
+ * vhosts that have a topology. If only one has, a second vhost that the files
+ * declare gets a copy. A sync recovers the records from that copy after the
+ * first vhost was deleted.
+ *
+ * Files without any topology deploy to the vhost of the URL if they declare it,
+ * and their other vhosts get a copy of the records. Otherwise they deploy to
+ * the vhosts that they declare. They delete no objects if it is unclear which
+ * environment they mean.
  */
 #ifndef LQ_VHOSTS_SCOPE_H
 #define LQ_VHOSTS_SCOPE_H

@@ -1,4 +1,7 @@
-/* The names that the files retire or forget: see lilyq-owner(7). */
+/*
+ * The names that the files retire or forget: see lilyq-removal(7) and
+ * lilyq-owner(7).
+ */
 #ifndef LQ_MODEL_REMOVAL_H
 #define LQ_MODEL_REMOVAL_H
 

@@ -2,8 +2,8 @@
  * The list of what an owner has deployed, as a virtual host holds it.
  *
  * A list is a set of lines, one for each object, such as "queue orders". Lines
- * are compared as texts, so their spelling is part of the format: see
- * lilyq-owner(7). state/list_parts.h reads and writes them.
+ * are compared as texts, so their spelling is part of the stored format, which
+ * state/list_parts.h describes. lilyq-owner(7) has the rules for users.
  */
 #ifndef LQ_LIVE_OWNERS_H
 #define LQ_LIVE_OWNERS_H
