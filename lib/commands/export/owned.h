@@ -2,6 +2,17 @@
  * What 'export --owner' leaves out. The next sync adopts all that the file has,
  * and deletes what the owner lists and the file lacks. So an object that the
  * owner lists stays in the file, unless it is there only for a retired queue.
+ *
+ * These are left out:
+ *
+ *  - what only other owners list, but for policies that are in force;
+ *  - retired queues, with their bindings;
+ *  - the owner's policies and dead-letter exchanges that serve only retired
+ *    queues, but not the exchange of a delay queue;
+ *  - unlisted auto-delete queues, and unlisted auto-delete exchanges whose
+ *    bindings are all left out;
+ *  - unlisted bindings to any of the above;
+ *  - the unlisted permissions and limits of a user that is left out.
  */
 #ifndef LQ_EXPORT_OWNED_H
 #define LQ_EXPORT_OWNED_H
