@@ -188,9 +188,9 @@ program_codes() {
         tr -d '{"' | sort -u
 }
 isnt "$(program_codes)" '' 'findings have codes'
-is "$(section lilyq-diff.1 COMPARING | sed -n 's/^\.It Li //p' | tr -d ' ' |
+is "$(section lilyq-diff.7 CODES | sed -n 's/^\.It Li //p' | tr -d ' ' |
     tr , '\n' | grep -E '^[a-z].*-' | sort)" "$(program_codes)" \
-    'lilyq-diff(1) has each of them once'
+    'lilyq-diff(7) has each of them once'
 
 # The keys of a page, each as "NAME: what it accepts; its default".
 manual_keys() {

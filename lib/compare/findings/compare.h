@@ -133,6 +133,12 @@ enum lq_status lq_diff_unexpected(const struct lq_topology *plan,
  * - alternate-exchange of an exchange: messages without a queue are then no
  *   longer returned to their publisher.
  *
+ * If an argument and a policy both give a setting, the broker takes the policy
+ * for a stream and for a quorum queue's overflow, where drop-head also turns
+ * at-least-once dead-lettering off. Of length limits, message-ttl, expires,
+ * delivery-limit and consumer-timeout it takes the smallest value, that of an
+ * operator policy included. For everything else it takes the argument.
+ *
  * An object is expected to have what the files' policies and operator policies
  * give it. One of those policies that another outranks there has a finding too.
  * What a policy or operator policy that the files forget adds or lowers is a
@@ -172,7 +178,8 @@ const char *lq_shadow_advice(const struct lq_finding *finding);
  * Adds what keeps the policies of a plan from being in force as they should:
  *
  * - one is missing, or has another pattern, apply-to, priority or definition:
- *   a finding for each field and key that differs;
+ *   a finding for each field and key that differs, where two patterns are
+ *   equal if they match the same planned queues;
  * - one is in force for a queue that the plan does not know, which would lose
  *   it: that policy may be another topology's, and is not compared;
  * - another policy is, or may be, in force for its queues instead;
