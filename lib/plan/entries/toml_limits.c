@@ -55,6 +55,7 @@ static const char *skip_token(const char *at, const char *end)
     return *at == '"' || *at == '\'' ? skip_string(at, end) : at + 1;
 }
 
+/* An estimate: each of "=,[{" counts as a value, and each "[[" as a dot. */
 static void count_token(char first, char previous, unsigned counts[COUNTS])
 {
     const bool opens = first == '[' || first == '{';
