@@ -50,16 +50,27 @@ void lq_deletions_add(struct lq_buffer *lines, const struct lq_step *step,
 }
 
 void lq_deletions_add_stopped(struct lq_buffer *lines,
-                              const struct lq_steps *steps, size_t done,
+                              const struct lq_execution *execution,
                               const struct lq_live *now)
 {
+    const struct lq_steps *const steps = execution->steps;
+    const size_t done = execution->done;
+
     for (size_t i = 0; i < steps->items.count; ++i) {
         const struct lq_step *const step = lq_step_at(steps, i);
 
         if (i > done && (step->record || step->kind != step[-1].kind)) {
             break;
         }
-        if (i < done || !now || !lq_live_exchange(now, step->name)) {
+        if (i >= done && step->kind == LQ_STEP_DELETE_QUEUE) {
+            /* the step may have ended in its wait, or at a check */
+            const enum lq_deleted deleted =
+                lq_execution_deleted(execution, step->name);
+
+            if (deleted != LQ_NOT_DELETED) {
+                lq_deletions_add(lines, step, deleted == LQ_DELETED);
+            }
+        } else if (i < done || !now || !lq_live_exchange(now, step->name)) {
             lq_deletions_add(lines, step, i < done || now);
         }
     }

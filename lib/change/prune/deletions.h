@@ -2,6 +2,7 @@
 #ifndef LQ_PRUNE_DELETIONS_H
 #define LQ_PRUNE_DELETIONS_H
 
+#include "change/steps/execute.h"
 #include "change/steps/plan.h"
 
 /*
@@ -19,12 +20,13 @@ void lq_deletions_add(struct lq_buffer *lines, const struct lq_step *step,
                       bool is_certain);
 
 /*
- * The same for `steps` that failed after the first `done`. Neighbours of one
+ * The same for the steps of an execution that has failed. Neighbours of one
  * kind run together, so each of them may have succeeded beside the failure.
- * If they delete exchanges, a reading `now` tells which have; else it is NULL.
+ * The execution tells which queues are deleted. If the neighbours delete
+ * exchanges, a reading `now` tells which have; else `now` is NULL.
  */
 void lq_deletions_add_stopped(struct lq_buffer *lines,
-                              const struct lq_steps *steps, size_t done,
+                              const struct lq_execution *execution,
                               const struct lq_live *now);
 
 #endif

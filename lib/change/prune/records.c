@@ -72,5 +72,8 @@ enum lq_status lq_prune_records_take(struct lq_session *session,
         done += status == LQ_OK;
     }
     plan->report.done += done;
-    return lq_prune_finish(session, steps, done, status, plan);
+    return lq_prune_finish(&(struct lq_execution){.session = session,
+                                                  .steps = steps,
+                                                  .done = done},
+                           status, plan);
 }

@@ -362,18 +362,20 @@ static const struct lq_live *read_exchanges(struct lq_session *session,
 }
 
 /* A broker also confirms an unbind that removes nothing. */
-enum lq_status lq_prune_finish(struct lq_session *session,
-                               const struct lq_steps *steps, size_t done,
+enum lq_status lq_prune_finish(const struct lq_execution *execution,
                                enum lq_status status,
                                struct lq_change_plan *plan)
 {
+    struct lq_session *const session = execution->session;
+    const struct lq_steps *const steps = execution->steps;
     struct lq_poll poll = lq_poll_of(session, LQ_NEVER, FIRST_PAUSE_MILLIS / 2);
     struct lq_buffer deleted = {.arena = session->diags->arena};
     size_t left = 0;
 
     if (status != LQ_OK) {
-        lq_deletions_add_stopped(&plan->deleted, steps, done,
-                                 read_exchanges(session, steps, done, status));
+        lq_deletions_add_stopped(
+            &plan->deleted, execution,
+            read_exchanges(session, steps, execution->done, status));
         return status;
     }
     session->figures = false;

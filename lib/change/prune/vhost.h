@@ -3,6 +3,7 @@
 #define LQ_PRUNE_VHOST_H
 
 #include "change/prune/plan.h"
+#include "change/steps/execute.h"
 #include "change/steps/plan.h"
 #include "messages/transfer/session.h"
 
@@ -32,13 +33,12 @@ enum lq_status lq_prune_lock(struct lq_session *session,
                              const char *holder) LQ_CHECK;
 
 /*
- * Adds to `plan->deleted` what steps have deleted that ended with `status`,
- * after `done` of them. After LQ_OK it reads the session's vhost again or, if
- * the session is not connected, the broker's records. What remains is an error
- * once lag no longer explains it, and is taken off the steps that are done.
+ * Adds to `plan->deleted` what an execution has deleted that ended with
+ * `status`. After LQ_OK it reads the session's vhost again or, if the session
+ * is not connected, the broker's records. What remains is an error once lag no
+ * longer explains it, and is taken off the steps that are done.
  */
-enum lq_status lq_prune_finish(struct lq_session *session,
-                               const struct lq_steps *steps, size_t done,
+enum lq_status lq_prune_finish(const struct lq_execution *execution,
                                enum lq_status status,
                                struct lq_change_plan *plan) LQ_CHECK;
 

@@ -37,6 +37,9 @@ void lq_note_deletions(struct lq_execution *execution,
         struct lq_queue_run *const run =
             lq_queue_run_of(execution, at->depth->queue);
 
+        run->deleted = at->deleted      ? LQ_DELETED
+                       : at->is_missing ? LQ_MAYBE_DELETED
+                                        : LQ_NOT_DELETED;
         run->is_replaced = at->replaced_at > 0;
         if (run->is_replaced && lq_queue_is_quorum(at->replacement)) {
             run->saved_at = at->replaced_at + LQ_QUORUM_SAVE_MILLIS;
@@ -45,6 +48,14 @@ void lq_note_deletions(struct lq_execution *execution,
             execution->unverified = at->replacement;
         }
     }
+}
+
+enum lq_deleted lq_execution_deleted(const struct lq_execution *execution,
+                                     const char *queue)
+{
+    const struct lq_queue_run *const run = lq_queue_run_of(execution, queue);
+
+    return run ? run->deleted : LQ_NOT_DELETED;
 }
 
 /* Each goes before its queue, by which alone a later run would find it. */

@@ -14,6 +14,13 @@
 /* The longest wait for the node of the API to learn of a step. */
 #define LQ_STEP_LAG_MILLIS 5000
 
+/* What is known of the deletion of a queue. */
+enum lq_deleted {
+    LQ_NOT_DELETED,   /* no request was sent, or the broker refused it */
+    LQ_MAYBE_DELETED, /* the request got no answer */
+    LQ_DELETED
+};
+
 struct lq_flows;
 struct lq_policy_job;
 
@@ -64,5 +71,9 @@ struct lq_execution {
 /* LQ_OK once all steps are done without a loss, or a status of
  * transfer/session.h. */
 enum lq_status lq_execute(struct lq_execution *execution) LQ_CHECK;
+
+/* After lq_execute(): whether it has deleted a queue that a step names. */
+enum lq_deleted lq_execution_deleted(const struct lq_execution *execution,
+                                     const char *queue);
 
 #endif

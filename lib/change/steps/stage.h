@@ -29,7 +29,8 @@ struct lq_queue_run {
     /* lq_now_millis() from which it may get messages: see lq_leader_settle() */
     uint64_t saved_at;
     bool bind_failed;
-    bool is_replaced;   /* deleted, and declared again */
+    bool is_replaced; /* deleted, and declared again */
+    enum lq_deleted deleted;
     uint64_t consumers; /* that it had when their connections were closed */
     struct lq_inspection backlog; /* that it had when its first move began */
     struct lq_inspection got;     /* all that was published to it */

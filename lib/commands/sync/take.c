@@ -307,8 +307,7 @@ static enum lq_status try_deletions(struct lq_steps_run *run,
         part->steps.items.count = execution->done;
         status = LQ_OK;
     }
-    status = lq_prune_finish(session, &part->steps, execution->done, status,
-                             &run->plan);
+    status = lq_prune_finish(execution, status, &run->plan);
     /* a retired queue has been filling until now */
     return status == LQ_OK &&
                    (part->about.retire || part->retained.items.count > 0 ||
