@@ -120,6 +120,8 @@ def counts_the_backlog_of_the_queue_that_gets_the_retries(test, way):
     test.fill(range(3), "other")
     assert_advice(writes_nothing(test, after, *SYNC, *AGAINST), 3, "next")
     writes_nothing(test, after, *SYNC, *AGAINST, "--expect", "2")
+    refused = run(test, after, "sync", "-n", *AGAINST, "--expect", "4", status=4)
+    assert "agrees" not in refused.stdout + refused.stderr, refused
     run(test, after, *SYNC, *AGAINST, "--expect", "3")
 
 

@@ -102,10 +102,10 @@ static const char *loss_text(const struct lq_vhost_change *change,
         by_expiration ? ", if they have their own expiration" : "");
 }
 
-/* Sums up the warning of a queue's loss that '--expect' agrees to. */
-static void brief_agreed(const struct lq_vhost_change *change,
-                         const struct lq_message_loss *loss,
-                         struct lq_diags *diags)
+/* Sums up the warning of a queue's loss that counts towards '--expect'. */
+static void brief_loss(const struct lq_vhost_change *change,
+                       const struct lq_message_loss *loss,
+                       struct lq_diags *diags)
 {
     struct lq_arena *const arena = diags->arena;
     const char *const key = loss->cause.key;
@@ -115,18 +115,16 @@ static void brief_agreed(const struct lq_vhost_change *change,
     }
     const struct lq_count size = lq_loss_size(change, loss);
     lq_warning_brief(
-        diags,
-        (struct lq_review_brief){
-            LQ_HARM_LOSS,
-            lq_format(arena,
-                      "as '--expect' agrees, the change of %s drops up to ",
-                      key ? key : "routes"),
-            "",
-            .object =
-                lq_format(arena, "%s of '%s'",
-                          size.known ? lq_counted(arena, size.value, "message")
-                                     : "all messages",
-                          loss->queue)});
+        diags, (struct lq_review_brief){
+                   LQ_HARM_LOSS,
+                   lq_format(arena, "the change of %s drops up to ",
+                             key ? key : "routes"),
+                   "",
+                   .object = lq_format(
+                       arena, "%s of '%s'",
+                       size.known ? lq_counted(arena, size.value, "message")
+                                  : "all messages",
+                       loss->queue)});
 }
 
 /* Advice to append if reading a queue may show that nothing is lost; or "". */
@@ -178,8 +176,9 @@ void lq_loss_report(const struct lq_vhost_change *change,
         text = lq_joined(diags->arena, text, ": ", loss->text);
     }
     if (is_agreed) {
-        lq_warning(diags, place, "%s; '--expect' agrees to that", text);
-        brief_agreed(change, loss, diags);
+        /* only the sum of all losses shows whether '--expect' agrees */
+        lq_warning(diags, place, "%s; that counts towards '--expect'", text);
+        brief_loss(change, loss, diags);
     } else {
         lq_error(diags, place, "%s; %s%s", text,
                  loss->cause.tie
