@@ -368,17 +368,39 @@ static const struct option_row *row_of(const struct grammar *grammar,
     return NULL;
 }
 
-/* The first command that has a long option of that name; of a group if any. */
-static const struct command *owner_of(const char *name,
-                                      const struct command *group)
+/*
+ * Lists the commands that have a long option of that name, of a group if any,
+ * with NULL at the end. Returns how many.
+ */
+static size_t find_owners(const char *name, const struct command *group,
+                          const char *out[COMMAND_COUNT + 1])
 {
+    size_t count = 0;
+
     for (size_t c = 0; c < COMMAND_COUNT; ++c) {
         if ((!group || command_verb(commands[c], group)) &&
             option_find(commands[c], name)) {
-            return commands[c];
+            out[count++] = commands[c]->name;
         }
     }
-    return NULL;
+    out[count] = NULL;
+    return count;
+}
+
+/* The most commands that a message lists in full. */
+#define OWNERS_SHOWN 8
+
+/* "'plan' or 'diff'", for a list of find_owners(), which it overwrites. */
+static const char *owners_text(struct lq_arena *arena, const char **owners,
+                               size_t count)
+{
+    for (size_t i = 0; i < count; ++i) {
+        owners[i] = lq_format(arena, "'%s'", owners[i]);
+    }
+    return count > OWNERS_SHOWN
+               ? lq_format(arena, "%s, %s and %zu other commands", owners[0],
+                           owners[1], count - 2)
+               : words_or(arena, owners);
 }
 
 /* "'--a' or '--b'" if `name` abbreviates several options, else NULL. */
@@ -426,8 +448,9 @@ static enum exit_code refuse_unknown(const struct invocation *invocation,
     const bool is_early = !command || command->operands == OPERAND_VERB;
     const char *const name = strlen(given) > 2 ? given + 2 : "";
     const char *const advice = find_advice(command, given);
-    const struct command *const owner =
-        owner_of(name, is_early ? command : NULL);
+    const char *owners[COMMAND_COUNT + 1];
+    const size_t owner_count =
+        find_owners(name, is_early ? command : NULL, owners);
     const char *const near = lq_suggest(name, grammar->names, grammar->count);
     const char *const candidates =
         find_ambiguity(grammar, name, invocation->arena);
@@ -436,15 +459,15 @@ static enum exit_code refuse_unknown(const struct invocation *invocation,
         return command_refuse(invocation, "'%s' has no option '%s': %s",
                               command->name, given, advice);
     }
-    if (owner && !is_early) {
-        return command_refuse(invocation,
-                              "'%s' is an option of '%s', not of '%s'", given,
-                              owner->name, command->name);
+    if (owner_count > 0 && !is_early) {
+        return command_refuse(
+            invocation, "'%s' is an option of %s, not of '%s'", given,
+            owners_text(invocation->arena, owners, owner_count), command->name);
     }
-    if (owner) {
+    if (owner_count > 0) {
         return command_refuse(
             invocation, "'%s' comes after the command, as in 'lilyq %s %s'",
-            given, owner->name, given);
+            given, owners[0], given);
     }
     if (candidates) {
         return command_refuse(invocation,
