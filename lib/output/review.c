@@ -523,7 +523,7 @@ const char *lq_manual_text(const struct lq_steps *steps)
             return ANY_REPLACEMENT "lilyq-live(7).\n";
         }
         if (lq_step_at(steps, i)->replaced) {
-            text = ANY_REPLACEMENT "lilyq-migrate(1).\n";
+            text = ANY_REPLACEMENT "lilyq-replace(7).\n";
         }
     }
     return text;

@@ -79,7 +79,7 @@ def assert_amid_drains(test, way):
 
 def warns_of_changes(result):
     """Whether a run has spoken of order or duplicates, apart from its list of changes."""
-    said = result.stderr.rpartition("see lilyq-migrate(1).")[2]
+    said = result.stderr.rpartition("see lilyq-replace(7).")[2]
     return bool(re.search(r"another\s+order|duplicate|twice", said))
 
 
@@ -317,6 +317,21 @@ def keeps_a_queue_that_gets_a_message_during_the_deletion_before(test, command, 
     assert result.status == 5, result
     assert f"queue '{name}' was not deleted: it holds 1 message" in result.stderr, result
     assert test.take(name) == [7]
+    gone = [each for each in NAMES if each not in queues]
+    assert re.findall(r"deleted queue '(.*)'", result.stderr) == gone, result
+    assert "may have" not in result.stderr, result
+
+
+def doubts_only_the_deletion_that_gets_no_answer(test):
+    def cut():
+        raise gates.Cut
+
+    test.lilyq.require("apply", save(test, "old.json", definitions(NAMES, "quorum")))
+    save(test, "new.json", definitions([FIRST], "quorum"))
+    result = gates.run(test, [(gates.deletion(THIRD), cut)],
+                       "prune", "--yes", "--against", "old.json", "new.json")
+    assert re.findall(r"(may have )?deleted queue '(.*)'", result.stderr) == [
+        ("", SECOND), ("may have ", THIRD)], result
 
 
 def names_the_one_of_three_queues_that_is_locked(test, when):
@@ -381,6 +396,7 @@ CASES = [
     (keeps_a_queue_that_gets_a_message_during_the_deletion_before, "prune", THIRD),
     (keeps_a_queue_that_gets_a_message_during_the_deletion_before, "prune", LAST),
     (keeps_a_queue_that_gets_a_message_during_the_deletion_before, "sync", LAST),
+    (doubts_only_the_deletion_that_gets_no_answer,),
     (names_the_one_of_three_queues_that_is_locked, "early"),
     (names_the_one_of_three_queues_that_is_locked, "late"),
     *groups_live.CASES,

@@ -106,7 +106,7 @@ def has_its_warnings_in_every_view(test):
         assert re.search(cause, text.partition("What to know")[2]), (cause, text)
     assert all(" ".join(note.split()) in markdown for note in views.notes(text)), (text, markdown)
     assert {"messages-doubled", "transfer-exchange"} <= {risk["code"] for risk in saved["risks"]}
-    assert text.count("lilyq-migrate(1)") == markdown.count("lilyq-migrate(1)") == 1, text
+    assert text.count("lilyq-replace(7)") == markdown.count("lilyq-replace(7)") == 1, text
 
 
 def says_each_risk_once_for_many_queues(test):

@@ -268,7 +268,7 @@ static const struct finding_row rows[] = {
         {"queue-leaderless", CONFLICT,
          "a quorum queue without a leader accepts and delivers nothing: start "
          "the nodes that 'rabbitmq-queues quorum_status' lists; if all are "
-         "running, see lilyq-diff(1)"},
+         "running, see lilyq-diff(7)"},
     [LQ_BUCKET_CONSUMED] = {"bucket-consumed", NOTE,
                             "a message consumed from a retry bucket is not "
                             "retried: stop the bucket's consumers"},

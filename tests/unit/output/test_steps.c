@@ -39,7 +39,7 @@ static void derive(struct fixture *fixture, const struct lq_entry *entries,
 
 #define POINTER                                                                \
     "\nFor duplicates, order and other limits of any replacement, see "        \
-    "lilyq-migrate(1).\n"
+    "lilyq-replace(7).\n"
 
 enum form { TEXT, WHOLE, SUMMARY, JSON };
 

@@ -131,7 +131,7 @@ static struct row rows[] = {
              "\n"
              "This moves 3 messages, and takes about 5 s.\n"
              "For duplicates, order and other limits of any replacement, see "
-             "lilyq-migrate(1).\n"},
+             "lilyq-replace(7).\n"},
     {"a missing main queue is no new entry", .before = "a", .after = "a",
      .since = "deleted a",
      .changes = "+ declare queue 'a'\n"
