@@ -11,8 +11,8 @@ static const struct option_row format_option =
 static const struct option_row vhost_option = OPTION_VHOST_OF("the queues");
 
 static const struct option_row *const options[] = {
-    &format_option, &option_input, &option_env,
-    &option_only,   &vhost_option, NULL};
+    &format_option,     &option_input, &option_env,
+    &option_only_entry, &vhost_option, NULL};
 
 static enum exit_code run_command(struct invocation *invocation)
 {

@@ -6,7 +6,6 @@
 #include "owner.h"
 #include "policy.h"
 #include "remedy.h"
-#include "steps.h"
 #include "watch.h"
 
 #include "core/base/buffer.h"
@@ -623,6 +622,10 @@ const struct command cmd_apply = {
                 "--password-file secret\n",
     .common = {"dry-run", "url", "password-file", "env", "policies"},
     .operands = OPERAND_PLAN,
+    .traits = {.use = USE_DECLARE,
+               .deploys = true,
+               .only_adds = true,
+               .checks_names = true},
     .options = {options, owner_deploy_options, from_vhost_options,
                 policy_name_options, policy_dlq_options, connection_options,
                 apply_options},

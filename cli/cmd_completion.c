@@ -92,6 +92,7 @@ const struct command cmd_completion = {
                 "  zsh   source <(lilyq completion zsh)\n"
                 "  fish  lilyq completion fish | source\n",
     .operands = OPERAND_SHELL,
+    .traits = {.is_minor = true},
     .options = {own_options},
     .run = run_command,
 };

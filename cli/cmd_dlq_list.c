@@ -39,7 +39,7 @@ static const struct option_row all_option = {
 
 static const struct option_row *const options[] = {
     &all_option,  &format_option,     &option_input,
-    &option_env,  &option_only,       &fail_above_option,
+    &option_env,  &option_only_entry, &fail_above_option,
     &scan_option, &fail_older_option, &option_spend_delivery,
     NULL};
 
@@ -135,7 +135,7 @@ static enum exit_code read_input(struct invocation *invocation)
         (input_is_given(invocation) || !connection_is_named(invocation))) {
         return input_plan(invocation);
     }
-    return option_absent(invocation, &option_only,
+    return option_absent(invocation, &option_only_entry,
                          "needs an entry file, without '--all-queues'")
                ? input_all_queues(invocation)
                : EXIT_INVALID;
@@ -234,6 +234,7 @@ const struct command cmd_dlq_list = {
     .common = {"output", "fail-above", "all-queues", "management-url"},
     .heading = "Commands",
     .operands = OPERAND_FILES,
+    .traits = {.use = USE_READ, .only_reads = true},
     .options = {options, connection_options},
     .run = run_command,
 };

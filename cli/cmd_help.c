@@ -13,7 +13,7 @@
 #define TERM_WIDTH 28
 
 static const struct option_row *const input_rows[] = {
-    &option_input, &option_env, &option_only, NULL};
+    &option_input, &option_env, &option_only, &option_only_entry, NULL};
 static const struct option_row *const policy_switches[] = {
     &option_policies, &option_no_policies, NULL};
 
@@ -147,8 +147,7 @@ static void print_commands(struct output *output, const struct command *group,
             output_format(output, "%s%s:\n", gap, commands[i]->heading);
         }
         /* without gaps, the list must fit a screen */
-        if (verb && (*gap || (commands[i] != &cmd_help &&
-                              commands[i] != &cmd_completion))) {
+        if (verb && (*gap || !commands[i]->traits.is_minor)) {
             output_format(output, "  %-13s%s\n", verb, commands[i]->summary);
         }
     }
@@ -278,5 +277,6 @@ const struct command cmd_help = {
              "else the list of commands.",
     .examples = "  lilyq help dlq replay\n",
     .operands = OPERAND_COMMAND,
+    .traits = {.is_minor = true},
     .run = run_command,
 };

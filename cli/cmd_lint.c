@@ -17,6 +17,7 @@ static const char *const formats[] = {
 
 static const struct option_row format_option =
     OPTION_FORM("findings", formats, "text");
+/* Warnings pass by default: every classic entry with retries has one. */
 static const struct option_row fail_on_option = {
     .name = "fail-on",
     .kind = OPTION_CHOICE,
@@ -64,6 +65,10 @@ static bool has_only_broker(const struct invocation *invocation)
            (api.text || option_text(invocation, &option_management_url));
 }
 
+/*
+ * A URL in the environment is not enough to check files against a broker, so
+ * that checking a change does not depend on one.
+ */
 static bool asks_broker(const struct invocation *invocation)
 {
     return has_only_broker(invocation) ||
@@ -243,6 +248,7 @@ const struct command cmd_lint = {
                 "  lilyq lint definitions.json\n",
     .common = {"output", "fail-on", "all-queues", "management-url"},
     .operands = OPERAND_FILES,
+    .traits = {.checks_files = true, .lints = true},
     .options = {options, from_vhost_options, policy_name_options,
                 broker_version_options, policy_dlq_options, connection_options},
     .run = run_command,

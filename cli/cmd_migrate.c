@@ -181,6 +181,7 @@ const struct command cmd_migrate = {
                 "  lilyq migrate definitions.json\n",
     .common = {"dry-run", "only", "url", "management-url"},
     .operands = OPERAND_FILES,
+    .traits = {.checks_names = true},
     .options = {steps_options, options, owner_deploy_options,
                 from_vhost_options, policy_name_options, policy_dlq_options,
                 connection_options},

@@ -211,6 +211,7 @@ const struct command cmd_plan = {
     .common = {"output", "fail-on", "only"},
     .heading = "Plan, deploy and check",
     .operands = OPERAND_FILES,
+    .traits = {.checks_names = true, .checks_files = true},
     .options = {options, from_vhost_options, policy_name_options,
                 broker_version_options, policy_dlq_options},
     .run = run_command,

@@ -223,6 +223,7 @@ const struct command cmd_prune = {
     .examples = "  lilyq prune --dry-run\n",
     .common = {"dry-run", "owner", "against", "expect", "management-url"},
     .operands = OPERAND_FILES,
+    .traits = {.finds_leftovers = true},
     .options = {steps_options, options, owner_deploy_options,
                 from_vhost_options, connection_options},
     .run = run_command,

@@ -201,6 +201,11 @@ const struct command cmd_sync = {
                 "  lilyq sync --steps steps.json\n",
     .common = {"dry-run", "yes", "live", "owner", "management-url"},
     .operands = OPERAND_FILES,
+    /* it may write over HTTP alone, or have nothing to write */
+    .traits = {.use = USE_POLICIES,
+               .deploys = true,
+               .finds_leftovers = true,
+               .checks_names = true},
     .options = {steps_options, options, owner_deploy_options,
                 from_vhost_options, policy_name_options, policy_dlq_options,
                 connection_options},

@@ -144,3 +144,9 @@ const char *info_text(const struct invocation *invocation, enum lilyq_info info)
     (void)lilyq_get_info_text(invocation->run, info, &text);
     return text;
 }
+
+bool command_compares_files(const struct invocation *invocation)
+{
+    return invocation->command->traits.compares_files &&
+           option_named(invocation, "against");
+}

@@ -4,6 +4,7 @@
 #include "core/base/arena.h"
 #include "option.h"
 #include "report.h"
+#include "target.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -72,6 +73,31 @@ struct option_group {
     const char *options[GROUP_OPTIONS]; /* their names, in the order shown */
 };
 
+/*
+ * What the shared files of cli/ need to know about a command. Zero is the safe
+ * choice: the command counts as writing, and needs a broker and one owner.
+ */
+struct command_traits {
+    enum target_use use; /* of its broker */
+    /* It writes nothing, unless it has been given '--allow-writes'. */
+    bool only_reads;
+    /*
+     * It declares the plan, so it first shows lint's errors. Its dry run is the
+     * review of a write, and must find the broker that the write would find.
+     */
+    bool deploys;
+    bool only_adds; /* it deploys, but deletes and retires no queue */
+    /* It finds objects that the files lack, so skipped files matter to it. */
+    bool finds_leftovers;
+    bool checks_names; /* it warns of names that look like mistakes */
+    /* It checks files without a broker: of any vhosts, and of several owners.
+     */
+    bool checks_files;
+    bool compares_files; /* with '--against', it uses no broker and no owner */
+    bool lints;    /* its findings replace the warnings about definitions */
+    bool is_minor; /* the short list of commands leaves it out */
+};
+
 struct command {
     const char *name;     /* "plan", or in a group: "dlq list" */
     const char *synopsis; /* what follows the options, or "" */
@@ -81,6 +107,7 @@ struct command {
     const char *common[COMMAND_COMMON]; /* names of the options that -h shows */
     const char *heading; /* starts a part of the list of commands, or NULL */
     enum operand_kind operands;
+    struct command_traits traits;
     /* In the order of --help; the common ones of all commands follow. */
     const struct option_row *const *options[COMMAND_TABLES];
     const struct option_group *groups; /* come first in --help; or NULL */
@@ -116,6 +143,9 @@ const struct command *command_find(const struct invocation *invocation,
  * the commands.
  */
 enum exit_code command_missing(const struct invocation *invocation);
+
+/* Whether this run compares two files, and so uses no broker. */
+bool command_compares_files(const struct invocation *invocation);
 
 /*
  * Runs a whole command line, as the program does; `for_agent`: as a call of the

@@ -28,6 +28,11 @@ static const struct option_row url_option = {
     .metavar = "URL",
     .help = "the broker, as amqp[s]://user@host:port/vhost; repeat it for "
             "other nodes to try"};
+const struct option_row option_create_vhost = {
+    .name = "create-vhost",
+    .sets = LILYQ_OPTION_CREATE_VHOST,
+    .help = "create the vhost if it is missing, and give the user all "
+            "permissions in it"};
 const struct option_row option_vhost = {.name = "vhost",
                                         .kind = OPTION_VHOST,
                                         .metavar = "VHOST",
@@ -72,10 +77,10 @@ static const struct option_row answer_timeout_option = TIME_OPTION(
     "answer-timeout", 1, "90", "how long a request may go unanswered");
 static const struct option_row timeout_option =
     TIME_OPTION("timeout", 0, "0, no limit", "how long the whole run may take");
-static const struct option_row wait_option =
-    TIME_OPTION("wait", 0, "0",
-                "how long to keep trying while the broker cannot be reached; "
-                "sync, migrate and prune also wait for another run's lock");
+static const struct option_row wait_option = TIME_OPTION(
+    "wait", 0, "0",
+    "how long to keep trying while the broker cannot be reached; "
+    "apply, sync, migrate and prune also wait for another run's lock");
 
 const struct option_row *const connection_options[] = {
     &url_option,
@@ -906,23 +911,18 @@ static enum exit_code find_in_consumer(struct search *search)
 static enum target_use use_of(const struct search *search)
 {
     struct invocation *const invocation = search->invocation;
-    const struct command *const command = invocation->command;
+    const enum target_use use = invocation->command->traits.use;
 
-    if (search->only_looks || command == &cmd_dlq_list) {
+    if (search->only_looks) {
         return USE_READ;
     }
-    if (command == &cmd_apply) {
-        /* those of a definitions file are set without '--policies' too */
-        return info_count(invocation, LILYQ_INFO_DEFINED_POLICY_COUNT) > 0 ||
-                       policy_is_wanted(invocation)
-                   ? USE_POLICIES
-                   : USE_DECLARE;
-    }
-    /* it may write over HTTP alone, or have nothing to write */
-    if (command == &cmd_sync) {
-        return USE_POLICIES;
-    }
-    return command == &cmd_rehearse ? USE_SCRATCH : USE_SESSION;
+    /* the policies of a definitions file are set without '--policies' too */
+    return use == USE_DECLARE &&
+                   (info_count(invocation, LILYQ_INFO_DEFINED_POLICY_COUNT) >
+                        0 ||
+                    policy_is_wanted(invocation))
+               ? USE_POLICIES
+               : use;
 }
 
 /* Has the library check that the management API is the broker's. */
@@ -998,18 +998,15 @@ static enum exit_code settle(const struct search *search, struct target *out)
                                             : EXIT_DONE;
 }
 
-/* Names the commands that read, so that a new one counts as writing. */
+/* Whether the run may write, or is the review of a write. */
 static bool is_write(const struct invocation *invocation, bool only_looks)
 {
-    const struct command *const command = invocation->command;
+    const struct command_traits *const traits = &invocation->command->traits;
 
-    if (command == &cmd_mcp) {
+    if (traits->only_reads) {
         return option_named(invocation, "allow-writes") != NULL;
     }
-    /* a dry run or a preview may only look, but it is the review of a write */
-    return command == &cmd_apply || command == &cmd_sync ||
-           !(only_looks || command == &cmd_dlq_list ||
-             command == &cmd_dlq_show || command == &cmd_dlq_export);
+    return traits->deploys || !only_looks;
 }
 
 static enum exit_code find(struct invocation *invocation, bool only_looks,

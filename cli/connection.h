@@ -15,6 +15,9 @@ extern const struct option_row option_management_url;
 /* Those of them that only make sense with a connection over AMQP or HTTP. */
 extern const struct option_row *const connection_only_options[];
 
+/* An option of sync and apply. */
+extern const struct option_row option_create_vhost;
+
 /* How to reach the broker, and how to call it. */
 struct target {
     struct lilyq_connection connection;

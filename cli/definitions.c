@@ -39,11 +39,9 @@ static enum exit_code set_scope(struct invocation *invocation)
 {
     static const char *const narrowing[] = {"vhost", "from-vhost", "only",
                                             "definitions"};
-    const struct command *const command = invocation->command;
     const bool whole = option_text(invocation, &option_whole_file) != NULL;
-    const bool offline =
-        command == &cmd_plan || command == &cmd_lint ||
-        (command == &cmd_diff && option_named(invocation, "against"));
+    const bool offline = invocation->command->traits.checks_files ||
+                         command_compares_files(invocation);
     bool narrowed = false;
 
     for (size_t i = 0; i < LQ_COUNT_OF(narrowing); ++i) {

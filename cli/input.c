@@ -49,6 +49,11 @@ const struct option_row option_only = {
     .metavar = "QUEUE",
     .help = "only this entry, or this queue, exchange or policy of a "
             "definitions file, with what it needs; may be given several times"};
+const struct option_row option_only_entry = {
+    .name = "only",
+    .kind = OPTION_QUEUES,
+    .metavar = "QUEUE",
+    .help = "only this entry; may be given several times"};
 const struct option_row option_dlq = {
     .name = "dlq",
     .metavar = "NAME",
@@ -402,7 +407,7 @@ static void add_definitions_file(const struct invocation *invocation,
     const char *const earlier = option_named(invocation, "against");
 
     /* lint decides in input_default_to_definitions() */
-    if (loading->status != LILYQ_OK || invocation->command == &cmd_lint ||
+    if (loading->status != LILYQ_OK || invocation->command->traits.lints ||
         !can_take_definitions(invocation) ||
         !has_definitions(DEFINITIONS_FILE)) {
         return;
@@ -420,7 +425,6 @@ static void add_definitions_file(const struct invocation *invocation,
 static void name_skipped_files(const struct invocation *invocation,
                                struct loading *loading)
 {
-    const struct command *const command = invocation->command;
     const bool skips_framework =
         !strstr(info_text(invocation, LILYQ_INFO_ENTRY_FILES),
                 framework_file()) &&
@@ -429,8 +433,7 @@ static void name_skipped_files(const struct invocation *invocation,
                                    is_unnamed(invocation, DEFINITIONS_FILE);
 
     if (loading->status == LILYQ_OK &&
-        (command == &cmd_sync || command == &cmd_prune ||
-         command == &cmd_diff)) {
+        invocation->command->traits.finds_leftovers) {
         loading->status = lilyq_set_option_text(
             invocation->run, LILYQ_OPTION_SKIPPED_FILES,
             lq_joined(invocation->arena,
@@ -593,12 +596,6 @@ static struct loading load_all(const struct invocation *invocation,
     return loading;
 }
 
-/* Whether the files may name different owners. */
-static bool takes_owners(const struct invocation *invocation)
-{
-    return invocation->command == &cmd_plan || invocation->command == &cmd_lint;
-}
-
 /* Plans what was loaded, and shows all problems. */
 static enum exit_code plan(struct invocation *invocation,
                            const struct loading *loading)
@@ -608,11 +605,10 @@ static enum exit_code plan(struct invocation *invocation,
                                          : lilyq_plan(invocation->run);
     /* lint has findings in place of warnings about lines of definitions */
     const bool has_findings = status == LILYQ_OK &&
-                              invocation->command == &cmd_lint &&
+                              invocation->command->traits.lints &&
                               definitions_only(invocation);
     const bool shows_external = invocation->reporter.verbose ||
-                                invocation->command == &cmd_plan ||
-                                invocation->command == &cmd_lint;
+                                invocation->command->traits.checks_files;
     const struct lilyq_problem *problem = NULL;
 
     if (status == LILYQ_NOMEM) {
@@ -633,7 +629,7 @@ static enum exit_code plan(struct invocation *invocation,
         return EXIT_DONE;
     }
     const enum exit_code code = close_problems(invocation, loading);
-    if (!takes_owners(invocation)) {
+    if (!invocation->command->traits.checks_files) {
         remedy_report_owners(invocation);
     }
     return code;
@@ -655,7 +651,7 @@ enum exit_code input_outcome(struct invocation *invocation,
 /* Says what was planned, and warns of suspect names where they matter. */
 static enum exit_code report_plan(struct invocation *invocation)
 {
-    const struct command *const command = invocation->command;
+    const struct command_traits *const traits = &invocation->command->traits;
     struct lq_arena *const arena = invocation->arena;
     struct lilyq_planned planned;
 
@@ -671,22 +667,22 @@ static enum exit_code report_plan(struct invocation *invocation)
                   lq_counted(arena, planned.exchanges, "exchange"),
                   lq_counted(arena, planned.queues, "queue"),
                   lq_counted(arena, planned.bindings, "binding"));
-    if (command == &cmd_sync && !option_named(invocation, "against") &&
+    if (traits->deploys && traits->finds_leftovers &&
+        !option_named(invocation, "against") &&
         !option_named(invocation, "steps") &&
         input_check_compared(invocation, &(struct lilyq_drift){0}) !=
             EXIT_DONE) {
         return EXIT_INVALID;
     }
-    const bool deploys = command == &cmd_apply || command == &cmd_sync;
     const enum exit_code code =
-        deploys || command == &cmd_plan || command == &cmd_diff ||
-                command == &cmd_migrate
+        traits->checks_names
             ? input_outcome(invocation, lilyq_check_names(invocation->run))
             : EXIT_DONE;
 
     /* plan shows them itself, since '--fail-on' decides which */
-    return code == EXIT_DONE && deploys ? findings_show_errors(invocation)
-                                        : code;
+    return code == EXIT_DONE && traits->deploys
+               ? findings_show_errors(invocation)
+               : code;
 }
 
 bool input_load_default(struct invocation *invocation)
@@ -711,6 +707,7 @@ static enum exit_code load_and_plan(struct invocation *invocation,
                               "'-', standard input, can be named only once");
     }
     if (!option_names(invocation, &option_only, &only) ||
+        !option_names(invocation, &option_only_entry, &only) ||
         lilyq_set_option_text(invocation->run, LILYQ_OPTION_ENVIRONMENT,
                               input_environment(invocation)) == LILYQ_NOMEM) {
         return command_out_of_memory(invocation);
@@ -733,7 +730,7 @@ static enum exit_code load_and_plan(struct invocation *invocation,
                 : "name a file, or start with 'lilyq init > " DEFAULT_FILE "'");
     }
     code = option_set(invocation, LILYQ_OPTION_SEVERAL_OWNERS,
-                      takes_owners(invocation));
+                      invocation->command->traits.checks_files);
     if (code != EXIT_DONE) {
         return code;
     }

@@ -14,6 +14,7 @@ extern const struct option_row option_env;
 
 /* An option of commands that can take some entries alone. */
 extern const struct option_row option_only;
+extern const struct option_row option_only_entry; /* without definitions */
 
 /* An option of commands that read from a broker or from what it exported. */
 extern const struct option_row option_definitions;

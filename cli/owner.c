@@ -119,13 +119,6 @@ static enum exit_code follow_steps(struct invocation *invocation,
         *name);
 }
 
-/* Two files are compared without a list, and without the variables of a job. */
-static bool needs_owner(const struct invocation *invocation)
-{
-    return invocation->command != &cmd_diff ||
-           !option_named(invocation, "against");
-}
-
 enum exit_code owner_prepare(struct invocation *invocation)
 {
     const char *name = option_text(invocation, &owner_option);
@@ -139,7 +132,8 @@ enum exit_code owner_prepare(struct invocation *invocation)
     if (!owner_is_valid(invocation)) {
         return EXIT_INVALID;
     }
-    if (!name && is_loaded && needs_owner(invocation)) {
+    /* files are compared without a list, and without the variables of a job */
+    if (!name && is_loaded && !command_compares_files(invocation)) {
         code = find_in_files(invocation, &name);
     }
     if (code == EXIT_DONE && invocation->saved_owner) {

@@ -71,8 +71,8 @@ static bool is_unrefined(const struct invocation *invocation)
 {
     static const char why[] = "needs '--policies'";
 
-    return (invocation->command == &cmd_lint ||
-            (invocation->command == &cmd_plan &&
+    return (invocation->command->traits.lints ||
+            (invocation->command->traits.checks_files &&
              option_named(invocation, "fail-on")) ||
             options_absent(invocation, broker_version_options, why)) &&
            options_absent(invocation, policy_name_options, why) &&
@@ -171,7 +171,7 @@ static enum exit_code take_key(struct invocation *invocation,
 
     if (option_text(invocation, key->option)) {
         /* if the file asks for policies, a plain apply sets them its way */
-        if (invocation->command == &cmd_apply &&
+        if (invocation->command->traits.only_adds &&
             input_answer(invocation, "policies", &in_file) == EXIT_DONE &&
             in_file) {
             report_note(invocation,

@@ -224,7 +224,7 @@ static bool is_passed_on(const struct invocation *invocation,
         command_find(invocation, NULL, advised->name);
     /* a sync that deletes nothing can do without a pipe that it cannot read */
     if (lq_str_equal(row->name, "against")) {
-        return command == &cmd_sync &&
+        return command->traits.deploys && command->traits.finds_leftovers &&
                !(is_piped(given->text) &&
                  lq_str_equal(advised->agreement[2], "0"));
     }
@@ -262,7 +262,7 @@ void remedy_report_commands(const struct invocation *invocation, bool lacks_api)
             continue;
         }
         /* a retired queue has nothing to do with the conflicts of an apply */
-        if (invocation->command == &cmd_apply &&
+        if (invocation->command->traits.only_adds &&
             lq_has_prefix(advised->name, "dlq ")) {
             continue;
         }

@@ -49,12 +49,6 @@ static const struct option_row fail_on_option = {
     .help = "what a dry run fails for: any steps, a refusal, or only a refusal "
             "that stopped clients and empty queues would not end"};
 
-const struct option_row option_create_vhost = {
-    .name = "create-vhost",
-    .sets = LILYQ_OPTION_CREATE_VHOST,
-    .help = "create the vhost if it is missing, and give the user all "
-            "permissions in it"};
-
 const struct option_row steps_no_lock_option = {
     .name = "no-lock",
     .help = "run even if another lilyq command holds the lock of a queue"};

@@ -10,9 +10,6 @@ extern const struct option_row *const steps_options[];
 /* For the commands' own tables: it comes last there. */
 extern const struct option_row steps_no_lock_option;
 
-/* For sync and apply. */
-extern const struct option_row option_create_vhost;
-
 /* Only sync has it. */
 extern const struct option_row steps_preview_option;
 

@@ -71,11 +71,11 @@ unsigned target_overridden(const struct target_sources *sources,
 
 /* What a command does with its target. */
 enum target_use {
+    USE_SESSION, /* always connects, and checks that connection or its lock */
     USE_READ,
     USE_DECLARE,  /* writes over AMQP, if anything is missing */
     USE_POLICIES, /* the same, and over HTTP */
-    USE_SCRATCH,  /* writes to a virtual host of its own */
-    USE_SESSION   /* always connects, and checks that connection or its lock */
+    USE_SCRATCH   /* writes to a virtual host of its own */
 };
 
 /*

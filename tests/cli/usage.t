@@ -170,7 +170,15 @@ usage 'rejects an unknown letter among others' \
 usage 'rejects an unknown letter before the command' \
     "unknown option '-x', see 'lilyq --help'" -x plan
 usage 'says which command has an option' \
-    "'--url' is an option of 'apply', not of 'plan'" plan --url=x
+    "'--url' is an option of 'apply', 'diff' and 14 other commands, not of 'plan'" plan --url=x
+usage 'names every command that has an option, if they are few' \
+    "'--whole-file' is an option of 'plan', 'apply', 'diff', 'sync', 'prune' or 'export', not of 'migrate'" \
+    migrate --whole-file
+for command in 'dlq list' alerts; do
+    # shellcheck disable=SC2086 # words
+    run "$lilyq" $command --help
+    like "$out" '--only QUEUE +only this entry;' "'$command --only' offers no definitions"
+done
 usage 'says where an option of a command goes' \
     "'--output' comes after the command, as in 'lilyq plan --output'" \
     --output tree plan
@@ -329,7 +337,7 @@ usage 'policies need a preflight' \
     "'--policies' and '--no-preflight' cannot be used together" \
     apply --no-preflight --policies
 usage 'a broker reports its own version' \
-    "'--broker-version' is an option of 'plan', not of 'apply'" \
+    "'--broker-version' is an option of 'plan', 'lint' or 'policies', not of 'apply'" \
     apply --policies --broker-version 4.0
 for command in apply diff lint; do
     usage "$command has policies or not" \

@@ -57,6 +57,8 @@ static void chooses_as_the_table_says(void **state)
             .section_can_log_in = strchr(facts, 'p') != NULL,
             .section_is_split = strchr(facts, 's') != NULL,
             .api_must_agree = strchr(facts, 'w') != NULL};
+        static const enum target_use uses[] = {
+            USE_READ, USE_DECLARE, USE_POLICIES, USE_SCRATCH, USE_SESSION};
         struct target_choice choice;
         char checks[] = ".....";
 
@@ -64,8 +66,8 @@ static void chooses_as_the_table_says(void **state)
         give(&sources, cases[i].urls, PART_URL);
         give(&sources, cases[i].apis, PART_MANAGEMENT);
         choice = target_choose(&sources);
-        for (enum target_use use = USE_READ; use <= USE_SESSION; ++use) {
-            checks[use] = (char)('0' + target_check(&choice, use, false));
+        for (size_t k = 0; k < sizeof(uses) / sizeof(*uses); ++k) {
+            checks[k] = (char)('0' + target_check(&choice, uses[k], false));
         }
         assert_int_equal(letters[choice.url], cases[i].chosen[0]);
         assert_int_equal(letters[choice.management], cases[i].chosen[1]);
