@@ -57,6 +57,31 @@ for file in help.txt "$root/README.md" "$man"/lilyq{.1,-guide.7}; do
         "${file##*/} says when to use sync"
 done
 
+# Each guarantee has a row in tests/README.md, whose scripts a tier runs.
+sed -n '/^## Guarantees/,/^## V/s/^| \([0-9]\)/\1/p' "$root/tests/README.md" >guarantees
+is "$(cut -d ' ' -f 1 guarantees)" \
+    "$(section lilyq.1 GUARANTEES | sed '/^\.El/q' | awk '/^\.It/ { print ++n }')" \
+    'each guarantee has its tests'
+is "$(words '[a-z]+/[a-z-]+\.t' <guarantees |
+    comm -23 - <(words '^[a-z]+/[a-z-]+\.t' <"$root/tests/table"))" '' \
+    'and each of these tests is run'
+
+# lib/README.md names the file that defines each command's first function.
+sed -nE 's/^\|.*\| .(lq_[a-z_]+)\(\). \| .([a-z0-9_/]+\.c). \|$/\1 \2/p' \
+    "$root/lib/README.md" >starts
+ok 'lib/README.md says where commands start' test -s starts
+while read -r function file; do
+    ok "$file defines $function()" grep -qE "^([a-z].*[ *])?$function\(" "$root/lib/$file"
+done <starts
+
+# A reference to a section of another page leads to a heading of that page.
+is "$(for page in "${pages[@]}"; do tr '\n' ' ' <"$page"; done |
+    grep -oE '[A-Z][A-Z, ]{3,}[A-Z] in \.Xr [a-z.-]+ [1357]' | sort -u |
+    while read -r reference; do
+        page=${reference#*.Xr }
+        grep -qx ".Sh ${reference% in .Xr *}" "$man/${page/ /.}" || echo "$reference"
+    done)" '' "each reference to another page's section finds it"
+
 # What lilyq.h exports is in liblilyq(3), and nothing else.
 is "$(sed -n 's/^\.F[no] \(lilyq_[a-z_]*\).*/\1/p' "$man/liblilyq.3" | sort -u)" \
     "$(tr '\n' ' ' <"$header" | grep -oE 'LILYQ_API [^;]*;' |
