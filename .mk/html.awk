@@ -110,18 +110,33 @@ function convert(page,    text, body) {
     write_page(page, title(page), description[page], contents "<main>\n" body "</main>")
 }
 
-# A part of the index, with the pages that match and that no earlier part has.
-function group(heading, pattern,    i, page, items) {
-    for (i = 1; i <= count; i++) {
-        page = page_at[i]
-        if (page !~ pattern || page in listed)
-            continue
-        listed[page]
-        items = items "<dt><a href=\"" page ".html\">" title(page) "</a></dt>\n<dd>" \
-            description[page] (page in also ? " <small>also " also[page] "</small>" : "") \
-            "</dd>\n"
-    }
+# The lines of the index for a page, unless an earlier part has that page.
+function index_item(page) {
+    if (!(page in description) || page in listed)
+        return ""
+    listed[page]
+    return "<dt><a href=\"" page ".html\">" title(page) "</a></dt>\n<dd>" \
+        description[page] (page in also ? " <small>also " also[page] "</small>" : "") "</dd>\n"
+}
+
+function index_part(heading, items) {
     return "<h2>" heading "</h2>\n<dl class=\"pages\">\n" items "</dl>\n"
+}
+
+# A part of the index, with the pages of a list in the order of that list.
+function named(heading, list,    i, names, size, items) {
+    size = split(list, names, " ")
+    for (i = 1; i <= size; i++)
+        items = items index_item(names[i])
+    return index_part(heading, items)
+}
+
+# A part of the index, with the pages that match.
+function group(heading, pattern,    i, items) {
+    for (i = 1; i <= count; i++)
+        if (page_at[i] ~ pattern)
+            items = items index_item(page_at[i])
+    return index_part(heading, items)
 }
 
 BEGIN {
@@ -142,6 +157,7 @@ BEGIN {
     for (i = 1; i <= count; i++)
         convert(page_at[i])
     write_page("index", "lilyq manual", description["lilyq.1"], "<main>\n" \
-        group("Start here", "^lilyq(\\.1|-guide\\.7)$") group("Commands", "1$") \
-        group("File formats", "5$") group("Topics", "7$") group("Library", "3$") "</main>")
+        named("The main job", "lilyq.ini.5 lilyq-plan.1 lilyq-apply.1 lilyq-diff.1") \
+        named("Overview and further tasks", "lilyq.1 lilyq-guide.7 lilyq-definitions.5") \
+        group("Other commands", "1$") group("Topics", "[57]$") group("Library", "3$") "</main>")
 }

@@ -44,6 +44,9 @@ for file in "$root"/man/*.[1357]; do
         "$(mandoc -Thtml "$file" | sed '1,/^<\/section>/d; /^<table class="foot"/,$d' |
             words | cksum)" 'and has all of its text'
 done
+is "$(grep -oE '^<dt><a href="[^"]*' $site/index.html | cut -d '"' -f 2 | head -4 | xargs)" \
+    'lilyq.ini.5.html lilyq-plan.1.html lilyq-apply.1.html lilyq-diff.1.html' \
+    'the index begins with the pages of the main job'
 is "$(dead_links $site)" '' 'every link and anchor resolves'
 is "$(grep -oE '<a class="Xr">(lib)?lilyq[^<]*' $site/*.html)" '' \
     "every reference to one of lilyq's pages is a link"
