@@ -57,16 +57,9 @@ static enum lq_status split_neighbours(struct vhost_diff *job)
 {
     struct lq_arena *const arena = job->diags->arena;
     struct lq_diff_document *const drift = &job->drift;
-    const struct lq_diff all = drift->diff;
 
-    drift->diff = (struct lq_diff){.counts = {0}};
-    for (size_t i = 0; i < all.findings.count; ++i) {
-        const struct lq_finding *const at = lq_diff_at(&all, i);
-
-        lq_diff_add(at->verdict == LQ_VERDICT_NEIGHBOUR ? &drift->neighbours
-                                                        : &drift->diff,
-                    at, arena);
-    }
+    lq_diff_remove(&drift->diff, LQ_VERDICT_NEIGHBOUR, &drift->neighbours,
+                   arena);
     return lq_diff_order(job->whole, arena, &drift->diff);
 }
 

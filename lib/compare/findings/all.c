@@ -15,9 +15,25 @@ static size_t group_of(const struct lq_topology *plan,
                : plan->logical_count + (finding->resource == LQ_POLICY);
 }
 
+static bool is_ordered(const struct lq_topology *plan,
+                       const struct lq_diff *diff)
+{
+    for (size_t i = 1; i < diff->findings.count; ++i) {
+        if (group_of(plan, lq_diff_at(diff, i - 1)) >
+            group_of(plan, lq_diff_at(diff, i))) {
+            return false;
+        }
+    }
+    return true;
+}
+
 enum lq_status lq_diff_order(const struct lq_topology *plan,
                              struct lq_arena *arena, struct lq_diff *diff)
 {
+    /* each ordering takes memory for a copy of all findings */
+    if (is_ordered(plan, diff)) {
+        return lq_arena_status(arena, LQ_OK);
+    }
     const size_t count = diff->findings.count;
     const size_t groups = plan->logical_count + 2;
     size_t *const next = lq_alloc_array(arena, groups, sizeof(*next));

@@ -616,6 +616,24 @@ void lq_diff_add(struct lq_diff *diff, const struct lq_finding *finding,
     }
 }
 
+void lq_diff_remove(struct lq_diff *diff, unsigned verdict,
+                    struct lq_diff *removed, struct lq_arena *arena)
+{
+    struct lq_finding *const findings = diff->findings.items;
+    const size_t count = diff->findings.count;
+
+    *diff = (struct lq_diff){.findings = diff->findings};
+    diff->findings.count = 0;
+    for (size_t i = 0; i < count; ++i) {
+        if (findings[i].verdict != verdict) {
+            ++diff->counts[lq_finding_kind(findings[i].code)];
+            findings[diff->findings.count++] = findings[i];
+        } else if (removed) {
+            lq_diff_add(removed, &findings[i], arena);
+        }
+    }
+}
+
 /* Adds a finding about the resource as a whole. */
 void lq_differ_add(const struct lq_differ *differ, enum lq_finding_code code)
 {

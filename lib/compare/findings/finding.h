@@ -263,6 +263,14 @@ static inline size_t lq_diff_drift(const struct lq_diff *diff)
 void lq_diff_add(struct lq_diff *diff, const struct lq_finding *finding,
                  struct lq_arena *arena);
 
+/*
+ * Removes the findings with an enum lq_verdict, and adds them to `removed`
+ * unless that is NULL. The rest keep their order, and are counted again. They
+ * are not copied, since an arena frees no former array.
+ */
+void lq_diff_remove(struct lq_diff *diff, unsigned verdict,
+                    struct lq_diff *removed, struct lq_arena *arena);
+
 /* Adds findings about one resource after another. */
 struct lq_differ {
     const struct lq_live *live;

@@ -286,23 +286,17 @@ void lq_judge_unplanned(const struct lq_unplanned_case *about,
                                      .forgotten = none,
                                      .external = none,
                                      .sources.arena = arena};
-    const struct lq_diff found = *diff;
 
     find_lines(&search, diff);
     /* the bindings show which exchanges neighbours use, and so come first */
     for (enum lq_resource kind = LQ_VHOST; kind-- > 0;) {
-        for (size_t i = 0; i < found.findings.count; ++i) {
-            struct lq_finding *const at = lq_array_at(&found.findings, i);
+        for (size_t i = 0; i < diff->findings.count; ++i) {
+            struct lq_finding *const at = lq_array_at(&diff->findings, i);
 
             if (at->resource == kind && is_unplanned(at)) {
                 judge(&search, at);
             }
         }
     }
-    *diff = (struct lq_diff){.counts = {0}};
-    for (size_t i = 0; i < found.findings.count; ++i) {
-        if (lq_diff_at(&found, i)->verdict != LQ_VERDICT_UNSAID) {
-            lq_diff_add(diff, lq_diff_at(&found, i), arena);
-        }
-    }
+    lq_diff_remove(diff, LQ_VERDICT_UNSAID, NULL, arena);
 }

@@ -62,11 +62,12 @@ struct lq_live_queue {
     enum lq_live_flag durable;
     enum lq_live_flag auto_delete;
     enum lq_live_flag exclusive;
-    bool consumed; /* LQ_LIVE_HAS_SUMS: it has consumers */
-    bool counted;  /* messages and consumers are known */
-    bool has_statistics; /* the reading itself has shown both */
-    bool down;     /* the broker says so, or most of its members are offline */
-    bool leaderless; /* a quorum queue that is known to have no leader */
+    /* Bits, because a state may have a million queues. */
+    bool consumed : 1;       /* LQ_LIVE_HAS_SUMS: it has consumers */
+    bool counted : 1;        /* messages and consumers are known */
+    bool has_statistics : 1; /* the reading itself has shown both */
+    bool down : 1; /* the broker says so, or most of its members are offline */
+    bool leaderless : 1; /* a quorum queue that is known to have no leader */
     struct lq_live_arguments arguments;
     uint64_t messages;
     uint64_t consumers;
