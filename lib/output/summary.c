@@ -6,6 +6,8 @@
 #include "output/review.h"
 #include "plan/explain/figure.h"
 
+#include <string.h>
+
 /* Of more delays, a line has only the shortest and the longest. */
 #define MOST_DELAYS 4
 
@@ -198,19 +200,40 @@ static const char *options_text(const struct entry_changes *entry,
     return text;
 }
 
-/* The first binding of the main queue that has an action; or NULL. */
+/* Of the main queue; "" if it has none. */
+static const char *dead_letter_exchange_of(const struct entry_changes *entry)
+{
+    return lq_json_get_text(json_object_get(state_of(entry->main), "arguments"),
+                            "x-dead-letter-exchange", "");
+}
+
+/*
+ * A binding of the main queue that has an action; or NULL. Somebody may have
+ * added a binding, so the exchange that gave its name to the dead-letter
+ * exchange comes first.
+ */
 static const struct lq_change *find_route(const struct entry_changes *entry,
                                           enum lq_action action)
 {
+    const char *const dlx = dead_letter_exchange_of(entry);
+    const struct lq_change *first = NULL;
+
     for (size_t i = 0; i < entry->all.count; ++i) {
         const struct lq_change *const at = lq_array_pointer(&entry->all, i);
+        const char *const source = source_of(at);
 
-        if (at->action == action && source_of(at) &&
-            lq_str_equal(at->name, entry->name)) {
+        if (at->action != action || !source ||
+            !lq_str_equal(at->name, entry->name)) {
+            continue;
+        }
+        if (lq_has_prefix(dlx, source) &&
+            lq_str_equal(dlx + strlen(source),
+                         LQ_DEAD_LETTER_EXCHANGE_SUFFIX)) {
             return at;
         }
+        first = first ? first : at;
     }
-    return NULL;
+    return first;
 }
 
 static bool is_removed(const struct lq_change *queue)
@@ -255,9 +278,7 @@ static void collect_entry(struct summary *summary,
                           const struct entry_changes *entry,
                           enum lq_action action, struct collection *into)
 {
-    const char *const dlx =
-        lq_json_get_text(json_object_get(state_of(entry->main), "arguments"),
-                         "x-dead-letter-exchange", "");
+    const char *const dlx = dead_letter_exchange_of(entry);
 
     for (size_t i = 0; i < entry->all.count; ++i) {
         const struct lq_change *const at = lq_array_pointer(&entry->all, i);
