@@ -25,6 +25,10 @@ class Cut(Exception):
     """Raised by an action: all connections end, and the broker never gets the request."""
 
 
+class InternalError(Exception):
+    """Raised by an action: the relay answers as a broker does that has crashed in the request."""
+
+
 class Frames(relay.Link):
     """Calls a function with the payload of each frame of lilyq, before the broker gets it."""
 
@@ -38,7 +42,13 @@ class Frames(relay.Link):
             return
         self.pending += data
         for frame in take_frames(self.pending):
-            self.action(payload_of(frame))
+            try:
+                self.action(payload_of(frame))
+            except InternalError:
+                close = struct.pack(">HHHB", 10, 50, 541, 14) + b"INTERNAL_ERROR" + frame[7:11]
+                super().forward(relay.SERVER,
+                                struct.pack(">BHI", 1, 0, len(close)) + close + b"\xce")
+                raise ConnectionAbortedError from None
             super().forward(side, frame)
 
 
@@ -57,6 +67,8 @@ def run(test, gates, *arguments):
         except Cut:
             proxy.disconnect()
             raise ConnectionAbortedError from None
+        except InternalError:
+            raise
         except Exception as failure:
             failures.append(failure)
 

@@ -322,16 +322,30 @@ def keeps_a_queue_that_gets_a_message_during_the_deletion_before(test, command, 
     assert "may have" not in result.stderr, result
 
 
-def doubts_only_the_deletion_that_gets_no_answer(test):
-    def cut():
-        raise gates.Cut
+def doubts_only_the_deletion_that_meets(test, fault):
+    def fail():
+        raise {"a cut": gates.Cut, "an internal error": gates.InternalError}[fault]
 
     test.lilyq.require("apply", save(test, "old.json", definitions(NAMES, "quorum")))
     save(test, "new.json", definitions([FIRST], "quorum"))
-    result = gates.run(test, [(gates.deletion(THIRD), cut)],
+    result = gates.run(test, [(gates.deletion(THIRD), fail)],
                        "prune", "--yes", "--against", "old.json", "new.json")
     assert re.findall(r"(may have )?deleted queue '(.*)'", result.stderr) == [
         ("", SECOND), ("may have ", THIRD)], result
+
+
+def names_every_deleted_queue_although_a_later_one_fills(test):
+    """Many queues are deleted in groups. The message makes the run plan the rest again."""
+    kept, *removed = names = names_of(25)
+    old = save(test, "old.json", definitions(names, "classic"))
+    test.lilyq.require("apply", "--owner", "shop", old)
+    save(test, "new.json", definitions([kept], "classic"))
+    gate = gates.deletion(removed[0]), lambda: test.fill([7], "", removed[-1])
+    result = gates.run(test, [gate], "sync", "--yes", "-v", "--owner", "shop", "new.json")
+    gone = [name for name in names if name not in test.vhost.topology().queues]
+    named = re.findall(r"deleted queue '(.*)'", result.stderr)
+    assert gone and sorted(named) == sorted(gone), result
+    assert test.take(removed[-1]) == [7]
 
 
 def names_the_one_of_three_queues_that_is_locked(test, when):
@@ -396,7 +410,9 @@ CASES = [
     (keeps_a_queue_that_gets_a_message_during_the_deletion_before, "prune", THIRD),
     (keeps_a_queue_that_gets_a_message_during_the_deletion_before, "prune", LAST),
     (keeps_a_queue_that_gets_a_message_during_the_deletion_before, "sync", LAST),
-    (doubts_only_the_deletion_that_gets_no_answer,),
+    (doubts_only_the_deletion_that_meets, "a cut"),
+    (doubts_only_the_deletion_that_meets, "an internal error"),
+    (names_every_deleted_queue_although_a_later_one_fills,),
     (names_the_one_of_three_queues_that_is_locked, "early"),
     (names_the_one_of_three_queues_that_is_locked, "late"),
     *groups_live.CASES,

@@ -17,7 +17,7 @@
 /* What is known of the deletion of a queue. */
 enum lq_deleted {
     LQ_NOT_DELETED,   /* no request was sent, or the broker refused it */
-    LQ_MAYBE_DELETED, /* the request got no answer */
+    LQ_MAYBE_DELETED, /* the request got no answer, or the broker failed */
     LQ_DELETED
 };
 

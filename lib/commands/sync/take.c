@@ -2,6 +2,7 @@
 #include "commands/sync/run.h"
 
 #include "broker/redelivered.h"
+#include "change/prune/deletions.h"
 #include "change/prune/records.h"
 #include "change/prune/vhost.h"
 #include "core/base/text.h"
@@ -303,11 +304,22 @@ static enum lq_status try_deletions(struct lq_steps_run *run,
         return status;
     }
     status = execute(run, part, execution);
+    const struct lq_steps all = part->steps;
     if (execution->has_filled) {
         part->steps.items.count = execution->done;
         status = LQ_OK;
     }
     status = lq_prune_finish(execution, status, &run->plan);
+    /* the next plan lacks the queues that the unfinished stage has deleted */
+    for (size_t i = part->steps.items.count; i < all.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&all, i);
+
+        if (step->kind == LQ_STEP_DELETE_QUEUE &&
+            lq_execution_deleted(execution, step->name) == LQ_DELETED) {
+            lq_deletions_add(&run->plan.deleted, step, true);
+            ++run->plan.report.done;
+        }
+    }
     /* a retired queue has been filling until now */
     return status == LQ_OK &&
                    (part->about.retire || part->retained.items.count > 0 ||

@@ -222,7 +222,9 @@ static enum lq_status delete_if_empty(struct lq_session *session,
     status = lq_stages_run(&stages, true);
     series->counted_at = lq_now_millis();
     deletion->deleted |= answer.kind == LQ_DONE; /* even if the count fails */
-    deletion->is_missing |= deletion->deleted || answer.kind == LQ_UNKNOWN;
+    /* a broker that fails within the deletion may have done it all the same */
+    deletion->is_missing |= deletion->deleted || answer.kind == LQ_UNKNOWN ||
+                            (answer.kind == LQ_DENIED && answer.code == 541);
     return judge(session, request, &answer, status);
 }
 
