@@ -55,8 +55,11 @@ routing_key = reports
 auto_delete = true
 END
 apply planned.ini
+definitions before.json
 import
 exits 0 'what was applied is adopted'
+definitions after.json
+same after.json before.json 'and stays as it is'
 like "$err" "^lilyq: adopted: $management vhost '$vhost' holds what the 3 entries plan\$" \
     'and one line says so'
 printf '%s\n' "$out" >imported.ini
