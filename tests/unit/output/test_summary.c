@@ -54,11 +54,12 @@ static struct row rows[] = {
                 "= do not delete queue 'a': it is retired\n"},
     {"a retired entry is named with its own binding", .before = "a",
      .since = "queue a messages=3, binding amq.topic queue a theirs",
-     .changes = "- retire entry 'a' with key 'a' on exchange 'orders'\n"
-                "    classic, up to 100000 messages or 1 GiB; no buckets; 3 "
-                "messages waiting\n"
-                "- unbind queue 'a' from exchange 'amq.topic' with key 'theirs'\n"
-                "= do not delete queue 'a': it is retired\n"},
+     .changes =
+         "- retire entry 'a' with key 'a' on exchange 'orders'\n"
+         "    classic, up to 100000 messages or 1 GiB; no buckets; 3 "
+         "messages waiting\n"
+         "- unbind queue 'a' from exchange 'amq.topic' with key 'theirs'\n"
+         "= do not delete queue 'a': it is retired\n"},
     {"dead letters that stay have a line of their own", .before = "a",
      .since = "queue a messages=3, queue a.dlq.v2 messages=2",
      .changes = "- retire entry 'a' with key 'a' on exchange 'orders'\n"
