@@ -90,8 +90,7 @@ struct command_traits {
     /* It finds objects that the files lack, so skipped files matter to it. */
     bool finds_leftovers;
     bool checks_names; /* it warns of names that look like mistakes */
-    /* It checks files without a broker: of any vhosts, and of several owners.
-     */
+    /* It needs no broker to check files, of any vhosts and owners. */
     bool checks_files;
     bool compares_files; /* with '--against', it uses no broker and no owner */
     bool lints;    /* its findings replace the warnings about definitions */
