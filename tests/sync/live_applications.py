@@ -439,6 +439,31 @@ def spares_a_namesake_whose_own_queue_has_a_message(test):
         assert prepared and namesake.times_closed == 0
 
 
+def spares_a_namesake_that_connects_just_before_the_closing(test):
+    """On 4.3, the list of all connections shows the namesake only with the next statistics."""
+    def count_listed():
+        return sum(each["vhost"] == test.vhost.name
+                   for each in broker.api("GET", "connections?disable_stats=true")
+                   if each["name"] not in earlier)
+
+    def connect(data):
+        if b"lilyq-client " in data and not prepared:
+            earlier.update(each["name"] for each in
+                           broker.api("GET", f"connections/username/{broker.setting('USER')}"))
+            stack.enter_context(namesake)
+            broker.wait_until(lambda: prepared, "it is connected")
+        if request(DELETE, "jobs") in data:
+            broker.wait_until(count_listed, "the list shows it")
+
+    deploy(test, typed("classic"))
+    prepared, earlier = [], set()
+    namesake = Worker(test, prepared.append, queues=())
+    with contextlib.ExitStack() as stack, listed(test, Worker(test, delay=12)), \
+            relay.Relay(PORT, Watch, connect) as proxy:
+        run(test, typed("quorum"), *LIVE, *PATIENT, port=proxy.port)
+        assert prepared and namesake.times_closed == 0
+
+
 def reports_expiry_and_no_false_duplicates(test):
     deploy(test, typed("classic", max_length_bytes=10**9))
     ledger, worker = Ledger(), Worker(test)
@@ -566,6 +591,7 @@ CASES = [
     (meets_a_failed_closing_after_the_deletion, 1),
     (meets_a_failed_closing_after_the_deletion, 99),
     (misses_a_consumer_that_stood_by,),
+    (spares_a_namesake_that_connects_just_before_the_closing,),
     (closes_a_busy_consumer_whose_backlog_came_by_name,),
     (closes_no_busy_consumer_of_an_auto_delete_queue,),
     (knows_of_a_publisher_by_name_whose_rate_is_0,),

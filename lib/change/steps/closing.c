@@ -75,32 +75,62 @@ enum lq_status lq_close_cancelled(struct lq_session *session,
     return status;
 }
 
-enum lq_status lq_note_connections(struct lq_session *session,
-                                   struct lq_closed *closed)
+/* Notes the vhost's connections among those that the API lists at `path`. */
+static enum lq_status note_listed(struct lq_session *session,
+                                  struct lq_closed *closed, const char *path,
+                                  bool are_early)
 {
     struct lq_arena *const arena = session->diags->arena;
-    const bool is_first =
-        closed->connections.count == 0 && closed->earlier_at == 0;
     json_t *list = NULL;
-    /* only this list has a connection at once */
-    const enum lq_status status =
-        lq_management_json(session->management,
-                           "connections?disable_stats=true&columns=name,vhost",
-                           LQ_JSON_IF_ANY, &list);
+    const enum lq_status status = lq_management_json(
+        session->management,
+        lq_format(arena, "%s?disable_stats=true&columns=name,vhost", path),
+        LQ_JSON_IF_ANY, &list);
 
-    closed->connections.arena = closed->clients.arena = arena;
-    closed->early.item_size = sizeof(const char *);
-    closed->early_due = lq_now_millis() + SUBSCRIBE_MILLIS;
     for (size_t i = 0; i < json_array_size(list); ++i) {
         const json_t *const item = json_array_get(list, i);
         const char *const name = lq_json_get_text(item, "name", "");
 
         if (lq_json_text_is(item, "vhost", session->connection.vhost) &&
             lq_map_keep(&closed->connections, name, item) == item &&
-            !is_first) {
+            are_early) {
             lq_array_add(&closed->early, &name, arena);
         }
     }
+    return status;
+}
+
+/*
+ * On 4.3, the list of all connections shows a new connection only with the next
+ * statistics, so a publisher that has just connected would seem to come after
+ * the closing. A user's list has it at once, but 3.10 may refuse that list, and
+ * the users of an earlier run's closing are not known.
+ */
+enum lq_status lq_note_connections(struct lq_session *session,
+                                   struct lq_closed *closed,
+                                   const struct lq_array *closings)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    const bool are_early =
+        closed->connections.count > 0 || closed->earlier_at > 0;
+    struct lq_map users = {.arena = arena};
+
+    closed->connections.arena = closed->clients.arena = arena;
+    closed->early.item_size = sizeof(const char *);
+    enum lq_status status =
+        note_listed(session, closed, "connections", are_early);
+    for (size_t i = 0; closings && i < closings->count && status == LQ_OK;
+         ++i) {
+        const struct lq_closing *const closing = lq_array_pointer(closings, i);
+
+        if (lq_map_keep(&users, closing->user, closing) == closing) {
+            status = note_listed(session, closed,
+                                 lq_format(arena, "connections/username/%s",
+                                           lq_url_encode(arena, closing->user)),
+                                 are_early);
+        }
+    }
+    closed->early_due = lq_now_millis() + SUBSCRIBE_MILLIS;
     return status;
 }
 
@@ -137,8 +167,9 @@ enum lq_status lq_is_client_blocked(struct lq_session *session,
 enum lq_status lq_returned_find(struct lq_session *session,
                                 struct lq_closed *closed, struct lq_array *out)
 {
-    enum lq_status status =
-        closed->earlier_at > 0 ? lq_note_connections(session, closed) : LQ_OK;
+    enum lq_status status = closed->earlier_at > 0
+                                ? lq_note_connections(session, closed, NULL)
+                                : LQ_OK;
 
     for (size_t i = 0; i < closed->early.count && status == LQ_OK; ++i) {
         json_t *found = NULL;

@@ -32,10 +32,12 @@ enum lq_status lq_close_cancelled(struct lq_session *session,
 /*
  * Notes the vhost's connections: before the first attempt, and after each.
  * Those that the first call has not seen are early; after an earlier run's
- * closing, all are.
+ * closing, all are. `closings` has the attempt's struct lq_closing *, or is
+ * NULL outside an attempt.
  */
 enum lq_status lq_note_connections(struct lq_session *session,
-                                   struct lq_closed *closed) LQ_CHECK;
+                                   struct lq_closed *closed,
+                                   const struct lq_array *closings) LQ_CHECK;
 
 /*
  * Adds to `out` the API's json_t * of each connection that a client has opened

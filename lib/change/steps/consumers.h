@@ -35,6 +35,7 @@ enum lq_publishes {
 struct lq_closing {
     const char *name;         /* in the API */
     const char *text;         /* "connection 'shop' of user 'app' from ..." */
+    const char *user;         /* "?" if the API no longer shows it */
     const char *client;       /* of lq_client_of() */
     const char *queues;       /* all that it consumes, as text */
     struct lq_replaced *item; /* the first queue that it is closed for */

@@ -136,7 +136,7 @@ static enum lq_status begin_trial(struct lq_switch_run *run)
 
     lq_closing_keys_read(&all);
     if (closed->earlier_at > 0) {
-        status = lq_note_connections(session, closed);
+        status = lq_note_connections(session, closed, NULL);
     }
     for (size_t i = 0; i < all.count && status == LQ_OK; ++i) {
         status = lq_close_cancelled(session, all.steps[i].partner);

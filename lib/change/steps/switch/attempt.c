@@ -297,7 +297,8 @@ static enum lq_status prepare(struct lq_switch_run *run,
                                       attempt->deletions.count);
     }
     if (status == LQ_OK) {
-        status = lq_note_connections(session, &run->handover->closed);
+        status = lq_note_connections(session, &run->handover->closed,
+                                     &attempt->consumers.closings);
     }
     status = status == LQ_OK ? lq_unbind_again(stage) : status;
     if (status == LQ_OK && !goes_back(run)) {
@@ -488,7 +489,9 @@ enum lq_status lq_attempt_replace(struct lq_switch_run *run)
     enum lq_status status = is_unused(run, &stage) ? put_back(run, &stage)
                                                    : replace_all(run, &stage);
 
-    status = lq_worse(status, lq_note_connections(session, closed));
+    status =
+        lq_worse(status, lq_note_connections(session, closed,
+                                             &run->attempt.consumers.closings));
     if (run->attempt.order == LQ_DELETE_THEN_CLOSE) {
         const enum lq_status closing = lq_close_connections(
             session, closed, &run->attempt.consumers.closings);
