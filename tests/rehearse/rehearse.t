@@ -170,10 +170,11 @@ run "$lilyq" rehearse --url "amqp://$BROKER_USER@$closed/$vhost" \
 exits 1 'it needs AMQP, too'
 is "$(scratches)" '' 'and leaves no virtual host behind without it'
 
-# Whether messages are on their way.
+# Whether a message waits for the longest delay.
 is_under_way() {
     api GET "queues/$(scratches)?disable_stats=true&enable_queue_totals=true" |
-        grep -q '"messages_ready":[1-9]'
+        jq -e 'any(.[]; (.name | endswith(".4000ms")) and .messages_ready > 0)' \
+            &>/dev/null
 }
 
 # Starts a rehearsal, and returns in the middle of it.

@@ -104,12 +104,14 @@ static void take_main(struct lq_player *player, const struct arrival *arrival)
     } else if (part->state == LQ_PART_HANDED_OFF &&
                arrival->probe.retries == part->attempt) {
         /* A message is out of its bucket. */
-        part->proof->took_millis = lq_now_millis() - part->sent;
+        const uint64_t now = lq_now_millis();
+
+        part->proof->took_millis = now - part->sent;
         part->proof->returned = true;
         part->state = LQ_PART_BACK;
         lq_judge_return(part, &arrival->letter,
                         player->rehearsal->tolerance_millis,
-                        lq_pulse_longest(&player->pulse, part->sent));
+                        lq_pulse_longest(&player->pulse, part->sent, now));
         if (part->last) {
             hand_off(player, arrival, LQ_TO_DIE);
         } else {
@@ -164,7 +166,7 @@ static void take_delivery(struct lq_player *player,
     }
     arrival.part = &player->parts[arrival.probe.proof];
     if (lq_str_equal(source->queue, LQ_SCENERY_PULSE)) {
-        lq_pulse_take(&player->pulse);
+        lq_pulse_take(&player->pulse, lq_now_millis());
         let_go(player, delivery->tag);
     } else if (source->logical != arrival.part->proof->logical) {
         /* others may get what is published, but not again with each retry */
@@ -186,6 +188,7 @@ static void consume(struct lq_player *player, uint64_t until)
     struct lq_delivery delivery = {.kind = LQ_NO_DELIVERY};
 
     do {
+        lq_pulse_look(&player->pulse, lq_now_millis());
         lq_player_fail(player,
                        lq_consumer_next(player->consumer, until, &delivery));
         if (player->status == LQ_OK && delivery.kind == LQ_DELIVERY) {
@@ -202,11 +205,14 @@ static void consume(struct lq_player *player, uint64_t until)
     } while (player->status == LQ_OK && delivery.kind != LQ_NO_DELIVERY);
 }
 
-/* Gives up on what is overdue, and calls the hooks. */
-static void look(struct lq_player *player)
+/*
+ * Gives up on what was overdue at `now`, and calls the hooks. The caller has
+ * taken all messages since then: a later time would count a message as missing
+ * that came while the process was stopped.
+ */
+static void look(struct lq_player *player, uint64_t now)
 {
     const struct lilyq_hooks *const hooks = player->rehearsal->hooks;
-    const uint64_t now = lq_now_millis();
 
     for (size_t i = 0; i < player->rehearsal->count; ++i) {
         struct lq_part *const part = &player->parts[i];
@@ -348,7 +354,6 @@ static void take_in(struct lq_player *player, uint64_t now)
 {
     const bool waits = player->unconfirmed > 0;
 
-    player->pulse.resumed = now;
     if (player->consumer) {
         consume(player, now + (waits ? 1 : LQ_SLICE_MILLIS));
     }
@@ -368,7 +373,7 @@ static void run(struct lq_player *player)
         lq_player_tell(player, now);
         take_in(player, now);
         if (now >= next_look && player->status == LQ_OK) {
-            look(player);
+            look(player, now);
             next_look = now + LOOK_MILLIS;
         }
         begin_more(player);
@@ -480,8 +485,10 @@ enum lq_status lq_play(const struct lq_rehearsal *rehearsal,
                        const struct lq_connection *connection,
                        struct lq_diags *diags)
 {
-    struct lq_player player = {
-        .rehearsal = rehearsal, .connection = connection, .diags = diags};
+    struct lq_player player = {.rehearsal = rehearsal,
+                               .connection = connection,
+                               .diags = diags,
+                               .pulse = lq_pulse_make(diags->arena)};
 
     lq_arena_init(&player.scratch);
     lq_array_init(&player.sendings, sizeof(struct lq_sending));

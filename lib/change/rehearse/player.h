@@ -5,6 +5,7 @@
 #include "broker/amqp/consumer.h"
 #include "change/rehearse/part.h"
 #include "change/rehearse/play.h"
+#include "change/rehearse/pulse.h"
 #include "messages/transfer/mover.h"
 
 #define LQ_SLICE_MILLIS 20 /* of a wait for one of two links */
@@ -26,15 +27,6 @@ struct lq_sending {
     struct lq_target to;
     uint64_t tag; /* of the delivery that it replaces; 0: none */
     uint64_t at;  /* when: lq_now_millis() */
-};
-
-/* How long messages take that have no reason to wait. */
-struct lq_pulse {
-    uint64_t sent;    /* when the one under way was; 0: none is */
-    uint64_t next;    /* when the next one is to be sent */
-    uint64_t worst;   /* the longest that one took */
-    uint64_t ended;   /* when that was over */
-    uint64_t resumed; /* when this program last looked for messages */
 };
 
 struct lq_player {
@@ -91,12 +83,6 @@ void lq_player_send(struct lq_player *player, struct lq_part *part,
 
 /* Sends a message that has no reason to wait, when it is time for one. */
 void lq_player_tell(struct lq_player *player, uint64_t now);
-
-/* It has arrived. */
-void lq_pulse_take(struct lq_pulse *pulse);
-
-/* How long any message took that was under way since `since`. */
-uint64_t lq_pulse_longest(const struct lq_pulse *pulse, uint64_t since);
 
 /* Fills the queue of a part, which has `held` messages, until it is full. */
 void lq_player_fill(struct lq_player *player, struct lq_part *part, size_t room,

@@ -6,8 +6,6 @@
 #include "messages/transfer/republish.h"
 
 #define WINDOW 4096
-#define PULSE_MILLIS 250
-#define PULSE_MEMORY_MILLIS 15000 /* then a shorter one counts, too */
 #define EXCESS_MOST 3 /* a quorum queue takes one or two more than it may */
 
 void lq_player_fail(struct lq_player *player, enum lq_status status)
@@ -116,38 +114,12 @@ void lq_player_send(struct lq_player *player, struct lq_part *part,
                       (struct lq_sending){purpose, part, to, 0, 0});
 }
 
-uint64_t lq_pulse_longest(const struct lq_pulse *pulse, uint64_t since)
-{
-    const uint64_t now = lq_now_millis();
-    const uint64_t paused = now - pulse->resumed;
-    const uint64_t waits = pulse->sent > 0 ? now - pulse->sent : 0;
-    const uint64_t worst = pulse->ended >= since ? pulse->worst : 0;
-
-    return lq_max(lq_max(paused, waits), worst);
-}
-
 void lq_player_tell(struct lq_player *player, uint64_t now)
 {
-    struct lq_pulse *const pulse = &player->pulse;
-
-    if (player->consumer && pulse->sent == 0 && now >= pulse->next) {
-        pulse->sent = now;
-        pulse->next = now + PULSE_MILLIS;
+    if (player->consumer && lq_pulse_send(&player->pulse, now)) {
         lq_player_send(player, player->parts,
                        (struct lq_target){"", LQ_SCENERY_PULSE}, LQ_TO_TELL);
     }
-}
-
-void lq_pulse_take(struct lq_pulse *pulse)
-{
-    const uint64_t now = lq_now_millis();
-    const uint64_t took = now - pulse->sent;
-
-    if (took >= pulse->worst || now - pulse->ended > PULSE_MEMORY_MILLIS) {
-        pulse->worst = took;
-        pulse->ended = now;
-    }
-    pulse->sent = 0;
 }
 
 /* Tries whether one more fits; a bucket gives it to the main queue later. */
