@@ -245,8 +245,6 @@ def closes_a_client_that_found_no_queue_after_a_kill(test):
         with relay.Relay(PORT, Watch, kill_before_the_declaration) as proxy:
             run(test, typed("quorum"), *LIVE, *PATIENT, port=proxy.port, status=-signal.SIGKILL)
         broker.wait_until(lambda: missed, "the client has missed its queue")
-        if broker.version() >= (4, 3):  # the limit that lilyq-live(7) states
-            broker.wait_until(lambda: live_switches.is_shown(test, worker), "the API shows it")
         run(test, typed("quorum"), *LIVE, *PATIENT)
         assert consumers_of(test) == 2 and worker.times_closed == 2
 

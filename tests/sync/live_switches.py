@@ -121,7 +121,7 @@ def refuses_a_plain_run_while_a_client_has_missed_its_queue(test):
         broker.wait_until(lambda: worker.is_away, "the client is away")
         run(test, typed("quorum"), "sync", "-n", status=3)  # nobody has returned yet
         worker.returns = True
-        broker.wait_until(lambda: worker.has_missed and is_shown(test, worker), "it is shown")
+        broker.wait_until(lambda: worker.has_missed, "the client has missed its queue")
         said = run(test, typed("quorum"), "sync", "--yes", status=4).stderr
         assert "connection 'shop-7': add '--live'" in said and "jobs" not in kinds(test), said
         run(test, typed("quorum"), *LIVE, *PATIENT)

@@ -13,6 +13,7 @@
 #define SUBSCRIBE_MILLIS 2000 /* for a client that is back to consume */
 #define POLL_MILLIS 500
 #define COUNT_POLL_MILLIS 100
+#define STATISTICS_MILLIS 6000 /* their default interval, and some slack */
 #define CLOCK_SKEW_MILLIS 5000 /* assumed between lilyq and the broker */
 
 static enum lq_status close_one(struct lq_session *session, const char *name,
@@ -104,7 +105,7 @@ static enum lq_status note_listed(struct lq_session *session,
  * On 4.3, the list of all connections shows a new connection only with the next
  * statistics, so a publisher that has just connected would seem to come after
  * the closing. A user's list has it at once, but 3.10 may refuse that list, and
- * the users of an earlier run's closing are not known.
+ * an earlier run may not have stored its users.
  */
 enum lq_status lq_note_connections(struct lq_session *session,
                                    struct lq_closed *closed,
@@ -113,22 +114,23 @@ enum lq_status lq_note_connections(struct lq_session *session,
     struct lq_arena *const arena = session->diags->arena;
     const bool are_early =
         closed->connections.count > 0 || closed->earlier_at > 0;
-    struct lq_map users = {.arena = arena};
 
     closed->connections.arena = closed->clients.arena = arena;
     closed->early.item_size = sizeof(const char *);
-    enum lq_status status =
-        note_listed(session, closed, "connections", are_early);
-    for (size_t i = 0; closings && i < closings->count && status == LQ_OK;
-         ++i) {
+    for (size_t i = 0; closings && i < closings->count; ++i) {
         const struct lq_closing *const closing = lq_array_pointer(closings, i);
 
-        if (lq_map_keep(&users, closing->user, closing) == closing) {
-            status = note_listed(session, closed,
-                                 lq_format(arena, "connections/username/%s",
-                                           lq_url_encode(arena, closing->user)),
-                                 are_early);
-        }
+        lq_closed_add_user(closed, closing->user);
+    }
+    enum lq_status status =
+        note_listed(session, closed, "connections", are_early);
+    for (size_t i = 0; i < closed->users.count && status == LQ_OK; ++i) {
+        const char *const user = lq_array_pointer(&closed->users, i);
+
+        status = note_listed(session, closed,
+                             lq_format(arena, "connections/username/%s",
+                                       lq_url_encode(arena, user)),
+                             are_early);
     }
     closed->early_due = lq_now_millis() + SUBSCRIBE_MILLIS;
     return status;
@@ -164,18 +166,38 @@ enum lq_status lq_is_client_blocked(struct lq_session *session,
     return status;
 }
 
+/*
+ * Reads a connection that a list has named. 4.3 tells its client only with the
+ * next statistics, so this asks until `until`; `*out` is then NULL.
+ */
+static enum lq_status await_details(struct lq_session *session,
+                                    const char *name, uint64_t until,
+                                    json_t **out)
+{
+    struct lq_poll poll =
+        lq_poll_of(session, lq_millis_until(until), LQ_POLL_MILLIS);
+    enum lq_status status = LQ_OK;
+
+    while (lq_poll_next(&poll, &status)) {
+        status = lq_ask_about(session, "connections", name, out);
+        poll.is_done = *out != NULL;
+    }
+    return status;
+}
+
 enum lq_status lq_returned_find(struct lq_session *session,
                                 struct lq_closed *closed, struct lq_array *out)
 {
     enum lq_status status = closed->earlier_at > 0
                                 ? lq_note_connections(session, closed, NULL)
                                 : LQ_OK;
+    const uint64_t until = lq_now_millis() + STATISTICS_MILLIS;
 
     for (size_t i = 0; i < closed->early.count && status == LQ_OK; ++i) {
         json_t *found = NULL;
 
-        status = lq_ask_about(session, "connections",
-                              lq_array_pointer(&closed->early, i), &found);
+        status = await_details(session, lq_array_pointer(&closed->early, i),
+                               until, &found);
         if (has_returned(closed, closed->earlier_at, found,
                          session->diags->arena)) {
             lq_array_add(out, &found, session->diags->arena);

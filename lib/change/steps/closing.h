@@ -41,7 +41,8 @@ enum lq_status lq_note_connections(struct lq_session *session,
 
 /*
  * Adds to `out` the API's json_t * of each connection that a client has opened
- * since an earlier run closed it: see lq_clients_read().
+ * since an earlier run closed it: see lq_clients_read(). It waits some seconds
+ * if the API does not yet show the details of a connection.
  */
 enum lq_status lq_returned_find(struct lq_session *session,
                                 struct lq_closed *closed,

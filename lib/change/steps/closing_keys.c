@@ -15,8 +15,11 @@
 /* The beginnings of the keys. A hash stands for a name of any length. */
 #define CONNECTION_KEY "lilyq-closes "   /* NAME */
 #define CLIENT_KEY "lilyq-client "       /* UNIX_MILLIS HASH */
+#define USER_KEY "lilyq-user "           /* NAME, of a client's user */
 #define CONSUMERS_KEY "lilyq-consumers " /* COUNT HASH, of a queue */
 #define SWITCH_KEY "lilyq-switch "       /* HASH, of each queue of the switch */
+
+#define USER_MOST_BYTES 240 /* that fit into a routing key */
 
 static const char *queue_hash(const char *queue, struct lq_arena *arena)
 {
@@ -40,6 +43,7 @@ static struct lq_array list_keys(const struct lq_stage *stage,
     struct lq_arena *const arena = stage->execution->session->diags->arena;
     struct lq_array keys = {.item_size = sizeof(const char *)};
     struct lq_map clients = {.arena = arena};
+    struct lq_map users = {.arena = arena};
     const struct lq_steps *const queues = &stage->steps->handover->queues;
 
     for (size_t i = 0; i < closings->count; ++i) {
@@ -54,6 +58,11 @@ static struct lq_array list_keys(const struct lq_stage *stage,
             add_key(&keys,
                     lq_format(arena, CLIENT_KEY "%" PRIu64 " %s",
                               (uint64_t)lq_unix_millis(), closing->client),
+                    arena);
+        }
+        if (strlen(closing->user) <= USER_MOST_BYTES &&
+            lq_map_keep(&users, closing->user, closing) == closing) {
+            add_key(&keys, lq_format(arena, USER_KEY "%s", closing->user),
                     arena);
         }
     }
@@ -131,16 +140,30 @@ static void read_consumers(const struct lq_stage *all, const char *value)
     }
 }
 
+void lq_closed_add_user(struct lq_closed *closed, const char *user)
+{
+    struct lq_array *const users = &closed->users;
+
+    users->item_size = sizeof(user);
+    if (lq_word_index(user, users->items, users->count) == users->count) {
+        lq_array_add(users, &user, closed->clients.arena);
+    }
+}
+
 void lq_clients_read(const struct lq_live *live, const char *temporary,
                      struct lq_closed *closed)
 {
     for (const struct lq_live_binding *at =
              lq_live_bindings_to(live, temporary);
          at; at = at->next) {
+        const char *const user = value_of(at, USER_KEY);
         const char *const value = value_of(at, CLIENT_KEY);
         char *rest = NULL;
         const uint64_t time = value ? strtoull(value, &rest, 10) : 0;
 
+        if (user) {
+            lq_closed_add_user(closed, user);
+        }
         if (value && *rest == ' ') {
             lq_map_keep(&closed->clients, rest + 1, value);
             closed->earlier_at = closed->earlier_at > 0

@@ -12,10 +12,10 @@ struct lq_closed;
 struct lq_stage;
 
 /*
- * Stores the queues of the switch, the client of each struct lq_closing *, and
- * how many consumers each queue of the stage has. If the deletion `cancels` the
- * consumers before their connections are closed, it stores the connections'
- * names too.
+ * Stores the queues of the switch, the client and the user of each struct
+ * lq_closing *, and how many consumers each queue of the stage has. If the
+ * deletion `cancels` the consumers before their connections are closed, it
+ * stores the connections' names too.
  */
 enum lq_status lq_closing_keys_write(const struct lq_stage *stage,
                                      const struct lq_array *closings,
@@ -27,7 +27,13 @@ enum lq_status lq_closing_keys_write(const struct lq_stage *stage,
  */
 void lq_closing_keys_read(const struct lq_stage *all);
 
-/* Adds the clients that the keys of a temporary queue name to `closed`. */
+/* Adds a user to `closed`, once. The list is in the arena of its clients. */
+void lq_closed_add_user(struct lq_closed *closed, const char *user);
+
+/*
+ * Adds the clients and users that the keys of a temporary queue name to
+ * `closed`. The keys of releases before 0.9.0 name no user.
+ */
 void lq_clients_read(const struct lq_live *live, const char *temporary,
                      struct lq_closed *closed);
 

@@ -38,6 +38,7 @@ static inline struct lq_binding lq_route_binding(const struct lq_inbound *route,
 struct lq_closed {
     const char *text;          /* of those that were closed last */
     struct lq_map clients;     /* set: lq_client_of() each closed connection */
+    struct lq_array users;     /* const char *: of the clients, each once */
     struct lq_map connections; /* set of names: seen since the first attempt */
     struct lq_array
         early;          /* const char *: opened before the last attempt ended */
