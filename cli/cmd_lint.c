@@ -43,12 +43,12 @@ static const struct option_row ignore_option = {
     .kind = OPTION_LINES,
     .metavar = "CODE[:QUEUE]",
     .sets = LILYQ_OPTION_LINT_IGNORE,
-    .help = "with --all-queues, accept these findings, '*' being any text; may "
-            "be given several times"};
+    .help = "with --all-queues or a definitions file, accept these findings, "
+            "'*' being any text; may be given several times"};
 
 static const struct option_row *const options[] = {
     &all_option,  &ignore_option,      &format_option,   &option_input,
-    &option_env,  &option_only,        &fail_on_option,  &window_option,
+    &option_env,  &option_only_entry,  &fail_on_option,  &window_option,
     &disk_option, &option_definitions, &option_policies, &option_no_policies,
     NULL};
 
@@ -135,7 +135,8 @@ static enum exit_code lint_all_queues(struct invocation *invocation,
                                       const struct lilyq_lint_options *wanted)
 {
     static const struct option_row *const for_entries[] = {
-        &option_only, &window_option, &disk_option, &option_policies, NULL};
+        &option_only_entry, &window_option, &disk_option, &option_policies,
+        NULL};
     static const char why[] = "cannot be used with '--all-queues'";
     enum exit_code code = EXIT_INVALID;
 

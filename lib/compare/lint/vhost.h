@@ -4,8 +4,8 @@
  * through bindings between exchanges. core/routing/purpose.c has the signs of a
  * delay queue and of a dead-letter queue.
  *
- * Definitions do not show what applications declare later. So if they list no
- * exchanges at all, a missing exchange is only a note.
+ * Definitions do not show what applications declare later. So if they have no
+ * section for exchanges, a missing exchange is only a note.
  */
 #ifndef LQ_LINT_VHOST_H
 #define LQ_LINT_VHOST_H
