@@ -8,6 +8,7 @@
 #include "core/json/dump.h"
 #include "messages/transfer/members.h"
 
+#define INTERNAL_ERROR 541 /* a reply code of AMQP */
 /* Followers stop after delete-ok; a new member cannot start until they have. */
 #define FOLLOWER_STOP_MILLIS 100
 /*
@@ -223,8 +224,9 @@ static enum lq_status delete_if_empty(struct lq_session *session,
     series->counted_at = lq_now_millis();
     deletion->deleted |= answer.kind == LQ_DONE; /* even if the count fails */
     /* a broker that fails within the deletion may have done it all the same */
-    deletion->is_missing |= deletion->deleted || answer.kind == LQ_UNKNOWN ||
-                            (answer.kind == LQ_DENIED && answer.code == 541);
+    deletion->is_missing |=
+        deletion->deleted || answer.kind == LQ_UNKNOWN ||
+        (answer.kind == LQ_DENIED && answer.code == INTERNAL_ERROR);
     return judge(session, request, &answer, status);
 }
 
