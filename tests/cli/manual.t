@@ -75,12 +75,13 @@ while read -r function file; do
 done <starts
 
 # A reference to a section of another page leads to a heading of that page.
-is "$(for page in "${pages[@]}"; do tr '\n' ' ' <"$page"; done |
-    grep -oE '[A-Z][A-Z, ]{3,}[A-Z] in \.Xr [a-z.-]+ [1357]' | sort -u |
-    while read -r reference; do
-        page=${reference#*.Xr }
-        grep -qx ".Sh ${reference% in .Xr *}" "$man/${page/ /.}" || echo "$reference"
-    done)" '' "each reference to another page's section finds it"
+for page in "${pages[@]}"; do tr '\n' ' ' <"$page"; done |
+    words '[A-Z][A-Z, ]{3,}[A-Z] in \.Xr [a-z.-]+ [1357]' >references
+ok 'pages refer to sections of other pages' test -s references
+is "$(while read -r reference; do
+    page=${reference#*.Xr }
+    grep -qx ".Sh ${reference% in .Xr *}" "$man/${page/ /.}" || echo "$reference"
+done <references)" '' "each reference to another page's section finds it"
 
 # What lilyq.h exports is in liblilyq(3), and nothing else.
 is "$(sed -n 's/^\.F[no] \(lilyq_[a-z_]*\).*/\1/p' "$man/liblilyq.3" | sort -u)" \
