@@ -55,7 +55,7 @@ dlq() {
 consume() {
     [[ -z ${consumer:-} ]] || wait "$consumer" # or both would get messages
     : >consumer.out
-    framework work plan.json orders "$1" "$2" >consumer.out 2>consumer.err &
+    framework work plan.json orders "$@" >consumer.out 2>consumer.err &
     consumer=$!
     at_exit "kill $consumer 2>/dev/null"
     wait_until 'the consumer starts' consumer_said_or_ended consuming

@@ -16,11 +16,11 @@
         such that no JOURNAL calls intended or doubtful; and still in FROM
     framework.py URL show QUEUE
         prints each letter whole, a line of JSON, and leaves it there
-    framework.py URL work PLAN QUEUE HOW SECONDS
-        consumes the entry's main queue until nothing has come for so long. HOW is
-        "well", or "badly": every delivery then fails. Prints "consuming", then
-        what it made of each, such as "admitted 7 0" (number, retries), or
-        "refused 7", and "over" at the end.
+    framework.py URL work PLAN QUEUE HOW SECONDS [LEAST]
+        consumes the entry's main queue until it has had LEAST deliveries, and then
+        nothing has come for so long. HOW is "well", or "badly": every delivery then
+        fails. Prints "consuming", then what it made of each, such as "admitted 7 0"
+        (number, retries), or "refused 7", and "over" at the end.
 
 PLAN is the document of `lilyq plan`. The rules are those of the contract, not
 those of the program's code.
@@ -224,9 +224,10 @@ class Framework:
             self.refuse(entry, delivery)
         self.channel.basic_ack(method.delivery_tag)
 
-    def work(self, plan, name, how, seconds):
+    def work(self, plan, name, how, seconds, least=0):
         entry = self.entry(plan, name)
         idle = 0
+        taken = 0
         told = False
         self.channel.confirm_delivery()
         self.channel.basic_qos(prefetch_count=20)
@@ -234,12 +235,13 @@ class Framework:
             if delivery[0]:
                 self.take(entry, delivery, how)
                 idle = 0
+                taken += 1
                 continue
             if not told:
                 print('consuming', flush=True)
                 told = True
             idle += SLICE
-            if idle > float(seconds):
+            if idle > (float(seconds) if taken >= int(least) else PATIENCE):
                 break
         print('over', flush=True)
 

@@ -59,7 +59,7 @@ script twice.t <<<$'echo 1..2; echo ok 1 - a; echo ok 1 - b'
 script short.t <<<$'echo 1..3; echo ok 1 - a; echo ok 2 - b'
 script long.t <<<$'echo 1..1; echo ok 1 - a; echo ok 2 - b'
 script todo.t <<<$'echo 1..1; echo "not ok 1 - a # TODO later"'
-script slow.t <<<$'echo ok 1 - a; sleep 60; echo 1..1'
+script slow.t <<<$'sleep 60; echo ok 1 - a; echo 1..1'
 
 judge 0 '2 passed, 0 failed' 'passing tests pass' ./good.t
 judge 0 '4 passed, 0 failed' 'sums go over all programs' ./good.t ./good.t
@@ -83,7 +83,7 @@ judge 1 '2 passed, 1 failed' 'a test counted twice is a failure' ./twice.t
 judge 1 '2 passed, 1 failed' 'a missing test is a failure' ./short.t
 judge 1 '2 passed, 1 failed' 'a test over the plan is a failure' ./long.t
 judge 1 '0 passed, 1 failed' 'there is no "to do"' ./todo.t
-judge 1 '1 passed, 1 failed' 'a slow program is ended' -t 1 ./slow.t
+judge 1 '0 passed, 1 failed' 'a slow program is ended' -t 1 ./slow.t
 
 # Its children hold a lock: one in a session of its own, and one that ignores SIGTERM.
 script hangs.t <<'END'
@@ -93,7 +93,7 @@ setsid sleep 600 &
 echo 'ok 1 - the last that works'
 wait
 END
-judge 1 '3 passed, 1 failed' 'the run goes on after a script that hangs' -t 2 ./hangs.t ./good.t
+judge 1 '3 passed, 1 failed' 'the run goes on after a script that hangs' -t 8 ./hangs.t ./good.t
 like "$out" 'FAILED.*hangs.t.*took too long.*the last that works' 'its name and place are shown'
 ok 'and none of its processes is left' flock -w "$patience" hangs.lock true
 

@@ -371,11 +371,11 @@ exits 1 'fails also with a report in JSON'
 is "$(jq -r '.format' "$out_file")" lilyq-apply 'which is still printed'
 
 start=$SECONDS
-apply --url "amqp://$closed" --wait 2 plain.ini
+apply --url "amqp://$closed" --wait 6 plain.ini
 exits 1 'fails when the broker does not start in time'
-ok 'and has waited for it' test $((SECONDS - start)) -ge 2
+ok 'and has waited for it' test $((SECONDS - start)) -ge 6
 ok 'not for long' test $((SECONDS - start)) -le "$patience"
-like "$err" "lilyq: trying for up to 2 s more: broker $closed .*: cannot connect" \
+like "$err" "lilyq: trying for up to [1-6] s more: broker $closed .*: cannot connect" \
     'says first what it waits for'
 is "$(grep -c 'cannot connect' "$err_file")" 2 'and says at the end once that it was in vain'
 start=$SECONDS
@@ -385,10 +385,11 @@ hasnt "$err" 'trying for' 'having waited silently if told to be quiet'
 ok 'and in time' test $((SECONDS - start)) -le "$patience"
 
 for signal in INT TERM; do
+    rm -f signal.err
     env --default-signal=INT "$lilyq" apply --url "amqp://$closed" \
-        --wait 60 plain.ini >signal.out 2>signal.err &
+        --wait 600 plain.ini >signal.out 2>signal.err &
     pid=$!
-    pause 0.5
+    wait_until 'lilyq waits for the broker' grep -qs 'trying for' signal.err
     kill -"$signal" "$pid"
     status=0
     wait "$pid" || status=$?

@@ -42,7 +42,7 @@ mends() {
     dlq replay -m --expect 2 --allow-no-consumer "${mends[@]}" orders
     exits 4 "$type: two letters never get the same event id"
     has "$err" '2 of 2 messages would get the same x-lily-event-id' 'and it says so'
-    consume well 2
+    consume well 2 1
     dlq replay -m --expect 1 --limit 1 "${mends[@]}" orders
     exits 0 "$type: one is mended"
     is "$(consumed)" 'admitted 111111111777 0' 'and admitted'

@@ -115,7 +115,7 @@ asks() {
 }
 
 replays() {
-    consume well 2
+    consume well 2 3
     dlq replay -m -o json --expect 3 orders
     exits 0 "$type: letters are replayed"
     is "$(jq -c '[.ending, .letters.done, .letters.doubtful]' <<<"$out")" '["done",3,0]' 'all of them'
@@ -160,7 +160,7 @@ guards() {
     types ''
     has "$shown" 'If the consumer still fails, 20 messages will have been replayed' \
         "$type: without a canary, it says how many go unproven"
-    consume badly 3
+    consume badly 3 6
     dlq replay -m --expect 20 --canary 2 --max-bounces 2 orders
     exits 5 "$type: letters that come back stop it"
     has "$err" '2 messages came back, so the consumer still fails' 'and it says so'
@@ -191,7 +191,7 @@ fills_up() {
     is "$(wc -w < <(numbers orders.dlq.v2; numbers orders))" 20 'with each letter in one of both queues'
     rm -f lilyq-replay-*
     local -r left=$(numbers orders.dlq.v2 | wc -w)
-    consume well 4
+    consume well 4 20
     dlq replay -m --expect "$left" --wait-for-room orders
     exits 0 "$type: or it waits until there is room"
     is "$(consumed | cut -d ' ' -f 2 | sort -n | uniq | wc -l)" 20 'and all arrive'

@@ -57,13 +57,13 @@ compare --timeout 1
 exits 1 'an API that does not answer is given up'
 like "$err" 'not done within the timeout of 1000 ms
 lilyq: nothing compared$' 'when the time is over'
+end_peer
+
+peer silent
 "$lilyq" diff --username someone --management-url "http://127.0.0.1:$port" \
     2>stopped.err &
 pid=$!
-for ((i = 0; i < 100; ++i)); do
-    [[ $(grep -c '^GET' requests) == 1 ]] || break
-    pause 0.05
-done
+wait_until 'the request arrives' grep -qs '^GET' requests
 kill -TERM "$pid"
 status=0
 wait "$pid" || status=$?

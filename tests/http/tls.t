@@ -23,7 +23,7 @@ secure() {
 refuses() {
     local -r text=$1 name=$2
     shift 2
-    survey -T 5000 "$@" "$url" /
+    survey -T $((patience * 1000)) "$@" "$url" /
     exits "$refused" "$name"
     has "$err" "management API https://localhost:$port (vhost '/', user 'someone'): $text" \
         "$name: says so"

@@ -38,7 +38,6 @@ apply old.ini
 exits 0 'the former plan is declared'
 send orders orders 0 20
 send orders.dlx.v2 orders 20 3
-send orders.retry.v2 orders.retry.2000ms 30 2
 
 migrate -n new.ini
 exits 3 'a dry run finds something to do'
@@ -49,6 +48,9 @@ has "$out" "~ replace queue 'orders'
     x-single-active-consumer: true -> not set
     move 20 messages through a temporary queue; keep 1 binding
 ~ replace 2 buckets of 'orders' (1 s, 2 s): x-max-length: 100 -> 9100, " 'and the queues that differ'
+# Retries come only now, since they would join the 20 messages after their delay.
+send orders.retry.v2 orders.retry.2000ms 30 2
+migrate -n new.ini
 has "$out" 'What to know' 'and says what to know'
 hasnt "$out" 'must be stopped' 'but nothing of consumers, since there are none'
 hasnt "$err" 'at least' 'but promises no time'
@@ -65,7 +67,7 @@ exits 4 'steps that were saved for something else are refused'
 has "$err" "something has changed since 'none.json' was saved: the run would declare queue 'orders.retry.v2.4000ms'" \
     'and the first that differs is named'
 
-"$build/tests/broker/carry" "$url" watch orders.dlq.v2 20 >watch.out 2>&1 &
+"$build/tests/broker/carry" "$url" watch orders.dlq.v2 "$patience" >watch.out 2>&1 &
 consumer=$!
 at_exit "kill $consumer 2>/dev/null"
 for ((tries = 0; tries < patience * 20; tries++)); do
