@@ -50,6 +50,16 @@ def counts_a_removed_entry_by_the_key_and_deletes_it_by_the_option(test):
     assert {name.split(".")[0] for name in queues(test)} == {"jobs", "by-hand"}
 
 
+def offers_sync_while_a_removed_entry_has_a_waiting_retry(test):
+    key = "[broker]\nowner = shop\n"
+    deploy(test, key + JOBS_ENTRY + entry("audit", retry_attempts=1, retry_backoff_millis=10000))
+    test.fill([0], "shop.retry.v2", "audit.retry.10000ms")
+    broker.wait_until(lambda: any(each.get("messages") for each in test.vhost.statistics()),
+                      "the API shows the message")
+    test.lilyq.require(*offered(test, key + JOBS_ENTRY, "to bring the broker in sync"))
+    assert "audit.retry.v2.10000ms" not in queues(test) and test.take("audit") == [0]
+
+
 def ends_a_stray_binding_of_an_entry(test, name, source, key):
     deploy(test, ENTRIES)
     test.vhost.channel.queue_declare("tap", durable=True)
@@ -140,6 +150,7 @@ CASES = [
     (moves_the_only_key_of_a_queue,),
     (offers_no_sync_that_leaves_drift,),
     (counts_a_removed_entry_by_the_key_and_deletes_it_by_the_option,),
+    (offers_sync_while_a_removed_entry_has_a_waiting_retry,),
     (ends_a_stray_binding_of_an_entry, "jobs", "shop", "debug"),
     (ends_a_stray_binding_of_an_entry, "jobs.dlq.v2", "amq.direct", "debug"),
     (ends_a_stray_binding_of_an_entry, "tap", "shop", "jobs"),

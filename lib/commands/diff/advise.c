@@ -329,6 +329,7 @@ static void add_sync(const struct adviser *it)
 static bool find_busy(struct adviser *it, const struct lq_live *live)
 {
     struct lq_map policies = {.arena = it->arena};
+    struct lq_map drained = policies; /* set of queues that the run waits for */
     struct lq_live after = *live;
     bool found = false;
 
@@ -339,7 +340,12 @@ static bool find_busy(struct adviser *it, const struct lq_live *live)
                 ? lq_live_queue(live, step->name)
                 : NULL;
 
-        if (queue && (queue->messages > 0 || queue->consumers > 0)) {
+        if (step->kind == LQ_STEP_DRAIN) {
+            lq_map_keep(&drained, step->name, it);
+        }
+        if (queue &&
+            (queue->consumers > 0 ||
+             (queue->messages > 0 && !lq_map_get(&drained, step->name)))) {
             found = lq_map_keep(&it->left_out, step->name, it);
         }
         if (step->policy) {
