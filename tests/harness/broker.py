@@ -144,11 +144,11 @@ class Vhost:
             self.channel = self.connect()
         return self.channel is not None
 
-    def connect(self, node=1, name=None):
+    def connect(self, node=1, name=None, user=None):
         """Return a channel in confirm mode, on a connection of its own."""
         parameters = pika.ConnectionParameters(
             HOST, int(setting("PORT", node)), self.name,
-            pika.PlainCredentials(setting("USER"), setting("PASSWORD")),
+            pika.PlainCredentials(user or setting("USER"), setting("PASSWORD")),
             heartbeat=0, socket_timeout=PATIENCE, stack_timeout=PATIENCE, connection_attempts=3,
             client_properties={"connection_name": name} if name else None)
         channel = pika.BlockingConnection(parameters).channel()

@@ -4,6 +4,8 @@ Runs these cases beside those of live_cases.py and live_switches.py, and prints 
 """
 
 import contextlib
+import copy
+import functools
 import itertools
 import re
 import signal
@@ -464,6 +466,24 @@ def spares_a_namesake_that_connects_just_before_the_closing(test):
         assert prepared and namesake.times_closed == 0
 
 
+def closes_a_client_whose_user_fits_in_no_path(test):
+    user = ".."
+    deploy(test, typed("classic"))
+    broker.api("POST", "definitions", {
+        "users": [{"name": user, "password": broker.setting("PASSWORD"), "tags": ""}],
+        "permissions": [{"user": user, "vhost": test.vhost.name,
+                         "configure": ".*", "write": ".*", "read": ".*"}]})
+    worker = Worker(test)
+    worker.vhost = copy.copy(test.vhost)
+    worker.vhost.connect = functools.partial(test.vhost.connect, user=user)
+    try:
+        with traffic(test, worker):
+            run(test, typed("quorum"), *LIVE, *PATIENT)
+            assert worker.times_closed > 0 and is_quorum(test)
+    finally:
+        broker.api("POST", "users/bulk-delete", {"users": [user]})
+
+
 def reports_expiry_and_no_false_duplicates(test):
     deploy(test, typed("classic", max_length_bytes=10**9))
     ledger, worker = Ledger(), Worker(test)
@@ -592,6 +612,7 @@ CASES = [
     (meets_a_failed_closing_after_the_deletion, 99),
     (misses_a_consumer_that_stood_by,),
     (spares_a_namesake_that_connects_just_before_the_closing,),
+    (closes_a_client_whose_user_fits_in_no_path,),
     (closes_a_busy_consumer_whose_backlog_came_by_name,),
     (closes_no_busy_consumer_of_an_auto_delete_queue,),
     (knows_of_a_publisher_by_name_whose_rate_is_0,),

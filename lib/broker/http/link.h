@@ -82,13 +82,6 @@ const char *lq_management_full_url(const struct lq_management *management,
 bool lq_management_is_foreign(const struct lq_management *management,
                               const struct lq_response *response);
 
-/*
- * management.c: whether a path is known to reach the broker as it is, at the
- * current target.
- */
-bool lq_management_is_plain(const struct lq_management *management,
-                            const char *path);
-
 /* early.c: ends the requests that were sent early. NULL is fine. */
 void lq_early_close(struct lq_early *early);
 

@@ -253,6 +253,10 @@ enum lq_status lq_response_json(const struct lq_response *response,
 json_t *lq_response_try(const struct lq_response *response,
                         struct lq_arena *arena);
 
+/* Whether a path is known to reach the current broker as it is. */
+bool lq_management_is_plain(const struct lq_management *management,
+                            const char *path);
+
 /* What lq_management_json() makes of an answer that is not a document. */
 enum lq_json_need {
     LQ_JSON_REQUIRED, /* it fails as in lq_management_expect() */

@@ -104,9 +104,25 @@ static enum lq_status note_listed(struct lq_session *session,
 /*
  * On 4.3, the list of all connections shows a new connection only with the next
  * statistics, so a publisher that has just connected would seem to come after
- * the closing. A user's list has it at once, but 3.10 may refuse that list, and
- * an earlier run may not have stored its users.
+ * the closing. A user's list has it at once. 3.10 needs no such list, and may
+ * fail to give it. A proxy may change the path of a name such as "a/b".
  */
+static enum lq_status note_of_user(struct lq_session *session,
+                                   struct lq_closed *closed, const char *user,
+                                   bool are_early)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    const char *const path =
+        lq_format(arena, "connections/username/%s", lq_url_encode(arena, user));
+
+    return lq_broker_does(session->version,
+                          LQ_DOES_LISTS_CONNECTIONS_AT_ONCE) ||
+                   !lq_management_is_plain(session->management, path)
+               ? LQ_OK
+               : note_listed(session, closed, path, are_early);
+}
+
+/* The general list also serves for an earlier run that has stored no users. */
 enum lq_status lq_note_connections(struct lq_session *session,
                                    struct lq_closed *closed,
                                    const struct lq_array *closings)
@@ -125,12 +141,8 @@ enum lq_status lq_note_connections(struct lq_session *session,
     enum lq_status status =
         note_listed(session, closed, "connections", are_early);
     for (size_t i = 0; i < closed->users.count && status == LQ_OK; ++i) {
-        const char *const user = lq_array_pointer(&closed->users, i);
-
-        status = note_listed(session, closed,
-                             lq_format(arena, "connections/username/%s",
-                                       lq_url_encode(arena, user)),
-                             are_early);
+        status = note_of_user(session, closed,
+                              lq_array_pointer(&closed->users, i), are_early);
     }
     closed->early_due = lq_now_millis() + SUBSCRIBE_MILLIS;
     return status;
