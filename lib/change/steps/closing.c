@@ -180,7 +180,7 @@ enum lq_status lq_is_client_blocked(struct lq_session *session,
 
 /*
  * Reads a connection that a list has named. 4.3 tells its client only with the
- * next statistics, so this asks until `until`; `*out` is then NULL.
+ * next statistics, so this waits. `*out` is NULL if `until` comes first.
  */
 static enum lq_status await_details(struct lq_session *session,
                                     const char *name, uint64_t until,
