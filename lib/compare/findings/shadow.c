@@ -8,6 +8,7 @@
 #include "core/policy/settings.h"
 #include "core/state/planned.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /*
@@ -225,18 +226,12 @@ const char *lq_shadow_advice(const struct lq_finding *finding)
     return words_of(finding)->advice;
 }
 
-/* What was already said of a policy. */
-struct said {
-    const struct lq_live_policy *policy;
-    enum lq_finding_code code;
-};
-
 /* A plan while it is checked; the finding is about the resource at hand. */
 struct shadow {
     struct lq_differ differ;
     const struct lq_topology *plan;
     struct lq_policies policies;
-    struct lq_array said;       /* struct said */
+    struct lq_map said;         /* set of "ADDRESS CODE": see is_news() */
     struct lq_policies defined; /* those that the plan has */
     struct lq_policies meant;   /* the same, as if every type of queue supported
                                    those with a dead-letter exchange */
@@ -288,19 +283,19 @@ static bool can_be_forgotten(struct shadow *shadow, const char *name)
 static bool is_news(struct shadow *shadow, const struct lq_live_policy *policy,
                     enum lq_finding_code code)
 {
-    const struct said *const items = shadow->said.items;
+    struct lq_arena *const arena = shadow->differ.arena;
+    char key[64];
 
-    for (size_t i = 0; i < shadow->said.count; ++i) {
-        if (items[i].policy == policy && items[i].code == code) {
-            return false;
-        }
+    if (!policy) {
+        return false;
     }
-    if (policy) {
-        lq_array_add(&shadow->said, &(struct said){policy, code},
-                     shadow->differ.arena);
-        shadow->differ.about.policy = policy;
+    (void)snprintf(key, sizeof(key), "%p %d", (const void *)policy, (int)code);
+    if (lq_map_get(&shadow->said, key)) {
+        return false;
     }
-    return policy != NULL;
+    lq_map_keep(&shadow->said, lq_format(arena, "%s", key), policy);
+    shadow->differ.about.policy = policy;
+    return true;
 }
 
 /* What is not certain about the policy in force. */
@@ -669,7 +664,7 @@ enum lq_status lq_diff_shadowed(const struct lq_topology *plan,
     const struct lq_live meant = lq_live_as_defined(live, plan, arena);
     struct lq_live_policy *const *const copies = meant.policies.items;
 
-    lq_array_init(&shadow.said, sizeof(struct said));
+    lq_map_init(&shadow.said, arena);
     if (manages_entries(plan) || plan->policy_count > 0) {
         add_unseen(&shadow.differ,
                    manages_entries(plan) || plan->operator_policy_count > 0);
