@@ -5,6 +5,7 @@
 #include "core/base/quantity.h"
 #include "core/base/text.h"
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
@@ -31,6 +32,7 @@ struct lq_pattern_index {
     size_t count;
     struct lq_map buckets; /* struct literal_bucket, by literal */
     bool has_length[LITERAL_MAX + 1];
+    bool begins_literal[UCHAR_MAX + 1]; /* by folded byte */
     size_t *unfiled; /* the patterns without literals, ascending */
     size_t unfiled_count;
     size_t *found; /* the last answer */
@@ -285,6 +287,7 @@ static void file_under(struct lq_pattern_index *index, const char *literal)
             bucket->first};
         bucket->first = posting;
         index->has_length[strlen(literal)] = true;
+        index->begins_literal[(unsigned char)*literal] = true;
     }
 }
 
@@ -354,6 +357,9 @@ size_t lq_pattern_index_find(struct lq_pattern_index *index, const char *name,
     size_t count = 0;
 
     for (; index->buckets.count > 0 && *name; ++name) {
+        if (!index->begins_literal[(unsigned char)fold(*name)]) {
+            continue;
+        }
         for (size_t i = 0; i < LITERAL_MAX && name[i]; ++i) {
             part[i] = fold(name[i]);
             part[i + 1] = '\0';
