@@ -21,7 +21,7 @@ static uint64_t elapsed(uint64_t began, uint64_t now)
     return began > 0 ? now - began : 0;
 }
 
-/* An earlier wait that was no longer can never be the longest again. */
+/* Adds a wait in place of the earlier waits that were shorter or as long. */
 static void note_wait(struct lq_pulse *pulse, uint64_t began, uint64_t now)
 {
     const struct pulse_wait wait = {elapsed(began, now), now};
