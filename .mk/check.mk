@@ -118,7 +118,7 @@ check-full: plain-build ## run the tests that `.ci/run full` adds to `check-ci`
 check-slow: plain-build ## run the tests that `.ci/run full` leaves out, or runs only on other versions
 	@$(call run_tier,slow)
 
-check-san: ## run unit and command-line tests with ASan and UBSan only
+check-san: ## run only the tests that have ASan and UBSan
 	@$(call run_tier,-n sanitizers check ci full) -j $(JOBS)
 
 check-valgrind: ## run unit and command-line tests under valgrind

@@ -80,5 +80,9 @@ like "$ci" 'tests/conservation/[a-z]+\.t 4\.2' 'the tier ci counts messages on R
 has "$ci" 'tests/faults/migrate-kill.t' 'kills runs and a broker'
 has "$ci" 'tests/faults/cuts.t' 'cuts connections'
 isnt "$("$tier" -l -n cluster ci)" '' 'and has a cluster'
+is "$("$tier" -l -n sanitizers check ci | grep -v ' -$')" \
+    "$(printf 'tests/%s.t installed\n' broker/apply broker/diff dlq/replay sync/quick)" \
+    'apply, diff, dlq replay and sync meet a broker with sanitizers'
+is "$("$tier" -l -n sanitizers full | grep -v ' -$')" '' 'and other versions without them'
 
 done_testing

@@ -8,8 +8,10 @@ table_runs() {
         /^[^ ]/ { script = $1; needs = $4; $0 = $2 " " $3 }
         {
             count = split($2 == "all" ? "3.10,3.12,3.13,4.0,4.1,4.2,newest" : $2, versions, ",")
+            plain = needs
+            sub(/,sanitizers/, "", plain)
             for (i = 1; i <= count; i++)
-                print script, $1, versions[i], needs
+                print script, $1, versions[i], versions[i] ~ /^(-|installed)$/ ? needs : plain
         }' "$1"
 }
 

@@ -9,6 +9,28 @@
 
 #define BLOCK_SIZE ((size_t)64 * 1024)
 
+/* gcc announces AddressSanitizer with a macro, and clang as a feature. */
+#if defined(__SANITIZE_ADDRESS__)
+#define HAS_ADDRESS_SANITIZER
+#elif defined(__has_feature)
+#if __has_feature(address_sanitizer)
+#define HAS_ADDRESS_SANITIZER
+#endif
+#endif
+
+/*
+ * AddressSanitizer sees only whole blocks, unless the arena poisons the bytes
+ * that nobody may use. GAP such bytes follow each allocation.
+ */
+#ifdef HAS_ADDRESS_SANITIZER
+#include <sanitizer/asan_interface.h>
+#define GAP alignof(max_align_t)
+#else
+#define GAP 0
+#define ASAN_POISON_MEMORY_REGION(memory, size) ((void)0)
+#define ASAN_UNPOISON_MEMORY_REGION(memory, size) ((void)0)
+#endif
+
 struct lq_arena_block {
     struct lq_arena_block *next;
     size_t used;     /* bytes of `data` handed out */
@@ -80,6 +102,7 @@ static struct lq_arena_block *add_block(struct lq_arena *arena, size_t size)
         return NULL;
     }
     block->capacity = capacity;
+    ASAN_POISON_MEMORY_REGION(block->data, capacity);
     if (arena->blocks && size > BLOCK_SIZE) {
         /* keep filling the current block after one oversized item */
         block->next = arena->blocks->next;
@@ -105,11 +128,11 @@ void *lq_alloc(struct lq_arena *arena, size_t size)
     size_t rounded = 0;
     void *memory = NULL;
 
-    if (arena->failed || size > SIZE_MAX - unit || arena->limit == 0) {
+    if (arena->failed || size > SIZE_MAX - unit - GAP || arena->limit == 0) {
         return fail(arena);
     }
     arena->limit -= arena->limit != SIZE_MAX;
-    rounded = (size + unit - 1) / unit * unit;
+    rounded = (size + unit - 1) / unit * unit + GAP;
     if (!block || block->capacity - block->used < rounded) {
         block = add_block(arena, rounded);
     }
@@ -118,6 +141,7 @@ void *lq_alloc(struct lq_arena *arena, size_t size)
     }
     memory = block->data + block->used;
     block->used += rounded;
+    ASAN_UNPOISON_MEMORY_REGION(memory, size);
     return memory;
 }
 
@@ -127,6 +151,7 @@ void lq_arena_drop(struct lq_arena *arena, const void *memory, size_t size)
     struct lq_arena_block *block = NULL;
 
     if (size <= BLOCK_SIZE) {
+        ASAN_POISON_MEMORY_REGION(memory, size);
         return; /* others may be in its block */
     }
     while ((const void *)(*at)->data != memory) {
@@ -156,7 +181,12 @@ void lq_arena_release(struct lq_arena *arena, const struct lq_arena_mark *mark)
     if (block) {
         free_blocks(block->next, mark->next);
         block->next = mark->next;
-        memset(block->data + mark->used, 0, block->used - mark->used);
+        unsigned char *const released = block->data + mark->used;
+        const size_t size = block->used - mark->used;
+
+        ASAN_UNPOISON_MEMORY_REGION(released, size);
+        memset(released, 0, size);
+        ASAN_POISON_MEMORY_REGION(released, size);
         block->used = mark->used;
     }
 }

@@ -56,8 +56,8 @@ void *lq_alloc_array(struct lq_arena *arena, size_t count, size_t size);
 
 /*
  * Gives back early what lq_alloc() returned for this size, if it is large: a
- * little stays until the end. What is older than a mark must not be given back
- * before that is released.
+ * little stays until the end, but may not be used either. What is older than a
+ * mark must not be given back before that is released.
  */
 void lq_arena_drop(struct lq_arena *arena, const void *memory, size_t size);
 

@@ -265,12 +265,13 @@ static void gives_back_what_is_large(void **state)
     char *const first = lq_alloc(arena, 70000);
     char *const small = lq_alloc(arena, 100);
     char *const large = lq_alloc(arena, 200000);
+    char *const neighbour = lq_alloc(arena, 100);
 
-    memset(small, 's', 100);
+    memset(neighbour, 's', 100);
     lq_arena_drop(arena, large, 200000);
     lq_arena_drop(arena, first, 70000);
     lq_arena_drop(arena, small, 100);
-    assert_int_equal(small[99], 's');
+    assert_int_equal(neighbour[99], 's');
     assert_ptr_not_equal(lq_alloc(arena, 100), small);
 }
 
