@@ -1,0 +1,169 @@
+"""Deploys one version of the files over another, and checks the rules of agreement.
+
+tests/README.md numbers the rules. Each check yields (rule, text) for what breaks its rule.
+"""
+
+import json
+import re
+import shlex
+
+from harness import broker
+from harness.program import DONE, DRIFT, REFUSED
+
+import table
+
+INVALID = 2
+
+
+def state(vhost):
+    """Return what the virtual host has declared, without the lists of owners and the locks."""
+    fields = {"exchanges": "name,type,durable,auto_delete,arguments",
+              "queues": "name,durable,auto_delete,arguments",
+              "bindings": "source,destination,routing_key,arguments",
+              "policies": "name,pattern,priority,definition"}
+    lines = (json.dumps(each, sort_keys=True) for kind, columns in fields.items()
+             for each in broker.api("GET", f"{kind}/{vhost.name}?columns={columns}"))
+    return {line for line in lines if '"lilyq.' not in line}
+
+
+def errors(result):
+    """Return the rules of lint that a run prints as errors."""
+    lines = (result.stdout + result.stderr).splitlines()
+    return {code for line in lines if "error" in line for code in re.findall(r"LQ\d{3}", line)}
+
+
+def commands(result):
+    """Return the purpose and the words of each command that a run advises to end drift."""
+    found = re.findall(r"^lilyq: (.*): lilyq ((?:sync|apply|migrate)\b.*)$", result.stderr, re.M)
+    return [(purpose, shlex.split(words)) for purpose, words in found]
+
+
+class Deployment:
+    """The way of a team from one version of its files to the next."""
+
+    def __init__(self, test, form, old, new):
+        self.test = test
+        self.log = []  # of every Result
+        self.is_invalid = False  # the new files are refused, as a transient quorum queue is
+        self.directory = test.file.parent
+        self.files = table.write(old, form, self.directory)
+        self.drift_before = self.findings()
+        self.earlier = self.save_earlier()
+        self.files = table.write(new, form, self.directory)
+
+    def run(self, *arguments, files=None):
+        self.log.append(self.test.lilyq.run(*arguments, *(self.files if files is None else files)))
+        return self.log[-1]
+
+    def findings(self):
+        """Return the drift that diff finds."""
+        found = json.loads(self.run("diff", "-o", "json").stdout)["findings"]
+        fields = "code", "name", "source", "destination", "routing_key", "field"
+        return {" ".join(each[name] for name in fields if name in each) for each in found
+                if each["kind"] not in ("note", "unverified")}
+
+    def save_earlier(self):
+        """Copy the files, and return the name of each copy by that of its file."""
+        for name in self.files:
+            (self.directory / f"old-{name}").write_text((self.directory / name).read_text())
+        return {name: f"old-{name}" for name in self.files}
+
+    def play(self, edit=None):
+        """Deploy the files. `edit` is the only Edit that was made, if there is one."""
+        before = state(self.test.vhost)
+        gate = self.run("plan", "-o", "tree", "--fail-on", "error")
+        self.is_invalid = gate.status == INVALID
+        if self.is_invalid:
+            yield from (("4, gate", f"plan refuses the files, but {self.log[-1]}")
+                        for command in ("apply", "diff") if self.run(command).status != INVALID)
+            return
+        first_diff = self.run("diff")
+        yield from self.check_advice(first_diff)
+        applied = self.run("apply")
+        if applied.status not in (DONE, REFUSED):
+            yield "4, gate", f"the broker does not accept the files: {applied}"
+        if applied.status == DONE:
+            yield from self.check_remains(applied)
+        yield from self.check_advice(applied)
+        yield from self.follow_advice()
+        yield from self.check_sync(self.run("sync", "--yes"))
+        yield from self.check_hazards(gate, applied, edit and edit.hazard)
+        has_changed = state(self.test.vhost) != before
+        yield from self.check_against(has_changed)
+        if edit and edit.is_declared and not has_changed and first_diff.status == DONE:
+            if not re.search(r"warning: .*(has no effect|no delivery-limit)", applied.stderr):
+                yield "2, effect", f"nothing has changed, and apply does not warn: {applied}"
+
+    def check_hazards(self, gate, applied, hazard):
+        """Rule 1: the gate, lint and apply print the same errors, and diff notes a policy's."""
+        if errors(gate) != errors(applied):
+            yield "1, hazard", f"{gate}\n{applied}"
+        if not hazard:
+            return
+        (self.directory / "all.json").write_text(self.run("plan", "-o", "definitions").stdout)
+        for result in (gate, self.run("lint"),
+                       self.run("plan", "-o", "tree", "--fail-on", "error", files=["all.json"])):
+            if result.status != DRIFT or hazard not in errors(result):
+                yield "1, hazard", f"{hazard} is missing: {result}"
+        if "policy 'team'" not in self.run("diff").stdout:
+            yield "1, hazard", "diff has no note on the policy"
+
+    def check_against(self, has_changed):
+        """Rule 3: a comparison of the files sees a change, in the same words in each format."""
+        sees = False
+        for name, earlier in self.earlier.items():
+            text, markdown = (self.run("diff", "--against", earlier, "-o", form, files=[name])
+                              for form in ("text", "markdown"))
+            sees |= text.status == DRIFT
+            counts = re.search(r"a change: (.*), compared with", text.stderr)
+            if counts and counts[1] not in markdown.stdout:
+                yield "3, words", f"'{counts[1]}' is not in {markdown.stdout[:200]!r}"
+        if has_changed and not sees and not self.drift_before:
+            yield "3, against", f"the broker has changed, but {text}"
+
+    def check_remains(self, applied):
+        """Rule 5: apply says that something remains if, and only if, diff finds it."""
+        drift = self.findings()
+        lines = [line for line in applied.stderr.splitlines() if "remain" in line]
+        if drift - self.drift_before and len(lines) != 1 or lines and not drift:
+            yield "5, remains", f"diff finds {sorted(drift)} after {applied}"
+
+    def check_advice(self, result):
+        """Rule 6: a printed command has the files, is not refused, and has an exact limit."""
+        for line in re.findall(r"lilyq (?:sync|apply|migrate|prune)\b[^'\n]*", result.stdout):
+            if not set(self.files) <= set(line.split()):
+                yield "6, files", line
+        if (re.search(r"drift: \d+ missing(, \d+ (unverified|worth a look))*;", result.stderr)
+                and "external" not in result.stdout and "lilyq apply" not in result.stderr):
+            yield "6, apply", f"objects are only missing: {result}"
+        for _, words in commands(result):
+            if not set(self.files) <= set(words):
+                yield "6, files", shlex.join(words)
+            if "--dry-run" in words:
+                continue
+            words = [word for word in words if word != "--yes"]
+            if self.run(*words, "--dry-run", files=[]).status != DRIFT:
+                yield "6, refused", str(self.log[-1])
+            elif "--max-deletions" in words:
+                at = words.index("--max-deletions") + 1
+                words[at] = str(int(words[at]) - 1)
+                if words[at] != "-1" and self.run(*words, "--dry-run", files=[]).status != REFUSED:
+                    yield "6, limit", f"the limit is too high: {self.log[-1]}"
+
+    def follow_advice(self):
+        """Rule 6: the last command that diff prints does what its line says."""
+        for purpose, words in commands(self.run("diff"))[-1:]:
+            if "--dry-run" in words:
+                continue
+            result = self.run(*words, files=[])
+            ends_all = "part" not in purpose
+            if result.status not in ((DONE,) if ends_all else (DONE, DRIFT)):
+                yield "6, refused", f"{purpose}: {result}"
+            elif ends_all == bool(drift := self.findings()):
+                yield "6, promise", f"{purpose}: diff finds {sorted(drift)} after {result}"
+
+    def check_sync(self, synced):
+        """Rule 7: sync says "in sync" if, and only if, diff then exits with 0."""
+        diff = self.run("diff")
+        if ("lilyq: in sync" in synced.stderr) != (diff.status == DONE):
+            yield "7, in sync", f"{synced}\n{diff}\n{diff.stdout}"
