@@ -139,6 +139,9 @@ own='(sys|netinet|arpa)/[a-z]*\.h|assert\.h|ctype\.h|dirent\.h|errno\.h|fcntl\.h
 own+='|float\.h|getopt\.h|inttypes\.h|limits\.h|locale\.h|math\.h|netdb\.h'
 own+='|poll\.h|pthread\.h|pwd\.h|signal\.h|std[a-z]*\.h|string\.h|strings\.h|termios\.h'
 own+='|time\.h|unistd\.h'
+# The compiler has this header too.
+is "$(users 'sanitizer/.*' 'lib/core/base/arena\.c')" '' 'only the arena calls a sanitizer'
+own+='|sanitizer/asan_interface\.h'
 known="$own|jansson\.h|ini\.h|pcre2\.h|zlib\.h|curl/curl\.h|openssl/[a-z0-9_]*\.h"
 known+='|(rabbitmq-c/|amqp)[a-z_]*\.h'
 is "$(grep -rn --include='*.[ch]' '^#include <' lib cli |

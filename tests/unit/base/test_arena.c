@@ -64,12 +64,13 @@ static void keeps_allocations_apart(void **state)
 
 static void goes_on_in_its_block_after_a_big_item(void **state)
 {
+    const char *const start = lq_alloc(*state, 16);
     const char *const first = lq_alloc(*state, 16);
     char *const big = lq_alloc(*state, 1000000);
     const char *const second = lq_alloc(*state, 16);
 
     memset(big, 1, 1000000);
-    assert_ptr_equal(second, first + 16);
+    assert_ptr_equal(second, first + (first - start));
 }
 
 static void takes_a_big_item_first(void **state)
