@@ -77,6 +77,7 @@ static enum lq_status plan_entries(struct lq_earlier *earlier,
     }
     lq_diags_sort(&own);
     hand_on_errors(&own, earlier->diags);
+    earlier->config = lq_clone(own.arena, &config, sizeof(config));
     return status == LQ_OK && config.definitions.count > 0
                ? add_definitions(earlier, config.definitions.items,
                                  config.definitions.count)

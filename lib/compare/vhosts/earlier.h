@@ -13,6 +13,7 @@ struct lq_earlier {
     /* Set by lq_earlier_read(), in the arena of `diags`. */
     const char *name; /* printable */
     const struct lq_topology *plan;
+    const struct lq_config *config;  /* NULL: it is a saved plan */
     struct lq_records_input records; /* the definitions files that it had */
 };
 

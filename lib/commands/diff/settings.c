@@ -1,0 +1,215 @@
+#include "commands/diff/settings.h"
+
+#include "core/base/quantity.h"
+#include "core/base/text.h"
+#include "core/policy/options.h"
+#include "plan/entries/owner.h"
+#include "plan/entries/removals.h"
+
+#include <string.h>
+
+/* The section that decides a key: the environment's, or else [broker]. */
+static const struct lq_broker_settings *
+section_with(const struct lq_config *config, size_t key)
+{
+    for (const struct lq_broker_settings *at = config->broker.next; at;
+         at = at->next) {
+        if (at->lines[key] &&
+            lq_str_equal_or_null(at->environment, config->environment)) {
+            return at;
+        }
+    }
+    return &config->broker;
+}
+
+/* The value of a key of [broker] as it is written; 0 or NULL without it. */
+#define SETTING(config, key) (section_with(config, LQ_BROKER_KEY_##key)->key)
+
+/* The choices of such a key are no, yes, false and true. */
+static bool is_yes(unsigned choice)
+{
+    return choice % 2 == 1;
+}
+
+static bool is_reference(const char *value)
+{
+    return value && strstr(value, "${");
+}
+
+/* 0 for NULL, and for what is no duration. */
+static unsigned seconds_of(const char *duration)
+{
+    uint64_t millis = 0;
+
+    return duration && lq_parse_span(duration, UINT32_MAX, &millis)
+               ? (unsigned)(millis / 1000)
+               : 0;
+}
+
+/* `reason` is printable. */
+static void add_unverified(struct lq_diff_document *drift, const char *reason,
+                           struct lq_arena *arena)
+{
+    lq_diff_add(&drift->diff,
+                &(struct lq_finding){
+                    .code = LQ_PROPERTY_NOT_SEEN,
+                    .resource = LQ_VHOST,
+                    .name = drift->plan->vhost ? drift->plan->vhost : "/",
+                    .reason = reason,
+                    .advice = "the files alone do not show the effect: run "
+                              "'lilyq sync --dry-run'"},
+                arena);
+}
+
+/*
+ * Changes `options`, the present ones, to those of the earlier file. A value
+ * that the present files lack is the caller's, and so holds for both versions.
+ * False if a value of the earlier file is unknown.
+ */
+static bool take_earlier_options(const struct lq_config *old,
+                                 const struct lq_config *now,
+                                 struct lilyq_policy_options *options)
+{
+    const char *const old_name = SETTING(old, policy_name);
+    const char *const name = SETTING(now, policy_name);
+    const char *const old_retention = SETTING(old, dlq_retention);
+    const char *const retention = SETTING(now, dlq_retention);
+
+    if (options->priority == SETTING(now, policy_priority)) {
+        options->priority = (unsigned)SETTING(old, policy_priority);
+    }
+    if (options->dlq_delivery_limit == SETTING(now, dlq_delivery_limit)) {
+        options->dlq_delivery_limit =
+            (unsigned)SETTING(old, dlq_delivery_limit);
+    }
+    if (!is_reference(old_name) &&
+        (is_reference(name) || lq_str_equal_or_null(options->name, name))) {
+        options->name = old_name;
+    }
+    if (!is_reference(old_retention) &&
+        (is_reference(retention) ||
+         options->dlq_retention_seconds == seconds_of(retention))) {
+        options->dlq_retention_seconds = seconds_of(old_retention);
+    }
+    return (!is_reference(old_name) || lq_str_equal_or_null(old_name, name)) &&
+           (!is_reference(old_retention) ||
+            lq_str_equal_or_null(old_retention, retention));
+}
+
+/* Adds each name of a kind that `removals` have, and `others` lack. */
+static void add_removals(const struct lq_removals *removals,
+                         const struct lq_removals *others,
+                         enum lq_removal_kind kind,
+                         struct lq_diff_document *drift, struct lq_arena *arena)
+{
+    const struct lq_topology other = {.removals = others};
+
+    for (size_t i = 0; removals && i < removals->items.count; ++i) {
+        const struct lq_removal *const at = lq_array_at(&removals->items, i);
+
+        if (at->kind == kind &&
+            !lq_removal_of(&other, kind, at->vhost, at->name)) {
+            add_unverified(drift,
+                           lq_format(arena, "'%s' is %s",
+                                     lq_shown(arena, at->name),
+                                     kind == LQ_RETIRE ? "now retired"
+                                                       : "no longer forgotten"),
+                           arena);
+        }
+    }
+}
+
+/* Adds the changes that decide where a sync deploys, and what it removes. */
+static void compare_deployments(const struct lq_earlier *earlier,
+                                struct lq_diff_document *drift)
+{
+    struct lq_arena *const arena = earlier->diags->arena;
+    const struct lq_wanted *const wanted = earlier->wanted;
+    const struct lq_config *const old = earlier->config;
+    struct lq_diags unheard;
+
+    lq_diags_init(&unheard, arena);
+    const struct lq_removals *const removals =
+        lq_config_removals(old, wanted->definitions.from_vhost, &unheard);
+
+    add_removals(wanted->removals, removals, LQ_RETIRE, drift, arena);
+    add_removals(removals, wanted->removals, LQ_FORGET, drift, arena);
+    if (!lq_str_equal_or_null(lq_config_owner(old),
+                              lq_config_owner(wanted->config)) ||
+        !lq_str_equal_or_null(SETTING(old, owner),
+                              SETTING(wanted->config, owner))) {
+        add_unverified(drift, "the owner has changed", arena);
+    }
+    if (!lq_str_equal_or_null(SETTING(old, vhost),
+                              SETTING(wanted->config, vhost))) {
+        add_unverified(drift, "'vhost' has changed", arena);
+    }
+    if (is_yes(SETTING(wanted->config, owns_vhost)) &&
+        !is_yes(SETTING(old, owns_vhost))) {
+        add_unverified(drift, "'owns_vhost' is now set", arena);
+    }
+}
+
+enum lq_status lq_diff_settings(const struct lq_earlier *earlier,
+                                const struct lq_topology *before,
+                                const struct lq_vhost *vhost,
+                                const struct lilyq_policy_options *given,
+                                struct lq_diff_document *drift)
+{
+    struct lq_diags *const diags = earlier->diags;
+    struct lq_arena *const arena = diags->arena;
+    const struct lq_wanted *const wanted = earlier->wanted;
+    const struct lilyq_policy_options options =
+        given ? *given : (struct lilyq_policy_options){0};
+    struct lilyq_policy_options old_options = options;
+    const bool has_policies = given != NULL;
+    bool had_policies = has_policies;
+    bool is_known = false;
+
+    if (earlier->config) {
+        is_known =
+            take_earlier_options(earlier->config, wanted->config, &old_options);
+        if (has_policies == is_yes(SETTING(wanted->config, policies)) &&
+            !wanted->definitions.skip_policies) {
+            had_policies = is_yes(SETTING(earlier->config, policies));
+        }
+    }
+    if (earlier->config && vhost->all == wanted->first.all) {
+        compare_deployments(earlier, drift);
+    }
+    if (has_policies && !is_known && vhost->entries->logical_count > 0) {
+        add_unverified(drift,
+                       "the earlier file does not show all settings of its "
+                       "policies, such as 'dlq_retention'",
+                       arena);
+    }
+    /* if neither version has policies, only find out whether they would differ
+     */
+    const bool counts = has_policies || had_policies;
+    struct lq_diff unheard = {.findings.item_size = sizeof(struct lq_finding)};
+    struct lq_diff *const diff = counts ? &drift->diff : &unheard;
+    const struct lq_own_policies none = {.name = old_options.name};
+    const struct lq_own_policies *old = NULL;
+    const struct lq_own_policies *own = NULL;
+    enum lq_status status = lq_worse(
+        lq_diff_order(lq_whole(vhost->plan), arena, &drift->diff),
+        lq_own_policies_at(vhost->entries, NULL, &options, diags, &own));
+
+    if (status == LQ_OK) {
+        status = lq_own_policies_at(lq_v2_part(before), NULL,
+                                    had_policies ? &old_options : &options,
+                                    diags, &old);
+    }
+    const bool keeps_names =
+        !counts || (has_policies && had_policies &&
+                    lq_str_equal_or_null(old_options.name, options.name));
+    if (status == LQ_OK && (has_policies || keeps_names)) {
+        status =
+            lq_change_own_policies(keeps_names ? old : &none, own, arena, diff);
+    }
+    if (status == LQ_OK && had_policies && !keeps_names) {
+        status = lq_change_own_policies(old, &none, arena, diff);
+    }
+    drift->lacks_policies = unheard.findings.count > 0;
+    return status;
+}
