@@ -399,7 +399,7 @@ static void advise(struct invocation *invocation, const struct target *target,
     if (!advises_migrate(invocation) || invocation->reporter.quiet ||
         (compare(invocation, target->connection, policies) &&
          show_left_over(invocation))) {
-        remedy_report_commands(invocation, false);
+        remedy_report_commands(invocation, LILYQ_SOURCE_MANAGEMENT);
     }
 }
 

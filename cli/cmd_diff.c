@@ -110,7 +110,8 @@ static const char *result(const struct lilyq_drift *drift, unsigned chosen)
         return change ? "no change that counts" : "no drift that counts";
     }
     if (change) {
-        return "no change";
+        return drift->counts[LILYQ_UNVERIFIED] > 0 ? "no change where verified"
+                                                   : "no change";
     }
     return drift->counts[LILYQ_UNVERIFIED] > 0 ||
                    drift->kind == LILYQ_SOURCE_AMQP
@@ -274,6 +275,9 @@ static enum exit_code run_command(struct invocation *invocation)
         code = option_set(invocation, LILYQ_OPTION_OWNS_VHOST, owns);
     }
     if (code == EXIT_DONE) {
+        code = remedy_pass_input(invocation);
+    }
+    if (code == EXIT_DONE) {
         code = compare(invocation, wanted, &drift);
     }
     if (code == EXIT_DONE) {
@@ -296,7 +300,7 @@ static enum exit_code run_command(struct invocation *invocation)
     /* a retired queue has commands too */
     if (has_drift || (!fails(&drift, DIFFERENCES) &&
                       info_text(invocation, LILYQ_INFO_OWNER))) {
-        remedy_report_commands(invocation, drift.kind == LILYQ_SOURCE_AMQP);
+        remedy_report_commands(invocation, drift.kind);
     }
     return has_drift ? EXIT_DRIFT : EXIT_DONE;
 }

@@ -133,14 +133,9 @@ static void add_option(struct command_line *line,
     } while (text && *text);
 }
 
-/*
- * Appends `first`, unless it is "", and the user's files. Returns the line
- * after `purpose` and what the line needs, `apart` from them by a line break,
- * which also keeps a terminal's width from wrapping it.
- */
-static const char *finish(struct command_line *line,
-                          const struct options *given, const char *first,
-                          const char *purpose, bool apart)
+/* Appends `first`, unless it is "", and the user's files. */
+static void add_operands(struct command_line *line, const struct options *given,
+                         const char *first)
 {
     struct lq_arena *const arena = line->text.arena;
     bool has_dash = *first == '-';
@@ -155,6 +150,20 @@ static const char *finish(struct command_line *line,
     for (size_t i = 0; i < given->operand_count; ++i) {
         add_input(line, given->operands[i], lq_format(arena, "file%zu", i + 1));
     }
+}
+
+/*
+ * Appends the operands. Returns the line
+ * after `purpose` and what the line needs, `apart` from them by a line break,
+ * which also keeps a terminal's width from wrapping it.
+ */
+static const char *finish(struct command_line *line,
+                          const struct options *given, const char *first,
+                          const char *purpose, bool apart)
+{
+    struct lq_arena *const arena = line->text.arena;
+
+    add_operands(line, given, first);
     return lq_format(
         arena, "%s%s%s%s%s%s:%s%s", purpose,
         line->lacks_api ? " (with the management API's URL in "
@@ -225,7 +234,7 @@ static bool is_passed_on(const struct invocation *invocation,
     /* a sync that deletes nothing can do without a pipe that it cannot read */
     if (lq_str_equal(row->name, "against")) {
         return command->traits.deploys && command->traits.finds_leftovers &&
-               !(is_piped(given->text) &&
+               !(is_piped(given->text) && advised->agreement &&
                  lq_str_equal(advised->agreement[2], "0"));
     }
     if (strstr(row->name, "owns-vhost")) {
@@ -247,15 +256,39 @@ static void add_words(struct command_line *line, const char *const *words)
     }
 }
 
-void remedy_report_commands(const struct invocation *invocation, bool lacks_api)
+/* The options that agree to a command if nobody can be asked; or NULL. */
+static const char *const *agreement_to(const struct invocation *invocation,
+                                       const struct lilyq_command *advised)
+{
+    static const char *const yes[] = {"--yes", NULL};
+    struct lilyq_setting confirm;
+
+    if (report_can_ask(invocation)) {
+        return NULL;
+    }
+    return lq_str_equal(advised->name, "apply") &&
+                   lilyq_broker_setting(invocation->run, "confirm", &confirm) ==
+                       LILYQ_OK &&
+                   (lq_str_equal_or_null(confirm.text, "yes") ||
+                    lq_str_equal_or_null(confirm.text, "true") ||
+                    option_named(invocation, "confirm"))
+               ? yes
+               : advised->agreement;
+}
+
+void remedy_report_commands(const struct invocation *invocation,
+                            enum lilyq_source_kind source)
 {
     const struct options *const given = &invocation->options;
-    const bool can_ask = report_can_ask(invocation);
     const struct lilyq_command *advised = NULL;
 
     for (size_t at = 0; (advised = lilyq_command_at(invocation->run, at));
          ++at) {
-        struct command_line line = begin(invocation, advised->name);
+        const bool is_unchecked = source != LILYQ_SOURCE_MANAGEMENT &&
+                                  lq_str_equal(advised->name, "sync") &&
+                                  advised->agreement;
+        struct command_line line =
+            begin(invocation, is_unchecked ? "sync --dry-run" : advised->name);
 
         /* the sync after it does the same, and a person gets one way */
         if (lq_str_equal(advised->name, "prune")) {
@@ -272,12 +305,41 @@ void remedy_report_commands(const struct invocation *invocation, bool lacks_api)
             }
         }
         add_words(&line, advised->arguments);
-        add_words(&line, can_ask ? NULL : advised->agreement);
-        line.lacks_api = lacks_api && !lq_str_equal(advised->name, "apply");
+        add_words(&line,
+                  is_unchecked ? NULL : agreement_to(invocation, advised));
+        line.lacks_api = source == LILYQ_SOURCE_AMQP &&
+                         !lq_str_equal(advised->name, "apply");
         report_note(invocation, "%s",
-                    finish(&line, given, "", advised->purpose,
+                    finish(&line, given, "",
+                           is_unchecked ? "to see what a sync would do"
+                                        : advised->purpose,
                            invocation->reporter.terminal));
     }
+}
+
+enum exit_code remedy_pass_input(const struct invocation *invocation)
+{
+    /* the options that change what the files mean; the library looks for
+       '--policies' in the first place */
+    static const char *const names[] = {
+        "policies",           "input",        "env",         "owner",
+        "from-vhost",         "no-policies",  "policy-name", "priority",
+        "dlq-delivery-limit", "dlq-retention"};
+    const struct options *const given = &invocation->options;
+    struct command_line line = {.text.arena = invocation->arena, .unsaved = ""};
+
+    for (size_t k = 0; k < LQ_COUNT_OF(names); ++k) {
+        for (size_t i = 0; i < given->count; ++i) {
+            if (lq_str_equal(given->values[i].row->name, names[k])) {
+                add_option(&line, &given->values[i]);
+            }
+        }
+    }
+    add_operands(&line, given, "");
+    return lilyq_set_option_text(invocation->run, LILYQ_OPTION_COMMAND_INPUT,
+                                 lq_buffer_text(&line.text)) == LILYQ_OK
+               ? EXIT_DONE
+               : command_out_of_memory(invocation);
 }
 
 /* The files that name one owner. */

@@ -24,10 +24,14 @@ void remedy_report(const struct invocation *invocation, const char *queue);
 
 /*
  * Prints the commands that end what a run has found or left, with its files
- * and the options that matter. `lacks_api`: no URL is known.
+ * and the options that matter. Unless the `source` of the findings is the
+ * management API, a sync is advised as a dry run.
  */
 void remedy_report_commands(const struct invocation *invocation,
-                            bool lacks_api);
+                            enum lilyq_source_kind source);
+
+/* Gives the user's files to the commands that the advice of findings names. */
+enum exit_code remedy_pass_input(const struct invocation *invocation);
 
 /*
  * If the files name different owners, prints the user's command for the files

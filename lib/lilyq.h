@@ -242,11 +242,15 @@ enum lilyq_option {
      * the default queue type */
     LILYQ_OPTION_DEFAULT_TYPE,
     /* 0 or 1, to set before loading: the files may name different owners. The
-     * plan then has no owner, and is only for lilyq_render() and lilyq_lint() */
+     * plan then has no owner, and is only for lilyq_render() and lilyq_lint()
+     */
     LILYQ_OPTION_SEVERAL_OWNERS,
     /* 0 or 1: lilyq_lint() looks only for errors, and only in entries, which
      * takes a small part of the time of lilyq_plan() */
     LILYQ_OPTION_LINT_ENTRY_ERRORS,
+    /* text: words of a shell that name the input, each after a blank;
+     * lilyq_render_diff() appends them to the sync and apply that it advises */
+    LILYQ_OPTION_COMMAND_INPUT,
 };
 
 /*

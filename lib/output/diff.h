@@ -19,6 +19,7 @@ struct lq_diff_document {
     bool lacks_policies;     /* they are not, which may matter */
     bool since_review;       /* LILYQ_OPTION_SINCE_REVIEW */
     const char *records_command; /* as in a finding, if it covers the records */
+    const char *command_input;   /* LILYQ_OPTION_COMMAND_INPUT */
     enum lilyq_source_kind kind;
     const char *source;  /* an address or a file, printable */
     const char *vhost;   /* of the source; NULL: it has none */
@@ -72,7 +73,8 @@ enum lq_status lq_diff_suite_render(
  * stop. Unless `names_command`, it leaves out the advised command, which the
  * reader gets elsewhere, and may be "".
  */
-const char *lq_finding_way(const struct lq_finding *finding, bool names_command,
+const char *lq_finding_way(const struct lq_diff_document *about,
+                           const struct lq_finding *finding, bool names_command,
                            struct lq_arena *arena);
 
 /* The same for a record. */

@@ -71,6 +71,7 @@ static void write_policy(struct lq_json *json, const struct lq_finding *finding)
 }
 
 static void write_finding(struct lq_json *json,
+                          const struct lq_diff_document *about,
                           const struct lq_finding *finding,
                           struct lq_arena *arena)
 {
@@ -125,18 +126,20 @@ static void write_finding(struct lq_json *json,
         lq_json_name(json, "reason", finding->accepted);
     }
     lq_json_bool(json, "in_place", lq_finding_in_place(finding->code));
-    lq_json_text(json, "advice", lq_finding_way(finding, true, arena));
+    lq_json_text(json, "advice", lq_finding_way(about, finding, true, arena));
     lq_json_object_end(json);
 }
 
-static void write_findings(struct lq_json *json, const char *key,
-                           const struct lq_array *list, struct lq_arena *arena)
+static void write_findings(struct lq_json *json,
+                           const struct lq_diff_document *about,
+                           const char *key, const struct lq_array *list,
+                           struct lq_arena *arena)
 {
     const struct lq_finding *const findings = list->items;
 
     lq_json_lines_begin(json, key);
     for (size_t i = 0; i < list->count; ++i) {
-        write_finding(json, &findings[i], arena);
+        write_finding(json, about, &findings[i], arena);
     }
     lq_json_lines_end(json);
 }
@@ -179,12 +182,13 @@ enum lq_status lq_diff_json_render(const struct lq_diff_document *about,
                       about->diff.counts[kind]);
     }
     lq_json_object_end(&json);
-    write_findings(&json, "findings", &about->diff.findings, arena);
+    write_findings(&json, about, "findings", &about->diff.findings, arena);
     if (about->accepted.count > 0) {
-        write_findings(&json, "accepted", &about->accepted, arena);
+        write_findings(&json, about, "accepted", &about->accepted, arena);
     }
     if (about->neighbours.findings.count > 0) {
-        write_findings(&json, "neighbours", &about->neighbours.findings, arena);
+        write_findings(&json, about, "neighbours", &about->neighbours.findings,
+                       arena);
     }
     if (about->records.count > 0) {
         lq_json_lines_begin(&json, "records");

@@ -125,8 +125,8 @@ static const char *advice_of(const struct diff_printer *printer,
                              const struct lq_finding *finding)
 {
     return lq_finding_way(
-        finding, names_command(printer, lq_finding_kind(finding->code)),
-        printer->arena);
+        printer->about, finding,
+        names_command(printer, lq_finding_kind(finding->code)), printer->arena);
 }
 
 /* Writes each advice once: "2 queues, 1 binding: ask the owner ..." */

@@ -218,11 +218,10 @@ static void add_finding(struct markdown *page, enum lilyq_finding kind,
 }
 
 /* Adds advice, unless `said` has it for that kind of finding. */
-static void add_way(struct markdown *page, enum lilyq_finding kind,
-                    const char *way, struct lq_map *said)
+static void add_way(struct markdown *page, const char *kind, const char *way,
+                    struct lq_map *said)
 {
-    const char *const text =
-        lq_format(page->arena, "%s: %s", lq_finding_kind_name(kind), way);
+    const char *const text = lq_format(page->arena, "%s: %s", kind, way);
 
     if (lq_map_keep(said, text, text) == text) {
         add_note(page, text);
@@ -233,9 +232,14 @@ enum lq_status lq_diff_markdown_render(const struct lq_diff_document *about,
                                        struct lq_arena *arena,
                                        const struct lilyq_sink *sink)
 {
-    static const char *const words[LILYQ_FINDING_COUNT + 1] = {
-        "missing",  "different",  "unexpected",
-        "shadowed", "unverified", "noted"};
+    /* as in the last line of the program's text */
+    static const char *const kinds[][LILYQ_FINDING_COUNT + 1] = {
+        {"missing", "different", "unexpected", "shadowed", "unverified",
+         "worth a look"},
+        {"new", "changed", "left behind", "shadowed", "unverified",
+         "worth a look"}};
+    const bool is_change = about->kind == LILYQ_SOURCE_EARLIER;
+    const char *const *const words = kinds[is_change];
     const struct lq_diff *const diff = &about->diff;
     const struct lq_record_finding *const records = about->records.items;
     struct markdown page = {
@@ -243,15 +247,20 @@ enum lq_status lq_diff_markdown_render(const struct lq_diff_document *about,
     struct lq_map said = {.arena = arena};
 
     lq_writer_init(&page.writer, sink);
-    write_title(&page, "diff", diff->counts, words, "in sync");
+    write_title(&page, "diff", diff->counts, words,
+                is_change ? "no change" : "in sync");
+    if (about->lacks_policies) {
+        lq_write_text(&page.writer,
+                      "\nPolicies were not compared (`--policies`).\n");
+    }
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(diff, i);
 
-        add_way(&page, lq_finding_kind(at->code),
-                lq_finding_way(at, true, arena), &said);
+        add_way(&page, words[lq_finding_kind(at->code)],
+                lq_finding_way(about, at, true, arena), &said);
     }
     for (size_t i = 0; i < about->records.count; ++i) {
-        add_way(&page, records[i].kind,
+        add_way(&page, words[records[i].kind],
                 lq_record_way(about, &records[i], true, arena), &said);
     }
     add_notes(&page, SKIPPED_HEADING, about->skipped);

@@ -140,6 +140,8 @@ class Deployment:
             if not set(self.files) <= set(words):
                 yield "6, files", shlex.join(words)
             if "--dry-run" in words:
+                if self.run(*words, files=[]).status != REFUSED:
+                    yield "6, false alarm", str(self.log[-1])
                 continue
             words = [word for word in words if word != "--yes"]
             if self.run(*words, "--dry-run", files=[]).status != DRIFT:

@@ -131,7 +131,7 @@ def write(files, form, directory):
     texts = {"shop.ini": "[broker]\n" + "".join(lines)}
     if policy:
         texts["policy.json"] = json.dumps({"policies": [
-            {"name": "team", "pattern": "^mail$", "apply-to": "queues", "definition": policy}]})
+            {"name": "team", "pattern": "^news$", "apply-to": "queues", "definition": policy}]})
     for name, text in texts.items():
         (directory / name).write_text(text)
     return list(texts)

@@ -100,8 +100,8 @@ What to do
   - 1 queue: messages in a bucket still return when their delay is over; sync once no consumer of the old plan runs" \
     'a bucket that is no longer planned is an orphan, and its messages are explained'
 is "$err" 'lilyq: a change: 2 left behind, compared with old.ini
-lilyq: to bring the broker in sync: lilyq sync --against old.ini --yes --max-deletions 2 new.ini' \
-    'and the summary counts it, and ends with the command that takes it away'
+lilyq: to see what a sync would do: lilyq sync --dry-run --against old.ini new.ini' \
+    'and the summary counts it, and ends with a dry run, since only a broker knows the rest'
 old 's/retry_attempts = 2/retry_attempts = 1/'
 exits 3 'a new bucket is a change'
 is "$out" "orders.created
@@ -185,7 +185,7 @@ old 's/retry_attempts = 2/retry_attempts = 3/' -q
 is "$err" '' '--quiet has no summary'
 
 old '/^\[queue:billing/,$d' -o github
-is "$(head -1 <<<"$out")" "::error file=new.ini,line=14,title=billing%3A exchange created::exchange 'billing'%0Aexchange 'billing.dlx.v2'%0Arun 'lilyq sync --against FILE'" \
+is "$(head -1 <<<"$out")" "::error file=new.ini,line=14,title=billing%3A exchange created::exchange 'billing'%0Aexchange 'billing.dlx.v2'%0Arun 'lilyq apply new.ini'" \
     'annotations are at the entry'
 run "$lilyq" diff --against new.ini -o junit - <old.ini
 has "$out" 'no longer planned' 'a JUnit report has a test for what is no longer planned'
@@ -246,7 +246,61 @@ sed 's/^retry_attempts = 3/retry_attempts = 5\nretry_backoff_millis = 3000/' \
     before.ini >lilyq.ini
 run "$lilyq" diff --against before.ini
 is "$err" 'lilyq: a change: 10 new, 6 left behind, compared with before.ini
-lilyq: to bring the broker in sync: lilyq sync --against before.ini --yes --max-deletions 6' \
+lilyq: to see what a sync would do: lilyq sync --dry-run --against before.ini' \
     'the last lines say what a change takes'
+
+# settings OLD NEW [OPTION...]: compares two files that differ only in these lines of [broker]
+settings() {
+    local -r entry=$("$lilyq" init | sed '/^\[broker/,$d')
+    printf '[broker]\n%b\n%s\nqueue_type = quorum\n' "$1" "$entry" >old.ini
+    printf '[broker]\n%b\n%s\nqueue_type = quorum\n' "$2" "$entry" >new.ini
+    run "$lilyq" diff --against old.ini "${@:3}" new.ini
+}
+
+on='policies = yes'
+# shellcheck disable=SC2016 # lilyq resolves the reference
+reference='dlq_retention = ${env:KEEP}'
+export KEEP=1d
+while IFS='|' read -r old new options expected text; do
+    # shellcheck disable=SC2086 # several words
+    settings "$old" "$new" $options
+    like "$status $out $err" "^$expected .*$text" "from '$old' to '$new' $options"
+done <<EOF
+$on\ndlq_retention = 30d|$on\ndlq_retention = 1m||3|message-ttl was 2592000000, becomes 60000
+$on\ndlq_retention = 1d|$on\ndlq_retention = 24h||0|plans the same
+$on\ndlq_retention = 30d|$on||3|message-ttl was 2592000000, is no longer set
+$on\ndlq_retention = 30d|$on\ndlq_retention = 1m|--dlq-retention 2d|0|plans the same
+$on\ndlq_retention = 30d|$on\ndlq_retention = 1m|--no-policies|0|plans the same
+dlq_retention = 30d|dlq_retention = 1m|--policies|3|message-ttl was
+dlq_retention = 30d|dlq_retention = 1m||0|plans the same
+$on|$on\npolicy_priority = 3||3|priority was 0, becomes 3
+$on|$on\ndlq_delivery_limit = 9||3|delivery-limit was .*, becomes 9
+$on|$on\npolicy_name = shop||3|2 new, 2 left behind
+policies = false|policies = true||3|a change: 2 new,
+$on|||3|a change: 2 left behind,
+$on||--no-policies|0|plans the same
+$on\n[broker:live]\ndlq_retention = 2d|$on\n[broker:live]\ndlq_retention = 1d|--env live|3|was 172800000
+$on\n$reference|$on\n$reference||0|plans the same
+$on\ndlq_retention = 2d|$on\n$reference||3|was 172800000, becomes 86400000
+$on\n$reference|$on\ndlq_retention = 2d||0|not show all settings.*no change where verified
+|retire = mail||0|'mail' is now retired.*'lilyq sync --dry-run new.ini'
+|retire = mail|--fail-on unverified|3|1 unverified
+retire = mail|retire = mail||0|plans the same
+forget = mail|||0|'mail' is no longer forgotten
+owner = shop|owner = depot||0|the owner has changed
+vhost = shop|vhost = depot||0|'vhost' has changed
+|owns_vhost = yes||0|'owns_vhost' is now set
+EOF
+settings "$on" "$on\npolicy_name = shop" -o markdown
+like "$out" '^### lilyq diff: 2 new, 2 left behind.*! new: ' 'Markdown has the words of the text'
+settings '' '' -o markdown
+is "$out" '### lilyq diff: no change' 'also without a change'
+"$lilyq" plan -q old.ini >saved.json
+run "$lilyq" diff --against saved.json --policies new.ini
+has "$status $err" '0 lilyq: no change where verified' 'a saved plan has no settings of policies'
+echo '{"exchanges": [], "queues": [{"name": "a"}]}' >old.json
+jq '.lilyq_retire = ["b"]' old.json >new.json
+run "$lilyq" diff --against old.json new.json
+has "$out" "'b' is now retired" 'a definitions file retires names too'
 
 done_testing

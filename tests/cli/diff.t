@@ -57,7 +57,7 @@ What to do
   ~ 1 queue: a queue cannot be changed in place, so it is replaced, and keeps its messages: stop its consumers first" \
     'the text has every difference, by logical queue'
 is "$err" "lilyq: drift: 5 missing, 2 different; compared with changed.json vhost '/'; policies were not compared ('--policies')
-lilyq: to bring the broker in sync: lilyq sync --yes --max-deletions 0" \
+lilyq: to see what a sync would do: lilyq sync --dry-run" \
     'and the summary counts them'
 
 changed '.exchanges = [] | .queues = [] | .bindings = []'
@@ -101,8 +101,8 @@ is "$(jq -c '[.summary, .drift, .source]' <<<"$out")" \
     'which the document counts'
 changed '.queues[0].arguments["x-max-length"] = 5 | del(.queues[5])' -o json
 is "$(jq -c '.findings[]' <<<"$out")" \
-    '{"kind":"different","code":"queue-argument-different","resource":"queue","name":"orders.created","logical_queue":"orders.created","role":"main","file":"lilyq.ini","line":9,"field":"x-max-length","planned":{"type":"integer","value":1000},"actual":{"type":"integer","value":5},"in_place":false,"advice":"a queue cannot be changed in place, so it is replaced, and keeps its messages: stop its consumers first; run '\''lilyq sync'\''"}
-{"kind":"missing","code":"queue-missing","resource":"queue","name":"billing","logical_queue":"billing","role":"main","file":"lilyq.ini","line":14,"in_place":true,"advice":"run '\''lilyq sync'\''"}' \
+    '{"kind":"different","code":"queue-argument-different","resource":"queue","name":"orders.created","logical_queue":"orders.created","role":"main","file":"lilyq.ini","line":9,"field":"x-max-length","planned":{"type":"integer","value":1000},"actual":{"type":"integer","value":5},"in_place":false,"advice":"a queue cannot be changed in place, so it is replaced, and keeps its messages: stop its consumers first; run '\''lilyq sync --dry-run'\''"}
+{"kind":"missing","code":"queue-missing","resource":"queue","name":"billing","logical_queue":"billing","role":"main","file":"lilyq.ini","line":14,"in_place":true,"advice":"run '\''lilyq sync --dry-run'\''"}' \
     'a finding has its place in the input'
 
 cp "$out_file" document.json
@@ -198,7 +198,7 @@ is "$out" "testsuite 2 1 1
 orders.created lilyq.ini 9
 failure queue-argument-different queue argument different
 queue-argument-different: queue 'orders.created': x-max-length is '<&>\\x01\\xef\\xbf\\xbf\\x0a' (string), plan says 1000 (integer)
-a queue cannot be changed in place, so it is replaced, and keeps its messages: stop its consumers first; run 'lilyq sync'
+a queue cannot be changed in place, so it is replaced, and keeps its messages: stop its consumers first; run 'lilyq sync --dry-run'
 billing lilyq.ini 14
 skipped None property unverified
 property-unverified: queue 'billing': durable is not shown, plan says true
@@ -215,8 +215,8 @@ billing lilyq.ini 14' 'has a test for each logical queue'
 changed '.queues[0].arguments["x-max-length"] = "100%\r\n::" | del(.queues[1:3])
     | del(.queues[3].durable)' -o github
 exits 3 'annotations have the same exit status'
-is "$out" "::error file=lilyq.ini,line=9,title=orders.created%3A queue argument different::queue 'orders.created': x-max-length is '100%25\\x0d\\x0a::' (string), plan says 1000 (integer)%0Aa queue cannot be changed in place, so it is replaced, and keeps its messages: stop its consumers first; run 'lilyq sync'
-::error file=lilyq.ini,line=9,title=orders.created%3A queue missing::queue 'orders.created.retry.v2.1000ms'%0Aqueue 'orders.created.retry.v2.2000ms'%0Arun 'lilyq sync'
+is "$out" "::error file=lilyq.ini,line=9,title=orders.created%3A queue argument different::queue 'orders.created': x-max-length is '100%25\\x0d\\x0a::' (string), plan says 1000 (integer)%0Aa queue cannot be changed in place, so it is replaced, and keeps its messages: stop its consumers first; run 'lilyq sync --dry-run'
+::error file=lilyq.ini,line=9,title=orders.created%3A queue missing::queue 'orders.created.retry.v2.1000ms'%0Aqueue 'orders.created.retry.v2.2000ms'%0Arun 'lilyq sync --dry-run'
 ::notice file=lilyq.ini,line=14,title=billing%3A property unverified::queue 'billing': durable is not shown, plan says true%0Ato verify, use the management API ('--management-url')" \
     'similar neighbours share a line'
 changed '.bindings += [{source: "orders", destination: "\u001b\r\n::\u202ex\u2028",
@@ -485,7 +485,7 @@ sed -n '/^\$ lilyq diff$/,/^```$/{/^[`$]/d; /^$/d; s/with http[^ ]*/with export.
 run "$lilyq" diff --definitions export.json
 exits 3 'the example in the README is drift'
 is "$out
-$err" "$(<want) --yes --max-deletions 0" 'and the output is as shown, but for the consent of a script'
+$err" "$(<want)" 'and the output is as shown'
 cp lilyq.ini before.ini
 sed -i 's/^retry_attempts = 3/retry_attempts = 2/' lilyq.ini
 run "$lilyq" diff --against - <before.ini

@@ -49,7 +49,7 @@ like "$out" "^orders.paid
 " 'with the exchange that it shares'
 hasnt "$out" created 'and without the others'
 has "$err" 'lilyq: not compared: 2 other entries' 'which it says'
-has "$err" "lilyq sync --only orders.paid" 'names the command for this entry'
+has "$err" "lilyq apply --only orders.paid" 'names the command for this entry'
 jq '.rabbitmq_version = "4.2.5" | .queues |= map(select(.name != "orders.created"))' \
     all.json >live.json
 run "$lilyq" diff --policies --definitions live.json --only orders.paid -o json
@@ -59,7 +59,7 @@ is "$(jq -c '[.findings[] | select(.kind != "unverified")]' "$out_file")" '[]' \
 jq '(.queues[] | select(.name == "orders.paid").arguments["x-max-length"]) = 7' \
     all.json >live.json
 run "$lilyq" diff --definitions live.json --only orders.paid
-has "$err" "lilyq sync --only orders.paid" 'also for a queue that must be replaced'
+has "$err" "lilyq sync --dry-run --only orders.paid" 'also for a queue that must be replaced'
 
 run "$lilyq" lint --only orders.paid -o json
 is "$(jq -c '[.findings[].queue] | unique' "$out_file")" '["orders.paid"]' \

@@ -71,7 +71,7 @@ is "$out" "policies
   + policy 'lilyq-shop-at-least-once'
   + policy 'lilyq-shop-dlq'" 'each of them is reported'
 is "$err" "lilyq: drift: 2 missing; compared with changed.json vhost '/'
-lilyq: to bring the broker in sync: lilyq sync --policies --priority 3 --dlq-retention 7d --policy-name shop --yes --max-deletions 0" \
+lilyq: to set the policies and declare what is missing: lilyq apply --priority 3 --dlq-retention 7d --policy-name shop --policies" \
     'and counted, and the summary ends with the command that sets them'
 changed '.policies[1] |= (.pattern = "^x$" | ."apply-to" = "all" | .priority = 0
     | .definition = {"delivery-limit": 7, "max-length": 9})'
@@ -98,7 +98,7 @@ has "$out" "...', plan says '^([ab]\\.dlq\\.v2)\\z'" 'and says that it was'
 changed '.policies += [.policies[1] | .name = "lilyq-shop-dlq-2" | .pattern = "^z$"]'
 exits 3 'one that is no longer planned is drift'
 has "$out" "  - policy 'lilyq-shop-dlq-2': no longer planned" 'by its name'
-has "$out" "delete it with 'lilyq sync --policies --owns-vhost'" \
+has "$out" "delete it with 'lilyq sync --policies --owns-vhost --policy-name shop --priority 3 --dlq-retention 7d'" \
     'with what to do'
 changed '.policies += [.policies[1] | .name = "lilyq-other-dlq" | .pattern = "^z$"]'
 exits 0 'a policy with another name is not one of ours'
@@ -145,7 +145,7 @@ changed . -o junit
 is "$(grep -c '<testcase.* name="policies"' <<<"$out") $(grep -c '<failure' <<<"$out")" \
     '1 0' 'which passes when they are as planned'
 changed 'del(.policies[0])' -o github
-is "$out" "::error title=policies%3A own policy missing::policy 'lilyq-shop-at-least-once'%0Arun 'lilyq sync --policies'" \
+is "$out" "::error title=policies%3A own policy missing::policy 'lilyq-shop-at-least-once'%0Arun 'lilyq apply --policies --policy-name shop --priority 3 --dlq-retention 7d'" \
     'GitHub has an annotation'
 changed 'del(.policies[0])' --fail-on different
 exits 0 'findings that --fail-on leaves out exit with 0'
@@ -158,7 +158,7 @@ exits 3 'a change of plans changes policies'
 has "$out" "policies
   ~ policy 'lilyq-at-least-once': pattern was '" 'and each is reported'
 run "$lilyq" diff --against old.ini --policies -o json
-has "$out" "run 'lilyq sync --against FILE --policies'" 'with the command that updates it'
+has "$out" "run 'lilyq sync --dry-run --against old.ini --policies'" 'with the command that updates it'
 run "$lilyq" diff --against old.ini
 has "$err" "; policies were not compared ('--policies')" \
     'the summary says when they were left out'

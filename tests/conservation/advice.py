@@ -51,8 +51,8 @@ def export(vhost):
 
 
 def advised(result):
-    """Return the commands that a run suggests, as lists of arguments."""
-    return [shlex.split(line)
+    """Return the commands that a run suggests, as lists of arguments; a dry run as the run."""
+    return [shlex.split(line.replace("--dry-run", "--yes"))
             for line in re.findall(r"^lilyq: to [^:]*: lilyq (.*)$", result.stderr, re.M)]
 
 

@@ -97,10 +97,12 @@ for option in --against=before.json --owns-vhost; do
     write "$renamed"
     if [[ $option == --against* ]]; then
         run "$lilyq" diff "$option" d.json
+        expected='--dry-run --against before.json --rename a=a=2'
     else
         compare "$option" d.json
+        expected='--owns-vhost --rename a=a=2 --yes --max-deletions 0'
     fi
-    like "$(commands)" '^sync [^=]* --rename a=a=2 --yes --max-deletions 0 d.json$' \
+    is "$(commands)" "sync $expected d.json" \
         "diff $option suggests the rename"
     LILYQ_URL=$url LILYQ_MANAGEMENT_URL=${managed[1]} paste_commands
     compare --owns-vhost d.json
@@ -142,7 +144,7 @@ new_vhost
 for name in one two; do queue "$name" 'retry_attempts = 2'; done >old.ini
 sed 's/attempts = 2/attempts = 1/' old.ini >new.ini
 apply old.ini
-run "$lilyq" diff --against old.ini --only one new.ini
+compare --only one new.ini
 like "$(commands)" 'sync .*--only one --yes --max-deletions 2 ' "'--only' also narrows the bound"
 follow --only one new.ini
 is "$status $failures" '0 ' 'and the commands end that part of the drift'
@@ -161,12 +163,12 @@ is "$status $failures$out" '0 ' 'with which diff is content'
 
 # input from a pipe
 deploy .
-write '.queues += [{name: "c"}]'
+write '.queues[1].arguments["x-max-length"] = 9'
 run "$lilyq" diff --against - d.json <before.json
-is "$(commands)" 'sync --yes --max-deletions 0 d.json' 'a piped file that is not needed is left out'
+is "$(commands)" 'sync --dry-run d.json' 'a piped file that is not needed is left out'
 write '.queues -= [{name: "b"}]'
 run "$lilyq" diff --against <(cat before.json) - <d.json
-like "$err" 'same standard input.* as piped-against\): lilyq sync --against piped-against .* -$' \
+like "$err" 'same standard input.* as piped-against\): lilyq sync --dry-run --against piped-against -$' \
     'standard input stays; other pipes become files, which the user is told to save'
 cp before.json piped-against
 piped=$err
@@ -178,7 +180,7 @@ LILYQ_URL=$url LILYQ_MANAGEMENT_URL=${managed[1]} paste_commands
 compare --owns-vhost d.json
 is "$status $failures" '0 ' 'and then the commands work'
 compare --password-file <(echo "$BROKER_PASSWORD") before.json
-like "$err" 'LILYQ_PASSWORD\): lilyq sync' 'a piped password is asked for in the environment'
+like "$err" 'LILYQ_PASSWORD\): lilyq apply' 'a piped password is asked for in the environment'
 hasnt "$err" --password-file 'in place of the option'
 
 printf '[broker:prod]\nurl = %s\nmanagement_url = %s\n' "$url" "${managed[1]}" >brokers.ini
@@ -188,8 +190,8 @@ compare before.json
 is "$status $failures" '0 ' "the command keeps '--env'"
 
 run script -qec "stty cols 30; $(printf %q "$lilyq") diff --no-color --against before.json d.json" /dev/null
-like "$out" $'\n  lilyq sync --against before.json d.json\r$' \
-    'at a narrow terminal, the command has a line of its own, and will ask'
+like "$out" $'\n  lilyq sync --dry-run --against before.json d.json\r$' \
+    'at a narrow terminal, the command has a line of its own'
 hasnt "$out" 'lilyq prune' 'and it is the only one'
 
 deploy '.queues += [{name: "log", arguments: {"x-queue-type": "stream"}}]'

@@ -26,14 +26,15 @@ on_broker() {
     run "$lilyq" "$1" --url "$url" "${managed[@]}" "${@:2}"
 }
 
-# paste_commands: runs each command that the last run printed, in a shell; sets $failures
+# paste_commands: runs each command that the last run printed, in a shell; sets $failures.
+# It deploys a sync of which only the dry run is advised, unless that may be refused.
 paste_commands() {
     local line result
     said=$out$err failures=''
     while IFS= read -r line; do
         result=$(PATH=${lilyq%/*}:$PATH bash -c "$line" </dev/null 2>&1) ||
             failures+="$line: $result; "
-    done < <(sed -n 's/^lilyq: to [^:]*: lilyq /lilyq /p' <<<"$err")
+    done < <(sed -n '/^lilyq: to see what/s/--dry-run/--yes/; s/^lilyq: to [^:]*: lilyq /lilyq /p' <<<"$err")
 }
 
 # follow [OPTION...]: runs diff, each command that it prints, and diff again

@@ -225,9 +225,12 @@ static enum lq_status read_statistics(struct loss_count *count)
         return LQ_OK;
     }
     poll.keeps_memory = true; /* each round adds to `live` */
-    status = lq_session_sleep(session, STATISTICS_MILLIS);
+    if (!session->is_forecast) {
+        status = lq_session_sleep(session, STATISTICS_MILLIS);
+    }
     while (lq_poll_next(&poll, &status)) {
-        const bool is_last = poll.rounds == STATISTICS_ATTEMPTS;
+        const bool is_last =
+            poll.rounds == STATISTICS_ATTEMPTS || session->is_forecast;
         bool lacks = false;
 
         status = lq_live_count(session->management, session->diags, live);

@@ -2,6 +2,7 @@
 
 #include "change/apply/apply.h"
 #include "commands/diff/advise.h"
+#include "commands/sync/run.h"
 #include "output/apply.h"
 #include "output/plan.h"
 
@@ -98,12 +99,15 @@ enum lilyq_status lilyq_apply(struct lilyq *run,
                      part->policies ? part->policies->count : 0,
                      &out->policies);
             if (part->in_conflict) {
-                lq_advise_apply(&(struct lq_advice){.vhost = vhost,
-                                                    .live = part->in_conflict,
-                                                    .arena = &run->arena,
-                                                    .commands = &run->commands},
-                                report->records != NULL,
-                                request.options->policies != NULL);
+                lq_advise_apply(
+                    &(struct lq_advice){
+                        .vhost = vhost,
+                        .live = part->in_conflict,
+                        .is_whole_file = report->records != NULL,
+                        .previewer = {lq_sync_forecast, &request},
+                        .arena = &run->arena,
+                        .commands = &run->commands},
+                    request.options->policies != NULL);
             }
         }
     }

@@ -1,7 +1,7 @@
 #include "commands/api/session.h"
 
 #include "commands/api/skipped.h"
-#include "commands/diff/diff.h"
+#include "commands/sync/run.h"
 #include "compare/findings/defined.h"
 #include "core/base/text.h"
 
@@ -48,11 +48,15 @@ enum lilyq_status lilyq_diff(struct lilyq *run,
                              struct lilyq_drift *out)
 {
     struct lq_earlier earlier;
+    const struct lilyq_apply_options options = {.policies = source->policies};
+    const struct lq_apply_request deployment =
+        lq_session_apply_request(run, source->connection, &options, hooks);
     const struct lq_diff_request request = {
         .wanted = &run->wanted,
         .source = source,
         .earlier = source->earlier ? &earlier : NULL,
         .hooks = hooks,
+        .previewer = {lq_sync_forecast, &deployment},
         .owns_vhost = lq_option_number(run, LILYQ_OPTION_OWNS_VHOST),
         .partial_input = run->imports_part};
     enum lq_status status = LQ_OK;
@@ -80,6 +84,7 @@ static enum lq_status render(struct lilyq *run, enum lilyq_diff_format format,
                              const struct lilyq_diff_style *style,
                              const struct lilyq_sink *sink)
 {
+    run->drift.command_input = lq_option_text(run, LILYQ_OPTION_COMMAND_INPUT);
     switch (format) {
     case LILYQ_DIFF_TEXT:
         run->drift.since_review =

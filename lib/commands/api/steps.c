@@ -11,8 +11,6 @@
 
 #include <string.h>
 
-#define ATTACH_MILLIS 30000
-
 enum lilyq_status
 lilyq_set_migrate_policies(struct lilyq *run,
                            const struct lilyq_policy_options *options)
@@ -84,7 +82,8 @@ static enum lq_status read_request(struct lilyq *run, struct lq_steps_run *job,
         const int64_t millis =
             lq_option_number(run, LILYQ_OPTION_ATTACH_MILLIS);
 
-        job->migrate->attach_millis = millis ? (uint64_t)millis : ATTACH_MILLIS;
+        job->migrate->attach_millis =
+            millis ? (uint64_t)millis : LQ_ATTACH_MILLIS;
         job->migrate->closes_busy =
             lq_option_number(run, LILYQ_OPTION_CLOSE_BUSY);
     }
@@ -336,14 +335,9 @@ static enum lilyq_status run_steps(struct lilyq *run, const char *command,
                               ? &run->migrate_policy_options
                               : NULL;
     job->is_reviewed = job->options->steps || run->agree;
-    *plan = (struct lq_change_plan){
-        .command = command,
-        .is_preview = plan->is_preview,
-        .options = options ? lq_json_try(options, strlen(options), 0, &run->arena) : NULL,
-        .steps.items.item_size = sizeof(struct lq_step),
-        .report.ending = LILYQ_STEPS_UNTOUCHED,
-        .deleted.arena = &run->arena};
-    lq_changes_init(&plan->changes, &run->arena);
+    lq_run_init_plan(job, command, plan->is_preview);
+    plan->options =
+        options ? lq_json_try(options, strlen(options), 0, &run->arena) : NULL;
     status = read_request(run, job, &saved);
     const struct job_settings settings = settings_of(job);
     status = status == LQ_OK ? take_in_turn(run, job, &settings, &call) : status;
@@ -448,45 +442,22 @@ enum lilyq_status lilyq_sync(struct lilyq *run,
         options ? *options : (struct lilyq_steps_options){0};
 
     settled.dry_run |= is_preview;
-    const struct lilyq_source source = {
-        .connection = connection,
-        .policies =
-            run->migrate_policies ? &run->migrate_policy_options : NULL};
-    const struct lilyq_apply_options applied = {
-        .mode = settled.dry_run ? LILYQ_DRY_RUN : LILYQ_PREFLIGHT,
-        .policies = source.policies};
-    struct lq_prune_case prune = prune_case(run, options, true);
-    struct lq_apply_request apply =
-        lq_session_apply_request(run, connection, &applied, hooks);
-    struct lq_migrate_request migrate = {.syncs = true};
-    struct lq_steps_run job = {.wanted = run->wanted,
-                         .connection = connection,
-                         .options = &settled,
-                         .plan.is_preview = is_preview,
-                         .hooks = hooks,
-                         .migrate = &migrate,
-                         .prune = &prune,
-                         .apply = &apply,
-                         .drift = &run->drift,
-                         .survey.records = apply.records};
-    struct lq_diff_request diff = {.wanted = &job.wanted,
-                                   .source = &source,
-                                   .survey = &job.survey,
-                                   .owns_vhost = prune.owns_vhost,
-                                   .partial_input = run->imports_part};
-    enum lilyq_status status = LILYQ_OK;
+    struct lq_sync sync = {
+        .run = {.wanted = run->wanted,
+                .connection = connection,
+                .options = &settled,
+                .plan.is_preview = is_preview,
+                .hooks = hooks,
+                .drift = &run->drift},
+        .apply = lq_session_apply_request(run, connection, NULL, hooks),
+        .prune = prune_case(run, options, true)};
 
-    prune.policies = source.policies;
-    job.diff = &diff;
-    job.survey.records.update = true;
-    job.survey.creates_vhosts = apply.creates_vhosts;
-    apply.wanted = &job.early;
-    apply.survey = &job.survey;
-    apply.owner = &job.owner;
-    apply.consent = &job.consent;
-    apply.migrated = &job.migrated;
-    status = run_steps(run, "sync", &job, out);
-    run->compared = job.plan.compared;
+    sync.prune.policies =
+        run->migrate_policies ? &run->migrate_policy_options : NULL;
+    lq_sync_init(&sync);
+    sync.diff.partial_input = run->imports_part;
+    const enum lilyq_status status = run_steps(run, "sync", &sync.run, out);
+    run->compared = sync.run.plan.compared;
     return status;
 }
 

@@ -1,12 +1,10 @@
 #include "commands/diff/advise.h"
 
-#include "change/loss/loss.h"
 #include "change/migrate/rename.h"
 #include "change/prune/deletions.h"
 #include "change/prune/find.h"
 #include "change/prune/renamed.h"
 #include "change/prune/unwanted.h"
-#include "change/steps/deployed.h"
 #include "change/steps/temporary.h"
 #include "commands/diff/renames.h"
 #include "compare/findings/advice.h"
@@ -27,13 +25,9 @@ struct adviser {
     struct lq_diff *diff;
     struct lq_diff_document *drift; /* of a whole file; else NULL */
     const char *vhost;              /* that the command has to name, or NULL */
-    struct lq_array renames;        /* struct lq_rename */
-    struct lq_map left_out;   /* set of names: what is busy, or in conflict */
-    const char *const *only;  /* the names that are not; NULL: everything */
-    struct lq_steps steps;    /* of prune */
-    struct lq_steps retained; /* as in struct lq_prune_case */
+    struct lq_map left_out; /* set of names: what is busy, or in conflict */
     struct lq_work work;
-    bool sets_policies; /* which may end what other policies shadow */
+    struct lq_forecast forecast; /* of a sync with the options of `work` */
 };
 
 /* Whether a finding is a conflict that no command ends. */
@@ -103,13 +97,15 @@ static struct adviser begin(const struct lq_advice *advice,
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(diff, i);
 
-        it.work.claims |=
+        it.work.options.claims |=
             advice->owns_vhost && !advice->before && lq_needs_claim(at);
+        it.work.needs_sync |= lq_finding_kind(at->code) < LILYQ_UNVERIFIED &&
+                              (lq_finding_kind(at->code) != LILYQ_MISSING ||
+                               !lq_finding_mender(at));
         if (is_deployed(&it, at)) {
             it.work.menders |= lq_finding_mender(at);
-            it.work.by_name |= at->by_name;
-            it.work.live |= is_of_live_run(advice, at);
-            it.sets_policies |= at->resource == LQ_POLICY;
+            it.work.options.by_name |= at->by_name;
+            it.work.options.live |= is_of_live_run(advice, at);
         }
     }
     return it;
@@ -138,8 +134,8 @@ static const struct lq_topology *narrow(struct adviser *it)
         }
     }
     if (names.count > 0 && lq_array_push(&names, it->arena)) {
-        it->only = names.items;
-        part = lq_part_of(all, it->only, it->arena);
+        it->work.options.only = names.items;
+        part = lq_part_of(all, it->work.options.only, it->arena);
     }
     if (part) {
         in_part = lq_topology_names(part, it->arena);
@@ -159,9 +155,10 @@ static const struct lq_topology *narrow(struct adviser *it)
 /* Whether a rename needs an option. Those of the file come first. */
 static bool suggests_rename(const struct adviser *it)
 {
-    const struct lq_rename *const renames = it->renames.items;
+    const struct lq_rename *const renames = it->work.options.renames.items;
 
-    return it->renames.count > 0 && !renames[it->renames.count - 1].in_file;
+    return it->work.options.renames.count > 0 &&
+           !renames[it->work.options.renames.count - 1].in_file;
 }
 
 /* Appends an option, and its value unless that is NULL. */
@@ -185,14 +182,20 @@ static void tell_findings(const struct adviser *it, const char *name,
     const struct lq_advice *const advice = it->advice;
     struct lq_arena *const arena = it->arena;
     const bool syncs = lq_str_equal(name, "sync");
-    const char *command = lq_format(
-        arena, "lilyq %s%s%s%s%s", name, it->drift ? " --whole-file" : "",
-        syncs && advice->before ? " --against FILE" : "",
-        syncs && advice->owns_vhost && !it->work.claims &&
-                advice->vhost->plan->entries
-            ? " --owns-vhost"
-            : "",
-        syncs && advice->policies ? " --policies" : "");
+    const char *command =
+        lq_format(arena, "lilyq %s%s%s%s%s%s", name,
+                  syncs && !advice->previewer.preview && it->forecast.passes
+                      ? " --dry-run"
+                      : "",
+                  it->drift ? " --whole-file" : "",
+                  syncs && advice->before
+                      ? lq_name_join(arena, " --against ", advice->earlier_file)
+                      : "",
+                  syncs && advice->owns_vhost && !it->work.options.claims &&
+                          advice->vhost->plan->entries
+                      ? " --owns-vhost"
+                      : "",
+                  syncs && advice->policies ? " --policies" : "");
 
     for (size_t i = 0; i < arguments->count; ++i) {
         command = lq_format(
@@ -203,7 +206,8 @@ static void tell_findings(const struct adviser *it, const char *name,
     for (size_t i = 0; i < it->diff->findings.count; ++i) {
         struct lq_finding *const at = lq_array_at(&it->diff->findings, i);
 
-        if (at->remark && (it->only || advice->vhost->plan->whole) &&
+        if (at->remark &&
+            (it->work.options.only || advice->vhost->plan->whole) &&
             is_chosen_by_name(at)) {
             at->command = lq_format(
                 arena, "%s --only %s", command,
@@ -217,32 +221,42 @@ static void tell_findings(const struct adviser *it, const char *name,
     }
 }
 
-/* Adds a command with the options for the work. Only one that deletes agrees.
+/*
+ * Adds a command with the options for the work. Only a command that deletes
+ * has an agreement, and a sync without it is a dry run.
  */
 static void add_command(const struct adviser *it, const char *name,
                         const char *purpose, struct lq_array agreement)
 {
-    const struct lq_rename *const renames = it->renames.items;
+    const struct lq_rename *const renames = it->work.options.renames.items;
     struct lq_arena *const arena = it->arena;
+    const bool is_dry = lq_str_equal(name, "sync") && agreement.count == 0;
+    const bool deletes = is_dry || agreement.count > 0;
+    const char *const clients =
+        lq_joined(arena, it->forecast.has_consumers ? "consumers" : "", " and ",
+                  it->work.options.by_name ? "publishers" : "");
     struct lq_array arguments = {0};
 
-    if (it->work.live) {
+    if (is_dry) {
+        add_option(&arguments, "--dry-run", NULL, arena);
+    }
+    if (it->work.options.live) {
         add_option(&arguments, "--live", NULL, arena);
     }
-    if (it->work.by_name) {
+    if (it->work.options.by_name) {
         add_option(&arguments, LQ_PUBLISHERS_STOPPED, NULL, arena);
     }
     /* sync changes the policies of definitions without being told */
-    if ((it->work.menders & LILYQ_MENDS_POLICIES) && agreement.count == 0) {
+    if ((it->work.menders & LILYQ_MENDS_POLICIES) && !deletes) {
         add_option(&arguments, "--policies", NULL, arena);
     }
-    if (it->work.claims && agreement.count > 0) {
+    if (it->work.options.claims && deletes) {
         add_option(&arguments, "--owns-vhost", NULL, arena);
     }
-    if (it->work.passwords) {
+    if (it->work.options.passwords) {
         add_option(&arguments, "--update-passwords", NULL, arena);
     }
-    for (size_t i = 0; i < it->renames.count; ++i) {
+    for (size_t i = 0; i < it->work.options.renames.count; ++i) {
         if (!renames[i].in_file) {
             add_option(&arguments, "--rename",
                        lq_format(arena, "%s=%s", renames[i].old_name,
@@ -254,7 +268,8 @@ static void add_command(const struct adviser *it, const char *name,
         add_option(&arguments, "--vhost", it->vhost, arena);
     }
     tell_findings(it, name, &arguments);
-    for (const char *const *only = it->only; only && *only; ++only) {
+    for (const char *const *only = it->work.options.only; only && *only;
+         ++only) {
         add_option(&arguments, "--only", *only, arena);
     }
     add_option(&arguments, NULL, NULL, arena);
@@ -264,17 +279,30 @@ static void add_command(const struct adviser *it, const char *name,
     lq_array_add(
         it->advice->commands,
         &(struct lilyq_command){
-            lq_format(arena, "%s%s%s%s", purpose,
-                      it->work.passwords ? ", passwords too" : "",
-                      suggests_rename(it)
-                          ? ", taking new queues for renamed ones"
-                          : "",
-                      it->work.by_name
-                          ? ", once the publishers of what is replaced have "
-                            "stopped"
-                          : ""),
+            lq_format(
+                arena, "%s%s%s%s", purpose,
+                it->work.options.passwords ? ", passwords too" : "",
+                suggests_rename(it) ? ", taking new queues for renamed ones"
+                                    : "",
+                *clients && !is_dry
+                    ? lq_format(
+                          arena,
+                          ", once the %s of what is replaced have stopped",
+                          clients)
+                    : ""),
             name, arguments.items, agreement.items},
         arena);
+}
+
+/* Adds the dry run of a sync about which nothing can be promised. */
+static void add_dry_run(const struct adviser *it)
+{
+    const bool is_refused = !it->forecast.passes;
+
+    add_command(it, "sync",
+                is_refused ? "to see why a sync may be refused"
+                           : "to see what a sync would do",
+                (struct lq_array){0});
 }
 
 /* Adds the migrate or apply that does the work, but deletes no leftover. */
@@ -283,7 +311,8 @@ static void add_deploy(const struct adviser *it)
     const unsigned menders = it->work.menders;
     const struct lq_array none = {0};
 
-    if ((menders & LILYQ_MENDS_MIGRATE) || (menders && it->renames.count > 0)) {
+    if ((menders & LILYQ_MENDS_MIGRATE) ||
+        (menders && it->work.options.renames.count > 0)) {
         add_command(it, "migrate", "to replace what differs", none);
     } else if (menders) {
         add_command(it, "apply",
@@ -295,16 +324,26 @@ static void add_deploy(const struct adviser *it)
 }
 
 /*
- * Adds the sync that does the work, if there is any. Mere leftovers get a prune
- * before it, for a caller of the library that agrees to no other change.
+ * Adds the command that does the work, if there is any. Mere leftovers get a
+ * prune before the sync, for a caller of the library that agrees to no other
+ * change.
  */
-static void add_sync(const struct adviser *it)
+static void add_remedy(const struct adviser *it)
 {
     const struct lq_work *const work = &it->work;
     struct lq_arena *const arena = it->arena;
     struct lq_array agreement = {0};
 
     if (!work->menders && work->steps == 0 && !work->retires) {
+        return;
+    }
+    if (!it->forecast.passes ||
+        (it->advice->previewer.preview && !it->forecast.is_previewed)) {
+        add_dry_run(it);
+        return;
+    }
+    if (!work->needs_sync && work->steps == 0 && !it->forecast.leaves_drift) {
+        add_deploy(it);
         return;
     }
     if (!work->menders && work->steps > 0) {
@@ -319,118 +358,67 @@ static void add_sync(const struct adviser *it)
     add_option(&agreement, "--max-deletions",
                lq_format(arena, "%zu", work->deletions), arena);
     add_command(it, "sync",
-                it->only           ? "to sync the part that nothing blocks"
-                : work->is_partial ? "to end part of the drift"
-                                   : "to bring the broker in sync",
+                it->work.options.only ? "to sync the part that nothing blocks"
+                : work->is_partial || it->forecast.leaves_drift
+                    ? "to end part of the drift"
+                    : "to bring the broker in sync",
                 agreement);
 }
 
-/* Leaves out the queues and policies whose deletion could lose messages. */
-static bool find_busy(struct adviser *it, const struct lq_live *live)
+/* Asks sync's planners about a sync of `part` with these options. */
+static struct lq_forecast ask_sync(const struct adviser *it,
+                                   const struct lq_topology *part,
+                                   const struct lq_live *live,
+                                   struct lq_sync_options options)
 {
-    struct lq_map policies = {.arena = it->arena};
-    struct lq_map drained = policies; /* set of queues that the run waits for */
-    struct lq_live after = *live;
-    bool found = false;
+    const struct lq_advice *const advice = it->advice;
+    /* without definitions, prune chooses by names and needs all entries */
+    const bool has_names = part->whole && !part->entries;
+    bool migrates = options.renames.count > 0;
 
-    for (size_t i = 0; i < it->steps.items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(&it->steps, i);
+    if (has_names && !options.only) {
+        options.only = lq_entry_names(part, it->arena);
+    }
+    /* a whole file is previewed once, after all its virtual hosts */
+    if (advice->previewer.preview && !advice->is_whole_file) {
+        return advice->previewer.preview(advice->previewer.request, &options,
+                                         it->arena);
+    }
+    if (!migrates && it->diff->counts[LILYQ_UNEXPECTED] == 0) {
+        return (struct lq_forecast){.passes = true};
+    }
+    for (size_t i = 0; i < it->diff->findings.count; ++i) {
+        migrates |= lq_diff_at(it->diff, i)->code == LQ_QUEUE_STAND_IN;
+    }
+    return lq_forecast_offline(
+        (struct lq_prune_case){
+            .plan = has_names ? part->whole : part,
+            .live = live,
+            .before = advice->before,
+            .only = options.only,
+            .policies = advice->policies,
+            .moved = lq_moved_routes(part, live, it->diff, NULL),
+            .prunes_entries = options.claims,
+            .accepting = advice->accepting,
+            .owns_vhost = advice->owns_vhost || options.claims},
+        part, migrates ? &options.renames : NULL);
+}
+
+/* After a refusal, leaves out the deletions that are its likely cause. */
+static void leave_out_busy(struct adviser *it, const struct lq_live *live)
+{
+    for (size_t i = 0; i < it->forecast.steps.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&it->forecast.steps, i);
         const struct lq_live_queue *const queue =
             step->kind == LQ_STEP_DELETE_QUEUE && step->role != LQ_ROLE_RETRY
                 ? lq_live_queue(live, step->name)
                 : NULL;
 
-        if (step->kind == LQ_STEP_DRAIN) {
-            lq_map_keep(&drained, step->name, it);
-        }
-        if (queue &&
-            (queue->consumers > 0 ||
-             (queue->messages > 0 && !lq_map_get(&drained, step->name)))) {
-            found = lq_map_keep(&it->left_out, step->name, it);
-        }
-        if (step->policy) {
-            after = lq_live_with_policies(&after, step->policy, 1, it->arena);
-        }
-        if (step->kind == LQ_STEP_DELETE_POLICY && !step->late) {
-            lq_map_keep(&policies, step->name, it);
+        if (queue ? queue->consumers + queue->messages > 0
+                  : step->kind == LQ_STEP_DELETE_POLICY) {
+            lq_map_keep(&it->left_out, step->name, it);
         }
     }
-    if (policies.count == 0) {
-        return found;
-    }
-    struct lq_vhost_change change = lq_vhost_change_of(live, NULL, it->arena);
-
-    after = lq_live_without_policies(&after, &policies, it->arena);
-    lq_vhost_change_add(&change, &after);
-    const struct lq_array losses = lq_losses_find(&change);
-
-    for (size_t i = 0; i < losses.count; ++i) {
-        const struct lq_message_loss *const loss = lq_array_at(&losses, i);
-
-        if (loss->cause.policy && lq_loss_size(&change, loss).value > 0) {
-            found = lq_map_keep(&it->left_out, loss->cause.policy, it);
-        }
-    }
-    return found;
-}
-
-/*
- * Derives prune's steps for the broker as it is once `plan` is deployed. False
- * if prune would refuse them.
- */
-static bool plan_prune(struct adviser *it, const struct lq_topology *plan,
-                       const struct lq_live *live)
-{
-    const struct lq_rename *const renames = it->renames.items;
-    struct lq_live deployed = {.arena = it->arena};
-    struct lq_prune_case about = {.plan = plan,
-                                  .live = &deployed,
-                                  .original = live,
-                                  .before = it->advice->before,
-                                  .only = it->only,
-                                  .retained = &it->retained,
-                                  .policies = it->advice->policies,
-                                  .prunes_entries = it->work.claims,
-                                  .accepting = it->advice->accepting,
-                                  .owns_vhost = it->advice->owns_vhost,
-                                  .predicts = true};
-    struct lq_diags unheard;
-    enum lq_status status = lq_live_deployed(plan, live, &deployed);
-
-    /* without definitions, prune chooses by names and needs all entries */
-    if (plan->whole && !plan->entries) {
-        about.plan = plan->whole;
-        about.only = lq_entry_names(plan, it->arena);
-    }
-    about.moved = lq_moved_routes(plan, live, it->diff, NULL);
-    lq_diags_init(&unheard, it->arena);
-    lq_array_init(&it->retained.items, sizeof(struct lq_step));
-    /* first, the steps of migrate that leave fewer queues */
-    lq_array_init(&it->steps.items, sizeof(struct lq_step));
-    for (size_t i = 0; i < it->renames.count; ++i) {
-        lq_steps_add(&it->steps,
-                     &(struct lq_step){.kind = LQ_STEP_DELETE_QUEUE,
-                                       .name = renames[i].old_name},
-                     it->arena);
-    }
-    for (size_t i = 0; i < it->diff->findings.count; ++i) {
-        const struct lq_finding *const at = lq_diff_at(it->diff, i);
-
-        if (at->code == LQ_QUEUE_STAND_IN) {
-            lq_steps_add(&it->steps,
-                         &(struct lq_step){.kind = LQ_STEP_DELETE_QUEUE,
-                                           .name = at->name},
-                         it->arena);
-        }
-    }
-    if (status == LQ_OK) {
-        status = lq_live_take_steps(&deployed, &it->steps);
-    }
-    if (status == LQ_OK) {
-        status = lq_prune(&about, &unheard, &it->steps);
-    }
-    lq_arena_note(it->arena, status);
-    return status != LQ_NOMEM && !find_busy(it, &deployed) && status == LQ_OK;
 }
 
 /* Tells apart the objects that steps of one kind delete. */
@@ -466,11 +454,8 @@ static const char *advice_on_kept(const struct lq_advice *advice,
                          lq_removal_key(plan, LQ_RETIRE),
                          lq_removal_key(plan, LQ_FORGET));
     }
-    return is_busy && finding->resource == LQ_POLICY
-               ? "without the policy, a queue may drop messages: add it to the "
-                 "file, or sync with the '--expect' that a dry run names"
-               : "it is not safe to delete now, and 'lilyq sync --dry-run' "
-                 "says why: add it to the file, or remove that cause";
+    return "it is not safe to delete now, and 'lilyq sync --dry-run' says why: "
+           "add it to the file, or remove that cause";
 }
 
 /* The `remark` of a finding that the command ends. */
@@ -479,7 +464,7 @@ static const char *remark_on(const struct adviser *it,
 {
     const unsigned mender = lq_finding_mender(finding);
 
-    if (it->work.live && mender == LILYQ_MENDS_MIGRATE &&
+    if (it->work.options.live && mender == LILYQ_MENDS_MIGRATE &&
         finding->resource == LQ_QUEUE) {
         return "a run with '--live' is unfinished, and messages may wait in "
                "its temporary queues, where no consumer gets them: unless it "
@@ -501,7 +486,7 @@ static const char *remark_on(const struct adviser *it,
         return "add to the file what is to stay; the rest is deleted, a queue "
                "only if it is empty";
     }
-    if (it->work.claims && mender == LILYQ_MENDS_PRUNE &&
+    if (it->work.options.claims && mender == LILYQ_MENDS_PRUNE &&
         (lq_finding_is_of_gone(finding) || finding->resource == LQ_EXCHANGE)) {
         return "add the file that has it, or else stop the publishers and "
                "consumers; a queue is deleted only if it is empty";
@@ -555,10 +540,9 @@ static bool ends_too(const struct adviser *it, const struct lq_finding *finding,
 static void complete_advice(struct adviser *it, struct lq_finding *finding)
 {
     const enum lilyq_finding kind = lq_finding_kind(finding->code);
-    /* a policy that is set may outrank the one that shadows */
-    const bool may_end = kind == LILYQ_SHADOWED && !finding->by_operator &&
-                         it->sets_policies &&
-                         finding->code != LQ_ALTERNATE_UNUSED;
+    /* the preview has compared the state after the steps */
+    const bool may_end =
+        it->advice->previewer.preview && lq_depends_on_steps(finding);
 
     it->work.is_partial |=
         !finding->remark && kind < LILYQ_UNVERIFIED && !may_end;
@@ -581,29 +565,41 @@ static void complete_advice(struct adviser *it, struct lq_finding *finding)
     }
 }
 
+/* The set of the deletion_id() of all steps. */
+static struct lq_map deletion_ids(const struct lq_steps *steps,
+                                  struct lq_arena *arena)
+{
+    struct lq_map ids = {.arena = arena};
+
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        lq_map_keep(&ids, deletion_id(*lq_step_at(steps, i), arena), steps);
+    }
+    return ids;
+}
+
+static void count_steps(const struct lq_steps *steps, struct lq_work *work)
+{
+    work->steps = steps->items.count;
+    work->queues = work->deletions = 0;
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        work->queues += lq_step_at(steps, i)->kind == LQ_STEP_DELETE_QUEUE;
+        work->deletions += lq_deletion_is_counted(lq_step_at(steps, i));
+    }
+}
+
 /* Counts the steps, and tells each finding whether the command ends it. */
 static void account(struct adviser *it)
 {
-    const struct lq_rename *const renames = it->renames.items;
+    const struct lq_rename *const renames = it->work.options.renames.items;
     struct lq_finding *const findings = it->diff->findings.items;
-    struct lq_map deleted = {.arena = it->arena}; /* set of deletion ids */
-    struct lq_map retained = deleted;             /* the same */
-    struct lq_map renamed = deleted;              /* set of old names */
+    const struct lq_map deleted = deletion_ids(&it->forecast.steps, it->arena);
+    const struct lq_map retained =
+        deletion_ids(&it->forecast.retained, it->arena);
+    struct lq_map renamed = {.arena = it->arena}; /* set of old names */
 
-    it->work.steps = it->steps.items.count;
-    for (size_t i = 0; i < it->steps.items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(&it->steps, i);
-
-        it->work.queues += step->kind == LQ_STEP_DELETE_QUEUE;
-        it->work.deletions += lq_deletion_is_counted(step);
-        lq_map_keep(&deleted, deletion_id(*step, it->arena), it);
-    }
-    for (size_t i = 0; i < it->renames.count; ++i) {
+    count_steps(&it->forecast.steps, &it->work);
+    for (size_t i = 0; i < it->work.options.renames.count; ++i) {
         lq_map_keep(&renamed, renames[i].old_name, it);
-    }
-    for (size_t i = 0; i < it->retained.items.count; ++i) {
-        lq_map_keep(&retained,
-                    deletion_id(*lq_step_at(&it->retained, i), it->arena), it);
     }
     for (size_t i = 0; i < it->diff->findings.count; ++i) {
         struct lq_finding *const at = &findings[i];
@@ -662,15 +658,47 @@ static void advise_on_remains(const struct lq_advice *advice,
     }
 }
 
-/* Says how to delete a binding at an entry that no file is known to have had.
- */
-static void advise_on_strays(struct lq_diff *diff, struct lq_arena *arena)
+/* Whether only '--owns-vhost' could delete a binding at an entry. */
+static bool is_unadvised_stray(const struct lq_finding *finding)
 {
-    for (size_t i = 0; i < diff->findings.count; ++i) {
-        struct lq_finding *const at = lq_array_at(&diff->findings, i);
+    return finding->binding && lq_needs_claim(finding) &&
+           !lq_finding_is_of_gone(finding) && !finding->advice &&
+           !finding->remark;
+}
 
-        if (at->binding && lq_needs_claim(at) && !lq_finding_is_of_gone(at) &&
-            !at->advice && !at->remark) {
+/* Says how to delete such bindings, as far as that sync would delete them. */
+static void advise_on_strays(const struct adviser *it,
+                             const struct lq_live *live)
+{
+    struct lq_arena *const arena = it->arena;
+    struct lq_array entries = {.item_size = sizeof(const char *)};
+    const struct lq_topology *part = NULL;
+
+    for (size_t i = 0; !it->advice->before && i < it->diff->findings.count;
+         ++i) {
+        const struct lq_finding *const at = lq_diff_at(it->diff, i);
+
+        if (is_unadvised_stray(at)) {
+            lq_array_add(&entries, &at->logical->entry->name, arena);
+        }
+    }
+    if (entries.count > 0 && lq_array_push(&entries, arena)) {
+        part = lq_part_of(it->advice->vhost->all, entries.items, arena);
+    }
+    if (!part) {
+        return;
+    }
+    const struct lq_forecast forecast = ask_sync(
+        it, part, live,
+        (struct lq_sync_options){.only = entries.items, .claims = true});
+    const struct lq_map deleted = deletion_ids(&forecast.steps, arena);
+
+    for (size_t i = 0; i < it->diff->findings.count; ++i) {
+        struct lq_finding *const at = lq_array_at(&it->diff->findings, i);
+
+        if (forecast.passes && is_unadvised_stray(at) &&
+            lq_map_get(&deleted,
+                       deletion_id(lq_deletion_of(at, NULL), arena))) {
             at->advice = lq_format(
                 arena, "%s; 'lilyq sync --owns-vhost --only %s' deletes it",
                 at->code == LQ_BINDING_LEFT
@@ -699,26 +727,30 @@ bool lq_advice_has_prune(const struct lq_diff *diff, bool owns_vhost)
 }
 
 /*
- * Chooses what the command covers: everything, or else what nothing blocks.
- * False if prune would refuse even that; it then has no steps.
+ * Chooses what the command covers: everything, or else what nothing blocks. If
+ * sync would refuse even that, the forecast has no steps.
  */
-static bool choose_part(struct adviser *it, const struct lq_live *live)
+static void choose_part(struct adviser *it, const struct lq_live *live)
 {
+    struct lq_sync_options *const options = &it->work.options;
     const bool has_conflict = it->left_out.count > 0;
-    const bool prunes = it->diff->counts[LILYQ_UNEXPECTED] > 0;
 
-    if ((!prunes || plan_prune(it, it->advice->vhost->plan, live)) &&
-        !has_conflict) {
-        return true;
+    it->forecast = ask_sync(it, it->advice->vhost->plan, live, *options);
+    if (it->forecast.passes && !has_conflict) {
+        return;
+    }
+    if (!it->forecast.passes) {
+        leave_out_busy(it, live);
     }
     const struct lq_topology *const part = narrow(it);
-    if (part && (!prunes || plan_prune(it, part, live))) {
-        return true;
+    if (part) {
+        it->forecast = ask_sync(it, part, live, *options);
     }
-    it->steps.items.count = 0;
-    it->only = has_conflict ? it->only : NULL;
-    it->work.menders = has_conflict && !part ? 0 : it->work.menders;
-    return false;
+    if (!part || !it->forecast.passes) {
+        it->forecast = (struct lq_forecast){.passes = false};
+        options->only = NULL;
+        it->work.menders = has_conflict && !part ? 0 : it->work.menders;
+    }
 }
 
 void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
@@ -744,46 +776,48 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
     if (advice->is_of_sync) {
         advise_on_remains(advice, &drift->diff);
     }
-    if (!advice->commands && !advice->before) {
-        advise_on_strays(&drift->diff, advice->arena);
+    /* notes need no command, and so no preview */
+    if (lq_diff_drift(&drift->diff) == 0) {
+        return;
+    }
+    struct adviser it = begin(advice, &drift->diff);
+    if (!advice->commands) {
+        advise_on_strays(&it, live);
     }
     /* only the whole file, with an earlier file or an owner, empties a vhost */
     if (!advice->commands || (is_emptied && !advice->before &&
                               !lq_owner_list_of(live, plan->owner))) {
         return;
     }
-    struct adviser it = begin(advice, &drift->diff);
     /* an export or an earlier file may be all that names the vhost */
     if (!it.vhost && plan->entries && !plan->vhost &&
         !lq_str_equal_or_null(live->vhost, "/")) {
         it.vhost = live->vhost;
     }
-    it.renames = lq_suggest_renames(drift, live, it.arena);
-    const bool syncs = choose_part(&it, live);
+    it.work.options.renames = lq_suggest_renames(drift, live, it.arena);
+    choose_part(&it, live);
     account(&it);
-    if (!advice->before) {
-        advise_on_strays(&drift->diff, it.arena);
-    }
+    advise_on_strays(&it, live);
+    total->needs_sync |= it.work.needs_sync;
     total->menders |= it.work.menders;
-    total->by_name |= it.work.by_name;
-    total->live |= it.work.live;
-    total->claims |= it.work.claims;
+    total->options.by_name |= it.work.options.by_name;
+    total->options.live |= it.work.options.live;
+    total->options.claims |= it.work.options.claims;
     total->retires |= it.work.retires;
     total->is_partial |= it.work.is_partial;
     total->steps += it.work.steps;
     total->deletions += it.work.deletions;
     total->queues += it.work.queues;
     /* for a whole file, a rename would also apply to other vhosts */
-    advice->is_split |= !syncs || it.only || suggests_rename(&it);
+    advice->is_split |=
+        !it.forecast.passes || it.work.options.only || suggests_rename(&it);
     if (advice->is_missing || is_emptied) {
         return;
     }
-    /* apply is the only command that can do without the management API */
-    if (syncs && (drift->kind != LILYQ_SOURCE_AMQP ||
-                  (it.work.menders & LILYQ_MENDS_MIGRATE))) {
-        add_sync(&it);
+    if (!it.forecast.passes && it.left_out.count == 0) {
+        add_dry_run(&it);
     } else {
-        add_deploy(&it);
+        add_remedy(&it);
     }
 }
 
@@ -795,7 +829,8 @@ void lq_advise_whole_file(struct lq_advice *advice,
                          .arena = advice->arena,
                          .diff = &drift->diff,
                          .drift = drift,
-                         .work = advice->total};
+                         .work = advice->total,
+                         .forecast.passes = true};
 
     if (advice->is_split || !advice->commands) {
         return;
@@ -806,14 +841,24 @@ void lq_advise_whole_file(struct lq_advice *advice,
             at->kind == LILYQ_UNEXPECTED && at->record->kind != LQ_RECORD_VHOST;
 
         it.work.menders |= at->kind <= LILYQ_DIFFERENT ? LILYQ_MENDS_APPLY : 0U;
-        it.work.passwords |= at->kind == LILYQ_DIFFERENT &&
-                             lq_str_equal_or_null(at->field, "password");
+        it.work.options.passwords |=
+            at->kind == LILYQ_DIFFERENT &&
+            lq_str_equal_or_null(at->field, "password");
         it.work.is_partial |= at->kind == LILYQ_UNEXPECTED && !is_deleted;
+        it.work.needs_sync |=
+            at->kind == LILYQ_DIFFERENT || at->kind == LILYQ_UNEXPECTED;
         it.work.steps += is_deleted;
         it.work.deletions += is_deleted;
     }
+    if (advice->previewer.preview && lq_diff_drift(it.diff) > 0) {
+        it.forecast = advice->previewer.preview(advice->previewer.request,
+                                                &it.work.options, it.arena);
+    }
+    if (it.forecast.is_previewed && it.forecast.passes) {
+        count_steps(&it.forecast.steps, &it.work);
+    }
     advice->commands->count = 0;
-    add_sync(&it);
+    add_remedy(&it);
 }
 
 void lq_advice_withdraw(const struct lq_array *commands,
@@ -829,8 +874,7 @@ void lq_advice_withdraw(const struct lq_array *commands,
     }
 }
 
-void lq_advise_apply(struct lq_advice *advice, bool whole_file,
-                     bool updates_policies)
+void lq_advise_apply(struct lq_advice *advice, bool updates_policies)
 {
     const struct lq_topology *const plan = advice->vhost->plan;
     const struct lq_live *const live = advice->live;
@@ -845,10 +889,20 @@ void lq_advise_apply(struct lq_advice *advice, bool whole_file,
     if (it.left_out.count > 0 && !narrow(&it)) {
         return;
     }
-    /* any other command would be the one that was just refused */
-    if ((it.work.menders & LILYQ_MENDS_MIGRATE) ||
-        (!whole_file && (it.only || ((it.work.menders & LILYQ_MENDS_POLICIES) &&
-                                     !updates_policies)))) {
+    if (it.work.menders & LILYQ_MENDS_MIGRATE) {
         add_deploy(&it);
+        return;
+    }
+    /* any other command would be the one that was just refused */
+    if (advice->is_whole_file ||
+        !(it.work.options.only ||
+          ((it.work.menders & LILYQ_MENDS_POLICIES) && !updates_policies))) {
+        return;
+    }
+    it.forecast = ask_sync(&it, plan, live, it.work.options);
+    if (it.forecast.passes) {
+        add_deploy(&it);
+    } else {
+        add_dry_run(&it);
     }
 }

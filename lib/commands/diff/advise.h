@@ -1,17 +1,16 @@
-/* Finds the command that ends the drift, and that will not refuse. */
+/* Finds the command that ends the drift, as sync's planners confirm. */
 #ifndef LQ_DIFF_ADVISE_H
 #define LQ_DIFF_ADVISE_H
 
+#include "commands/diff/forecast.h"
 #include "compare/vhosts/wanted.h"
 #include "output/diff.h"
 
 /* What a command has to do, in one virtual host or in several. */
 struct lq_work {
     unsigned menders; /* enum lilyq_mender, without LILYQ_MENDS_PRUNE */
-    bool by_name;     /* the publishers of what is replaced must stop */
-    bool live;        /* it finishes a run with '--live' */
-    bool passwords;   /* it changes some */
-    bool claims;      /* it needs '--owns-vhost' for leftovers of entries */
+    struct lq_sync_options options;
+    bool needs_sync;  /* some drift is not a missing object */
     bool retires;     /* a queue that has left the files, even without a step */
     bool is_partial;  /* it does not end all drift */
     size_t steps;     /* of prune */
@@ -28,6 +27,9 @@ struct lq_advice {
     bool is_missing;                  /* the broker lacks the virtual host */
     bool owns_vhost;
     bool is_of_sync; /* the comparison is part of a sync */
+    bool is_whole_file;
+    const char *earlier_file; /* of `before`, as a printable word of a shell */
+    struct lq_previewer previewer;
     const struct lilyq_policy_options *policies; /* of entries; or NULL */
     struct lq_map accepting;   /* see lq_accepting_entries() */
     struct lq_arena *arena;    /* notes a lack of memory */
@@ -56,9 +58,8 @@ void lq_advice_withdraw(const struct lq_array *commands,
 
 /*
  * Adds a command that deletes nothing after an apply, with or without policies,
- * had conflicts. `whole_file`: that apply covered every virtual host.
+ * had conflicts.
  */
-void lq_advise_apply(struct lq_advice *advice, bool whole_file,
-                     bool updates_policies);
+void lq_advise_apply(struct lq_advice *advice, bool updates_policies);
 
 #endif

@@ -6,6 +6,7 @@
 #include "commands/diff/advise.h"
 #include "commands/diff/renames.h"
 #include "commands/diff/retired.h"
+#include "commands/diff/settings.h"
 #include "compare/findings/amqp.h"
 #include "compare/findings/chosen.h"
 #include "compare/findings/defined.h"
@@ -14,6 +15,7 @@
 #include "compare/findings/unfinished.h"
 #include "compare/lint/lint.h"
 #include "compare/vhosts/owner.h"
+#include "core/base/shell.h"
 #include "core/base/text.h"
 #include "core/model/removal.h"
 #include "core/policy/options.h"
@@ -21,6 +23,8 @@
 #include "core/state/reverts.h"
 #include "core/state/shovel.h"
 #include "messages/transfer/depth.h"
+
+#include <unistd.h>
 
 /* The comparison of one virtual host. */
 struct vhost_diff {
@@ -258,24 +262,14 @@ static enum lq_status compare_with_export(struct vhost_diff *job)
     return status;
 }
 
-/* Without options for policies, only finds out whether those would differ. */
 static enum lq_status compare_with_plan(struct vhost_diff *job,
                                         const struct lq_topology *before)
 {
-    static const struct lilyq_policy_options usual;
-    const struct lilyq_policy_options *const given =
-        job->request->source->policies;
     struct lq_arena *const arena = job->diags->arena;
     struct lq_diff *const diff = &job->drift.diff;
-    struct lq_diff unheard = {.findings.item_size = sizeof(struct lq_finding)};
-    const struct lq_own_policies *old = NULL;
-    const struct lq_own_policies *own = NULL;
     enum lq_status status = lq_change(before, job->whole, arena, diff);
 
     job->drift.source = job->request->earlier->name;
-    if (status == LQ_OK) {
-        status = lq_diff_order(job->whole, arena, diff);
-    }
     if (status == LQ_OK && lq_has_removals(job->whole)) {
         struct lq_topology plan = *job->whole;
         struct lq_live earlier;
@@ -289,20 +283,10 @@ static enum lq_status compare_with_plan(struct vhost_diff *job,
                                                        .has_earlier = true},
                            diff);
     }
-    if (status == LQ_OK) {
-        status = lq_own_policies_at(lq_v2_part(before), NULL,
-                                    given ? given : &usual, job->diags, &old);
-    }
-    if (status == LQ_OK) {
-        status = lq_own_policies_at(job->vhost->entries, NULL,
-                                    given ? given : &usual, job->diags, &own);
-    }
-    if (status == LQ_OK) {
-        status =
-            lq_change_own_policies(old, own, arena, given ? diff : &unheard);
-    }
-    job->drift.lacks_policies = unheard.findings.count > 0;
-    return status;
+    return status == LQ_OK
+               ? lq_diff_settings(job->request->earlier, before, job->vhost,
+                                  job->request->source->policies, &job->drift)
+               : status;
 }
 
 /* The kinds of objects that a plan declares: enum lq_live_part. */
@@ -370,14 +354,17 @@ struct lq_map lq_accepting_entries(const struct lq_wanted *wanted,
     return reasons;
 }
 
-/* A gone entry may share an exchange with a chosen one, but sync leaves it. */
+/*
+ * A gone entry may share an exchange with a chosen entry, but sync leaves it.
+ * Only its binding with the same key concerns the chosen entry.
+ */
 static bool is_of_unchosen_entry(const struct vhost_diff *job,
                                  const struct lq_finding *finding)
 {
-    return job->request->survey && job->vhost->plan->whole &&
-           !finding->is_listed &&
+    return job->vhost->plan->whole && !finding->is_listed &&
            (finding->code == LQ_QUEUE_OF_GONE_ENTRY ||
-            finding->code == LQ_BINDING_OF_GONE_ENTRY);
+            (finding->code == LQ_BINDING_OF_GONE_ENTRY &&
+             !lq_plan_has_key(job->vhost->plan, finding->binding)));
 }
 
 /*
@@ -585,6 +572,16 @@ static void add_records(const struct lq_diff_request *request,
     }
 }
 
+/* How a command names an earlier file. It cannot read a pipe again. */
+static const char *earlier_file(const struct lilyq_earlier *earlier,
+                                struct lq_arena *arena)
+{
+    return access(earlier->name, F_OK) != 0 ||
+                   lq_has_prefix(earlier->name, "/dev/")
+               ? "FILE"
+               : lq_shown(arena, lq_shell_quoted(arena, earlier->name));
+}
+
 enum lq_status lq_find_drift(const struct lq_diff_request *request,
                              struct lq_diags *diags,
                              struct lq_diff_document *out,
@@ -595,6 +592,7 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
     struct lq_survey survey = {
         .records = {.diags = diags, .owns_vhosts = request->owns_vhost}};
     struct lq_advice advice = {.is_of_sync = request->survey != NULL,
+                               .is_whole_file = wanted->records != NULL,
                                .policies = source->policies,
                                .accepting =
                                    lq_accepting_entries(wanted, diags->arena),
@@ -610,6 +608,12 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
     } else if (status == LQ_OK && source->connection && !request->live) {
         status = lq_survey_open(&survey, wanted, source->connection,
                                 request->hooks, true, diags);
+    }
+    if (request->earlier) {
+        advice.earlier_file = earlier_file(source->earlier, diags->arena);
+    }
+    if (survey.client && survey.client->management) {
+        advice.previewer = request->previewer;
     }
     /* The records come first, since shovels decide what may be deleted. */
     if (status == LQ_OK && wanted->records) {

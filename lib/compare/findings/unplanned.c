@@ -110,23 +110,27 @@ static void classify_binding(struct evidence_search *search,
     }
 }
 
+bool lq_plan_has_key(const struct lq_topology *plan,
+                     const struct lq_binding *binding)
+{
+    for (size_t i = 0; i < plan->binding_count; ++i) {
+        if (lq_str_equal(plan->bindings[i].source, binding->source) &&
+            lq_str_equal(plan->bindings[i].routing_key, binding->routing_key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Whether a binding of others takes or brings messages of the plan's entries.
  */
 static bool meets_entry(const struct lq_topology *plan,
                         const struct lq_finding *finding)
 {
-    bool meets =
-        finding->code == LQ_RETRY_FED || finding->code == LQ_DEAD_LETTERS_FED;
-
-    for (size_t i = 0;
-         !meets && lq_finding_is_foreign(finding) && i < plan->binding_count;
-         ++i) {
-        meets =
-            lq_str_equal(plan->bindings[i].source, finding->binding->source) &&
-            lq_str_equal(plan->bindings[i].routing_key,
-                         finding->binding->routing_key);
-    }
-    return meets;
+    return finding->code == LQ_RETRY_FED ||
+           finding->code == LQ_DEAD_LETTERS_FED ||
+           (lq_finding_is_foreign(finding) &&
+            lq_plan_has_key(plan, finding->binding));
 }
 
 /* Whether a binding that v2 says nothing about leads to an entry's main queue.
@@ -207,7 +211,7 @@ static void judge(struct evidence_search *search, struct lq_finding *finding)
         find_skipped(search, &object, line) |
         bit_if(lq_line_set_has(&search->forgotten, line), LQ_IS_FORGOTTEN);
 
-    if (!found && !(about->run & LQ_OWNS_VHOST)) {
+    if (!found && (object.other_owner || !(about->run & LQ_OWNS_VHOST))) {
         classify_binding(search, finding);
     }
     if (finding->logical && lq_finding_is_foreign(finding)) {

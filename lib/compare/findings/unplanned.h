@@ -32,4 +32,8 @@ bool lq_finding_is_stray(const struct lq_finding *finding);
 const char *lq_route_id(struct lq_binding binding, const char *vhost,
                         struct lq_arena *arena);
 
+/* Whether a plan binds anything with the exchange and the key of `binding`. */
+bool lq_plan_has_key(const struct lq_topology *plan,
+                     const struct lq_binding *binding);
+
 #endif

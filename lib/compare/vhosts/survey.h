@@ -17,9 +17,10 @@ struct lq_survey {
     struct lq_live empty;           /* a new vhost, once one is needed */
     /* By vhost, a struct lq_live that lq_survey_read() gives without asking. */
     struct lq_map readings;
-    /* Set by the caller; the first two are for the client. */
+    /* Set by the caller; the first three are for the client. */
     bool reads_messages;
     bool assumes_idle;
+    bool is_forecast;
     bool creates_vhosts;
     /* With `creates_vhosts`, until lq_survey_create_vhosts(). */
     struct lq_records new_vhosts; /* with the user's permissions in them */
