@@ -259,7 +259,11 @@ static enum exit_code run_command(struct invocation *invocation)
         policy_options_read(invocation, &policies) != EXIT_DONE) {
         return EXIT_INVALID;
     }
-    code = input_plan(invocation);
+    /* the earlier file may ask for policies that the present files do not */
+    code = option_set(invocation, LILYQ_OPTION_SKIP_POLICIES,
+                      option_text(invocation, &against_option) &&
+                          option_text(invocation, &option_no_policies));
+    code = code == EXIT_DONE ? input_plan(invocation) : code;
     if (code == EXIT_DONE && !definitions_file(invocation) &&
         !options_agree(invocation, &against_option, &option_vhost)) {
         return EXIT_INVALID;

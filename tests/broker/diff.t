@@ -56,7 +56,7 @@ new_vhost
 managed lilyq.ini
 exits 3 'all is missing in an empty virtual host: 3'
 is "$err" "lilyq: drift: 19 missing; compared with $management vhost '$vhost'; policies were not compared ('--policies')
-lilyq: to bring the broker in sync: lilyq sync --url $url --management-url $management --yes --max-deletions 0 lilyq.ini" \
+lilyq: to declare what is missing: lilyq apply --url $url --management-url $management lilyq.ini" \
     'and counted, and the summary ends with the command that declares it'
 run sh -c "\"$lilyq\" -q ${err##*: lilyq }"
 exits 0 'which does so'

@@ -266,9 +266,9 @@ while IFS='|' read -r old new options expected text; do
     settings "$old" "$new" $options
     like "$status $out $err" "^$expected .*$text" "from '$old' to '$new' $options"
 done <<EOF
-$on\ndlq_retention = 30d|$on\ndlq_retention = 1m||3|message-ttl was 2592000000, becomes 60000
+$on\ndlq_retention = 30d|$on\ndlq_retention = 1m||3|message-ttl was 2592000000 .30 d., becomes 60000
 $on\ndlq_retention = 1d|$on\ndlq_retention = 24h||0|plans the same
-$on\ndlq_retention = 30d|$on||3|message-ttl was 2592000000, is no longer set
+$on\ndlq_retention = 30d|$on||3|message-ttl was 2592000000 .30 d., is no longer set
 $on\ndlq_retention = 30d|$on\ndlq_retention = 1m|--dlq-retention 2d|0|plans the same
 $on\ndlq_retention = 30d|$on\ndlq_retention = 1m|--no-policies|0|plans the same
 dlq_retention = 30d|dlq_retention = 1m|--policies|3|message-ttl was
@@ -281,7 +281,7 @@ $on|||3|a change: 2 left behind,
 $on||--no-policies|0|plans the same
 $on\n[broker:live]\ndlq_retention = 2d|$on\n[broker:live]\ndlq_retention = 1d|--env live|3|was 172800000
 $on\n$reference|$on\n$reference||0|plans the same
-$on\ndlq_retention = 2d|$on\n$reference||3|was 172800000, becomes 86400000
+$on\ndlq_retention = 2d|$on\n$reference||3|was 172800000 .2 d., becomes 86400000
 $on\n$reference|$on\ndlq_retention = 2d||0|not show all settings.*no change where verified
 |retire = mail||0|'mail' is now retired.*'lilyq sync --dry-run new.ini'
 |retire = mail|--fail-on unverified|3|1 unverified

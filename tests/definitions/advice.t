@@ -163,7 +163,7 @@ is "$status $failures$out" '0 ' 'with which diff is content'
 
 # input from a pipe
 deploy .
-write '.queues[1].arguments["x-max-length"] = 9'
+write '.queues[0].arguments["x-max-length"] = 9'
 run "$lilyq" diff --against - d.json <before.json
 is "$(commands)" 'sync --dry-run d.json' 'a piped file that is not needed is left out'
 write '.queues -= [{name: "b"}]'

@@ -70,7 +70,7 @@ one_way() {
         is "$(grep -Eo 'lilyq (sync|apply|migrate|prune)' <<<"$out $err" | sort -u) $(
             grep -c '^lilyq: to ' <<<"$err")" 'lilyq sync 1' "$form has one way for $1"
         if [[ $form != text ]]; then
-            has "$(tr -s '\n ' ' ' <<<"${out//&apos;/\'}")" "run '$1'" 'and names it'
+            has "$(tr -s '\n ' ' ' <<<"${out//&apos;/\'}")" "run '$1 ${*: -1}'" 'and names it'
         fi
     done
     follow "${@:2}"
@@ -96,7 +96,7 @@ queue one >new.ini
 apply old.ini
 api POST "bindings/$vhost/e/orders/q/one" '{"routing_key": "stray"}'
 on_broker sync --yes new.ini
-like "$status $err" "^3 .*'lilyq sync --owns-vhost --only one' deletes it" \
+like "$status $err" "^3 .*'lilyq sync --owns-vhost --only one new.ini' deletes it" \
     'sync names the options that end what it has left'
 hasnt "$err" 'cannot end' 'and does not deny that'
 on_broker sync --yes --owns-vhost --only one new.ini

@@ -188,7 +188,7 @@ enum lq_status lq_diff_settings(const struct lq_earlier *earlier,
     const bool counts = has_policies || had_policies;
     struct lq_diff unheard = {.findings.item_size = sizeof(struct lq_finding)};
     struct lq_diff *const diff = counts ? &drift->diff : &unheard;
-    const struct lq_own_policies none = {.name = old_options.name};
+    const struct lq_own_policies none = {.count = 0};
     const struct lq_own_policies *old = NULL;
     const struct lq_own_policies *own = NULL;
     enum lq_status status = lq_worse(
@@ -207,8 +207,18 @@ enum lq_status lq_diff_settings(const struct lq_earlier *earlier,
         status =
             lq_change_own_policies(keeps_names ? old : &none, own, arena, diff);
     }
-    if (status == LQ_OK && had_policies && !keeps_names) {
-        status = lq_change_own_policies(old, &none, arena, diff);
+    for (size_t i = 0;
+         status == LQ_OK && had_policies && !keeps_names && i < old->count;
+         ++i) {
+        lq_diff_add(diff,
+                    &(struct lq_finding){
+                        .code = LQ_OWN_POLICY_ORPHANED,
+                        .resource = LQ_POLICY,
+                        .name = old->list[i].name,
+                        .advice =
+                            "the policy stays on the broker: delete it "
+                            "by hand, unless 'lilyq sync --dry-run' lists it"},
+                    arena);
     }
     drift->lacks_policies = unheard.findings.count > 0;
     return status;
