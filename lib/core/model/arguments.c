@@ -64,8 +64,13 @@ bool lq_queue_knows(struct lq_version broker, const char *type, const char *key)
 {
     const unsigned types = type_bit(type);
 
+    if (!lq_has_prefix(key, "x-")) {
+        return false;
+    }
+    /* the letter after "x-" spares most comparisons */
     for (size_t i = 0; i < LQ_COUNT_OF(rows); ++i) {
-        if ((rows[i].types & types) && lq_str_equal(rows[i].key, key) &&
+        if (rows[i].key[2] == key[2] && (rows[i].types & types) &&
+            lq_str_equal(rows[i].key, key) &&
             lq_broker_may(broker, rows[i].needs)) {
             return true;
         }

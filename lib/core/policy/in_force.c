@@ -292,8 +292,8 @@ const struct lq_argument *lq_argument_of_key(const struct lq_queue *queue,
     for (size_t i = 0; i < queue->argument_count; ++i) {
         const struct lq_argument *const argument = &queue->arguments[i];
 
-        if (lq_has_prefix(argument->key, "x-") &&
-            lq_str_equal(argument->key + 2, key)) {
+        if (argument->key[0] == 'x' && argument->key[1] == '-' &&
+            argument->key[2] == *key && lq_str_equal(argument->key + 2, key)) {
             return argument;
         }
     }

@@ -142,9 +142,12 @@ static struct lq_setting from_policies(const struct lq_queue_facts *facts,
         from_policy(facts->in_force.policy.policy, key, LQ_SET_BY_POLICY);
     const struct lq_setting by_operator = from_policy(
         facts->in_force.operator_policy.policy, key, LQ_SET_BY_OPERATOR_POLICY);
-    const struct lq_setting reported = from_json(
-        lq_json_optional(facts->report, "effective_policy_definition"), key,
-        LQ_SET_BY_QUEUE);
+    const struct lq_setting reported =
+        facts->report
+            ? from_json(lq_json_optional(facts->report,
+                                         "effective_policy_definition"),
+                        key, LQ_SET_BY_QUEUE)
+            : unset;
     struct lq_setting out =
         by_operator.text ? by_operator : choose(policy, by_operator);
 

@@ -41,8 +41,11 @@ static bool is_lower(char c)
 /* A word ends at punctuation, a digit, or the next capital of camelCase. */
 static size_t word_length(const char *text)
 {
-    size_t length = strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
+    size_t length = 0;
 
+    while (text[length] >= 'A' && text[length] <= 'Z') {
+        ++length;
+    }
     while (is_lower(text[length])) {
         ++length;
     }
@@ -51,9 +54,11 @@ static size_t word_length(const char *text)
 
 static unsigned hint_of(const char *word, size_t length)
 {
+    const char first = lq_ascii_lower(*word); /* spares most comparisons */
+
     for (size_t i = 0; i < LQ_COUNT_OF(vocabulary); ++i) {
         for (const char *const *at = vocabulary[i].words; *at; ++at) {
-            if (lq_ascii_is_word(word, length, *at)) {
+            if (**at == first && lq_ascii_is_word(word, length, *at)) {
                 return vocabulary[i].hint;
             }
         }
