@@ -427,7 +427,7 @@ size_t lq_word_index(const char *word, const char *const *words, size_t count)
 
 bool lq_str_equal(const char *a, const char *b)
 {
-    return strcmp(a, b) == 0;
+    return *a == *b && strcmp(a, b) == 0;
 }
 
 bool lq_str_equal_or_null(const char *a, const char *b)
@@ -447,5 +447,6 @@ const char *lq_next_part(const char **rest, const char *separators,
 
 bool lq_has_prefix(const char *text, const char *prefix)
 {
-    return text && strncmp(text, prefix, strlen(prefix)) == 0;
+    return text && (*text == *prefix || !*prefix) &&
+           strncmp(text, prefix, strlen(prefix)) == 0;
 }
