@@ -219,6 +219,7 @@ bool lq_is_saved_plan(const char *path, struct lq_arena *arena)
     if (stat(path, &about) != 0 || !S_ISREG(about.st_mode) ||
         lq_read_file(path, LQ_FILE_MAX_BYTES, &unheard, &text) != LQ_OK ||
         !lq_looks_like_json(text.bytes, text.length) ||
+        !strstr(text.bytes, "lilyq-plan") || /* spares most files a scan */
         lq_looks_like_definitions(text.bytes, text.length)) {
         return false;
     }
