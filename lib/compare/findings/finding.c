@@ -385,6 +385,10 @@ static const struct finding_row rows[] = {
         {"forgotten-policy-in-force", NOTE,
          "the files forget the policy, so this is not counted as drift: ask "
          "whoever has set it if the value does not suit"},
+    [LQ_DEFINED_POLICY_DELETES] =
+        {"defined-policy-deletes", NOTE,
+         "the files have this policy, so it is not drift; 'lilyq lint' lists "
+         "what it affects"},
     [LQ_ALTERNATE_UNUSED] =
         {"alternate-exchange-unused", SHADOWED,
          "its messages are dropped: bind a queue to it, or turn off its "

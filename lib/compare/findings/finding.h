@@ -125,10 +125,11 @@ enum lq_finding_code {
     LQ_QUEUE_RETURNED,  /* the files retire its name, but it is not listed */
     LQ_FORGOTTEN_POLICY_IN_FORCE, /* a note: lq_diff_shadowed() */
     LQ_ALTERNATE_UNUSED,          /* because of an anchor; the same function */
-    LQ_QUEUE_LACKS_MEMBERS        /* lq_diff_notes() */
+    LQ_QUEUE_LACKS_MEMBERS,       /* lq_diff_notes() */
+    LQ_DEFINED_POLICY_DELETES     /* a note: lq_diff_shadowed() */
 };
 
-#define LQ_FINDING_CODE_COUNT (LQ_QUEUE_LACKS_MEMBERS + 1)
+#define LQ_FINDING_CODE_COUNT (LQ_DEFINED_POLICY_DELETES + 1)
 
 /* What `apply` can do about a finding. */
 enum lq_remedy {

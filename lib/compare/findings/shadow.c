@@ -1,11 +1,13 @@
-#include "compare/findings/compare.h"
+#include "compare/findings/shadow.h"
 
+#include "compare/findings/compare.h"
 #include "compare/findings/index.h"
 #include "core/base/text.h"
 #include "core/model/arguments.h"
 #include "core/model/removal.h"
 #include "core/policy/own_policies.h"
 #include "core/policy/settings.h"
+#include "core/routing/naming.h"
 #include "core/state/planned.h"
 
 #include <stdio.h>
@@ -237,6 +239,10 @@ struct shadow {
                                    those with a dead-letter exchange */
     struct lq_map defined_names;
     struct lq_plan_index index; /* of the plan; built on first use */
+    /* The keys that the last policies have, a bit each: see check_keys(). */
+    const struct lq_live_policy *last[2];
+    unsigned last_keys;
+    bool only_removals; /* as in lq_diff_overridden() */
 };
 
 /* Whether the files have a policy too. */
@@ -433,20 +439,94 @@ static bool is_changed(const struct shadow *shadow,
              lq_str_equal(expected->value->text, value->value->text));
 }
 
+/* Whether the value in force deletes the queue, or messages that it keeps. */
+static bool is_removal(const struct key *key,
+                       const struct lq_queue_facts *facts)
+{
+    return key->removes == ALWAYS ||
+           (key->removes == IF_DROPS_HEAD && lq_limits_of(facts).drops_head) ||
+           (key->removes == IN_DLQ &&
+            facts->planned->role == LQ_ROLE_DEAD_LETTER);
+}
+
+/*
+ * Whether a policy of the files deletes what the files keep. Policies are the
+ * usual way to limit a queue of definitions, so there it must override an
+ * argument, or expire a queue that has or holds dead letters.
+ */
+static bool is_harmful(const struct key *key,
+                       const struct lq_queue_facts *facts,
+                       const struct lq_setting *value)
+{
+    const struct lq_queue *const queue = facts->planned;
+
+    if (!is_removal(key, facts) ||
+        (key->shadows && !key->shadows(facts, value))) {
+        return false;
+    }
+    return queue->logical ||
+           (lq_argument_of_key(queue, key->name) &&
+            !lq_str_equal_or_null(value->text, "reject-publish")) ||
+           (lq_str_equal(key->name, "expires") &&
+            ((queue->durable &&
+              lq_argument_of_key(queue, "dead-letter-exchange")) ||
+             (lq_name_hints(queue->name) & LQ_HINT_DEAD)));
+}
+
+/* Adds a note for the first queue of each role that such a policy harms. */
+static void note_harm(struct shadow *shadow, const struct key *key,
+                      const struct lq_queue_facts *facts,
+                      const struct lq_setting *value)
+{
+    struct lq_arena *const arena = shadow->differ.arena;
+    struct lq_finding note = shadow->differ.about;
+
+    note.by_operator = value->source == LQ_SET_BY_OPERATOR_POLICY;
+    if (!is_defined(shadow, value->policy, note.by_operator) ||
+        !is_harmful(key, facts, value)) {
+        return;
+    }
+    const char *const id =
+        lq_format(arena, "%p %d", (const void *)value->value, (int)note.role);
+    if (lq_map_keep(&shadow->said, id, id) != id) {
+        return;
+    }
+    const struct lq_argument *const argument =
+        lq_argument_of_key(facts->planned, key->name);
+    note.code = LQ_DEFINED_POLICY_DELETES;
+    note.field = key->name;
+    note.planned = argument ? lq_planned_value(argument, arena) : lq_no_value;
+    note.actual = lq_actual_value(value->value);
+    note.policy = value->policy;
+    note.removes = true;
+    note.advice = lq_joined(arena,
+                            note.logical ? lq_shadow_effect(&note)
+                                         : "the queue can lose messages",
+                            "; ", lq_finding_advice(&note));
+    lq_diff_add(shadow->differ.diff, &note, arena);
+}
+
 static void check_key(struct shadow *shadow, const struct key *key,
                       const struct lq_queue_facts *actual,
                       const struct lq_queue_facts *expected)
 {
+    const struct lq_setting value = lq_setting_of(actual, key->name);
+
+    if (!value.policy) {
+        return;
+    }
     const struct lq_argument *const argument =
         lq_argument_of_key(actual->planned, key->name);
-    const struct lq_setting value = lq_setting_of(actual, key->name);
     const struct lq_setting meant = lq_setting_of(expected, key->name);
     const bool stated = meant.policy || (argument && !value.text);
     struct lq_side_value wanted = lq_no_value;
     struct lq_side_value found;
 
-    if (!is_changed(shadow, &value, &meant) ||
-        !(stated || !key->shadows || key->shadows(actual, &value))) {
+    if (!is_changed(shadow, &value, &meant)) {
+        note_harm(shadow, key, actual, &value);
+        return;
+    }
+    if (!(stated || !key->shadows || key->shadows(actual, &value))) {
         return;
     }
     if (meant.policy) {
@@ -461,11 +541,7 @@ static void check_key(struct shadow *shadow, const struct key *key,
         lq_str_equal(found.text, "reject-publish-dlx")) {
         found.text = "drop-head";
     }
-    shadow->differ.about.removes =
-        key->removes == ALWAYS ||
-        (key->removes == IF_DROPS_HEAD && lq_limits_of(actual).drops_head) ||
-        (key->removes == IN_DLQ &&
-         actual->planned->role == LQ_ROLE_DEAD_LETTER);
+    shadow->differ.about.removes = is_removal(key, actual);
     add(shadow,
         value.source == LQ_SET_BY_OPERATOR_POLICY && !meant.policy &&
                 !argument && !actual->planned->logical &&
@@ -473,6 +549,36 @@ static void check_key(struct shadow *shadow, const struct key *key,
             ? LQ_OPERATOR_POLICY_IN_FORCE
             : LQ_QUEUE_SHADOWED,
         key->name, wanted, found, &value, expected);
+}
+
+/* Checks the keys that the policies in force have; most queues share these. */
+static void check_keys(struct shadow *shadow,
+                       const struct lq_queue_facts *actual,
+                       const struct lq_queue_facts *expected)
+{
+    const struct lq_live_policy *const now[] = {
+        actual->in_force.policy.policy,
+        actual->in_force.operator_policy.policy};
+
+    if (now[0] != shadow->last[0] || now[1] != shadow->last[1]) {
+        shadow->last_keys = 0;
+        for (size_t i = 0; i < LQ_COUNT_OF(now); ++i) {
+            shadow->last[i] = now[i];
+            for (size_t k = 0; now[i] && k < now[i]->definition.count; ++k) {
+                const struct key *const key =
+                    key_named(now[i]->definition.items[k].key);
+
+                if (key && !(shadow->only_removals && key->removes == NEVER)) {
+                    shadow->last_keys |= 1U << (key - keys);
+                }
+            }
+        }
+    }
+    for (size_t i = 0; i < LQ_COUNT_OF(keys) - 1; ++i) {
+        if (shadow->last_keys & 1U << i) {
+            check_key(shadow, &keys[i], actual, expected);
+        }
+    }
 }
 
 /*
@@ -524,9 +630,7 @@ static void check_queue(struct shadow *shadow, const struct lq_queue *queue)
         return;
     }
     if (find_in_force(shadow, lq_about_queue(queue), &actual, &expected)) {
-        for (size_t i = 0; i < LQ_COUNT_OF(keys) - 1; ++i) {
-            check_key(shadow, &keys[i], &actual, &expected);
-        }
+        check_keys(shadow, &actual, &expected);
     }
     /* a stream has no dead letters */
     if (shadow->plan->policy_count > 0 && !queue->logical &&
@@ -695,4 +799,56 @@ enum lq_status lq_diff_shadowed(const struct lq_topology *plan,
         add_outranked(shadow.differ, plan);
     }
     return lq_arena_status(arena, LQ_OK);
+}
+
+/* Checks an entry's queue under each policy that may be in force for it. */
+static void check_possible(struct shadow *shadow, const struct lq_queue *queue,
+                           struct lq_version broker)
+{
+    const enum lq_queue_type type = queue->logical->entry->queue_type;
+    const struct lq_queue_facts bare = {.broker = broker,
+                                        .planned = queue,
+                                        .target = lq_target_of(type),
+                                        .policies_known = true};
+    struct lq_queue_facts facts = bare;
+    struct lq_winner *const winner = &facts.in_force.policy;
+
+    facts.in_force =
+        lq_policies_find(&shadow->policies, facts.target, queue->name);
+    shadow->differ.about = lq_about_queue(queue);
+    if (!winner->rival && !winner->doubtful) {
+        check_keys(shadow, &facts, &bare);
+        return;
+    }
+    const struct lq_array possible = lq_policies_possible(
+        &shadow->policies, false,
+        &(struct lq_live_queue){.name = queue->name,
+                                .type = lq_queue_type_word(type)},
+        shadow->differ.arena);
+    for (size_t i = 0; i < possible.count; ++i) {
+        winner->policy = lq_array_pointer(&possible, i);
+        check_keys(shadow, &facts, &bare);
+    }
+}
+
+void lq_diff_overridden(const struct lq_topology *entries,
+                        const struct lq_policies *policies, bool only_removals,
+                        struct lq_arena *arena, struct lq_diff *diff)
+{
+    const struct lq_version broker = lq_version_of(policies->live->version);
+    struct shadow shadow = {
+        .differ = {.live = policies->live, .arena = arena, .diff = diff},
+        .plan = entries,
+        .policies = *policies,
+        .only_removals = only_removals,
+        .said.arena = arena};
+
+    for (size_t i = 0; i < entries->exchange_count && !arena->failed; ++i) {
+        check_exchange(&shadow, &entries->exchanges[i]);
+    }
+    for (size_t i = 0; i < entries->queue_count && !arena->failed; ++i) {
+        if (entries->queues[i].ownership != LQ_EXTERNAL) {
+            check_possible(&shadow, &entries->queues[i], broker);
+        }
+    }
 }

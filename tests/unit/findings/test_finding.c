@@ -110,6 +110,7 @@ static const char *const code_names[CODE_COUNT] = {
     "forgotten-policy-in-force",
     "alternate-exchange-unused",
     "queue-lacks-members",
+    "defined-policy-deletes",
 };
 
 static void keeps_the_names_that_programs_rely_on(void **state)

@@ -585,7 +585,7 @@ static void expects_a_policy_of_the_files_on_the_queue_of_an_entry(void **state)
     open_scene(&scene, *state);
     put_in_files(&scene,
                  add_policy(&scene.live, "a ^k.dlq", 0, "message-ttl=5"));
-    assert_nothing(&scene);
+    assert_finding(&scene, "defined-policy-deletes k.dlq.v2 message-ttl - 5 a");
     add_policy(&scene.live, "lilyq-dlq ^k.dlq", 1, "message-ttl=7");
     assert_nothing(&scene);
 }
