@@ -251,6 +251,9 @@ enum lilyq_option {
     /* text: words of a shell that name the input, each after a blank;
      * lilyq_render_diff() appends them to the sync and apply that it advises */
     LILYQ_OPTION_COMMAND_INPUT,
+    /* 0 or 1: lilyq_lint() looks only for errors, in all files; it then also
+     * takes definitions after lilyq_choose() */
+    LILYQ_OPTION_LINT_ERRORS,
 };
 
 /*
@@ -1136,8 +1139,9 @@ enum lilyq_lint_format {
     LILYQ_LINT_SARIF, /* SARIF 2.1.0 */
     LILYQ_LINT_JUNIT, /* a test suite with a test for each entry */
     LILYQ_LINT_GITHUB, /* annotations for GitHub Actions */
-    /* The text of the findings from `fails_from` on, but without those that
-       lilyq_plan() and lilyq_check_names() warn of. */
+    /* The text of the findings from `fails_from` on, and of those that a
+       broker may refuse the plan for, but without those that lilyq_plan() and
+       lilyq_check_names() warn of. */
     LILYQ_LINT_BRIEF
 };
 
