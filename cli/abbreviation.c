@@ -72,6 +72,7 @@ static const struct {
     {"migrate", "r", "rename"},
     {"permissions", "o", "output"},
     {"plan", "f", "from-vhost"},
+    {"plan", "i", "input"},
     {"plan", "o", "output"},
     {"prune", "f", "from-vhost"},
     {"prune", "ma", "management-url"},

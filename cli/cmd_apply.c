@@ -1,6 +1,7 @@
 #include "command.h"
 #include "connection.h"
 #include "definitions.h"
+#include "findings.h"
 #include "input.h"
 #include "output.h"
 #include "owner.h"
@@ -582,7 +583,10 @@ static enum exit_code run_command(struct invocation *invocation)
             "'--no-preflight' needs '--no-policies', as the file has "
             "[broker] policies");
     }
-    code = find_consent(invocation, &asks);
+    code = findings_show_errors(invocation, policies);
+    if (code == EXIT_DONE) {
+        code = find_consent(invocation, &asks);
+    }
     if (code == EXIT_DONE) {
         code = check_saved_plan(invocation);
     }

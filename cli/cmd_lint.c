@@ -38,16 +38,9 @@ static const struct option_row all_option = {
     .name = "all-queues",
     .help =
         "check every queue of the vhost, whoever declared it; needs no file"};
-static const struct option_row ignore_option = {
-    .name = "ignore",
-    .kind = OPTION_LINES,
-    .metavar = "CODE[:QUEUE]",
-    .sets = LILYQ_OPTION_LINT_IGNORE,
-    .help = "with --all-queues or a definitions file, accept these findings, "
-            "'*' being any text; may be given several times"};
 
 static const struct option_row *const options[] = {
-    &all_option,  &ignore_option,      &format_option,   &option_input,
+    &all_option,  &option_ignore,      &format_option,   &option_input,
     &option_env,  &option_only_entry,  &fail_on_option,  &window_option,
     &disk_option, &option_definitions, &option_policies, &option_no_policies,
     NULL};
@@ -156,11 +149,10 @@ static enum exit_code lint_all_queues(struct invocation *invocation,
 /* Refuses the options that entries alone give no meaning. */
 static bool fits_entries(const struct invocation *invocation)
 {
-    return option_absent(invocation, &ignore_option, "needs '--all-queues'") &&
-           (asks_broker(invocation) ||
-            option_text(invocation, &option_definitions) ||
-            option_absent(invocation, &option_vhost,
-                          "needs '--management-url' or '--definitions'"));
+    return asks_broker(invocation) ||
+           option_text(invocation, &option_definitions) ||
+           option_absent(invocation, &option_vhost,
+                         "needs '--management-url' or '--definitions'");
 }
 
 /* Whether an option asks for a broker, an export or a form of input. */

@@ -1,6 +1,7 @@
 #include "command.h"
 #include "connection.h"
 #include "definitions.h"
+#include "findings.h"
 #include "input.h"
 #include "owner.h"
 #include "policy.h"
@@ -129,8 +130,11 @@ enum exit_code migrate_pass_options(struct invocation *invocation)
         policy_options_settle(invocation, &given, &policies) != EXIT_DONE) {
         return EXIT_INVALID;
     }
-    return input_outcome(invocation,
-                         lilyq_set_migrate_policies(invocation->run, policies));
+    const enum exit_code code = input_outcome(
+        invocation, lilyq_set_migrate_policies(invocation->run, policies));
+    return code == EXIT_DONE && invocation->command->traits.deploys
+               ? findings_show_errors(invocation, policies)
+               : code;
 }
 
 static enum exit_code prepare(struct invocation *invocation,

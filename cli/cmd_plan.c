@@ -59,10 +59,19 @@ static const struct option_row fail_on_option = {
     .preset = "no failure",
     .help = "exit with 3 when a finding of lint is at least this severe"};
 
-static const struct option_row *const options[] = {
-    &format_option,   &fail_on_option, &option_input,      &option_env,
-    &option_only,     &vhost_option,   &cluster_option,    &deletion_option,
-    &option_policies, &boot_option,    &option_whole_file, NULL};
+static const struct option_row *const options[] = {&format_option,
+                                                   &fail_on_option,
+                                                   &option_ignore,
+                                                   &option_input,
+                                                   &option_env,
+                                                   &option_only,
+                                                   &vhost_option,
+                                                   &cluster_option,
+                                                   &deletion_option,
+                                                   &option_policies,
+                                                   &boot_option,
+                                                   &option_whole_file,
+                                                   NULL};
 
 static enum lilyq_format format_of(const struct invocation *invocation)
 {
@@ -106,7 +115,7 @@ static enum exit_code check_plan(struct invocation *invocation,
 
     *found = (struct lilyq_findings){0};
     if (!option_text(invocation, &fail_on_option)) {
-        return findings_show_errors(invocation);
+        return findings_show_errors(invocation, NULL);
     }
     const enum exit_code code =
         policy_options_settle(invocation, &policies, &wanted.policies);
@@ -132,6 +141,7 @@ static enum exit_code conclude(const struct invocation *invocation,
     report_error(invocation, "lint found %s%s",
                  findings_counted(invocation->arena, found),
                  invocation->reporter.quiet ? "; 'lilyq lint' shows all" : "");
+    report_note(invocation, "to accept a finding, add '--ignore CODE[:QUEUE]'");
     return EXIT_DRIFT;
 }
 
@@ -205,7 +215,8 @@ const struct command cmd_plan = {
         "draws a RabbitMQ definitions file. It needs no broker.\n"
         "\n"
         "It shows the errors that 'lilyq lint' finds in entries. With "
-        "--fail-on, it also exits with 3 for them; use that in CI.",
+        "--fail-on, it lints all files together, and exits with 3 for an "
+        "error; use that in CI.",
     .examples = "  lilyq plan -o tree --fail-on error\n"
                 "  lilyq plan > plan.json\n",
     .common = {"output", "fail-on", "only"},

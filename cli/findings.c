@@ -4,10 +4,20 @@
 
 #include "core/base/buffer.h"
 #include "core/base/text.h"
+#include "core/model/violations.h"
 
 #include <stdio.h>
+#include <string.h>
 
 const char *const findings_severities[] = {"error", "warning", "note", NULL};
+
+const struct option_row option_ignore = {
+    .name = "ignore",
+    .kind = OPTION_LINES,
+    .metavar = "CODE[:QUEUE]",
+    .sets = LILYQ_OPTION_LINT_IGNORE,
+    .help = "accept these findings of lint, '*' being any text; may be given "
+            "several times"};
 
 enum lilyq_severity findings_severity(const struct invocation *invocation,
                                       const struct option_row *option)
@@ -37,6 +47,40 @@ const char *findings_counted(struct lq_arena *arena,
                        : "");
 }
 
+enum exit_code findings_check_names(struct invocation *invocation)
+{
+    const enum lilyq_status status = lilyq_check_names(invocation->run);
+    const struct lilyq_problem *next = NULL;
+
+    while ((next = input_next_problem(invocation))) {
+        struct lilyq_problem problem = *next;
+
+        /* the library calls it a warning, since it stops nothing */
+        if (lq_has_prefix(next->text, "LQ044 ") &&
+            !invocation->reporter.quiet) {
+            const struct lq_place place = {next->file, next->line, next->column,
+                                           next->path};
+
+            problem.warning = false;
+            problem.message =
+                lq_format(invocation->arena, "%s: error: %s",
+                          lq_place_text(invocation->arena, &place), next->text);
+        }
+        report_problem(invocation, *problem.message ? &problem : next);
+    }
+    return input_outcome(invocation, status);
+}
+
+bool findings_replace(const struct invocation *invocation,
+                      const struct lilyq_problem *problem)
+{
+    const struct command_traits *const traits = &invocation->command->traits;
+
+    return (traits->lints || traits->deploys ||
+            (traits->checks_files && option_named(invocation, "fail-on"))) &&
+           strstr(problem->text, "': " LQ_CREATES_NO);
+}
+
 /* As findings_show(). `is_shown`: a finding was printed. */
 static enum exit_code show(struct invocation *invocation,
                            const struct lilyq_lint_options *options,
@@ -50,7 +94,8 @@ static enum exit_code show(struct invocation *invocation,
     const enum exit_code code = input_outcome(
         invocation, lilyq_lint(invocation->run, options, NULL, out));
 
-    if (code != EXIT_DONE) {
+    if (code != EXIT_DONE ||
+        (invocation->reporter.quiet && !findings_fail(out, fails_from))) {
         return code;
     }
     if (lilyq_render_lint(invocation->run, LILYQ_LINT_BRIEF, &style, &sink) !=
@@ -68,24 +113,37 @@ enum exit_code findings_show(struct invocation *invocation,
                              struct lilyq_findings *out)
 {
     bool is_shown = false;
+    const enum exit_code code =
+        show(invocation, options, fails_from, out, &is_shown);
 
-    return show(invocation, options, fails_from, out, &is_shown);
+    if (is_shown && !findings_fail(out, fails_from)) {
+        report_warning(invocation,
+                       "some brokers refuse this plan; if yours do not, use "
+                       "'--broker-version' or '--ignore CODE'");
+    }
+    return code;
 }
 
-enum exit_code findings_show_errors(struct invocation *invocation)
+enum exit_code findings_show_errors(struct invocation *invocation,
+                                    const struct lilyq_policy_options *policies)
 {
-    struct lilyq_findings found;
+    const bool deploys = invocation->command->traits.deploys;
+    const struct lilyq_lint_options options = {.policies = policies};
+    struct lilyq_findings found = {0};
     bool is_shown = false;
 
-    if (invocation->reporter.quiet || !input_has_entries(invocation)) {
+    if (invocation->reporter.quiet ||
+        (!deploys && !input_has_entries(invocation))) {
         return EXIT_DONE;
     }
-    enum exit_code code =
-        option_set(invocation, LILYQ_OPTION_LINT_ENTRY_ERRORS, 1);
+    enum exit_code code = option_set(
+        invocation,
+        deploys ? LILYQ_OPTION_LINT_ERRORS : LILYQ_OPTION_LINT_ENTRY_ERRORS, 1);
     if (code == EXIT_DONE) {
-        code = show(invocation, NULL, LILYQ_SEVERITY_ERROR, &found, &is_shown);
+        code =
+            show(invocation, &options, LILYQ_SEVERITY_ERROR, &found, &is_shown);
     }
-    if (is_shown) {
+    if (code == EXIT_DONE && found.errors > 0) {
         report_warning(invocation,
                        "lint's errors do not stop this run; in CI, use 'lilyq "
                        "plan --fail-on error'");

@@ -617,6 +617,7 @@ static enum exit_code plan(struct invocation *invocation,
     while ((problem = input_next_problem(invocation))) {
         if (!problem->warning ||
             ((!has_findings || problem->line == 0) &&
+             (status != LILYQ_OK || !findings_replace(invocation, problem)) &&
              (shows_external || !lq_is_of_external(problem->text)))) {
             report_problem(invocation, problem);
         }
@@ -674,15 +675,7 @@ static enum exit_code report_plan(struct invocation *invocation)
             EXIT_DONE) {
         return EXIT_INVALID;
     }
-    const enum exit_code code =
-        traits->checks_names
-            ? input_outcome(invocation, lilyq_check_names(invocation->run))
-            : EXIT_DONE;
-
-    /* plan shows them itself, since '--fail-on' decides which */
-    return code == EXIT_DONE && traits->deploys
-               ? findings_show_errors(invocation)
-               : code;
+    return traits->checks_names ? findings_check_names(invocation) : EXIT_DONE;
 }
 
 bool input_load_default(struct invocation *invocation)

@@ -224,6 +224,16 @@ enum lq_status lq_lint_text_render(const struct lq_lint_report *report,
     return lq_writer_end(&printer.writer);
 }
 
+/* Whether a finding says that a broker may refuse the plan. */
+static bool is_refusal(const struct lq_lint_report *report,
+                       enum lq_lint_code code)
+{
+    return code == LQ_LINT_REFUSED_BY_NEWEST ||
+           code == LQ_LINT_REFUSED_BY_SOME ||
+           (code == LQ_LINT_TRANSIENT_DEPRECATED &&
+            lq_broker_may(report->version, LQ_DOES_DENIES_DEPRECATED));
+}
+
 enum lq_status lq_lint_brief_render(const struct lq_lint_report *report,
                                     const struct lilyq_lint_style *style,
                                     struct lq_arena *arena,
@@ -235,7 +245,8 @@ enum lq_status lq_lint_brief_render(const struct lq_lint_report *report,
     for (size_t i = 0; i < report->findings.count; ++i) {
         const struct lq_lint_finding *const at = lq_lint_at(report, i);
 
-        if (lq_lint_rule(at->code)->severity >= style->fails_from &&
+        if ((lq_lint_rule(at->code)->severity >= style->fails_from ||
+             is_refusal(report, at->code)) &&
             at->code != LQ_LINT_NAME_AS_WRITTEN &&
             at->code != LQ_LINT_FILE_WARNING) {
             lq_array_add(&brief.findings, at, arena);

@@ -3,11 +3,13 @@
 Both programs must be built with the same compiler and flags.
 """
 
+import json
 import os
 import re
 import subprocess
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 from timing import generate, save, write_large
 from verdict import Bench
@@ -36,6 +38,11 @@ def count(bench: Bench) -> None:
     for kind, file in ("entries", "large.ini"), ("definitions", "large.json"):
         for words in "plan", "lint --fail-on error", "diff --definitions large.json":
             jobs[f"{words.split()[0]}, {queues} queues as {kind}"] = f"{words} {file}"
+    policy = {"name": "p", "pattern": ".*", "definition": {"consumer-timeout": 86400000}}
+    Path("policy.json").write_text(json.dumps({"policies": [policy]}))
+    for kind, files in (("entries", "large.ini"), ("definitions", "large.json"),
+                        ("entries with a policy", "large.ini policy.json")):
+        jobs[f"plan --fail-on error, {queues} queues as {kind}"] = f"plan --fail-on error {files}"
     with ThreadPoolExecutor() as pool:
         for name, words in jobs.items():
             new, old = pool.map(millions, (bench.program, bench.release), (words, words))

@@ -85,7 +85,7 @@ while read -r code slug; do
         test -x "$root/tests/hazards/${shown_by[$slug]:-$slug}.t"
 done < <(sed -n 's/^\.It Cm LQ/LQ/p' "$root/man/lilyq-lint.7")
 is "$not_shown" \
-    'LQ011 LQ020 LQ021 LQ023 LQ026 LQ027 LQ028 LQ029 LQ030 LQ031 LQ032 LQ044 LQ045 LQ046 LQ056 LQ063 LQ064 LQ065' \
+    'LQ011 LQ020 LQ021 LQ023 LQ026 LQ027 LQ028 LQ029 LQ030 LQ031 LQ032 LQ044 LQ045 LQ046 LQ056 LQ063 LQ064 LQ065 LQ069' \
     'only findings about the input and its limits, or about too old a version, are not shown'
 
 done_testing

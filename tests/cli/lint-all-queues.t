@@ -36,11 +36,15 @@ each_route check_route
 
 # --- sound topologies ---------------------------------------------------------
 
-for name in documented external overflow plain punctuation quorum shared; do
+for name in documented external overflow plain punctuation quorum; do
     cp "$root/tests/data/plan/$name/definitions.json" rabbit.json
     lint --fail-on note --ignore LQ001,LQ016
     exits 0 "the plan '$name' has only the warnings of v2"
 done
+cp "$root/tests/data/plan/shared/definitions.json" rabbit.json
+lint --fail-on note --ignore LQ001,LQ016 --ignore LQ007:orders.paid.dlq.v2 \
+    --ignore LQ012,LQ013:complaints --ignore LQ008
+exits 0 "the plan 'shared' has the findings of its entries besides"
 finds '' 'a delayed publish may reach all subscribers' <<END
 exchange events fanout
 queue delay.5m message-ttl=300000 dead-letter-exchange=events

@@ -41,10 +41,10 @@ cat >plugin.json <<'END'
 {"exchanges": [{"name": "later", "type": "x-delayed-message", "arguments": {"x-delayed-type": "direct"}},
                {"name": "spread", "type": "x-consistent-hash"}]}
 END
-finds 0 'the delayed-message plugin runs on 4.2' --broker-version 4.2 plugin.json
-finds '0 LQ064:1' 'on 4.3 its exchange gets a note' --broker-version 4.3 plugin.json
+finds '0 LQ069:1 LQ069:2' 'the delayed-message plugin runs on 4.2' --broker-version 4.2 plugin.json
+finds '0 LQ064:1 LQ069:2' 'on 4.3 its exchange gets a note' --broker-version 4.3 plugin.json
 like "$out" 'archived.*TTL' 'with the cause and another way'
-finds '0 LQ064:1' 'and also without a version' plugin.json
+finds '0 LQ064:1 LQ069:2' 'and also without a version' plugin.json
 finds '0 LQ064:null' 'and in an export' --all-queues --definitions plugin.json --broker-version 4.3
 finds 0 'but not for the broker that has it' --all-queues --definitions plugin.json
 

@@ -16,9 +16,9 @@ write() {
 warns() {
     write "routing_key = $1"
     run "$lilyq" plan
-    like "$status $err" "^0 lilyq.ini:2: warning: .defaults. 'routing_key' .*$2.*LQ044" \
-        "a warning names the cause: $2"
-    is "$(grep -c warning: "$err_file")" 1 'once for all entries that share the line'
+    like "$status $err" "^0 lilyq.ini:2: error: LQ044 .defaults. 'routing_key' .*$2" \
+        "an error names the cause: $2"
+    is "$(grep -c error: "$err_file")" 1 'once for all entries that share the line'
     is "$(jq -r '.bindings[0].routing_key, .warnings[]' "$out_file")" "$1" \
         'and the plan has the key as written'
 }
@@ -117,12 +117,12 @@ done
 write 'routing_key = orders.#'
 "$lilyq" plan -q -o definitions >exported.json
 run "$lilyq" diff --definitions exported.json
-has "$status $err" '0 lilyq.ini:2: warning:' 'diff warns too'
+has "$status $err" '0 lilyq.ini:2: error:' 'diff shows it too'
 run "$lilyq" apply --url not-a-url
-has "$err" 'lilyq.ini:2: warning:' 'apply warns before it connects'
+has "$err" 'lilyq.ini:2: error:' 'apply shows it before it connects'
 run "$lilyq" lint
 has "$out" LQ044 'lint has a finding'
-hasnt "$err" 'lilyq.ini:2: warning:' 'instead of the warning'
+hasnt "$err" 'lilyq.ini:2: ' 'and shows it once'
 
 write 'routing_key = orders.# ; lilyq:ignore LQ044 publishers use this key'
 run "$lilyq" plan

@@ -53,6 +53,9 @@ is "$status$err" 0 'an ignore comment counts'
 write '[queue:mail]' 'routing_key = mail.*'
 run "$lilyq" plan --fail-on error
 is "$status $(grep -c 'mail\.\*' "$err_file")" '3 1' 'a wildcard fails, and is shown once'
+has "$err" 'lilyq.ini:13: error: LQ044' 'as the error that it counts as'
+run "$lilyq" plan --fail-on error --ignore LQ044:mail
+is "$status$err" 0 '--ignore accepts the finding of an entry'
 write '[queue:amq.mail]' 'routing_key = mail'
 run "$lilyq" plan --fail-on error
 has "$status $err" '3 lilyq.ini:12: error: LQ017' 'a name that no broker accepts fails'
@@ -85,6 +88,10 @@ done <<'END'
 333 refused.json
 003 former.json
 333 former.json --broker-version 4.3
+000 lost.json --ignore LQ047:q
+333 lost.json --ignore LQ047:other
+003 classic.ini --ignore LQ001:bill*
+033 classic.ini --ignore LQ001 --ignore LQ003:billing
 033 classic.ini
 033 quorum.ini
 003 policies.ini
@@ -92,5 +99,33 @@ END
 
 run "$lilyq" plan lost.json
 is "$status$err" 0 'without the option, definitions are not linted'
+
+run "$lilyq" plan --fail-on error lost.json
+has "$err" "'--ignore CODE" 'a failure says how to accept a finding'
+run "$lilyq" plan --fail-on error refused.json
+is "$(grep -c x-queue-mode "$err_file")" 1 'an error is no warning as well'
+
+# What some supported broker refuses passes, but not in silence.
+while read -r word document; do
+    jq -n "def p(keys): {name: \"p\", pattern: \"q\", definition: keys};
+        {exchanges: [], queues: [{name: \"q\"}]} + $document" >some.json
+    run "$lilyq" plan --fail-on error some.json
+    like "$status $err" "^0 .*(warning.*$word|$word.*warning)" "plan warns of $word"
+done <<'END'
+ha-mode {policies: [p({"ha-mode": "all"})]}
+colour {policies: [p({colour: 1})]}
+federation-upstream {policies: [p({"federation-upstream": "u"})]}
+delayed-retry-min {policies: [p({"delayed-retry-min": 1})]}
+amq.other {bindings: [{source: "amq.other", destination: "q"}]}
+amq.mine {exchanges: [{name: "amq.mine", type: "topic"}]}
+x-random {exchanges: [{name: "e", type: "x-random"}]}
+durable {queues: [{name: "q", durable: false}]}
+delivery-limit {policies: [p({"delivery-limit": -1})]}
+END
+run "$lilyq" plan --fail-on error --broker-version 4.2 some.json
+is "$status$err" 0 'but not for a version that takes it'
+write 'retry_attempts = 0' 'durable = false'
+run "$lilyq" plan --fail-on error
+like "$status $err" '^0 .*warning: LQ014' 'it warns of a transient entry too'
 
 done_testing

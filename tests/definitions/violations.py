@@ -217,7 +217,7 @@ def apply(kind, items, *options):
 
 def named(items, text):
     """Return the items at whose lines there are errors."""
-    lines = {int(n) for n in re.findall(r"d\.json:(\d+): (?!warn|note)", text)}
+    lines = {int(n) for n in re.findall(r"d\.json:(\d+): (?!warn|note|error: LQ)", text)}
     return [item for n, item in enumerate(items, 2) if n in lines]
 
 

@@ -51,9 +51,15 @@ enum lilyq_status lilyq_check_names(struct lilyq *run)
     }
     struct lq_ignores *const ignores =
         lq_ignores_read(remarks->items, remarks->count, &run->arena);
-    if (ignores) {
+    struct lq_array accepted;
+    const enum lq_status status =
+        ignores
+            ? lq_accepted_parse(lq_option_text(run, LILYQ_OPTION_LINT_IGNORE),
+                                &run->diags, &accepted)
+            : LQ_NOMEM;
+    if (status == LQ_OK) {
         lq_warn_literals(lq_session_chosen(run), &run->config.broker, ignores,
-                         &run->diags);
+                         &accepted, &run->diags);
     }
-    return lq_session_end(run, ignores ? LQ_OK : LQ_NOMEM);
+    return lq_session_end(run, status);
 }

@@ -15,6 +15,8 @@ enum lilyq_status lilyq_lint(struct lilyq *run,
         .hooks = hooks,
         .all_queues = lq_option_number(run, LILYQ_OPTION_ALL_QUEUES),
         .entry_errors = lq_option_number(run, LILYQ_OPTION_LINT_ENTRY_ERRORS),
+        .only_errors = lq_option_number(run, LILYQ_OPTION_LINT_ENTRY_ERRORS) ||
+                       lq_option_number(run, LILYQ_OPTION_LINT_ERRORS),
         .accepted = lq_option_text(run, LILYQ_OPTION_LINT_IGNORE),
         .diags = &run->diags};
     const enum lq_status status = lq_lint_input(&request, &run->lint);

@@ -175,7 +175,8 @@ void lq_lint_ignores(struct lq_lint_run *run)
     }
     /* a comment is used too if it keeps a warning about [broker] away */
     lq_diags_init(&unseen, run->arena);
-    lq_warn_literals(&no_entries, settings->broker, &ignores, &unseen);
+    lq_warn_literals(&no_entries, settings->broker, &ignores,
+                     &settings->accepted, &unseen);
     for (size_t i = 0; i < ignores.list.count; ++i) {
         const struct ignore *const ignore = lq_array_pointer(&ignores.list, i);
         const char *const code = lq_lint_rule(ignore->code)->code;

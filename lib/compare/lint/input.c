@@ -2,10 +2,10 @@
 
 #include "broker/read/source.h"
 #include "compare/findings/compare.h"
+#include "compare/findings/shadow.h"
 #include "compare/findings/unfinished.h"
 #include "compare/lint/vhost.h"
 #include "core/base/text.h"
-#include "core/model/names.h"
 #include "core/policy/conflict.h"
 #include "core/policy/meeting.h"
 #include "core/policy/options.h"
@@ -20,9 +20,6 @@ struct lint_input {
     struct lq_array accepted;  /* struct lq_accepted */
     struct lq_map warnings;    /* struct lq_array of struct lq_diag, by vhost */
     struct lq_array general;   /* those that name no vhost */
-    bool is_export;
-    struct lq_live
-        exported; /* the first file, as an export of the first vhost */
 };
 
 /* Reads the source, which must show a broker as a whole. */
@@ -93,25 +90,34 @@ static const bool *mark_chosen(const struct lq_vhost *vhost,
     return marks;
 }
 
+static struct lq_lint_settings settings_of(const struct lint_input *input,
+                                           const struct lq_vhost *vhost)
+{
+    const struct lilyq_lint_options *const options = input->request->options;
+    const struct lq_config *const config = input->request->wanted->config;
+
+    return (struct lq_lint_settings){.version = input->version,
+                                     .max_window_millis =
+                                         options->max_window_millis,
+                                     .max_disk_bytes = options->max_disk_bytes,
+                                     .remarks = config->remarks.items,
+                                     .remark_count = config->remarks.count,
+                                     .broker = &config->broker,
+                                     .chosen = mark_chosen(vhost, input->arena),
+                                     .only_errors = input->request->only_errors,
+                                     .accepted = input->accepted};
+}
+
 /*
- * Lints entries. Their policies count as set on the source, or, without one, on
- * a broker that has no others.
+ * Lints entries alone. Their policies count as set on the source, or, without
+ * one, on a broker that has no others.
  */
 static enum lq_status lint_entries(const struct lint_input *input,
                                    const struct lq_vhost *vhost,
                                    struct lq_lint_report *out)
 {
     const struct lilyq_lint_options *const options = input->request->options;
-    const struct lq_config *const config = input->request->wanted->config;
-    struct lq_lint_settings settings = {
-        .version = input->version,
-        .max_window_millis = options->max_window_millis,
-        .max_disk_bytes = options->max_disk_bytes,
-        .remarks = config->remarks.items,
-        .remark_count = config->remarks.count,
-        .broker = &config->broker,
-        .chosen = mark_chosen(vhost, input->arena),
-        .only_errors = input->request->entry_errors};
+    struct lq_lint_settings settings = settings_of(input, vhost);
     const struct lq_own_policies *own = NULL;
     struct lq_live live;
     struct lq_diff diff;
@@ -121,7 +127,8 @@ static enum lq_status lint_entries(const struct lint_input *input,
     if (options->source) {
         status = read_live(input->request, &live);
     }
-    if (status == LQ_OK) {
+    /* by themselves, these policies cause no error */
+    if (status == LQ_OK && (options->source || !settings.only_errors)) {
         status = lq_own_policies_at(vhost->entries,
                                     live.version ? live.version
                                                  : options->broker_version,
@@ -146,6 +153,99 @@ static enum lq_status lint_entries(const struct lint_input *input,
                : status;
 }
 
+/* Whether definitions add a queue or a binding to those of the entries. */
+static bool adds_routes(const struct lq_topology *plan)
+{
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        if (!plan->queues[i].logical) {
+            return true;
+        }
+    }
+    return plan->binding_count > plan->entries->binding_count;
+}
+
+/* Adds the findings on entries, under the policies and bindings of all files.
+ */
+static enum lq_status lint_beside(const struct lint_input *input,
+                                  const struct lq_vhost *vhost,
+                                  const struct lq_vhost_lint *check,
+                                  struct lq_lint_report *out)
+{
+    const struct lq_topology *const entries = vhost->entries;
+    struct lq_arena *const arena = input->arena;
+    struct lq_lint_settings settings = settings_of(input, vhost);
+    struct lq_live live = *check->graph->live;
+    struct lq_diff diff = {.counts = {0}};
+    struct lq_lint_report found;
+
+    live.source = NULL;
+    settings.live = &live;
+    settings.diff = &diff;
+    settings.shared = check->shared;
+    if (vhost->all->policy_count + vhost->all->operator_policy_count > 0) {
+        lq_diff_overridden(entries, &check->graph->policies,
+                           settings.only_errors, arena, &diff);
+    }
+    if (!settings.only_errors &&
+        vhost->all->binding_count > entries->binding_count) {
+        lq_arena_note(arena, lq_diff_unexpected(entries, &live, arena, &diff));
+    }
+    enum lq_status status = lq_diff_order(entries, arena, &diff);
+    if (status == LQ_OK) {
+        status = lq_lint(entries, &settings, arena, &found);
+    }
+    return status == LQ_OK ? lq_lint_merge(&found, out) : status;
+}
+
+/* Warns of each policy of the entries that those of `live` are in the way of.
+ */
+static void warn_conflicts(const struct lq_policy_case *about,
+                           struct lq_diags *diags)
+{
+    const struct lq_map defined = lq_policy_index(about->live, diags->arena);
+    struct lq_policy_step *const steps =
+        lq_alloc_array(diags->arena, about->own->count, sizeof(*steps));
+    struct lq_diags unseen;
+
+    lq_diags_init(&unseen, diags->arena);
+    if (!steps || lq_own_policies_judge(about, &unseen, steps) != LQ_OK) {
+        return;
+    }
+    for (size_t i = 0; i < about->own->count; ++i) {
+        const char *const name = about->own->list[i].name;
+        const char *const why = lq_map_get(&defined, name)
+                                    ? "a definitions file has one of that name"
+                                    : steps[i].conflict;
+
+        if (why) {
+            lq_warning(diags, NULL, "apply will refuse policy '%s': %s", name,
+                       why);
+        }
+    }
+}
+
+/* Adds the policies of the entries to what the files describe. */
+static enum lq_status add_own_policies(const struct lint_input *input,
+                                       const struct lq_vhost *vhost,
+                                       struct lq_live *live)
+{
+    const struct lilyq_lint_options *const options = input->request->options;
+    const struct lq_live before = *live;
+    const struct lq_own_policies *own = NULL;
+    const enum lq_status status =
+        lq_own_policies_at(vhost->entries, options->broker_version,
+                           options->policies, input->diags, &own);
+
+    if (status != LQ_OK || !own) {
+        return status;
+    }
+    if (!input->request->only_errors && before.policies.count > 0) {
+        warn_conflicts(&(struct lq_policy_case){vhost->entries, own, &before},
+                       input->diags);
+    }
+    return lq_policy_future_live(&before, own, input->arena, live);
+}
+
 /* Definitions without a section have no such objects; a broker may hide them.
  */
 static void warn_hidden(struct lq_diags *diags,
@@ -167,17 +267,33 @@ static void warn_hidden(struct lq_diags *diags,
     }
 }
 
-/*
- * The vhost that the input describes. An export also has a version and operator
- * policies, which a plan leaves out.
- */
+/* Whether the only definitions file leaves exchanges or bindings to others. */
+static bool lacks_routes(const struct lq_wanted *wanted)
+{
+    const struct lq_topology *const plan = wanted->first.all;
+
+    /* a file of several vhosts is the broker's: it lists no exchanges because
+     * it has none */
+    return wanted->definitions.count == 1 &&
+           (plan->lists_exchanges ? !plan->lists_bindings
+                                  : !wanted->first.next);
+}
+
+/* The vhost that the input describes. */
 static enum lq_status read_input(const struct lint_input *input,
                                  const struct lq_topology *plan,
                                  struct lq_live *out)
 {
+    static const struct lq_topology no_objects;
     const struct lq_wanted *const wanted = input->request->wanted;
-    const enum lq_status status = lq_live_of(plan, input->arena, out);
+    /* what policies alone do to entries shows without following messages */
+    const bool needs_graph = !input->request->only_errors || adds_routes(plan);
+    const enum lq_status status =
+        lq_live_of(needs_graph ? plan : &no_objects, input->arena, out);
 
+    *out = lq_live_as_defined(out, plan, input->arena);
+    out->parts |= LQ_LIVE_HAS_OPERATOR_POLICIES;
+    out->version = wanted->first.all->exported_by;
     out->source = lq_wanted_file(wanted);
     /* Of an exchange that a file only binds to, the type is not known. */
     for (size_t i = 0; i < plan->exchange_count; ++i) {
@@ -186,29 +302,10 @@ static enum lq_status read_input(const struct lint_input *input,
             lq_map_get(&out->exchange_index, exchange->name);
 
         if (item && !exchange->logical && exchange->ownership == LQ_EXTERNAL &&
-            !lq_name_is_reserved(exchange->name)) {
+            !lq_predeclared_type(exchange->name)) {
             item->type = "unknown";
         }
     }
-    if (!input->is_export) {
-        return status;
-    }
-    out->version = input->exported.version;
-    if (wanted->definitions.count == 1) {
-        /* a file of several vhosts is the broker's: it lists no exchanges
-         * because it has none */
-        const bool has_none =
-            wanted->first.next &&
-            !lq_live_has(&input->exported, LQ_LIVE_HAS_EXCHANGES);
-        const unsigned routes =
-            LQ_LIVE_HAS_EXCHANGES | LQ_LIVE_HAS_RESERVED | LQ_LIVE_HAS_BINDINGS;
-
-        out->parts &= input->exported.parts | (has_none ? routes : 0);
-    }
-    out->operator_policies =
-        wanted->first.name
-            ? lq_live_as_defined(out, plan, input->arena).operator_policies
-            : input->exported.operator_policies;
     return lq_arena_status(input->arena, status);
 }
 
@@ -225,16 +322,11 @@ static struct lq_array *warnings_of(struct lint_input *input, const char *vhost)
     return list;
 }
 
-/* Reads the warnings of the plan at lines of the files, and the first file. */
-static void read_files(struct lint_input *input)
+/* Reads the warnings of the plan at lines of the files. */
+static void read_warnings(struct lint_input *input)
 {
     const struct lq_wanted *const wanted = input->request->wanted;
     const struct lq_json_source *const files = wanted->definitions.files;
-    const char *const from = wanted->definitions.from_vhost;
-    const struct lilyq_definitions first = {
-        files->file, files->text, files->length,
-        from ? from : wanted->first.plan->vhost};
-    struct lq_diags ignored;
     struct lq_map names = {.arena = input->arena};
 
     for (size_t i = 0; i < wanted->definitions.count; ++i) {
@@ -249,9 +341,6 @@ static void read_files(struct lint_input *input)
             lq_array_add(list, diag, input->arena);
         }
     }
-    lq_diags_init(&ignored, input->arena);
-    input->is_export =
-        lq_live_from_any_export(&first, &ignored, &input->exported) == LQ_OK;
 }
 
 /*
@@ -269,20 +358,22 @@ static enum lq_status lint_queues(struct lint_input *input,
     struct lq_vhost_lint check = {.graph = graph,
                                   .version = input->version,
                                   .asked = input->version,
-                                  .input = vhost ? vhost->plan : NULL,
+                                  .input = vhost ? vhost->all : NULL,
+                                  .chosen = vhost ? vhost->plan : NULL,
+                                  .only_errors = input->request->only_errors,
                                   .accepted = input->accepted,
                                   .is_part = name != NULL};
-    struct lq_lint_report entries;
 
     if (!live || !graph || !warnings) {
         return LQ_NOMEM;
     }
-    enum lq_status status = vhost ? read_input(input, vhost->plan, live)
+    enum lq_status status = vhost ? read_input(input, vhost->all, live)
                                   : read_live(input->request, live);
     if (status != LQ_OK) {
         return status;
     }
     check.warnings = *warnings;
+    check.lacks_routes = vhost && lacks_routes(input->request->wanted);
     check.file = vhost || input->request->options->source->definitions
                      ? live->source
                      : NULL;
@@ -292,22 +383,31 @@ static enum lq_status lint_queues(struct lint_input *input,
     } else {
         check.version = lq_version_of(live->version);
     }
-    if (live->queues.count == 0 && !input->request->wanted->first.name) {
+    if (live->queues.count == 0 && !check.only_errors &&
+        !input->request->wanted->first.name) {
         lq_warning(input->diags, NULL,
                    "%s has no queues to check in this vhost", live->source);
     }
-    status = lq_queue_graph_build(live, input->arena, graph);
+    const bool has_entries = vhost && vhost->entries->logical_count > 0;
+    if (has_entries) {
+        status = add_own_policies(input, vhost, live);
+    }
+    if (status == LQ_OK) {
+        status = lq_queue_graph_build(live, input->arena, graph);
+    }
     if (status == LQ_OK) {
         status = lq_lint_vhost(&check, out);
     }
     if (status == LQ_OK && !check.file) {
         warn_hidden(input->diags, graph);
     }
-    if (status != LQ_OK || !vhost || vhost->entries->logical_count == 0) {
-        return status;
+    if (status == LQ_OK && has_entries) {
+        status = lint_beside(input, vhost, &check, out);
     }
-    status = lint_entries(input, vhost, &entries);
-    return status == LQ_OK ? lq_lint_merge(&entries, out) : status;
+    if (status == LQ_OK && !check.is_part && !check.only_errors) {
+        lq_lint_add_unused(&input->accepted, check.file, input->arena, out);
+    }
+    return status;
 }
 
 /* Lints each vhost. A last part without objects has what is about the files. */
@@ -364,7 +464,7 @@ enum lq_status lq_lint_input(const struct lq_lint_request *request,
                                .general.item_size = sizeof(struct lq_diag)};
     enum lq_status status = LQ_OK;
 
-    if (has_files && first->plan->whole) {
+    if (has_files && first->plan->whole && !request->only_errors) {
         return lq_wanted_need_entries(request->wanted, "'--only'", diags);
     }
     if (has_files && request->options->source) {
@@ -375,9 +475,7 @@ enum lq_status lq_lint_input(const struct lq_lint_request *request,
     if (!first->plan && !all_queues) {
         return lq_error(diags, NULL, "there is no plan to judge");
     }
-    if (has_files || all_queues) {
-        status = lq_accepted_parse(request->accepted, diags, &input.accepted);
-    }
+    status = lq_accepted_parse(request->accepted, diags, &input.accepted);
     if (status == LQ_OK) {
         status = lq_read_broker_version(request->options->broker_version, diags,
                                         &input.version);
@@ -385,11 +483,17 @@ enum lq_status lq_lint_input(const struct lq_lint_request *request,
     if (status != LQ_OK) {
         return status;
     }
-    if (!has_files) {
-        return all_queues ? lint_queues(&input, NULL, out)
-                          : lint_entries(&input, first, out);
+    if (!has_files && all_queues) {
+        return lint_queues(&input, NULL, out);
     }
-    read_files(&input);
+    if (!has_files) {
+        status = lint_entries(&input, first, out);
+        if (status == LQ_OK && !request->only_errors) {
+            lq_lint_add_unused(&input.accepted, NULL, input.arena, out);
+        }
+        return status;
+    }
+    read_warnings(&input);
     return first->name ? lint_vhosts(&input, out)
                        : lint_queues(&input, first, out);
 }

@@ -12,6 +12,7 @@ struct lq_lint_request {
     const struct lilyq_hooks *hooks; /* may be NULL */
     bool all_queues;                 /* of the source, whoever declared them */
     bool entry_errors;               /* LILYQ_OPTION_LINT_ENTRY_ERRORS */
+    bool only_errors;                /* that, or LILYQ_OPTION_LINT_ERRORS */
     const char *accepted;            /* see lq_accepted_parse() */
     struct lq_diags *diags;
 };

@@ -31,6 +31,7 @@ void lq_lint_found(struct lq_lint_run *run, enum lq_lint_code code,
                                       .place = entry->place,
                                       .logical = logical,
                                       .group = entry->name,
+                                      .member = run->member,
                                       .field = field};
     va_list args;
 
@@ -117,6 +118,60 @@ const struct lq_lint_guard *lq_lint_guard(const struct lq_lint_run *run,
                        : &none;
 }
 
+/* Adds what the graph has found, unless the entry's own checks have too. */
+static void add_shared(struct lq_lint_run *run)
+{
+    const struct lq_array *const shared = &run->settings->shared;
+    const struct lq_logical *const first = run->topology->logicals;
+    bool(*const has)[LQ_LINT_CODE_COUNT] =
+        shared->count > 0
+            ? lq_alloc_array(run->arena, run->topology->logical_count,
+                             sizeof(*has))
+            : NULL;
+
+    for (size_t i = 0; has && i < run->findings.count; ++i) {
+        const struct lq_lint_finding *const at = lq_array_at(&run->findings, i);
+
+        if (at->logical) {
+            has[at->logical - first][at->code] = true;
+        }
+        if (at->other) {
+            has[at->other - first][at->code] = true;
+        }
+    }
+    for (size_t i = 0; has && i < shared->count; ++i) {
+        const struct lq_lint_finding *const at = lq_array_at(shared, i);
+
+        if (!has[at->logical - first][at->code]) {
+            has[at->logical - first][at->code] = true;
+            run->member = at->member;
+            lq_lint_found(run, at->code, at->logical,
+                          at->code == LQ_LINT_SHARED_ROUTING_KEY
+                              ? LQ_ROUTING_KEY
+                              : LQ_FIELD_COUNT,
+                          "queue '%s': %s", at->member, at->text);
+        }
+    }
+    run->member = NULL;
+}
+
+/* '--ignore' may name the entry, or the queue that a finding names. */
+static void accept_findings(const struct lq_lint_run *run)
+{
+    const struct lq_array *const accepted = &run->settings->accepted;
+
+    for (size_t i = 0; i < run->findings.count; ++i) {
+        struct lq_lint_finding *const at = lq_array_at(&run->findings, i);
+        const char *text =
+            lq_accepted_find(accepted, at->code, at->group ? at->group : "");
+
+        if (!text && at->member) {
+            text = lq_accepted_find(accepted, at->code, at->member);
+        }
+        at->reason = at->reason ? at->reason : text;
+    }
+}
+
 static int compare(const void *left, const void *right)
 {
     const struct lq_lint_finding *const a = left;
@@ -148,6 +203,8 @@ static bool is_chosen(const struct lq_lint_run *run,
 
 void lq_lint_count(struct lq_lint_report *report)
 {
+    report->ignored = 0;
+    memset(report->counts, 0, sizeof(report->counts));
     for (size_t i = 0; i < report->findings.count; ++i) {
         const struct lq_lint_finding *const finding = lq_lint_at(report, i);
 
@@ -170,15 +227,19 @@ enum lq_status lq_lint(const struct lq_topology *topology,
     };
 
     lq_array_init(&run.findings, sizeof(struct lq_lint_finding));
-    find_guards(&run);
+    if (!settings->only_errors) {
+        find_guards(&run);
+    }
     for (size_t i = 0; i < topology->logical_count; ++i) {
         const struct lq_logical *const logical = &topology->logicals[i];
 
-        lq_lint_loss(&run, logical);
+        if (!settings->only_errors) {
+            lq_lint_loss(&run, logical);
+            lq_lint_bounds(&run, logical);
+        }
         lq_lint_times(&run, logical);
         lq_lint_lifetime(&run, logical);
         lq_lint_names(&run, logical);
-        lq_lint_bounds(&run, logical);
         lq_lint_idle(&run, logical);
     }
     lq_lint_routes(&run);
@@ -187,7 +248,9 @@ enum lq_status lq_lint(const struct lq_topology *topology,
     lq_lint_policies(&run);
     lq_lint_unapplied(&run);
     lq_lint_bindings(&run);
+    add_shared(&run);
     lq_lint_ignores(&run);
+    accept_findings(&run);
     if (settings->chosen) {
         struct lq_lint_finding *const findings = run.findings.items;
         size_t kept = 0;
@@ -209,7 +272,7 @@ enum lq_status lq_lint(const struct lq_topology *topology,
                     : NULL,
         .chosen = settings->chosen,
         .findings = run.findings,
-        .has_source = settings->diff != NULL};
+        .has_source = settings->live && settings->live->source};
     lq_lint_count(out);
     return lq_arena_status(arena, LQ_OK);
 }

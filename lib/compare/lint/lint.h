@@ -81,6 +81,7 @@ enum lq_lint_code {
     LQ_LINT_HEADER_IGNORED,
     LQ_LINT_NACK_NOT_COUNTED,
     LQ_LINT_AGE_BY_SEGMENT,
+    LQ_LINT_REFUSED_BY_SOME,
     LQ_LINT_CODE_COUNT
 };
 
@@ -104,6 +105,10 @@ struct lq_lint_rule {
     enum lq_behaviour without; /* or, if set, that do not yet do this */
     const char *happens;       /* one sentence, no full stop */
     const char *advice;        /* likewise */
+    /* Why the objects of that form never have it; NULL: they can. A code in
+       the text is the one that they get in its place. */
+    const char *not_in_entries;
+    const char *not_in_definitions;
 };
 
 /* The row of a code. */
@@ -132,6 +137,25 @@ struct lq_version_range lq_lint_rule_range(const struct lq_lint_rule *rule);
 const char *lq_lint_rule_versions(const struct lq_lint_rule *rule,
                                   struct lq_arena *arena);
 
+/* Accepts the findings of one code. */
+struct lq_accepted {
+    enum lq_lint_code code;
+    const char *queues; /* a name, in which '*' is any text */
+    const char *text;   /* as the user wrote it, printable */
+    bool used;
+};
+
+/*
+ * Parses lines of the form "CODE[,CODE...][:QUEUE]" (NULL: none) into an array
+ * of struct lq_accepted. LQ_OK, LQ_NOMEM, or LQ_INVALID with all errors.
+ */
+enum lq_status lq_accepted_parse(const char *lines, struct lq_diags *diags,
+                                 struct lq_array *out) LQ_CHECK;
+
+/* The text of the first that accepts a finding, or NULL. Marks all that do. */
+const char *lq_accepted_find(const struct lq_array *accepted,
+                             enum lq_lint_code code, const char *queue);
+
 /* What to judge a plan by; zero means unknown. */
 struct lq_lint_settings {
     struct lq_version version;  /* of the broker */
@@ -141,11 +165,14 @@ struct lq_lint_settings {
     size_t remark_count;
     /* [broker] and the environments, which remarks may be about; or NULL */
     const struct lq_broker_settings *broker;
-    const struct lq_live *live;       /* what a broker holds; or NULL */
-    const struct lq_diff *diff;       /* its diff, by entry; set with `live` */
+    const struct lq_live *live; /* a broker, or all files; or NULL */
+    const struct lq_diff *diff; /* its diff, by entry; or NULL */
     const bool *chosen; /* for each entry whether to report what is about it;
                            NULL: report everything */
     bool only_errors;   /* finds no warnings and no notes */
+    struct lq_array accepted; /* struct lq_accepted */
+    /* struct lq_lint_finding: what lint/vhost.h finds in the entries' queues */
+    struct lq_array shared;
 };
 
 /* One thing that a rule found. */
@@ -155,6 +182,7 @@ struct lq_lint_finding {
     const struct lq_logical *logical; /* that it belongs to, or NULL */
     const struct lq_logical *other;   /* that it harms as well, or NULL */
     const char *queue; /* that it is about, in a report on a graph; or NULL */
+    const char *member; /* the queue of `logical` that it names; or NULL */
     const char *group; /* the name of that entry or queue; or NULL */
     enum lq_entry_field field; /* LQ_FIELD_COUNT: no single field */
     const char *text;          /* one sentence, no full stop */
@@ -198,7 +226,7 @@ enum lq_status lq_lint(const struct lq_topology *topology,
  */
 void lq_lint_sort(struct lq_array *findings);
 
-/* Sets `counts` and `ignored`, which start at 0, from the findings. */
+/* Sets `counts` and `ignored` from the findings. */
 void lq_lint_count(struct lq_lint_report *report);
 
 /* The text of LQ029 if it applies to a broker of that version, or NULL. */

@@ -124,6 +124,15 @@ static const char *find_notation(const struct lq_key *key, const char *text,
                : NULL;
 }
 
+/* Whether a name has only characters that no notation uses, as most have. */
+static bool is_plain(const char *text)
+{
+    while (lq_ascii_is_alnum(*text) || *text == '.' || *text == '-') {
+        ++text;
+    }
+    return !*text;
+}
+
 /* The finding about a key of an entry or of a [broker] section, or NULL. */
 static const char *describe(const struct lq_key *key, const void *section,
                             struct lq_arena *arena)
@@ -136,7 +145,8 @@ static const char *describe(const struct lq_key *key, const void *section,
         memcpy(&text, (const char *)section + key->offset, sizeof(text));
     }
     /* references are replaced in [broker] */
-    if (!text || (key->type == LQ_KEY_TEXT && strstr(text, "${"))) {
+    if (!text || is_plain(text) ||
+        (key->type == LQ_KEY_TEXT && strstr(text, "${"))) {
         return NULL;
     }
     const char *const notation = find_notation(
@@ -177,7 +187,7 @@ static void warn_once(struct literal_warnings *warnings,
                advise ? "; if that is intended, write '# lilyq:ignore LQ044 "
                         "REASON' above the line, and nothing but the name "
                         "after the '='"
-                      : " (LQ044)");
+                      : "");
 }
 
 static void warn_entry(struct literal_warnings *warnings,
@@ -194,8 +204,9 @@ static void warn_entry(struct literal_warnings *warnings,
 
             warn_once(warnings, &place,
                       entry->inherited & lq_field_bit(field)
-                          ? "[defaults]"
-                          : lq_entry_label(arena, entry),
+                          ? "LQ044 [defaults]"
+                          : lq_format(arena, "LQ044 %s",
+                                      lq_entry_label(arena, entry)),
                       text);
         }
     }
@@ -224,7 +235,8 @@ static void warn_setting(struct literal_warnings *warnings,
 
 void lq_warn_literals(const struct lq_topology *topology,
                       const struct lq_broker_settings *broker,
-                      struct lq_ignores *ignores, struct lq_diags *diags)
+                      struct lq_ignores *ignores,
+                      const struct lq_array *accepted, struct lq_diags *diags)
 {
     struct literal_warnings warnings = {.ignores = ignores, .diags = diags};
 
@@ -235,6 +247,10 @@ void lq_warn_literals(const struct lq_topology *topology,
         }
     }
     for (size_t i = 0; i < topology->logical_count; ++i) {
-        warn_entry(&warnings, topology->logicals[i].entry);
+        const struct lq_entry *const entry = topology->logicals[i].entry;
+
+        if (!lq_accepted_find(accepted, LQ_LINT_NAME_AS_WRITTEN, entry->name)) {
+            warn_entry(&warnings, entry);
+        }
     }
 }

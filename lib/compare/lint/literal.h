@@ -12,9 +12,12 @@ void lq_lint_literals(struct lq_lint_run *run,
 /*
  * The same as warnings, one for each line that no comment accepts: for the
  * entries of a plan, and for `broker` and the environments that follow it.
+ * Those about entries begin with the code, and `accepted` (struct lq_accepted)
+ * can accept them too.
  */
 void lq_warn_literals(const struct lq_topology *topology,
                       const struct lq_broker_settings *broker,
-                      struct lq_ignores *ignores, struct lq_diags *diags);
+                      struct lq_ignores *ignores,
+                      const struct lq_array *accepted, struct lq_diags *diags);
 
 #endif

@@ -87,8 +87,10 @@ void lq_lint_policies(struct lq_lint_run *run)
         }
     }
     for (size_t i = 0; i < count; ++i) {
+        run->member = effects[i].first->name;
         report_effect(run, &effects[i]);
     }
+    run->member = NULL;
 }
 
 /* Policies that match queues of the wrong type. */
@@ -143,7 +145,10 @@ void lq_lint_unapplied(struct lq_lint_run *run)
 {
     const struct lq_live *const live = run->settings->live;
 
-    for (int by_operator = 0; live && by_operator < 2; ++by_operator) {
+    if (!live || run->settings->only_errors) {
+        return;
+    }
+    for (int by_operator = 0; by_operator < 2; ++by_operator) {
         const struct lq_array *const policies =
             by_operator ? &live->operator_policies : &live->policies;
 

@@ -85,6 +85,19 @@ static void report_pair(struct lq_lint_run *run,
     }
 }
 
+/* "EXCHANGE LF KEY": neither has an LF. Faster than lq_format(). */
+static const char *route_id(const struct lq_binding *binding,
+                            struct lq_arena *arena)
+{
+    char *const id = lq_alloc(arena, strlen(binding->source) +
+                                         strlen(binding->routing_key) + 2);
+
+    if (id) {
+        stpcpy(stpcpy(stpcpy(id, binding->source), "\n"), binding->routing_key);
+    }
+    return id ? id : "";
+}
+
 void lq_lint_routes(struct lq_lint_run *run)
 {
     const struct lq_binding *const bindings = run->topology->bindings;
@@ -93,15 +106,13 @@ void lq_lint_routes(struct lq_lint_run *run)
         lq_alloc_array(run->arena, count, sizeof(*fresh));
     const struct route **const found =
         lq_alloc_array(run->arena, count, sizeof(void *));
-    struct lq_map routes; /* by "exchange LF key": neither has an LF */
+    struct lq_map routes; /* by route_id() */
 
     lq_map_init(&routes, run->arena);
     for (size_t i = 0; i < count && !run->arena->failed; ++i) {
         const struct lq_binding *const at = &bindings[i];
-        struct route *const route = lq_map_keep(
-            &routes,
-            lq_format(run->arena, "%s\n%s", at->source, at->routing_key),
-            &fresh[i]);
+        struct route *const route =
+            lq_map_keep(&routes, route_id(at, run->arena), &fresh[i]);
 
         found[i] = route;
         if (route) {
@@ -143,6 +154,7 @@ void lq_lint_bindings(struct lq_lint_run *run)
         [LQ_RETRY_FED] = "what others publish there is retried",
         [LQ_DEAD_LETTERS_FED] = "what others publish there is a dead letter"};
     const struct lq_diff *const diff = run->settings->diff;
+    const struct lq_live *const live = run->settings->live;
 
     for (size_t i = 0; diff && i < diff->findings.count; ++i) {
         const struct lq_finding *const finding = lq_diff_at(diff, i);
@@ -153,11 +165,13 @@ void lq_lint_bindings(struct lq_lint_run *run)
             lq_lint_found(
                 run, LQ_LINT_FOREIGN_BINDING, finding->logical, LQ_FIELD_COUNT,
                 "%s '%s' is bound to exchange '%s' with key '%s', which "
-                "is not planned: %s",
+                "is not %s: %s",
                 finding->to_exchange ? "exchange" : "queue",
                 lq_shown(run->arena, finding->name),
                 lq_shown(run->arena, finding->binding->source),
-                lq_shown(run->arena, finding->binding->routing_key), effect);
+                lq_shown(run->arena, finding->binding->routing_key),
+                live && !live->source ? "part of the entry" : "planned",
+                effect);
         }
     }
 }
@@ -256,9 +270,6 @@ static void check_length(struct lq_lint_run *run,
                   "'%s' has %zu of %d bytes", name, length, MOST_BYTES);
 }
 
-/* "VHOST_QUEUE" names a Raft cluster, and an Erlang atom has 255 characters. */
-#define QUORUM_NAMES_BYTES ((size_t)254)
-
 /* How long the name of an unknown virtual host is taken to be, at worst. */
 #define LONG_VHOST_BYTES ((size_t)80)
 
@@ -270,12 +281,12 @@ static void check_quorum_name(struct lq_lint_run *run,
         live && live->source ? strlen(live->vhost) : LONG_VHOST_BYTES;
     const size_t queue = strlen(longest_queue(logical));
 
-    if (lq_lint_is_quorum(logical) && vhost + queue > QUORUM_NAMES_BYTES) {
+    if (lq_lint_is_quorum(logical) && vhost + queue > LQ_QUORUM_NAMES_BYTES) {
         lq_lint_found(run, LQ_LINT_QUORUM_NAME_TOO_LONG, logical, LQ_NAME,
                       "the longest quorum queue name has %zu bytes: in a "
                       "virtual host with a name of more than %zu bytes, it "
                       "makes 'rabbitmq-queues shrink' fail",
-                      queue, QUORUM_NAMES_BYTES - queue);
+                      queue, LQ_QUORUM_NAMES_BYTES - queue);
     }
 }
 

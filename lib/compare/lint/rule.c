@@ -2,12 +2,25 @@
 
 #include "core/base/text.h"
 
-#define ROW(code_, slug_, severity_, when, happens_, advice_)                  \
+/* The advice may be followed by ONLY_ENTRIES() or ONLY_DEFINITIONS(). */
+#define ROW(code_, slug_, severity_, when, happens_, ...)                      \
     {                                                                          \
         .code = (code_), .slug = (slug_),                                      \
-        .severity = LILYQ_SEVERITY_##severity_, .happens = (happens_),         \
-        .advice = (advice_), when                                              \
+        .severity = LILYQ_SEVERITY_##severity_, .happens = (happens_), when,   \
+        .advice = __VA_ARGS__                                                  \
     }
+
+/* A rule holds for both forms, or says why not: tests/cli/lint-forms.t. */
+#define ONLY_ENTRIES(why) .not_in_definitions = (why)
+#define ONLY_DEFINITIONS(why) .not_in_entries = (why)
+#define WHY_ARGUMENT "an entry cannot have such an argument or type"
+#define WHY_COMMENT "JSON has no comments"
+#define WHY_CONSUMER "they state no attempts, timeouts or message sizes"
+#define WHY_KEY "it is about a key of an entry"
+#define WHY_LILY "it is about what Lily's consumers do"
+#define WHY_ROUTED "an entry declares its own dead-letter route"
+#define WHY_USUAL "it is no hazard, but explains the bounds of an entry"
+#define WHY_V2_LIMIT "it is about a limit of v2"
 
 /* When a rule applies: the last members of its row. */
 #define ALWAYS .needs = 0
@@ -38,7 +51,8 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
             "even beyond its bounds",
             "set 'policies = yes' in [broker], so that a message that finds no "
             "room waits in its bucket; or leave room for the main queue and "
-            "its buckets together"),
+            "its buckets together",
+            ONLY_ENTRIES(WHY_USUAL)),
     [LQ_LINT_SHARED_ROUTING_KEY] = ROW(
         "LQ003", "shared-routing-key", ERROR, ALWAYS,
         "two main queues share an exchange and a routing key: what one of them "
@@ -80,18 +94,21 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
             "the retries are meant to bridge, a message that waits in the main "
             "queue becomes a dead letter without being tried",
             "raise message_ttl_ms well above the longest total wait, or leave "
-            "it out"),
+            "it out",
+            ONLY_ENTRIES(WHY_CONSUMER)),
     [LQ_LINT_TTL_BELOW_HANDLER] =
         ROW("LQ010", "ttl-below-handler", WARNING, ALWAYS,
             "message_ttl_ms is not above the time that one delivery may take: "
             "behind a slow one, the backlog becomes dead letters unhandled",
             "raise message_ttl_ms to many times "
-            "delivery_execution_timeout_millis, or leave it out"),
+            "delivery_execution_timeout_millis, or leave it out",
+            ONLY_ENTRIES(WHY_CONSUMER)),
     [LQ_LINT_RETRY_WINDOW_LIMIT] =
         ROW("LQ011", "retry-window-limit", ERROR, WINDOW,
             "the retries take longer than the given limit",
             "lower retry_attempts, retry_backoff_millis or "
-            "max_retry_backoff_millis"),
+            "max_retry_backoff_millis",
+            ONLY_ENTRIES(WHY_CONSUMER)),
     [LQ_LINT_TRANSIENT_MAIN] =
         ROW("LQ012", "transient-main", ERROR, ALWAYS,
             "the main queue is gone after a restart of the broker, but its "
@@ -107,12 +124,13 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
             WITH(DEPRECATES_TRANSIENT_QUEUES),
             "a queue that is neither durable nor exclusive is deprecated, and "
             "RabbitMQ 4.3 denies it by default",
-            "set durable = true"),
+            "set durable = true", ONLY_ENTRIES("LQ064 reports it")),
     [LQ_LINT_DELIVERY_LIMIT_MAIN] = ROW(
         "LQ015", "delivery-limit-main", NOTE, COMMON_LIMITED,
         "the broker itself dead-letters a message that is requeued or left "
         "unacknowledged more than 20 times, without the framework's headers",
-        "tell whoever handles dead letters, or set delivery-limit by policy"),
+        "tell whoever handles dead letters, or set delivery-limit by policy",
+        ONLY_ENTRIES(WHY_LILY)),
     [LQ_LINT_DELIVERY_LIMIT_DLQ] = ROW(
         "LQ016", "delivery-limit-dlq", WARNING, LIMITED,
         "a dead-letter queue of type quorum deletes a message that is read and "
@@ -126,72 +144,82 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
             "a name that begins with 'amq.' is reserved: the broker refuses to "
             "declare it",
             "choose another name, or set topology_ownership = external for "
-            "what the broker has of its own"),
+            "what the broker has of its own",
+            ONLY_ENTRIES("plan skips the object, and LQ065 says so")),
     [LQ_LINT_DEFAULT_DLQ_KEY] =
         ROW("LQ018", "default-dlq-key", NOTE, ALWAYS,
             "dead letters go to an exchange of your own with the queue's name "
             "as routing key, not with the entry's routing_key",
-            "set dead_letter_routing_key to the key that is meant"),
+            "set dead_letter_routing_key to the key that is meant",
+            ONLY_ENTRIES(WHY_KEY)),
     [LQ_LINT_NAME_NEAR_LIMIT] =
         ROW("LQ019", "name-near-limit", NOTE, ALWAYS,
             "a derived name is close to the limit of 200 bytes: a longer "
             "delay, or a later version of the topology, may not fit",
-            "shorten name or exchange_name"),
+            "shorten name or exchange_name", ONLY_ENTRIES(WHY_V2_LIMIT)),
     [LQ_LINT_CONSUMER_ENTRIES] =
         ROW("LQ020", "consumer-entries", NOTE, ALWAYS,
             "one consumer process takes at most 256 entries",
-            "split the entries among several processes, with a file for each"),
+            "split the entries among several processes, with a file for each",
+            ONLY_ENTRIES(WHY_LILY)),
     [LQ_LINT_BUCKETS_NEAR_LIMIT] =
         ROW("LQ021", "buckets-near-limit", NOTE, ALWAYS,
             "nearly all the buckets that an entry (32) or a topology (4096) "
             "may have are in use",
             "lower retry_attempts or retry_jitter_ratio, or plan the entries "
-            "in several topologies"),
+            "in several topologies",
+            ONLY_ENTRIES(WHY_V2_LIMIT)),
     [LQ_LINT_BYTES_BELOW_MESSAGE] = ROW(
         "LQ022", "bytes-below-message", WARNING, ALWAYS,
         "a queue's byte bound is below the largest message: a classic queue "
         "never takes that message, and a quorum queue is full with it",
-        "raise the bound, or lower max_message_size_bytes"),
+        "raise the bound, or lower max_message_size_bytes",
+        ONLY_ENTRIES(WHY_CONSUMER)),
     [LQ_LINT_BYTES_BEFORE_MESSAGES] = ROW(
         "LQ023", "bytes-before-messages", NOTE, ALWAYS,
         "a queue's byte bound is so low that its message bound is out of reach",
-        "raise the byte bound, or lower the message bound to what is meant"),
+        "raise the byte bound, or lower the message bound to what is meant",
+        ONLY_ENTRIES(WHY_CONSUMER)),
     [LQ_LINT_DLQ_BELOW_BUCKET] = ROW(
         "LQ024", "dlq-below-bucket", WARNING, ALWAYS,
         "the dead-letter queue holds less than one bucket: when a failure "
         "outlasts the retries it fills up, and consumers stop at the first "
         "message that they cannot hand to it; what a classic main queue then "
         "dead-letters itself is lost",
-        "raise the bounds of the dead-letter queue above those of a bucket"),
+        "raise the bounds of the dead-letter queue above those of a bucket",
+        ONLY_ENTRIES(WHY_LILY)),
     [LQ_LINT_DISK_BUDGET] =
         ROW("LQ025", "disk-budget", ERROR, DISK,
             "the bounds of all queues together exceed the given disk budget",
-            "lower the byte bounds, or provide more disk"),
+            "lower the byte bounds, or provide more disk",
+            ONLY_ENTRIES("their queues need no bounds, so there is no sum")),
     [LQ_LINT_JITTER_WITHOUT_EFFECT] =
         ROW("LQ026", "jitter-without-effect", NOTE, ALWAYS,
             "retry_jitter_ratio changes no delay",
             "raise it, or give the backoff room below "
-            "max_retry_backoff_millis; or leave it out"),
-    [LQ_LINT_BACKOFF_WITHOUT_ATTEMPTS] =
-        ROW("LQ027", "backoff-without-attempts", NOTE, ALWAYS,
-            "the entry sets a backoff, but has no attempts to use it",
-            "set retry_attempts, or leave the backoff out"),
+            "max_retry_backoff_millis; or leave it out",
+            ONLY_ENTRIES(WHY_KEY)),
+    [LQ_LINT_BACKOFF_WITHOUT_ATTEMPTS] = ROW(
+        "LQ027", "backoff-without-attempts", NOTE, ALWAYS,
+        "the entry sets a backoff, but has no attempts to use it",
+        "set retry_attempts, or leave the backoff out", ONLY_ENTRIES(WHY_KEY)),
     [LQ_LINT_QUORUM_TTL_VERSION] =
         ROW("LQ028", "quorum-ttl-version", ERROR, WITHOUT(QUORUM_MESSAGE_TTL),
             "quorum queues know no message TTL, which every bucket has",
-            "use RabbitMQ 3.10 or later, or queue_type = classic"),
+            "use RabbitMQ 3.10 or later, or queue_type = classic",
+            ONLY_ENTRIES("LQ063 reports it")),
     [LQ_LINT_VERSION_NOT_SHOWN] =
         ROW("LQ029", "version-not-shown", NOTE, ALWAYS,
             "the findings were verified on RabbitMQ 3.10, 4.0 and 4.3 only",
             "read the findings with care"),
-    [LQ_LINT_IGNORE_UNKNOWN_CODE] =
-        ROW("LQ030", "ignore-unknown-code", WARNING, ALWAYS,
-            "an ignore comment names a code that does not exist",
-            "write it as '; lilyq:ignore LQ001 reason'"),
+    [LQ_LINT_IGNORE_UNKNOWN_CODE] = ROW(
+        "LQ030", "ignore-unknown-code", WARNING, ALWAYS,
+        "an ignore comment names a code that does not exist",
+        "write it as '; lilyq:ignore LQ001 reason'", ONLY_ENTRIES(WHY_COMMENT)),
     [LQ_LINT_IGNORE_WITHOUT_REASON] = ROW(
         "LQ031", "ignore-without-reason", WARNING, ALWAYS,
         "an ignore comment gives no reason, and has no effect until it does",
-        "write the reason after the codes"),
+        "write the reason after the codes", ONLY_ENTRIES(WHY_COMMENT)),
     [LQ_LINT_IGNORE_UNUSED] =
         ROW("LQ032", "ignore-unused", WARNING, ALWAYS,
             "an ignore comment matches no finding",
@@ -205,7 +233,8 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
             "bounds, and is offered again within two rounds of about three "
             "minutes each, whatever its delay",
             "expect that after a full main queue; the broker's setting "
-            "dead_letter_worker_publisher_confirm_timeout shortens the rounds"),
+            "dead_letter_worker_publisher_confirm_timeout shortens the rounds",
+            ONLY_ENTRIES(WHY_USUAL)),
     [LQ_LINT_OVERFLOW_POLICY] = ROW(
         "LQ034", "overflow-policy", ERROR, BROKER,
         "a policy sets an overflow other than reject-publish: a full quorum "
@@ -222,7 +251,8 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
             "a binding that is not in the plan gives others a copy of each "
             "retry or dead letter, or mixes the messages of others with them",
             "remove the binding, or make the consumers on both sides expect "
-            "what they get"),
+            "what they get",
+            ONLY_ENTRIES("each of their bindings is planned")),
     [LQ_LINT_LOSS_FULL_DLQ] = ROW(
         "LQ037", "loss-full-dlq", WARNING, ALWAYS,
         "what expires in a classic main queue while the dead-letter queue "
@@ -242,7 +272,8 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
             "ready but counts towards the bounds: a queue that looks empty "
             "refuses publishers",
             "keep the dead-letter queue far from its bounds, and watch all "
-            "messages of the main queue, not just those that are ready"),
+            "messages of the main queue, not just those that are ready",
+            ONLY_ENTRIES(WHY_USUAL)),
     [LQ_LINT_POLICY_DELETES] = ROW(
         "LQ040", "policy-deletes", ERROR, BROKER,
         "a policy or operator policy has the broker delete the queue with its "
@@ -254,35 +285,41 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
         "that is not persistent: a classic dead-letter queue loses it when the "
         "broker restarts",
         "look at the dead letters before you restart the broker, or use "
-        "queue_type = quorum, which keeps them"),
+        "queue_type = quorum, which keeps them",
+        ONLY_ENTRIES(WHY_LILY)),
     [LQ_LINT_EXPIRING_LETTER] = ROW(
         "LQ042", "expiring-letter", NOTE, COMMON,
         "if publishers set expiration, a dead letter that was never retried "
         "keeps it, and the broker deletes the dead letter when it is due",
         "publish without expiration; message_ttl_ms limits how long messages "
-        "wait in the main queue, and does not delete dead letters"),
+        "wait in the main queue, and does not delete dead letters",
+        ONLY_ENTRIES(WHY_LILY)),
     [LQ_LINT_LONG_HISTORY] = ROW(
         "LQ043", "long-history", WARNING, WITH(EXTENDS_PUBLISHED_X_DEATH),
         "each bucket that a message waits in makes its x-death header longer, "
         "until the framework refuses the message: it becomes a dead letter "
         "without its headers",
         "shorten name, exchange_name or routing_key, lower retry_attempts, or "
-        "use RabbitMQ 4.0 or later"),
+        "use RabbitMQ 4.0 or later",
+        ONLY_ENTRIES(WHY_LILY)),
     [LQ_LINT_NAME_AS_WRITTEN] =
         ROW("LQ044", "name-as-written", ERROR, ALWAYS,
             "a name or key has a list, a wildcard, a template, an invisible "
             "character, quotes or a comment: the broker gets it as it is",
-            "write one exact name; an entry has one routing key"),
+            "write one exact name; an entry has one routing key",
+            ONLY_ENTRIES("JSON quotes each name, and plan warns of templates")),
     [LQ_LINT_QUORUM_NAME_TOO_LONG] =
         ROW("LQ045", "quorum-name-too-long", WARNING, ALWAYS,
             "the names of a quorum queue and its virtual host exceed 254 bytes "
             "together, which breaks 'rabbitmq-queues shrink'",
             "shorten the name of the entry or of the virtual host"),
-    [LQ_LINT_MAX_QUEUES] = ROW("LQ046", "max-queues", ERROR, BROKER,
-                               "the queues that are missing exceed the "
-                               "max-queues limit of the virtual host",
-                               "raise the limit with 'rabbitmqctl "
-                               "set_vhost_limits', or plan fewer retry delays"),
+    [LQ_LINT_MAX_QUEUES] =
+        ROW("LQ046", "max-queues", ERROR, BROKER,
+            "the queues that are missing exceed the "
+            "max-queues limit of the virtual host",
+            "raise the limit with 'rabbitmqctl "
+            "set_vhost_limits', or plan fewer retry delays",
+            ONLY_ENTRIES("they are linted without a broker")),
 
     /* For any topology: see vhost.h. */
     [LQ_LINT_UNROUTABLE] = ROW(
@@ -290,7 +327,8 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
         "the dead-letter exchange does not exist, or routes dead letters to no "
         "queue: the broker drops them",
         "bind a queue to the dead-letter exchange with the key that the "
-        "messages have; '#' and '*' are wildcards on a topic exchange only"),
+        "messages have; '#' and '*' are wildcards on a topic exchange only",
+        ONLY_DEFINITIONS(WHY_ROUTED)),
     [LQ_LINT_CYCLE] =
         ROW("LQ048", "dead-letter-cycle", ERROR, BROKER,
             "the broker drops a message that is dead-lettered back to a queue "
@@ -302,35 +340,41 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
             "a quorum queue without a dead-letter queue deletes a message that "
             "exceeds its delivery limit",
             "give the queue a dead-letter exchange that leads to a dead-letter "
-            "queue; a policy can set one"),
+            "queue; a policy can set one",
+            ONLY_DEFINITIONS(WHY_ROUTED)),
     [LQ_LINT_AT_LEAST_ONCE_IGNORED] =
         ROW("LQ050", "at-least-once-ignored", ERROR, BROKER,
             "at-least-once dead-lettering has no effect unless overflow is "
             "reject-publish",
             "set overflow to reject-publish, even if the queue has no length "
-            "limit"),
+            "limit",
+            ONLY_DEFINITIONS("only a policy can cause it, which is LQ034")),
     [LQ_LINT_QUEUE_EXPIRES] =
         ROW("LQ051", "queue-expires", WARNING, BROKER,
             "the broker deletes an unused waiting queue or dead-letter queue, "
             "and does not dead-letter its messages",
             "remove x-expires, or declare the queue before each publish with "
-            "an x-expires well above the delay"),
+            "an x-expires well above the delay",
+            ONLY_DEFINITIONS(WHY_ARGUMENT)),
     [LQ_LINT_MESSAGES_DISCARDED] =
         ROW("LQ052", "messages-discarded", WARNING, BROKER,
             "a dead-letter queue or retry queue deletes messages that expire "
             "or exceed its length limit",
             "remove the limit, dead-letter to another queue, or ignore the "
-            "finding if this retention is intended"),
+            "finding if this retention is intended",
+            ONLY_DEFINITIONS("only a policy can cause it, which is LQ040")),
     [LQ_LINT_WAITING_DROPS_HEAD] =
         ROW("LQ053", "waiting-drops-head", WARNING, BROKER,
             "a full waiting queue dead-letters its oldest messages before "
             "their delay ends",
             "remove the length limit, or set overflow to reject-publish if "
-            "consumers publish retries with confirms"),
+            "consumers publish retries with confirms",
+            ONLY_DEFINITIONS("only a policy can cause it, which is LQ034")),
     [LQ_LINT_WAITING_CONSUMED] = ROW(
         "LQ054", "waiting-consumed", WARNING, BROKER,
         "consumers of a waiting queue get its messages before their delay ends",
-        "consume from the queue that the messages return to"),
+        "consume from the queue that the messages return to",
+        ONLY_DEFINITIONS("no file shows consumers; diff has a note")),
     [LQ_LINT_DELAYED_RETRY_IGNORED] =
         ROW("LQ055", "delayed-retry-ignored", WARNING, BROKER,
             "a broker before RabbitMQ 4.3 accepts delayed-retry arguments and "
@@ -346,66 +390,86 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
             "a dead-letter queue is bound to a dead-letter exchange that no "
             "queue uses, so that rejected and expired messages are deleted",
             "set dead-letter-exchange on the work queues with a policy, or "
-            "ignore the finding if consumers publish every failure themselves"),
+            "ignore the finding if consumers publish every failure themselves",
+            ONLY_DEFINITIONS(WHY_ROUTED)),
     [LQ_LINT_MISSPELT_ARGUMENT] =
         ROW("LQ058", "misspelt-argument", WARNING, BROKER,
             "the broker accepts a misspelt argument and ignores it",
             "correct or remove the argument, or set the value with a policy, "
-            "which needs no replacement of the queue or exchange"),
+            "which needs no replacement of the queue or exchange",
+            ONLY_DEFINITIONS(WHY_ARGUMENT)),
     [LQ_LINT_POLICY_OUTRANKED] = ROW(
-        "LQ059", "policy-outranked", WARNING, BROKER,
+        "LQ059", "policy-outranked",
+        WARNING, BROKER,
         "the policy that sets a dead-letter exchange is not in force, because "
         "only the policy with the highest priority applies to a queue",
-        "add the dead-letter keys to the policy that is in force"),
+        "add the dead-letter keys to the policy that is in force",
+        ONLY_DEFINITIONS(WHY_ROUTED)),
     [LQ_LINT_DEAD_LETTER_COPIES] =
         ROW("LQ060", "dead-letter-copies", WARNING, BROKER,
             "queues have dead-letter queues of their own, but each of these "
             "also gets the dead letters of others, so that replays repeat them",
             "use a direct dead-letter exchange and a dead-letter routing key "
-            "for each queue; a fanout exchange ignores keys"),
+            "for each queue; a fanout exchange ignores keys",
+            ONLY_DEFINITIONS("LQ004 reports it")),
     [LQ_LINT_DELAY_FANS_OUT] =
         ROW("LQ061", "delay-fans-out", WARNING, BROKER,
             "a waiting queue that is named after one queue returns its "
             "messages to other queues too",
-            "dead-letter to the default exchange with the queue's name as key"),
+            "dead-letter to the default exchange with the queue's name as key",
+            ONLY_DEFINITIONS("LQ003 reports it")),
     [LQ_LINT_TRANSIENT_DLQ] = ROW(
         "LQ062", "transient-dead-letter-queue", WARNING, BROKER,
         "the failed messages of a durable queue go to a queue that a restart "
         "or its last consumer deletes",
-        "declare the queue as durable, and neither auto-delete nor exclusive"),
+        "declare the queue as durable, and neither auto-delete nor exclusive",
+        ONLY_DEFINITIONS("buckets and dead-letter queues are always durable")),
     [LQ_LINT_REFUSED] =
         ROW("LQ063", "refused", ERROR, BROKER,
             "every broker, or that of the version that was asked for, refuses "
             "an exchange, queue, binding or policy",
-            "change or remove it before this is deployed or imported there"),
+            "change or remove it before this is deployed or imported there",
+            ONLY_DEFINITIONS("LQ017 and LQ028 report it")),
     [LQ_LINT_REFUSED_BY_NEWEST] =
         ROW("LQ064", "refused-by-newest", NOTE, BROKER,
             "the newest RabbitMQ refuses an object of a definitions file",
             "change it before an upgrade, or name your version with "
-            "'--broker-version'"),
+            "'--broker-version'",
+            ONLY_DEFINITIONS("LQ014 reports it")),
     [LQ_LINT_FILE_WARNING] =
         ROW("LQ065", "file-warning", WARNING, BROKER,
             "a line of a definitions file is ignored, or may not do what it "
             "says",
-            "correct the line, or ignore the finding if it is meant"),
+            "correct the line, or ignore the finding if it is meant",
+            ONLY_DEFINITIONS("it is about a line of definitions")),
     [LQ_LINT_HEADER_IGNORED] =
         ROW("LQ066", "header-ignored", WARNING, BROKER,
             "a binding of a headers exchange names a header that begins with "
             "x-, which the broker does not compare",
-            "set x-match to all-with-x or any-with-x"),
+            "set x-match to all-with-x or any-with-x",
+            ONLY_DEFINITIONS(WHY_ARGUMENT)),
     [LQ_LINT_NACK_NOT_COUNTED] =
         ROW("LQ067", "nack-not-counted", NOTE, BROKER,
             "from RabbitMQ 4.3 on, basic.nack with requeue does not count "
             "towards a delivery limit",
             "let consumers requeue a failed message with basic.reject, which "
-            "counts; ignore the finding if they do"),
+            "counts; ignore the finding if they do",
+            ONLY_DEFINITIONS("LQ015 reports it")),
     [LQ_LINT_AGE_BY_SEGMENT] = ROW(
         "LQ068", "age-by-segment",
         NOTE, BROKER,
         "a stream's age limit deletes only whole segments, and never the "
         "newest",
         "if old messages must go, declare the stream with an "
-        "x-stream-max-segment-size-bytes that it fills well within that age"),
+        "x-stream-max-segment-size-bytes that it fills well within that age",
+        ONLY_DEFINITIONS("an entry is no stream")),
+    [LQ_LINT_REFUSED_BY_SOME] =
+        ROW("LQ069", "refused-by-some", NOTE, BROKER,
+            "an older RabbitMQ, or one without a plugin, refuses an object of "
+            "a definitions file",
+            "name your version with '--broker-version', or ignore the finding "
+            "if your brokers have the plugin",
+            ONLY_DEFINITIONS(WHY_ARGUMENT)),
 };
 
 const struct lq_lint_rule *lq_lint_rule(enum lq_lint_code code)

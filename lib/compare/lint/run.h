@@ -14,6 +14,7 @@ struct lq_lint_run {
     struct lq_arena *arena;
     struct lq_array findings;           /* struct lq_lint_finding */
     const struct lq_lint_guard *guards; /* one for each entry; NULL: unknown */
+    const char *member; /* of the findings that are added; or NULL */
 };
 
 /*
@@ -49,6 +50,9 @@ void lq_lint_found_at(struct lq_lint_run *run, enum lq_lint_code code,
 /* What policies do for the entry, as far as known. */
 const struct lq_lint_guard *lq_lint_guard(const struct lq_lint_run *run,
                                           const struct lq_logical *logical);
+
+/* "VHOST_QUEUE" names a Raft cluster, and an Erlang atom has 255 characters. */
+#define LQ_QUORUM_NAMES_BYTES ((size_t)254)
 
 static inline bool lq_lint_is_quorum(const struct lq_logical *logical)
 {

@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#define OWN_DLX "use an exchange that serves dead letters only"
+
 /* For codes whose own advice speaks of entries. */
 static const char *const advice[LQ_LINT_CODE_COUNT] = {
     [LQ_LINT_LOSS_FULL_MAIN] =
@@ -13,12 +15,26 @@ static const char *const advice[LQ_LINT_CODE_COUNT] = {
         ("give each queue a waiting queue that gets only its messages, and "
          "that "
          "dead-letters to the default exchange with the queue's name as key"),
+    [LQ_LINT_SHARED_DEAD_LETTER_KEY] =
+        "give each queue a dead-letter routing key of its own",
+    [LQ_LINT_DEAD_LETTER_LOOP] = OWN_DLX,
+    [LQ_LINT_RETRY_EXCHANGE_LOOP] = "bind only the waiting queue with that key",
+    [LQ_LINT_DEAD_LETTER_CROSSING] = OWN_DLX,
+    [LQ_LINT_RETRY_REORDERS] = "retry in the consumer if the order matters",
+    [LQ_LINT_TRANSIENT_MAIN] = "declare the queue as durable",
+    [LQ_LINT_AUTO_DELETE_MAIN] = "turn off auto_delete",
+    [LQ_LINT_POLICY_IN_FORCE] =
+        "correct the policy or its pattern, or change the argument to match",
+    [LQ_LINT_LOSS_FULL_DLQ] =
+        ("use a quorum queue with at-least-once dead-lettering, or keep the "
+         "dead-letter queue far below its length limit"),
+    [LQ_LINT_QUORUM_NAME_TOO_LONG] = "shorten one of the names",
     [LQ_LINT_DELIVERY_LIMIT_DLQ] =
         ("set delivery-limit to -1 (65535 before RabbitMQ 4.1.4) for the "
          "dead-letter queue with a policy"),
     [LQ_LINT_IGNORE_UNUSED] = "remove the option, or correct the queue name",
     [LQ_LINT_POLICY_DELETES] =
-        "remove expires from the policy, or keep the policy off this queue",
+        "remove the key from the policy, or keep the policy off this queue",
 };
 
 static void parse_line(const char *line, struct lq_diags *diags,
@@ -62,14 +78,13 @@ enum lq_status lq_accepted_parse(const char *lines, struct lq_diags *diags,
     return lq_diags_status(diags, errors);
 }
 
-/* Returns the first rule that accepts a finding, and marks all that do. */
-static const char *find_acceptance(const struct lq_vhost_lint *lint,
-                                   enum lq_lint_code code, const char *queue)
+const char *lq_accepted_find(const struct lq_array *accepted,
+                             enum lq_lint_code code, const char *queue)
 {
-    struct lq_accepted *const rules = lint->accepted.items;
+    struct lq_accepted *const rules = accepted->items;
     const char *text = NULL;
 
-    for (size_t i = lint->accepted.count; i-- > 0;) {
+    for (size_t i = accepted->count; i-- > 0;) {
         if (rules[i].code == code && lq_name_is_like(queue, rules[i].queues)) {
             rules[i].used = true;
             text = rules[i].text;
@@ -78,36 +93,89 @@ static const char *find_acceptance(const struct lq_vhost_lint *lint,
     return text;
 }
 
+void lq_lint_add_unused(const struct lq_array *accepted, const char *file,
+                        struct lq_arena *arena, struct lq_lint_report *report)
+{
+    const enum lq_lint_code code = LQ_LINT_IGNORE_UNUSED;
+
+    for (size_t i = 0; i < accepted->count; ++i) {
+        const struct lq_accepted *const rule = lq_array_at(accepted, i);
+
+        /* A code that is accepted for all queues need not occur. */
+        if (!rule->used && !lq_str_equal(rule->queues, "*")) {
+            const struct lq_lint_finding finding = {
+                .code = code,
+                .place.file = file,
+                .field = LQ_FIELD_COUNT,
+                .text = lq_format(arena,
+                                  "'%s' is ignored, but no such queue has %s",
+                                  rule->text, lq_lint_rule(rule->code)->code),
+                .advice = advice[code],
+                .reason = lq_accepted_find(accepted, code, "")};
+
+            lq_array_add(&report->findings, &finding, arena);
+        }
+    }
+    lq_lint_count(report);
+}
+
+static bool is_wanted(const struct lq_vhost_lint *lint, enum lq_lint_code code)
+{
+    return !lint->only_errors ||
+           lq_lint_rule(code)->severity == LILYQ_SEVERITY_ERROR;
+}
+
 void lq_vhost_add(struct lq_vhost_lint *lint, struct lq_lint_finding finding)
 {
     const enum lq_lint_code code = finding.code;
 
+    if (!is_wanted(lint, code)) {
+        return;
+    }
     finding.field = LQ_FIELD_COUNT;
     if (!finding.advice) {
         finding.advice =
             advice[code] ? advice[code] : lq_lint_rule(code)->advice;
     }
-    finding.reason =
-        find_acceptance(lint, code, finding.queue ? finding.queue : "");
+    finding.reason = lq_accepted_find(&lint->accepted, code,
+                                      finding.queue ? finding.queue : "");
     finding.group = finding.queue;
     finding.order = lint->findings.count;
     lq_array_add(&lint->findings, &finding, lint->graph->arena);
 }
 
-static void add_finding(struct lq_vhost_lint *lint, const char *queue,
+static const struct lq_queue *planned_of(const struct lq_vhost_lint *lint,
+                                         const struct lq_queue_node *node)
+{
+    return lint->planned ? lint->planned[node - lint->graph->nodes] : NULL;
+}
+
+const struct lq_logical *lq_vhost_entry(const struct lq_vhost_lint *lint,
+                                        const struct lq_queue_node *node)
+{
+    const struct lq_queue *const queue = planned_of(lint, node);
+
+    return queue ? queue->logical : NULL;
+}
+
+/* A finding about an entry's queue becomes the entry's, for its comments. */
+static void add_finding(struct lq_vhost_lint *lint,
+                        const struct lq_queue_node *node,
                         enum lq_lint_code code, const char *text)
 {
-    const struct lq_place file = {.file = lint->file};
-    const struct lq_place *const place =
-        lint->places && queue ? lint->places[lq_graph_node(lint->graph, queue) -
-                                             lint->graph->nodes]
-                              : &file;
+    const struct lq_queue *const queue = planned_of(lint, node);
+    struct lq_lint_finding finding = {.code = code,
+                                      .place.file = lint->file,
+                                      .logical = lq_vhost_entry(lint, node),
+                                      .text = text};
 
-    if (place) {
-        lq_vhost_add(lint, (struct lq_lint_finding){.code = code,
-                                                    .place = *place,
-                                                    .queue = queue,
-                                                    .text = text});
+    if (finding.logical && !lq_lint_rule(code)->not_in_entries) {
+        finding.member = node->queue->name;
+        lq_array_add(&lint->shared, &finding, lint->graph->arena);
+    } else if (!finding.logical && (queue || !lint->input)) {
+        finding.place = queue ? *queue->place : finding.place;
+        finding.queue = node->queue->name;
+        lq_vhost_add(lint, finding);
     }
 }
 
@@ -124,14 +192,14 @@ void lq_vhost_report(struct lq_vhost_lint *lint,
     struct lq_arena *const arena = lint->graph->arena;
     va_list args;
 
-    if (lq_vhost_reported(lint, node, code)) {
+    if (!is_wanted(lint, code) || lq_vhost_reported(lint, node, code)) {
         return;
     }
     lint->reported[node - lint->graph->nodes][code] = true;
     va_start(args, format);
     const char *const text = lq_vformat(arena, format, args);
     va_end(args);
-    add_finding(lint, node->queue->name, code, lq_shown(arena, text));
+    add_finding(lint, node, code, lq_shown(arena, text));
 }
 
 static void check_queue(struct lq_vhost_lint *lint,
@@ -142,8 +210,26 @@ static void check_queue(struct lq_vhost_lint *lint,
         return;
     }
     lq_vhost_check_settings(lint, node);
+    lq_vhost_check_neighbours(lint, node);
     if (node->exchange && lq_vhost_is_known(node)) {
         lq_vhost_check_routes(lint, node);
+    }
+}
+
+/* Notes the queues that the entries, or the definitions, of a plan declare. */
+static void note_planned(const struct lq_vhost_lint *lint,
+                         const struct lq_topology *plan, bool of_entries)
+{
+    for (size_t i = 0; lint->planned && i < plan->queue_count; ++i) {
+        const struct lq_queue *const queue = &plan->queues[i];
+        const struct lq_queue_node *const node =
+            of_entries == (queue->logical != NULL)
+                ? lq_graph_node(lint->graph, queue->name)
+                : NULL;
+
+        if (node && (of_entries || queue->ownership != LQ_EXTERNAL)) {
+            lint->planned[node - lint->graph->nodes] = queue;
+        }
     }
 }
 
@@ -155,47 +241,34 @@ enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
         lq_lint_unverified(lint->version, graph->arena);
 
     lq_array_init(&lint->findings, sizeof(struct lq_lint_finding));
+    lq_array_init(&lint->shared, sizeof(struct lq_lint_finding));
     lint->reported =
         lq_alloc_array(graph->arena, graph->count, sizeof(*lint->reported));
     if (!lint->reported) {
         return LQ_NOMEM;
     }
     if (lint->input) {
-        lint->places =
+        lint->planned =
             lq_alloc_array(graph->arena, graph->count, sizeof(void *));
-        for (size_t i = 0; lint->places && i < lint->input->queue_count; ++i) {
-            const struct lq_queue *const queue = &lint->input->queues[i];
-            const struct lq_queue_node *const node =
-                lq_graph_node(graph, queue->name);
-
-            if (node && queue->ownership != LQ_EXTERNAL && !queue->logical) {
-                lint->places[node - graph->nodes] = queue->place;
-            }
-        }
+        note_planned(lint, lint->input, true);
+        note_planned(lint, lint->chosen, false);
     }
     for (size_t i = 0; i < graph->count; ++i) {
         check_queue(lint, &graph->nodes[i]);
     }
-    lq_vhost_check_policies(lint);
-    lq_vhost_check_intent(lint);
-    lq_vhost_check_objects(lint);
-    if (!lint->is_part) {
-        const struct lq_accepted *const rules = lint->accepted.items;
-
-        if (unverified) {
-            add_finding(lint, NULL, LQ_LINT_VERSION_NOT_SHOWN, unverified);
-        }
-        /* A code that is accepted for all queues need not occur. */
-        for (size_t i = 0; i < lint->accepted.count; ++i) {
-            if (!rules[i].used && !lq_str_equal(rules[i].queues, "*")) {
-                add_finding(
-                    lint, NULL, LQ_LINT_IGNORE_UNUSED,
-                    lq_format(graph->arena,
-                              "'%s' is ignored, but no such queue has %s",
-                              rules[i].text,
-                              lq_lint_rule(rules[i].code)->code));
-            }
-        }
+    if (!lint->only_errors) {
+        lq_vhost_check_policies(lint);
+        lq_vhost_check_intent(lint);
+    }
+    /* without a version, an object has an error only if the plan has warned */
+    if (!lint->only_errors || lint->asked.known || lint->warnings.count > 0) {
+        lq_vhost_check_objects(lint);
+    }
+    if (unverified && !lint->is_part) {
+        lq_vhost_add(lint,
+                     (struct lq_lint_finding){.code = LQ_LINT_VERSION_NOT_SHOWN,
+                                              .place.file = lint->file,
+                                              .text = unverified});
     }
     lq_lint_sort(&lint->findings);
     *out = (struct lq_lint_report){.version = lint->version,

@@ -13,35 +13,23 @@
 #include "compare/lint/lint.h"
 #include "core/routing/graph.h"
 
-/* Accepts the findings of one code. */
-struct lq_accepted {
-    enum lq_lint_code code;
-    const char *queues; /* a name, in which '*' is any text */
-    const char *text;   /* as the user wrote it, printable */
-    bool used;
-};
-
-/*
- * Parses lines of the form "CODE[,CODE...][:QUEUE]" (NULL: none) into an array
- * of struct lq_accepted. LQ_OK, LQ_NOMEM, or LQ_INVALID with all errors.
- */
-enum lq_status lq_accepted_parse(const char *lines, struct lq_diags *diags,
-                                 struct lq_array *out) LQ_CHECK;
-
 struct lq_vhost_lint {
     const struct lq_queue_graph *graph; /* the report points into it */
     struct lq_version version;
     struct lq_version asked;  /* by the user; `version` may be the source's */
     const char *file;         /* of the definitions; NULL: from a broker */
     struct lq_array accepted; /* struct lq_accepted */
-    /* That the graph was made from, or NULL. Only queues that its definitions
-     * files define are reported. */
+    /* That the graph was made from, or NULL. */
     const struct lq_topology *input;
+    const struct lq_topology *chosen; /* the part of it to report on */
     struct lq_array warnings; /* struct lq_diag, about lines of those files */
     bool is_part; /* of several: a later lint has what is about no vhost */
+    bool only_errors;
+    bool lacks_routes; /* the file has no list of exchanges, or of bindings */
     /* Private to this folder. */
-    const struct lq_place **places; /* with `input`, for each queue; or NULL */
-    struct lq_array findings;       /* struct lq_lint_finding */
+    const struct lq_queue **planned; /* with `input`, for each queue; or NULL */
+    struct lq_array shared;          /* as in struct lq_lint_settings */
+    struct lq_array findings;        /* struct lq_lint_finding */
     bool (*reported)[LQ_LINT_CODE_COUNT]; /* for each queue */
 };
 
@@ -53,10 +41,18 @@ enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
 enum lq_status lq_lint_merge(const struct lq_lint_report *entries,
                              struct lq_lint_report *report) LQ_CHECK;
 
+/* Adds LQ032 for each of `accepted` that names a queue in vain. */
+void lq_lint_add_unused(const struct lq_array *accepted, const char *file,
+                        struct lq_arena *arena, struct lq_lint_report *report);
+
 /* The rest is private to this folder. */
 
 /* Adds a finding, of which `code`, `place`, `queue` and `text` are set. */
 void lq_vhost_add(struct lq_vhost_lint *lint, struct lq_lint_finding finding);
+
+/* The entry of a queue, or NULL. */
+const struct lq_logical *lq_vhost_entry(const struct lq_vhost_lint *lint,
+                                        const struct lq_queue_node *node);
 
 /* Whether a queue has a finding with that code. */
 bool lq_vhost_reported(const struct lq_vhost_lint *lint,
@@ -91,6 +87,8 @@ void lq_vhost_check_routes(struct lq_vhost_lint *lint,
                            const struct lq_queue_node *node);
 void lq_vhost_check_settings(struct lq_vhost_lint *lint,
                              const struct lq_queue_node *node);
+void lq_vhost_check_neighbours(struct lq_vhost_lint *lint,
+                               const struct lq_queue_node *node);
 void lq_vhost_check_stream(struct lq_vhost_lint *lint,
                            const struct lq_queue_node *node);
 void lq_vhost_check_policies(struct lq_vhost_lint *lint);

@@ -15,6 +15,7 @@ struct object_lint {
     struct lq_vhost_lint *lint;
     struct lq_arena *arena;
     struct lq_version broker; /* that was asked for, or else the newest */
+    struct lq_version oldest; /* that is supported */
     struct lq_map warned;     /* the texts of the plan's warnings */
     struct lq_map refused;    /* the same of LQ063 */
 };
@@ -76,10 +77,13 @@ static void report_violation(struct object_lint *check,
     }
 }
 
+/* `doubt` is from doubt_of(), or NULL. */
 static void report_violations(struct object_lint *check,
                               const struct lint_subject *subject,
-                              struct lq_array violations)
+                              struct lq_array violations, const char *doubt)
 {
+    bool is_refused = false;
+
     /* a running broker has taken what it holds */
     if (!check->lint->asked.known && !check->lint->input) {
         return;
@@ -88,12 +92,30 @@ static void report_violations(struct object_lint *check,
         const struct lq_violation *const violation =
             lq_violation_at(&violations, i);
 
-        if (lq_is_certain(violation) ||
-            (violation->kind != LQ_MAY_ACCEPT &&
-             lq_broker_does(check->broker, LQ_DOES_DENIES_DEPRECATED))) {
+        if (violation->kind == LQ_NEEDS_PLUGIN) {
+            doubt = violation->text;
+        } else if (lq_is_certain(violation) ||
+                   (violation->kind != LQ_MAY_ACCEPT &&
+                    lq_broker_does(check->broker, LQ_DOES_DENIES_DEPRECATED))) {
             report_violation(check, subject, violation);
+            is_refused = true;
         }
     }
+    if (doubt && !is_refused && check->lint->input) {
+        report(check, subject, LQ_LINT_REFUSED_BY_SOME, doubt);
+    }
+}
+
+/* The text of what the oldest RabbitMQ refuses, unless a version is named. */
+static const char *doubt_of(const struct object_lint *check,
+                            struct lq_array violations)
+{
+    const char *const text = lq_violations_text(&violations, check->arena);
+
+    return text && !check->lint->asked.known
+               ? lq_format(check->arena, "RabbitMQ %u.%u refuses it: %s",
+                           check->oldest.major, check->oldest.minor, text)
+               : NULL;
 }
 
 static void check_spelling(const struct object_lint *check,
@@ -136,7 +158,7 @@ static void check_exchange(struct object_lint *check,
 
     report_violations(
         check, &subject,
-        lq_exchange_violations(check->broker, exchange, check->arena));
+        lq_exchange_violations(check->broker, exchange, check->arena), NULL);
     check_plugin(check, subject, exchange);
     check_spelling(check, &subject,
                    &(struct lq_spelt){exchange->name, true, NULL,
@@ -155,7 +177,9 @@ static void check_queue(struct object_lint *check, const struct lq_queue *queue,
 
     report_violations(
         check, &subject,
-        lq_queue_violations(check->broker, queue, type, check->arena));
+        lq_queue_violations(check->broker, queue, type, check->arena),
+        doubt_of(check, lq_queue_violations(check->oldest, queue, type,
+                                            check->arena)));
     check_spelling(check, &subject,
                    &(struct lq_spelt){queue->name, false,
                                       node ? node->type : type,
@@ -200,7 +224,8 @@ static void check_binding(struct object_lint *check,
 
     report_violations(
         check, &subject,
-        lq_binding_violations(check->broker, binding, type, check->arena));
+        lq_binding_violations(check->broker, binding, type, check->arena),
+        NULL);
     if (lq_str_equal_or_null(type, "headers")) {
         check_headers(check, &subject, binding);
     }
@@ -215,7 +240,9 @@ static void check_policy(struct object_lint *check,
 
     report_violations(
         check, &subject,
-        lq_policy_violations(check->broker, policy, check->arena));
+        lq_policy_violations(check->broker, policy, check->arena),
+        doubt_of(check,
+                 lq_policy_violations(check->oldest, policy, check->arena)));
 }
 
 /* The objects of entries have rules of their own. */
@@ -223,7 +250,9 @@ static void check_input(struct object_lint *check,
                         const struct lq_topology *plan)
 {
     for (size_t i = 0; i < plan->exchange_count; ++i) {
-        check_exchange(check, &plan->exchanges[i]);
+        if (!plan->exchanges[i].logical) {
+            check_exchange(check, &plan->exchanges[i]);
+        }
     }
     for (size_t i = 0; i < plan->queue_count; ++i) {
         const struct lq_queue *const queue = &plan->queues[i];
@@ -234,7 +263,9 @@ static void check_input(struct object_lint *check,
         }
     }
     for (size_t i = 0; i < plan->binding_count; ++i) {
-        check_binding(check, &plan->bindings[i]);
+        if (!plan->bindings[i].logical) {
+            check_binding(check, &plan->bindings[i]);
+        }
     }
     for (size_t i = 0; i < plan->policy_count; ++i) {
         check_policy(check, &plan->policies[i]);
@@ -287,7 +318,8 @@ void lq_vhost_check_objects(struct lq_vhost_lint *lint)
     struct object_lint check = {
         .lint = lint,
         .arena = lint->graph->arena,
-        .broker = lint->asked.known ? lint->asked : lq_newest_version()};
+        .broker = lint->asked.known ? lint->asked : lq_newest_version(),
+        .oldest = lq_behaviour_range(LQ_DOES_TESTED).since};
 
     lq_map_init(&check.warned, check.arena);
     lq_map_init(&check.refused, check.arena);
@@ -295,7 +327,7 @@ void lq_vhost_check_objects(struct lq_vhost_lint *lint)
         lq_map_keep(&check.warned, warnings[i].text, &check);
     }
     if (lint->input) {
-        check_input(&check, lint->input);
+        check_input(&check, lint->chosen);
     } else {
         check_live(&check, lint->graph->live);
     }

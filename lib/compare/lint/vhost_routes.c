@@ -9,6 +9,9 @@
 /* So many narrower keys are tried for one retry. */
 #define KEYS_MAX 64
 
+#define DLX "x-dead-letter-exchange"
+#define INCOMPLETE "the definitions are incomplete"
+
 static const char *name_of(const struct lq_queue_node *node)
 {
     return node->queue->name;
@@ -37,9 +40,10 @@ static const char *exchange_text(struct lq_arena *arena,
                   : text;
 }
 
-static const char *why_unroutable(const struct lq_queue_graph *graph,
+static const char *why_unroutable(const struct lq_vhost_lint *lint,
                                   const struct lq_queue_node *node)
 {
+    const struct lq_queue_graph *const graph = lint->graph;
     const char *const exchange = exchange_text(graph->arena, node);
     const char *const key = key_text(graph->arena, node->worst_key);
 
@@ -49,7 +53,8 @@ static const char *why_unroutable(const struct lq_queue_graph *graph,
                          exchange, key);
     }
     if (!lq_live_exchange(graph->live, node->exchange)) {
-        return lq_format(graph->arena, "%s does not exist", exchange);
+        return lq_format(graph->arena, "%s does not exist%s", exchange,
+                         lint->input ? " in these files" : "");
     }
     if (!lq_live_is_source(graph->live, node->exchange)) {
         return lq_format(graph->arena, "nothing is bound to %s", exchange);
@@ -108,7 +113,7 @@ static const char *why_unknown(const struct lq_queue_graph *graph,
         lq_live_exchange(graph->live, node->exchange);
 
     if (!exchange || !lq_live_has(graph->live, LQ_LIVE_HAS_BINDINGS)) {
-        return "the definitions are incomplete";
+        return INCOMPLETE;
     }
     if (node->routed == LQ_MATCH_NO) {
         return "that depends on a second key in the CC header";
@@ -119,6 +124,21 @@ static const char *why_unknown(const struct lq_queue_graph *graph,
     return node->worst_key.is_pattern
                ? "that depends on the routing key of the message"
                : "the route cannot be followed to its end";
+}
+
+/* Whether a file without routes names an exchange that no entry has. */
+static bool is_left_open(const struct lq_vhost_lint *lint, const char *exchange)
+{
+    if (!lint->lacks_routes || !*exchange) {
+        return false;
+    }
+    const struct lq_topology *const entries = lint->input->entries;
+    for (size_t i = 0; i < entries->exchange_count; ++i) {
+        if (lq_str_equal(entries->exchanges[i].name, exchange)) {
+            return entries->exchanges[i].ownership == LQ_EXTERNAL;
+        }
+    }
+    return true;
 }
 
 static void check_routed(struct lq_vhost_lint *lint,
@@ -132,18 +152,20 @@ static void check_routed(struct lq_vhost_lint *lint,
          lq_live_exchange(graph->live, node->exchange))) {
         return;
     }
-    if (node->routed == LQ_MATCH_NO && !may_return_by_cc(graph, node)) {
+    const bool is_open = is_left_open(lint, node->exchange);
+    if (node->routed == LQ_MATCH_NO && !is_open &&
+        !may_return_by_cc(graph, node)) {
         lq_vhost_report(lint, node, LQ_LINT_UNROUTABLE, "%s %s: %s",
                         node->purpose == LQ_PURPOSE_WAITING ? "delayed messages"
                                                             : "dead letters",
                         lq_vhost_at_least_once(node) ? "cannot leave the queue"
                                                      : "are lost",
-                        why_unroutable(graph, node));
+                        why_unroutable(lint, node));
     } else {
         lq_vhost_report(lint, node, LQ_LINT_UNKNOWN,
                         "it is unknown whether %s routes all dead letters: %s",
                         exchange_text(graph->arena, node),
-                        why_unknown(graph, node));
+                        is_open ? INCOMPLETE : why_unknown(graph, node));
     }
 }
 
@@ -253,6 +275,11 @@ static void check_retries(struct lq_vhost_lint *lint,
     if (is_waiting(node) && !(node->hints & LQ_HINT_RETRY)) {
         return;
     }
+    /* Most waiting queues return their messages to a single work queue. */
+    if (is_waiting(node) && node->key && node->out && !node->out->next_out &&
+        !is_waiting(node->out->to)) {
+        return;
+    }
     for (const struct lq_queue_edge *edge = node->out; edge;
          edge = edge->next_out) {
         const struct lq_queue_node *const waiting =
@@ -357,9 +384,109 @@ static void check_cycles(struct lq_vhost_lint *lint,
     }
 }
 
+/* Checks the queue whose retries a waiting queue holds. */
+static void check_target(struct lq_vhost_lint *lint,
+                         const struct lq_queue_node *waiting,
+                         const struct lq_queue_node *target)
+{
+    const struct lq_live_argument *const single =
+        lq_live_argument(&target->queue->arguments, "x-single-active-consumer");
+
+    if (waiting->queue->durable == LQ_LIVE_YES &&
+        target->queue->durable == LQ_LIVE_NO) {
+        lq_vhost_report(lint, target, LQ_LINT_TRANSIENT_MAIN,
+                        "a restart of the broker deletes this queue, but not "
+                        "'%s', whose retries are then dropped",
+                        name_of(waiting));
+    }
+    if (waiting->queue->auto_delete != LQ_LIVE_YES &&
+        target->queue->auto_delete == LQ_LIVE_YES) {
+        lq_vhost_report(lint, target, LQ_LINT_AUTO_DELETE_MAIN,
+                        "this queue is deleted with its last consumer, but not "
+                        "'%s', whose retries are then dropped",
+                        name_of(waiting));
+    }
+    if (single && single->number) {
+        lq_vhost_report(lint, target, LQ_LINT_RETRY_REORDERS, "%s",
+                        lq_lint_rule(LQ_LINT_RETRY_REORDERS)->happens);
+    }
+}
+
+/* Reports a queue that gets all that a retry queue or a DLQ gets. */
+static void report_neighbour(struct lq_vhost_lint *lint,
+                             const struct lq_queue_node *node,
+                             const struct lq_queue_node *other,
+                             const struct lq_live_binding *binding)
+{
+    enum lq_lint_code code = LQ_LINT_DEAD_LETTER_CROSSING;
+    const char *effect = "its consumer gets these dead letters";
+
+    if (is_waiting(node)) {
+        code = LQ_LINT_RETRY_EXCHANGE_LOOP;
+        effect = "it gets each retry at once";
+    } else if (other == node->named_after) {
+        code = LQ_LINT_DEAD_LETTER_LOOP;
+        effect = "each of its messages lands here too";
+    } else if (other->named_after) {
+        code = LQ_LINT_SHARED_DEAD_LETTER_KEY;
+        effect = "each gets the other's dead letters";
+    }
+    lq_vhost_report(
+        lint, node, code, "'%s' is also bound to '%s' with key '%s': %s",
+        name_of(other), binding->source, binding->routing_key, effect);
+}
+
+/*
+ * Only a key of a direct exchange is meant for one queue. A queue that neither
+ * dead-letters nor is another queue's DLQ may just keep a record.
+ */
+void lq_vhost_check_neighbours(struct lq_vhost_lint *lint,
+                               const struct lq_queue_node *node)
+{
+    const struct lq_queue_graph *const graph = lint->graph;
+    const bool is_private = node->named_after ||
+                            (is_waiting(node) && (node->hints & LQ_HINT_RETRY));
+
+    for (const struct lq_live_binding *at = node->bindings; at && is_private;
+         at = at->next) {
+        const struct lq_routing routing = lq_router_route(
+            graph->router, at->source, LQ_EXACT_KEY(at->routing_key));
+        const struct lq_live_exchange *const source =
+            routing.count > 1 ? lq_live_exchange(graph->live, at->source)
+                              : NULL;
+
+        if (!source || !lq_str_equal_or_null(source->type, "direct")) {
+            continue;
+        }
+        for (size_t i = 0; i < routing.count; ++i) {
+            const struct lq_queue_node *const other =
+                lq_graph_node(graph, routing.items[i].queue->name);
+
+            /* lint/routes.c has the pairs of entries */
+            if (other != node && routing.items[i].certain &&
+                !(lq_vhost_entry(lint, node) && lq_vhost_entry(lint, other)) &&
+                (other->named_after
+                     ? other->named_after != node->named_after
+                     : lq_live_text(other->queue, DLX) && !is_waiting(other))) {
+                report_neighbour(lint, node, other, at);
+            }
+        }
+    }
+}
+
 void lq_vhost_check_routes(struct lq_vhost_lint *lint,
                            const struct lq_queue_node *node)
 {
+    const bool retries = is_waiting(node) && (node->hints & LQ_HINT_RETRY);
+
+    for (const struct lq_queue_edge *edge = node->out; edge && retries;
+         edge = edge->next_out) {
+        if (edge->certain && !is_waiting(edge->to) &&
+            (!node->out->next_out ||
+             lq_has_prefix(name_of(node), name_of(edge->to)))) {
+            check_target(lint, node, edge->to);
+        }
+    }
     check_routed(lint, node);
     check_retries(lint, node);
     if (node->in) {

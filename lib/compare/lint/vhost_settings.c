@@ -1,6 +1,7 @@
 /* Checks the arguments and policies of each queue of a virtual host. */
 #include "compare/lint/vhost.h"
 
+#include "compare/lint/run.h"
 #include "core/base/pattern_index.h"
 #include "core/base/text.h"
 
@@ -187,31 +188,125 @@ static void check_nack(struct lq_vhost_lint *lint,
 static void check_strategy(struct lq_vhost_lint *lint,
                            const struct lq_queue_node *node)
 {
-    const struct lq_setting overflow =
-        lq_setting_of(&node->facts, "x-overflow");
-
     if (wants_at_least_once(node) && !lq_vhost_at_least_once(node)) {
         lq_vhost_report(
             lint, node, LQ_LINT_AT_LEAST_ONCE_IGNORED,
             "%s has no effect with %s: dead-lettering is at most once",
             lq_vhost_setting(lint, node, "x-dead-letter-strategy"),
-            overflow.value ? lq_vhost_setting(lint, node, "x-overflow")
-                           : "the default overflow, drop-head");
+            lq_queue_text(node, "x-overflow")
+                ? lq_vhost_setting(lint, node, "x-overflow")
+                : "the default overflow, drop-head");
     }
 }
 
+/*
+ * The next three checks judge `node` by the settings of `under`, which is the
+ * node itself or a copy from lq_node_under().
+ */
 static void check_expires(struct lq_vhost_lint *lint,
-                          const struct lq_queue_node *node, const char *kind)
+                          const struct lq_queue_node *node,
+                          const struct lq_queue_node *under)
 {
-    const struct lq_setting expires = lq_setting_of(&node->facts, "x-expires");
+    static const char *const kinds[] = {[LQ_PURPOSE_WORK] = "durable",
+                                        [LQ_PURPOSE_WAITING] = "waiting",
+                                        [LQ_PURPOSE_DLQ] = "dead-letter"};
+    const struct lq_setting expires = lq_setting_of(&under->facts, "x-expires");
+    /* a work queue is meant to last if a file gives it a dead-letter route */
+    const bool is_lasting = expires.policy && lint->input &&
+                            node->queue->durable == LQ_LIVE_YES &&
+                            lq_live_text(node->queue, "x-dead-letter-exchange");
 
-    if (expires.value) {
+    if (expires.value && (node->purpose != LQ_PURPOSE_WORK || is_lasting)) {
         lq_vhost_report(
             lint, node,
             expires.policy ? LQ_LINT_POLICY_DELETES : LQ_LINT_QUEUE_EXPIRES,
             "the broker deletes this %s queue with its messages when it is "
             "unused (%s); arriving messages do not count as use",
-            kind, lq_vhost_setting(lint, node, "x-expires"));
+            kinds[node->purpose], lq_vhost_setting(lint, under, "x-expires"));
+    }
+}
+
+static void check_overflow(struct lq_vhost_lint *lint,
+                           const struct lq_queue_node *node,
+                           const struct lq_queue_node *under)
+{
+    if (lq_queue_is(node, "quorum") &&
+        lq_str_equal_or_null(lq_live_text(node->queue, "x-overflow"),
+                             "reject-publish") &&
+        !is_set_to(under, "x-overflow", "reject-publish") &&
+        length_limit(under)) {
+        lq_vhost_report(lint, node, LQ_LINT_OVERFLOW_POLICY,
+                        "%s overrides reject-publish: when full, the queue "
+                        "still confirms what is published, and drops its "
+                        "oldest messages",
+                        lq_vhost_setting(lint, under, "x-overflow"));
+    }
+}
+
+static void check_lowered(struct lq_vhost_lint *lint,
+                          const struct lq_queue_node *node,
+                          const struct lq_queue_node *under,
+                          const char *argument, enum lq_lint_code code)
+{
+    if (lq_live_argument(&node->queue->arguments, argument) &&
+        lq_setting_of(&under->facts, argument).policy) {
+        lq_vhost_report(
+            lint, node, code, "%s is in force, and below the queue's own %s%s",
+            lq_vhost_setting(lint, under, argument), argument,
+            code == LQ_LINT_POLICY_DELETES ? ": the delay ends early" : "");
+    }
+}
+
+static void check_under(struct lq_vhost_lint *lint,
+                        const struct lq_queue_node *node,
+                        const struct lq_queue_node *under)
+{
+    static const char *const limits[] = {"x-max-length", "x-max-length-bytes",
+                                         "x-delivery-limit", "x-expires"};
+    const struct lq_in_force *const in_force = &under->facts.in_force;
+    const bool has_policy =
+        in_force->policy.policy || in_force->operator_policy.policy;
+
+    if (has_policy || !lint->only_errors) {
+        check_expires(lint, node, under);
+    }
+    if (!has_policy) {
+        return;
+    }
+    check_overflow(lint, node, under);
+    check_lowered(lint, node, under, "x-message-ttl",
+                  node->purpose == LQ_PURPOSE_WAITING
+                      ? LQ_LINT_POLICY_DELETES
+                      : LQ_LINT_POLICY_IN_FORCE);
+    for (size_t i = 0; i < LQ_COUNT_OF(limits) && !lint->only_errors; ++i) {
+        check_lowered(lint, node, under, limits[i], LQ_LINT_POLICY_IN_FORCE);
+    }
+}
+
+/* Of the policies of files that tie, any may come into force. */
+static void check_possible(struct lq_vhost_lint *lint,
+                           const struct lq_queue_node *node)
+{
+    const struct lq_array possible = lq_policies_possible(
+        &lint->graph->policies, false, node->queue, lint->graph->arena);
+
+    for (size_t i = 0; i < possible.count; ++i) {
+        const struct lq_queue_node under = lq_node_under(
+            lint->graph, node, false, lq_array_pointer(&possible, i));
+
+        check_under(lint, node, &under);
+    }
+}
+
+static void check_name(struct lq_vhost_lint *lint,
+                       const struct lq_queue_node *node)
+{
+    const size_t bytes =
+        strlen(lint->graph->live->vhost) + strlen(node->queue->name);
+
+    if (bytes > LQ_QUORUM_NAMES_BYTES && lq_queue_is(node, "quorum")) {
+        lq_vhost_report(lint, node, LQ_LINT_QUORUM_NAME_TOO_LONG, "%s",
+                        lq_lint_rule(LQ_LINT_QUORUM_NAME_TOO_LONG)->happens);
     }
 }
 
@@ -221,7 +316,6 @@ static void check_dlq(struct lq_vhost_lint *lint,
     const char *const limit = lq_vhost_drops_head(node);
     struct lq_arena *const arena = lint->graph->arena;
 
-    check_expires(lint, node, "dead-letter");
     if ((node->ttl < 0 && !limit) || !is_last_stop(node)) {
         return;
     }
@@ -241,17 +335,23 @@ static void check_dlq(struct lq_vhost_lint *lint,
 static void check_full_target(struct lq_vhost_lint *lint,
                               const struct lq_queue_node *node)
 {
+    const bool waits = node->purpose == LQ_PURPOSE_WAITING;
+
+    if ((!waits && node->ttl < 0) || lq_vhost_at_least_once(node)) {
+        return;
+    }
     for (const struct lq_queue_edge *edge = node->out; edge;
          edge = edge->next_out) {
         const char *const limit = length_limit(edge->to);
 
         if (edge->certain && limit && lq_queue_is(edge->to, "classic") &&
             is_set_to(edge->to, "x-overflow", "reject-publish")) {
-            lq_vhost_report(lint, node, LQ_LINT_LOSS_FULL_MAIN,
-                            "a message whose delay ends while '%s' is full "
-                            "(%s, reject-publish) is lost",
-                            edge->to->queue->name,
-                            lq_vhost_setting(lint, edge->to, limit));
+            lq_vhost_report(
+                lint, node,
+                waits ? LQ_LINT_LOSS_FULL_MAIN : LQ_LINT_LOSS_FULL_DLQ,
+                "a message %s while '%s' is full (%s, reject-publish) is lost",
+                waits ? "whose delay ends" : "that expires",
+                edge->to->queue->name, lq_vhost_setting(lint, edge->to, limit));
             return;
         }
     }
@@ -262,10 +362,6 @@ static void check_waiting(struct lq_vhost_lint *lint,
 {
     const char *const limit = lq_vhost_drops_head(node);
 
-    check_expires(lint, node, "waiting");
-    if (!lq_vhost_at_least_once(node)) {
-        check_full_target(lint, node);
-    }
     if (limit) {
         lq_vhost_report(lint, node, LQ_LINT_WAITING_DROPS_HEAD,
                         "when this waiting queue is full (%s), its oldest "
@@ -312,13 +408,28 @@ void lq_vhost_check_settings(struct lq_vhost_lint *lint,
     if (!lq_vhost_is_known(node) || !node->type) {
         report_unknown(lint, node);
     }
-    if (!lq_vhost_is_known(node)) {
+    if (lq_vhost_is_known(node) && !lint->only_errors) {
+        check_delayed_retry(lint, node);
+    }
+    /* lint/policies.c compares the settings of an entry with its keys */
+    if (lq_vhost_entry(lint, node)) {
         return;
     }
+    if (!lq_vhost_is_known(node)) {
+        if (lint->input) {
+            check_possible(lint, node);
+        }
+        return;
+    }
+    check_under(lint, node, node);
+    check_strategy(lint, node);
+    if (lint->only_errors) {
+        return;
+    }
+    check_name(lint, node);
     check_delivery_limit(lint, node);
     check_nack(lint, node);
-    check_strategy(lint, node);
-    check_delayed_retry(lint, node);
+    check_full_target(lint, node);
     if (node->purpose == LQ_PURPOSE_DLQ) {
         check_dlq(lint, node);
     } else if (node->purpose == LQ_PURPOSE_WAITING) {
@@ -373,15 +484,22 @@ static void report_outranked(struct lq_vhost_lint *lint,
     }
 }
 
-/* A policy that sets a dead-letter exchange. */
-struct dead_letter_policy {
+/* Whether a policy limits the length of a queue or the age of its messages. */
+static bool sets_limit(const struct lq_live_policy *policy)
+{
+    return lq_live_argument(&policy->definition, "max-length") ||
+           lq_live_argument(&policy->definition, "message-ttl");
+}
+
+/* A policy that sets a dead-letter exchange, or, in a file, such a limit. */
+struct needed_policy {
     const struct lq_live_policy *policy;
     struct lq_regex *pattern;
 };
 
 /* Reports a queue that a policy is for, but is not applied to. */
 static void check_policy(struct lq_vhost_lint *lint,
-                         const struct dead_letter_policy *item,
+                         const struct needed_policy *item,
                          const struct lq_queue_node *node)
 {
     const struct lq_live *const live = lint->graph->live;
@@ -389,20 +507,27 @@ static void check_policy(struct lq_vhost_lint *lint,
     const enum lq_target target =
         is_quorum ? LQ_TARGET_QUORUM : LQ_TARGET_CLASSIC;
     const char *const key = lq_lint_unsupported(live, item->policy, target);
+    const bool lacks_route =
+        !node->exchange && node->purpose != LQ_PURPOSE_DLQ &&
+        lq_live_argument(&item->policy->definition, "dead-letter-exchange");
     enum lq_match match = LQ_MATCH_NO;
 
+    if (!lacks_route && !(key && lint->input && sets_limit(item->policy) &&
+                          !node->facts.in_force.policy.policy)) {
+        return;
+    }
     if (key || lq_policy_applies(live, item->policy, target) == LQ_MATCH_YES) {
         match = lq_regex_match(item->pattern, node->queue->name);
     }
     if (match == LQ_MATCH_YES && !key) {
         report_outranked(lint, node, item->policy);
     } else if (match == LQ_MATCH_YES) {
-        lq_vhost_report(lint, node, LQ_LINT_POLICY_NOT_APPLIED,
-                        "the queue has no dead-letter exchange: policy "
-                        "'%s' matches, but is not applied, as %s queues do "
-                        "not support %s",
-                        item->policy->name, is_quorum ? "quorum" : "classic",
-                        key);
+        lq_vhost_report(
+            lint, node, LQ_LINT_POLICY_NOT_APPLIED,
+            "%spolicy '%s' matches, but is not applied, as %s "
+            "queues do not support %s",
+            lacks_route ? "the queue has no dead-letter exchange: " : "",
+            item->policy->name, is_quorum ? "quorum" : "classic", key);
     }
 }
 
@@ -412,7 +537,7 @@ void lq_vhost_check_policies(struct lq_vhost_lint *lint)
     const struct lq_array *const policies = &graph->live->policies;
     const size_t most = policies->count;
     size_t indexed = 0;
-    struct dead_letter_policy *const items =
+    struct needed_policy *const items =
         lq_alloc_array(graph->arena, most, sizeof(*items));
     struct lq_pattern_index *const index =
         lq_pattern_index_new(most, graph->arena);
@@ -424,12 +549,13 @@ void lq_vhost_check_policies(struct lq_vhost_lint *lint)
         const struct lq_live_policy *const policy =
             lq_live_policy_at(policies, i);
         struct lq_regex *const pattern =
-            lq_live_argument(&policy->definition, "dead-letter-exchange")
+            lq_live_argument(&policy->definition, "dead-letter-exchange") ||
+                    (lint->input && sets_limit(policy))
                 ? lq_regex_compile(policy->pattern, graph->arena)
                 : NULL;
 
         if (pattern) {
-            items[indexed++] = (struct dead_letter_policy){policy, pattern};
+            items[indexed++] = (struct needed_policy){policy, pattern};
             lq_pattern_index_add(index, policy->pattern);
         }
     }
@@ -437,9 +563,7 @@ void lq_vhost_check_policies(struct lq_vhost_lint *lint)
         const struct lq_queue_node *const node = &graph->nodes[i];
         const size_t *found = NULL;
         const size_t count =
-            !node->exchange && node->purpose != LQ_PURPOSE_DLQ &&
-                    (lq_queue_is(node, "classic") ||
-                     lq_queue_is(node, "quorum"))
+            lq_queue_is(node, "classic") || lq_queue_is(node, "quorum")
                 ? lq_pattern_index_find(index, node->queue->name, &found)
                 : 0;
 

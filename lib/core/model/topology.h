@@ -205,6 +205,10 @@ struct lq_topology {
     bool allows_operator_policies;
     bool skips_policies; /* the files' policies were left out */
     bool has_parameters; /* the files have some, for whichever vhost */
+    /* Of the first file: its RabbitMQ or NULL, and the lists that it has. */
+    const char *exported_by;
+    bool lists_exchanges;
+    bool lists_bindings;
     bool converted; /* it replaces a file, so keeps lilyq's members of queues */
     /* The plan of the entries in a file that gave only its [broker] sections.
        Its objects are not deployed, but nor are they left over. Or NULL. */

@@ -176,6 +176,9 @@ static struct rule_lookup look_up(const struct validation *check,
         if (!found.own && lq_broker_does(check->broker, at->with)) {
             found.own = at;
         }
+        if (at->with == LQ_DOES_ALWAYS) {
+            break; /* the last row of its key */
+        }
     }
     return found;
 }
@@ -292,6 +295,11 @@ struct lq_array lq_exchange_violations(struct lq_version broker,
     if (check.owner & OF_HASH_EXCHANGE) {
         check_excludes(&check, "hash-header", "hash-property");
     }
+    if (lq_has_prefix(type, "x-") &&
+        !lq_needs_archived_plugin(broker, exchange)) {
+        add(&check, LQ_NEEDS_PLUGIN, "type",
+            lq_format(arena, "not every broker has the type '%s'", type));
+    }
     return check.violations;
 }
 
@@ -318,8 +326,8 @@ static void check_queue_type(struct validation *check,
 
         if (lq_is_of_other_type(check->broker, type, key)) {
             add(check, LQ_OTHER_QUEUE_TYPE, key,
-                lq_format(check->arena,
-                          "RabbitMQ creates no %s queue with '%s'", type, key));
+                lq_format(check->arena, LQ_CREATES_NO "%s queue with '%s'",
+                          type, key));
         }
     }
     if (lq_str_equal(type, "quorum") && find(check, "x-message-ttl") &&
@@ -472,6 +480,13 @@ static void check_policy_key(struct validation *check,
     const char *known[RULE_COUNT];
     size_t count = 0;
 
+    if (lq_is_listed("federation-upstream, federation-upstream-pattern, "
+                     "federation-upstream-set, routing-key, shards-per-node",
+                     key)) {
+        add(check, LQ_NEEDS_PLUGIN, key,
+            lq_format(check->arena, "'%s' needs a plugin", key));
+        return;
+    }
     if (look_up(check, value).first) {
         return;
     }
@@ -486,12 +501,10 @@ static void check_policy_key(struct validation *check,
         }
     }
     const char *const meant = lq_suggest(key, known, count);
-    if (meant) {
-        add(check, LQ_MAY_ACCEPT, key,
-            lq_format(check->arena,
-                      "'%s' is no policy key of RabbitMQ; did you mean '%s'?",
-                      key, meant));
-    }
+    add(check, LQ_MAY_ACCEPT, key,
+        lq_format(check->arena, "'%s' is no policy key of RabbitMQ; %s", key,
+                  meant ? lq_format(check->arena, "did you mean '%s'?", meant)
+                        : "a plugin for it " LQ_MUST_EXIST));
 }
 
 static bool needs_pcre1(const char *pattern, struct lq_arena *arena)

@@ -10,6 +10,9 @@
 #include "core/base/version.h"
 #include "core/model/topology.h"
 
+/* Begins the text of LQ_OTHER_QUEUE_TYPE, which lint reports as an error. */
+#define LQ_CREATES_NO "RabbitMQ creates no "
+
 enum lq_violation_kind {
     LQ_INVALID_VALUE,
     /* An argument of another queue type; an old broker may have taken it. */
@@ -18,7 +21,9 @@ enum lq_violation_kind {
     LQ_DEPRECATED_TRANSIENT,
     LQ_DEPRECATED_LOCATOR,
     /* Not valid, but a broker of that version may take it. */
-    LQ_MAY_ACCEPT
+    LQ_MAY_ACCEPT,
+    /* Valid, but only on a broker that has a plugin for it. */
+    LQ_NEEDS_PLUGIN
 };
 
 struct lq_violation {

@@ -4,8 +4,10 @@
 
 #include "core/base/shell.h"
 #include "core/base/text.h"
+#include "core/json/value.h"
 #include "core/model/names.h"
 #include "core/model/vhost_name.h"
+#include "core/state/live.h"
 
 /* How many virtual hosts a message names. */
 #define NAMED_MAX 20
@@ -64,6 +66,12 @@ static bool is_predeclared(const struct lq_object *object)
     return false;
 }
 
+/* The same for an exchange that an export may list, such as that of logs. */
+static bool is_brokers_exchange(const char *name)
+{
+    return lq_predeclared_type(name) || lq_has_prefix(name, "amq.rabbitmq.");
+}
+
 /* Unlinks the objects that are not wanted in a virtual host; NULL: in any. */
 static void keep_wanted(struct lq_objects *objects, const char *vhost,
                         bool skip_policies, struct lq_diags *diags)
@@ -77,11 +85,12 @@ static void keep_wanted(struct lq_objects *objects, const char *vhost,
         if (!is_predeclared(at)) {
             *objects->end = at;
             objects->end = &at->next;
-        } else if (at->kind == LQ_OBJECT_QUEUE) {
-            lq_warning(
-                diags, &at->place,
-                "queue '%s' is skipped: only the broker gives such names",
-                at->as.queue.name);
+        } else if (at->kind == LQ_OBJECT_QUEUE ||
+                   (at->kind == LQ_OBJECT_EXCHANGE &&
+                    !is_brokers_exchange(at->as.exchange.name))) {
+            lq_warning(diags, &at->place,
+                       "%s is skipped: only the broker gives such names",
+                       lq_object_label(at, diags->arena));
         }
     }
     *objects->end = NULL;
@@ -214,6 +223,13 @@ static void add_objects(const struct lq_definitions_input *input,
                         const struct lq_objects *objects,
                         struct lq_diags *diags, struct lq_topology *plan)
 {
+    const json_t *const document = objects->document;
+
+    plan->exported_by =
+        lq_json_get_text(document, "rabbitmq_version",
+                         lq_json_get_text(document, "rabbit_version", NULL));
+    plan->lists_exchanges = lq_json_optional(document, "exchanges") != NULL;
+    plan->lists_bindings = lq_json_optional(document, "bindings") != NULL;
     lq_objects_set_types(objects, diags, plan);
     lq_objects_set_operator_policies(objects, diags->arena, plan);
     plan->allows_operator_policies =
@@ -327,6 +343,7 @@ static struct lq_topology *plan_each(const struct lq_definitions_input *input,
     for (struct vhost_part *at = parts.first; at; at = at->next) {
         at->plan.next = at->next ? &at->next->plan : NULL;
         at->objects.incomplete = objects->incomplete;
+        at->objects.document = objects->document;
         diags->vhost = parts.first->next ? at->plan.vhost : NULL;
         if (lq_vhost_check(at->plan.vhost, diags) == LQ_OK) {
             keep_wanted(&at->objects, NULL, input->skip_policies, diags);

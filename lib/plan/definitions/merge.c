@@ -205,7 +205,8 @@ static void require_end(struct object_merge *merge,
                              ? add(merge, LQ_OBJECT_EXCHANGE, name, &exchange)
                              : add(merge, LQ_OBJECT_QUEUE, name, &queue);
 
-    if (!defined && *name && !lq_name_is_reserved(name) && !merge->incomplete) {
+    if (!defined && !merge->incomplete && !lq_predeclared_type(name) &&
+        !lq_str_equal(name, "amq.rabbitmq.trace")) {
         lq_warning(merge->diags, place,
                    "%s '%s' is bound, but not defined: it " LQ_MUST_EXIST,
                    is_exchange ? "exchange" : "queue", name);

@@ -49,6 +49,7 @@ struct lq_objects {
     bool has_parameters;
     bool records;               /* as in the input */
     const char *original_vhost; /* of the export of a single vhost, or NULL */
+    const json_t *document;     /* of the first file, with empty lists */
     struct lq_object *operator_policies;
     struct lq_default_type *default_types; /* in input order */
     struct lq_default_type *last_default_type;

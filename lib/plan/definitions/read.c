@@ -430,6 +430,7 @@ static void finish(struct file_reader *reader, json_t *document,
     }
     lq_warn_misspelt_members(reader->file, document, reader->diags);
     note_default_type(reader, document, NULL, 0);
+    objects->document = objects->document ? objects->document : document;
     objects->original_vhost = lq_json_get_text(document, "original_vhost_name",
                                                objects->original_vhost);
     for (size_t i = 0; i < LIST_COUNT; ++i) {

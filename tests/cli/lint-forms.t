@@ -1,0 +1,174 @@
+#!/bin/bash
+#
+# lint finds a hazard however the topology is written: as entries, as definitions
+# or as both. A rule that cannot hold for one form says why in lint/rule.c.
+
+# shellcheck source=tests/lib/tap.sh
+. "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+
+data=$root/tests/data/lint
+reserve_port
+nowhere=(--url "amqp://$closed" --management-url "http://$closed")
+
+# The row of each code, from its ONLY_ENTRIES() or ONLY_DEFINITIONS() on.
+declare -A exceptions
+while read -r code rest; do
+    exceptions[$code]=$rest
+done < <(tr -d '\n' <"$root/lib/compare/lint/rule.c" |
+    sed -E 's/ROW\( *"(LQ[0-9]{3})"/\n\1 /g' | grep ^LQ | sed -E 's/ .*ONLY_/ /; t; s/ .*//')
+
+# codes SEVERITY ARGUMENT...: the codes that lint finds, or "-"; SEVERITY is a pattern.
+codes() {
+    "$lilyq" lint -q -o json "${@:2}" | jq -r --arg severity "$1" '[.findings[] |
+        select(.ignored == null and (.severity | test($severity))).code] | unique |
+        if length > 0 then join(",") else "-" end'
+}
+
+# entry NAME LINE...
+entry() {
+    printf '%s\n' "[queue:$1]" 'exchange_name = shop' 'retry_attempts = 1' \
+        retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 9999999' "${@:2}"
+}
+
+# --- the input of each code for entries -------------------------------------------
+
+echo '{"exchanges": [{"name": "unrelated", "type": "topic"}]}' >unrelated.json
+for folder in "$data"/LQ*; do
+    code=${folder##*/}
+    [[ $code != LQ046 ]] || continue # it needs a broker
+    vhost=/
+    [[ $code != LQ045 ]] || printf -v vhost '%080d' 0
+    read -ra options < <(cat "$folder"/{,bad.}options 2>/dev/null | tr '\n' ' ' |
+        sed -E 's/--definitions [^ ]+//')
+    other=unrelated.json
+    [[ ! -e $folder/definitions.json ]] || other=$folder/definitions.json
+    has "$(codes . "${options[@]}" "$folder/bad.ini" "$other")" "$code" "$code is found in both"
+    "$lilyq" plan -q -o definitions --vhost "$vhost" "$folder/bad.ini" >same.json
+    [[ $code != LQ032 ]] || options+=(--ignore LQ001:none)
+    found=$(codes . "${options[@]}" same.json "$other")
+    if [[ ${exceptions[$code]} != ENTRIES* ]]; then
+        has "$found" "$code" 'and in definitions'
+    elif [[ ${exceptions[$code]} =~ LQ[0-9]{3} ]]; then
+        has "$found" "${BASH_REMATCH[0]}" "definitions get ${BASH_REMATCH[0]} in its place"
+    else
+        hasnt "$found" "$code" 'its row says why definitions cannot have it'
+    fi
+done
+
+# --- policies ---------------------------------------------------------------------
+
+entry orders 'routing_key = k' >classic.ini
+entry orders 'routing_key = k' 'queue_type = quorum' >quorum.ini
+printf '%s\n' "$(<quorum.ini)" '[broker]' 'policies = yes' 'policy_priority = 5' >own.ini
+"$lilyq" plan -q -o definitions classic.ini >classic.json
+"$lilyq" plan -q -o definitions quorum.ini >quorum.json
+"$lilyq" plan -q -o definitions --policies --broker-version 4.2 own.ini >own.json
+
+# policies LIST: writes p.json. p(KEYS) is a policy for all queues.
+policies() {
+    jq -n 'def p(keys): {pattern: ".*", "apply-to": "queues", definition: keys};
+        ['"$1"'] | to_entries | map(.value + {name: "p\(.key)"}) |
+        {policies: map(select(.operator | not)), parameters: map(select(.operator) |
+            {name, component: "operator_policy", value: (del(.name, .operator) + {priority: 0})})}' >p.json
+}
+
+# The errors beside entries, those beside the same as definitions, and the policies.
+while read -r both defined kind list; do
+    policies "$list"
+    is "$(codes error "$kind.ini" unrelated.json p.json) $(codes error "$kind.json" p.json)" \
+        "$both $defined" "$kind queues under $list"
+    for form in "ini $both" "json $defined"; do
+        run "$lilyq" apply "${nowhere[@]}" "$kind.${form% *}" unrelated.json p.json
+        shown=$(grep -oE 'LQ[0-9]{3}' "$err_file" | sort -u | paste -sd,)
+        is "$status ${shown:--}" "1 ${form#* }" "apply shows the same for ${form% *}, and goes on"
+    done
+done <<'END'
+LQ040 LQ040 classic p({expires: 9000})
+LQ040 LQ040 classic p({expires: 9000}) + {operator: true}
+LQ040 LQ040 classic p({expires: 9000}) + {"apply-to": "all"}
+LQ040 LQ040 classic p({"queue-version": 2}), p({expires: 9000})
+LQ040 LQ040 classic p({expires: 9000, "queue-leader-locator": "balanced"})
+LQ040 LQ040 classic p({"message-ttl": 5})
+LQ034 LQ034 quorum p({overflow: "drop-head"})
+LQ034 LQ034 quorum p({overflow: "reject-publish-dlx"})
+LQ040 LQ040 own p({expires: 9000}) + {priority: 6}
+LQ040 LQ040 own p({expires: 9000}) + {operator: true}
+- - own p({expires: 9000})
+- - classic p({expires: 9000}), p({"queue-version": 2}) + {priority: 1}
+- - classic p({expires: 9000}) + {"apply-to": "quorum_queues"}
+- - classic p({expires: 9000}) + {"apply-to": "exchanges"}
+- - classic p({expires: 9000}) + {pattern: "^other"}
+- - classic p({expires: 9000, "delivery-limit": 5})
+- - classic p({"max-length": 5, overflow: "drop-head"})
+- - classic p({"dead-letter-exchange": "amq.fanout"})
+- - quorum p({"delivery-limit": 50, overflow: "reject-publish"})
+END
+
+# The other codes that the graph finds for entries. Definitions have no keys that a
+# policy could contradict, so a retention is only a warning there.
+tested=
+while read -r both defined kind list; do
+    policies "$list"
+    has "$(codes . --broker-version 4.2 "$kind.ini" p.json)" "$both" "$both for entries under $list"
+    has "$(codes . --broker-version 4.2 "$kind.json" p.json)" "$defined" "and $defined for definitions"
+    tested+=" $both"
+done <<'END'
+LQ040 LQ052 classic p({"message-ttl": 86400000})
+LQ040 LQ016 quorum p({"delivery-limit": 3})
+LQ034 LQ050 quorum p({overflow: "drop-head", "dead-letter-strategy": "at-least-once"})
+LQ034 LQ053 quorum p({overflow: "drop-head"})
+LQ048 LQ048 classic p({"message-ttl": 5000, "dead-letter-exchange": "shop", "dead-letter-routing-key": "k"})
+LQ055 LQ055 quorum p({"delayed-retry-type": "all", "delayed-retry-min": 5})
+LQ056 LQ056 classic p({"max-length": 5}), p({"max-length": 6})
+END
+untested=
+for code in "${!exceptions[@]}"; do
+    [[ -d $data/$code || $tested == *$code* || ${exceptions[$code]} == DEFINITIONS* ]] ||
+        untested+=" $code"
+done
+is "${#exceptions[@]}$untested" \
+    "$("$lilyq" lint -q -o sarif classic.ini | jq '.runs[0].tool.driver.rules | length')" \
+    'every other row says why entries cannot have it'
+
+# --- two entries, either of which is written as definitions -----------------------
+
+while read -r code lines; do
+    read -ra lines <<<"$lines"
+    entry mail "${lines[@]}" >mail.ini
+    "$lilyq" plan -q -o definitions mail.ini >mail.json
+    is "$(codes error classic.ini mail.json) $(codes error mail.ini classic.json)" \
+        "$code $code" "across the forms: ${lines[*]}"
+done <<'END'
+- routing_key=m
+LQ003 routing_key=k
+LQ004 routing_key=m dead_letter_routing_key=orders
+LQ007 routing_key=m dead_letter_exchange=shop dead_letter_routing_key=k
+END
+echo '{"queues": [{"name": "audit"}],
+       "bindings": [{"source": "shop", "destination": "audit", "routing_key": "k"}]}' >audit.json
+is "$(codes error classic.ini audit.json)" LQ003 "a plain queue gets an entry's retries"
+entry orders 'routing_key = k # lilyq:ignore LQ003 the audit wants them' >accepted.ini
+is "$(codes error accepted.ini audit.json)" - 'which a comment on the entry accepts'
+for pair in shop.dlx.v2:LQ047 elsewhere:-; do
+    jq -n --arg to "${pair%:*}" '{queues: [{name: "q", arguments: {"x-dead-letter-exchange": $to}}]}' >q.json
+    is "$(codes error classic.ini q.json)" "${pair#*:}" "a file without routes dead-letters to ${pair%:*}"
+done
+
+# --- the other commands -----------------------------------------------------------
+
+policies 'p({expires: 9000})'
+run "$lilyq" sync --yes "${nowhere[@]}" classic.ini p.json
+has "$err" 'error: LQ040' 'sync shows the errors too'
+run "$lilyq" sync --yes "${nowhere[@]}" own.ini p.json
+hasnt "$err" LQ040 'and knows the policies of the entries'
+"$lilyq" plan -q -o definitions classic.ini p.json | jq '.parameters = []' >broker.json
+for file in classic.ini classic.json; do
+    run "$lilyq" diff -o json --definitions broker.json "$file" p.json
+    is "$status $(jq -r '[.findings[].code] | unique[]' "$out_file")" \
+        '0 defined-policy-deletes' "diff has a note for $file"
+done
+policies 'p({"max-length": 99999999}) + {priority: 5}'
+run "$lilyq" plan --fail-on error own.ini p.json
+has "$err" "warning: apply will refuse policy 'lilyq-at-least-once'" 'plan warns of a conflict of priorities'
+
+done_testing
