@@ -451,8 +451,8 @@ static bool is_removal(const struct key *key,
 
 /*
  * Whether a policy of the files deletes what the files keep. Policies are the
- * usual way to limit a queue of definitions, so there it must override an
- * argument, or expire a queue that has or holds dead letters.
+ * usual way to limit a queue of definitions, so there it must override the
+ * overflow or a delay, or expire a queue that has or holds dead letters.
  */
 static bool is_harmful(const struct key *key,
                        const struct lq_queue_facts *facts,
@@ -464,13 +464,21 @@ static bool is_harmful(const struct key *key,
         (key->shadows && !key->shadows(facts, value))) {
         return false;
     }
-    return queue->logical ||
-           (lq_argument_of_key(queue, key->name) &&
-            !lq_str_equal_or_null(value->text, "reject-publish")) ||
-           (lq_str_equal(key->name, "expires") &&
-            ((queue->durable &&
-              lq_argument_of_key(queue, "dead-letter-exchange")) ||
-             (lq_name_hints(queue->name) & LQ_HINT_DEAD)));
+    if (queue->logical) {
+        return true;
+    }
+    if (lq_str_equal(key->name, "expires")) {
+        return (queue->durable &&
+                lq_argument_of_key(queue, "dead-letter-exchange")) ||
+               (lq_name_hints(queue->name) & LQ_HINT_DEAD);
+    }
+    if (!lq_argument_of_key(queue, key->name)) {
+        return false;
+    }
+    return lq_str_equal(key->name, "overflow")
+               ? lq_limits_of(facts).drops_head
+               : lq_str_equal(key->name, "message-ttl") &&
+                     (lq_name_hints(queue->name) & LQ_HINT_WAITING);
 }
 
 /* Adds a note for the first queue of each role that such a policy harms. */
