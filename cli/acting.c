@@ -1,5 +1,6 @@
 #include "acting.h"
 
+#include "core/base/stream.h"
 #include "input.h"
 #include "letters.h"
 #include "output.h"
@@ -52,7 +53,7 @@ static const struct option_row save_selection_option = {
             "the options"};
 static const struct option_row selection_option = {
     .name = "selection",
-    .kind = OPTION_FILE,
+    .kind = OPTION_INPUT_FILE,
     .metavar = "FILE",
     .sets = LILYQ_OPTION_SELECTION,
     .help = "act on exactly the messages of this saved selection, once"};
@@ -230,7 +231,7 @@ static bool read_options(const struct invocation *invocation,
     out->expected = given ? expected : NULL;
     out->dry_run = option_text(invocation, &dry_run_option) != NULL;
     out->journal = option_text(invocation, &journal_option);
-    out->resume = option_text(invocation, &resume_option);
+    out->resume = option_path(option_text(invocation, &resume_option));
     out->audit = option_text(invocation, &audit_option);
     out->no_lock = option_text(invocation, &no_lock_option) != NULL;
     out->spend_delivery =
@@ -241,6 +242,10 @@ static bool read_options(const struct invocation *invocation,
     if (!acting_count(invocation, &expect_option, 0, expected) ||
         !acting_count(invocation, &window_option, 1, &out->window)) {
         return false;
+    }
+    if (out->resume && !out->dry_run && lq_is_stream(out->resume)) {
+        return option_refuse(invocation, &resume_option,
+                             "a regular file, to which the run can add");
     }
     if (asks && !out->dry_run &&
         !option_text(invocation, &save_selection_option) && !can_answer) {

@@ -510,13 +510,12 @@ static enum exit_code find_consent(struct invocation *invocation, bool *asks)
 /* Refuses a saved plan that is not what the entries plan now. */
 static enum exit_code check_saved_plan(struct invocation *invocation)
 {
-    const struct lilyq_earlier earlier = {invocation->saved_plan, NULL, 0};
-    const struct lilyq_source source = {.earlier = &earlier};
+    const struct lilyq_source source = {.earlier = invocation->saved_plan};
     struct lilyq_drift drift;
     enum exit_code code = EXIT_DONE;
     size_t changes = 0;
 
-    if (!earlier.name) {
+    if (!source.earlier) {
         return EXIT_DONE;
     }
     code = watch_outcome(

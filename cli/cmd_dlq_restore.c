@@ -27,7 +27,7 @@ static enum exit_code run_command(struct invocation *invocation)
             invocation, "no journal given: use 'lilyq dlq restore JOURNAL'");
     }
     --given->operand_count;
-    wanted.source = *given->operands++;
+    wanted.source = option_path(*given->operands++);
     return acting_run(invocation, &restore, &wanted);
 }
 

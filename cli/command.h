@@ -41,7 +41,7 @@ struct invocation {
     struct lilyq_sink sink; /* what the library writes to `output` with */
     struct lilyq *run;      /* of the command; NULL before that runs */
     bool has_shown_steps;   /* steps_show() was called */
-    const char *saved_plan; /* the file of an OPERAND_PLAN, or NULL */
+    const struct lilyq_earlier *saved_plan; /* of an OPERAND_PLAN, or NULL */
     const char *saved_owner; /* of the file of '--steps', or NULL */
     size_t shown;           /* how many of its problems the user has seen */
     bool rendered;          /* the library has written to standard output */

@@ -59,14 +59,20 @@ static const struct option_row proxy_option = {
 static const struct option_row tls_ca_option = {
     .name = "tls-ca-cert-file",
     .alias = "tls-ca-file",
-    .kind = OPTION_FILE,
+    .kind = OPTION_INPUT_FILE,
     .metavar = "FILE",
     .help = "PEM file of the authorities to trust instead of the system's; "
             "also --tls-ca-file"};
-static const struct option_row tls_cert_option = FILE_OPTION(
-    "tls-cert-file", "PEM file of the certificate to present to the broker");
-static const struct option_row tls_key_option =
-    FILE_OPTION("tls-key-file", "PEM file of that certificate's key");
+static const struct option_row tls_cert_option = {
+    .name = "tls-cert-file",
+    .kind = OPTION_INPUT_FILE,
+    .metavar = "FILE",
+    .help = "PEM file of the certificate to present to the broker"};
+static const struct option_row tls_key_option = {
+    .name = "tls-key-file",
+    .kind = OPTION_INPUT_FILE,
+    .metavar = "FILE",
+    .help = "PEM file of that certificate's key"};
 static const struct option_row insecure_option = {
     .name = "insecure",
     .letter = 'k',
@@ -483,7 +489,7 @@ static const char *peek(const struct search *search,
 static bool is_readable(const char *path)
 {
     const struct lilyq_setting file = {.kind = LILYQ_SETTING_FILE,
-                                       .text = path};
+                                       .text = option_path(path)};
 
     return path && !secret_is_missing(&file);
 }
@@ -719,13 +725,12 @@ static enum exit_code find_password(struct search *search)
     if (code != EXIT_DONE || !path) {
         return code;
     }
-    return secret_read(search->invocation,
-                       source == SOURCE_OPTION ? "--password-file"
-                                               : search->file_password.place,
-                       source == SOURCE_OPTION && lq_str_equal(path, "-")
-                           ? "/dev/stdin"
-                           : path,
-                       &search->found->password);
+    return secret_read(
+        search->invocation,
+        source == SOURCE_OPTION ? "--password-file"
+                                : search->file_password.place,
+        source == SOURCE_OPTION && lq_str_equal(path, "-") ? NULL : path,
+        &search->found->password);
 }
 
 /* Says so if LILYQ_MANAGEMENT_URL is left out, or replaces another URL. */
@@ -881,7 +886,8 @@ static enum exit_code find_tls(struct search *search)
     for (size_t i = 0; code == EXIT_DONE && i < 3; ++i) {
         const char *source = NULL;
 
-        *files[i].out = option_text(search->invocation, files[i].option);
+        *files[i].out =
+            option_path(option_text(search->invocation, files[i].option));
         if (!*files[i].out && asks) {
             code = find_broker(search, files[i].key, files[i].out, &source);
         }

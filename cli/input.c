@@ -15,7 +15,6 @@
 #include "watch.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -25,7 +24,6 @@
 #define FRAMEWORK_FILE "lily.toml"
 #define DEFINITIONS_FILE "definitions.json"
 #define ENVIRONMENT_VARIABLE "LILYQ_ENV"
-#define FIRST_CAPACITY ((size_t)64 * 1024)
 
 /* From LILYQ_INPUT_INI on. */
 static const char *const input_forms[] = {"ini", "json", "toml", NULL};
@@ -71,52 +69,84 @@ static bool is_stdin(const char *file)
     return lq_str_equal(file, "-");
 }
 
-/*
- * Reads standard input to its end, or to beyond LQ_FILE_MAX_BYTES; NULL and
- * errno when that fails.
- */
-static char *read_stdin(struct lq_arena *arena, size_t *length)
+static bool is_stream(const char *file)
 {
-    size_t capacity = FIRST_CAPACITY;
-    char *text = lq_alloc(arena, capacity);
+    return is_stdin(file) || lq_is_stream(file);
+}
 
-    *length = 0;
-    while (text) {
-        const char *const before = text;
+/* An operand, or the file of an option. */
+struct input_text {
+    /* Without text and fault, the library reads it or says why it cannot. */
+    struct lilyq_earlier file;
+    const char *fault; /* why a stream cannot be read, or NULL */
+    bool is_too_large; /* that is the fault */
+};
 
-        errno = 0;
-        *length += fread(text + *length, 1, capacity - *length, stdin);
-        if (ferror(stdin)) {
-            return NULL;
-        }
-        if (*length < capacity || *length > LQ_FILE_MAX_BYTES) {
-            return text;
-        }
-        capacity = capacity < LQ_FILE_MAX_BYTES / 2 ? capacity * 2
-                                                    : LQ_FILE_MAX_BYTES + 1;
-        text = lq_alloc(arena, capacity);
-        if (text) {
-            memcpy(text, before, *length);
-            lq_arena_drop(arena, before, *length);
-        }
+/* Only the first call for a path reads it. */
+static struct input_text read_input(const struct invocation *invocation,
+                                    const char *path, size_t limit)
+{
+    struct lq_arena *const arena = invocation->arena;
+    const struct lq_kept_input *const kept =
+        lq_read_once(is_stdin(path) ? NULL : path, limit, arena);
+    const int error = kept ? kept->error : ENOMEM;
+    struct input_text input = {.file.name = is_stdin(path) ? STDIN_NAME : path};
+
+    if (!error) {
+        input.file.text = (const char *)kept->bytes;
+        input.file.length = kept->length;
+    } else if (is_stream(path)) {
+        const char *const name =
+            is_stdin(path) ? "standard input"
+                           : lq_format(arena, "'%s'", lq_shown(arena, path));
+
+        input.is_too_large = error == EFBIG;
+        input.fault =
+            input.is_too_large
+                ? lq_format(arena, "%s must be at most %zu MiB", name,
+                            limit >> 20)
+                : lq_format(arena, "cannot read %s: %s", name, strerror(error));
     }
-    errno = ENOMEM;
-    return NULL;
+    return input;
+}
+
+/* The file that Lily would read. */
+static const char *framework_file(void)
+{
+    const char *const named = connection_variable("LILY_CONFIG_PATH");
+
+    return named ? named : FRAMEWORK_FILE;
 }
 
 /* How loading the files went. */
 struct loading {
     size_t unreadable;        /* problems of files that cannot be read */
-    const char *stdin_fault;  /* why standard input cannot be read, or NULL */
-    enum lilyq_status status; /* LILYQ_OK or LILYQ_NOMEM */
+    size_t faults;            /* of streams: reported, but not in the run */
+    bool has_framework_file;  /* it is among the files */
+    enum lilyq_status status; /* of the last file */
 };
 
-static void load_file(struct lilyq *run, const char *file,
-                      enum lilyq_input input, struct loading *loading)
+static void load_file(const struct invocation *invocation, const char *path,
+                      enum lilyq_input form, struct loading *loading)
 {
+    struct lilyq *const run = invocation->run;
     const size_t before = lilyq_problem_count(run);
+    const struct input_text input =
+        read_input(invocation, path, LQ_ENTRIES_MAX_BYTES);
 
-    loading->status = lilyq_load_file(run, file, input);
+    loading->has_framework_file |= lq_str_equal(path, framework_file());
+    if (invocation->arena->failed) {
+        loading->status = LILYQ_NOMEM;
+    } else if (input.fault) {
+        report_error(invocation, "%s", input.fault);
+        ++loading->faults;
+        loading->unreadable += !input.is_too_large;
+    } else if (input.file.text) {
+        loading->status = lilyq_load_text(run, input.file.name, input.file.text,
+                                          input.file.length, form);
+    } else {
+        loading->status = lilyq_load_file(run, path, form);
+    }
     if (loading->status == LILYQ_IO) {
         loading->unreadable += lilyq_problem_count(run) - before;
     }
@@ -143,25 +173,26 @@ enum exit_code input_file(const struct invocation *invocation,
                           struct lilyq_earlier *out)
 {
     *out = (struct lilyq_earlier){.name = option_text(invocation, option)};
-    if (!out->name || !is_stdin(out->name)) {
+    /* the library reads an export piece by piece, which takes less memory */
+    if (!out->name ||
+        (option == &option_definitions && !is_stream(out->name))) {
         return EXIT_DONE;
     }
-    out->name = STDIN_NAME;
-    out->text = read_stdin(invocation->arena, &out->length);
-    if (out->text && out->length > LQ_FILE_MAX_BYTES) {
-        return command_refuse(invocation,
-                              "standard input must be at most %zu MiB",
-                              LQ_FILE_MAX_BYTES / 1024 / 1024);
-    }
+    const struct input_text input =
+        read_input(invocation, out->name, LQ_FILE_MAX_BYTES);
+
+    *out = input.file;
     if (out->text) {
         out->text = lq_decode_text(invocation->arena, out->text, &out->length);
-        return EXIT_DONE;
     }
-    if (errno == ENOMEM) {
+    if (invocation->arena->failed) {
         return command_out_of_memory(invocation);
     }
-    report_error(invocation, "cannot read standard input: %s", strerror(errno));
-    return EXIT_FAILED;
+    if (!input.fault) {
+        return EXIT_DONE;
+    }
+    report_error(invocation, "%s", input.fault);
+    return input.is_too_large ? EXIT_INVALID : EXIT_FAILED;
 }
 
 enum exit_code input_definitions(const struct invocation *invocation,
@@ -218,8 +249,7 @@ static enum exit_code close_problems(const struct invocation *invocation,
     const struct lilyq *const run = invocation->run;
     struct lq_arena *const arena = invocation->arena;
     struct lq_map files;
-    const size_t errors =
-        lilyq_error_count(run) + (loading->stdin_fault != NULL);
+    const size_t errors = lilyq_error_count(run) + loading->faults;
 
     lq_map_init(&files, arena);
     for (size_t i = 0; i < lilyq_problem_count(run); ++i) {
@@ -234,24 +264,34 @@ static enum exit_code close_problems(const struct invocation *invocation,
                  lq_counted(arena, errors, "problem"),
                  files.count ? " in " : "",
                  files.count ? lq_counted(arena, files.count, "file") : "");
-    return errors > loading->unreadable + (loading->stdin_fault != NULL)
-               ? EXIT_INVALID
-               : EXIT_FAILED;
+    return errors > loading->unreadable ? EXIT_INVALID : EXIT_FAILED;
 }
 
-size_t input_stdin_count(const struct invocation *invocation)
+/* How many operands and input files of options have such a path. */
+static size_t count_inputs(const struct invocation *invocation,
+                           bool (*is_such)(const char *path))
 {
     const struct options *const options = &invocation->options;
     size_t times = 0;
 
     for (size_t i = 0; i < options->count; ++i) {
         times += options->values[i].row->kind == OPTION_INPUT_FILE &&
-                 is_stdin(options->values[i].text);
+                 is_such(options->values[i].text);
     }
     for (size_t i = 0; i < options->operand_count; ++i) {
-        times += is_stdin(options->operands[i]);
+        times += is_such(options->operands[i]);
     }
     return times;
+}
+
+static bool leads_to_stdin(const char *path)
+{
+    return is_stdin(path) || lq_named_descriptor(path) == STDIN_FILENO;
+}
+
+bool input_reads_stdin(const struct invocation *invocation)
+{
+    return count_inputs(invocation, leads_to_stdin) > 0;
 }
 
 /* A file that cannot be reached counts, so that reading it names the cause. */
@@ -260,14 +300,6 @@ static bool exists(const char *path)
     struct stat info;
 
     return lstat(path, &info) == 0 || errno != ENOENT;
-}
-
-/* The file that Lily would read. */
-static const char *framework_file(void)
-{
-    const char *const named = connection_variable("LILY_CONFIG_PATH");
-
-    return named ? named : FRAMEWORK_FILE;
 }
 
 /* One that the variable names counts even if it is missing. */
@@ -286,10 +318,12 @@ static const char *default_file(void)
 /* What a file has, as bits. */
 enum { HAS_ENTRIES = 1, HAS_DEFINITIONS = 2, HAS_MANAGEMENT_URL = 4 };
 
-/* Loads a file apart from the run, and reports nothing. 0 unless it is valid.
- */
-static unsigned contents_of(const char *file, enum lilyq_input input)
+/* Parses a file apart from the run, and reports nothing. 0 if it is invalid. */
+static unsigned contents_of(const struct invocation *invocation,
+                            const char *path, enum lilyq_input input)
 {
+    const struct lilyq_earlier file =
+        read_input(invocation, path, LQ_FILE_MAX_BYTES).file;
     struct lilyq *const run = lilyq_new();
     struct lilyq_setting api = {.text = NULL};
     const char *name = NULL;
@@ -302,7 +336,10 @@ static unsigned contents_of(const char *file, enum lilyq_input input)
     if (lilyq_set_option_text(run, LILYQ_OPTION_ENVIRONMENT,
                               connection_variable(ENVIRONMENT_VARIABLE)) ==
             LILYQ_OK &&
-        lilyq_load_file(run, file, input) == LILYQ_OK) {
+        (file.text ? lilyq_load_text(run, file.name, file.text, file.length,
+                                     input) == LILYQ_OK
+                   : !is_stream(path) &&
+                         lilyq_load_file(run, path, input) == LILYQ_OK)) {
         (void)lilyq_get_info_text(run, LILYQ_INFO_DEFINITIONS_FILE, &name);
         (void)lilyq_broker_setting(run, "management_url", &api);
         contents = (lilyq_name_at(run, LILYQ_NAME_QUEUE, 0) ? HAS_ENTRIES : 0) |
@@ -313,9 +350,10 @@ static unsigned contents_of(const char *file, enum lilyq_input input)
     return contents;
 }
 
-static bool framework_has_entries(void)
+static bool framework_has_entries(const struct invocation *invocation)
 {
-    return contents_of(framework_file(), LILYQ_INPUT_TOML) & HAS_ENTRIES;
+    return contents_of(invocation, framework_file(), LILYQ_INPUT_TOML) &
+           HAS_ENTRIES;
 }
 
 /*
@@ -330,11 +368,10 @@ static void add_framework_file(const struct invocation *invocation,
         return;
     }
     if (!input_has_entries(invocation)) {
-        if (needs_entries || framework_has_entries()) {
-            load_file(invocation->run, framework_file(), LILYQ_INPUT_TOML,
-                      loading);
+        if (needs_entries || framework_has_entries(invocation)) {
+            load_file(invocation, framework_file(), LILYQ_INPUT_TOML, loading);
         }
-    } else if (needs_entries && framework_has_entries()) {
+    } else if (needs_entries && framework_has_entries(invocation)) {
         report_warning(invocation,
                        "the entries of %s are not read, since " DEFAULT_FILE
                        " has some: name one file or both",
@@ -342,19 +379,20 @@ static void add_framework_file(const struct invocation *invocation,
     }
 }
 
-static bool has_definitions(const char *file)
+static bool has_definitions(const struct invocation *invocation,
+                            const char *file)
 {
-    return contents_of(file, LILYQ_INPUT_AUTO) & HAS_DEFINITIONS;
+    return contents_of(invocation, file, LILYQ_INPUT_AUTO) & HAS_DEFINITIONS;
 }
 
 /* Whether lint without a file has entries or a broker to check. */
-static bool has_other_subject(void)
+static bool has_other_subject(const struct invocation *invocation)
 {
     if (has_framework_file()) {
         return true;
     }
     return exists(DEFAULT_FILE)
-               ? (contents_of(DEFAULT_FILE, LILYQ_INPUT_AUTO) &
+               ? (contents_of(invocation, DEFAULT_FILE, LILYQ_INPUT_AUTO) &
                   (HAS_ENTRIES | HAS_MANAGEMENT_URL)) != 0
                : connection_variable("LILYQ_MANAGEMENT_URL") != NULL;
 }
@@ -409,15 +447,15 @@ static void add_definitions_file(const struct invocation *invocation,
     /* lint decides in input_default_to_definitions() */
     if (loading->status != LILYQ_OK || invocation->command->traits.lints ||
         !can_take_definitions(invocation) ||
-        !has_definitions(DEFINITIONS_FILE)) {
+        !has_definitions(invocation, DEFINITIONS_FILE)) {
         return;
     }
     if (input_has_entries(invocation)) {
         report_warning(invocation, DEFINITIONS_FILE
                        " is not read, since there are entries: name the files "
                        "that are meant");
-    } else if (!earlier || has_definitions(earlier)) {
-        load_file(invocation->run, DEFINITIONS_FILE, LILYQ_INPUT_AUTO, loading);
+    } else if (!earlier || has_definitions(invocation, earlier)) {
+        load_file(invocation, DEFINITIONS_FILE, LILYQ_INPUT_AUTO, loading);
     }
 }
 
@@ -425,10 +463,8 @@ static void add_definitions_file(const struct invocation *invocation,
 static void name_skipped_files(const struct invocation *invocation,
                                struct loading *loading)
 {
-    const bool skips_framework =
-        !strstr(info_text(invocation, LILYQ_INFO_ENTRY_FILES),
-                framework_file()) &&
-        is_unnamed(invocation, framework_file());
+    const bool skips_framework = !loading->has_framework_file &&
+                                 is_unnamed(invocation, framework_file());
     const bool skips_definitions = !definitions_file(invocation) &&
                                    is_unnamed(invocation, DEFINITIONS_FILE);
 
@@ -446,10 +482,11 @@ void input_default_to_definitions(struct invocation *invocation)
 {
     struct options *const given = &invocation->options;
 
-    if (given->operand_count > 0 || !has_definitions(DEFINITIONS_FILE)) {
+    if (given->operand_count > 0 ||
+        !has_definitions(invocation, DEFINITIONS_FILE)) {
         return;
     }
-    if (has_other_subject()) {
+    if (has_other_subject(invocation)) {
         report_warning(invocation, DEFINITIONS_FILE " is not checked: name it");
         return;
     }
@@ -555,7 +592,7 @@ static struct loading load_all(const struct invocation *invocation,
     struct loading loading = {.status = LILYQ_OK};
 
     if (given->operand_count == 0) {
-        load_file(invocation->run, default_file(), input, &loading);
+        load_file(invocation, default_file(), input, &loading);
         add_framework_file(invocation, needs_entries, &loading);
         add_definitions_file(invocation, &loading);
         name_skipped_files(invocation, &loading);
@@ -563,22 +600,12 @@ static struct loading load_all(const struct invocation *invocation,
     }
     for (size_t i = 0;
          i < given->operand_count && loading.status != LILYQ_NOMEM; ++i) {
-        const char *text = NULL;
-        size_t length = 0;
-
-        if (!is_stdin(given->operands[i])) {
-            load_file(invocation->run, given->operands[i], input, &loading);
-        } else if ((text = read_stdin(invocation->arena, &length))) {
-            loading.status = lilyq_load_text(invocation->run, STDIN_NAME, text,
-                                             length, input);
-        } else {
-            loading.status = errno == ENOMEM ? LILYQ_NOMEM : LILYQ_OK;
-            loading.stdin_fault = strerror(errno);
-        }
+        load_file(invocation, given->operands[i], input, &loading);
     }
     if (input_environment(invocation)) {
         const char *const file = given->operands[0];
-        const char *const slash = strrchr(file, '/');
+        const char *const slash =
+            lq_named_descriptor(file) < 0 ? strrchr(file, '/') : NULL;
         const char *const beside =
             lq_format(invocation->arena, "%.*s" DEFAULT_FILE,
                       slash ? (int)(slash + 1 - file) : 0, file);
@@ -590,7 +617,7 @@ static struct loading load_all(const struct invocation *invocation,
          * environment comes from the lilyq.ini beside `file`.
          */
         if (loading.status == LILYQ_OK && !*others && exists(beside)) {
-            load_file(invocation->run, beside, LILYQ_INPUT_BROKERS, &loading);
+            load_file(invocation, beside, LILYQ_INPUT_BROKERS, &loading);
         }
     }
     return loading;
@@ -622,11 +649,7 @@ static enum exit_code plan(struct invocation *invocation,
             report_problem(invocation, problem);
         }
     }
-    if (loading->stdin_fault) {
-        report_error(invocation, "cannot read standard input: %s",
-                     loading->stdin_fault);
-    }
-    if (status == LILYQ_OK && !loading->stdin_fault) {
+    if (status == LILYQ_OK && loading->faults == 0) {
         return EXIT_DONE;
     }
     const enum exit_code code = close_problems(invocation, loading);
@@ -682,9 +705,25 @@ bool input_load_default(struct invocation *invocation)
 {
     struct loading loading = {.status = LILYQ_OK};
 
-    load_file(invocation->run, default_file(), LILYQ_INPUT_AUTO, &loading);
+    load_file(invocation, default_file(), LILYQ_INPUT_AUTO, &loading);
     add_framework_file(invocation, false, &loading);
     return loading.status != LILYQ_NOMEM;
+}
+
+/* Takes the first operand from the files if it is a saved plan. */
+static void take_saved_plan(struct invocation *invocation)
+{
+    struct options *const given = &invocation->options;
+    const struct lilyq_earlier file =
+        read_input(invocation, given->operands[0], LQ_FILE_MAX_BYTES).file;
+
+    if (file.text &&
+        lilyq_is_saved_plan_text(invocation->run, file.text, file.length)) {
+        invocation->saved_plan =
+            lq_clone(invocation->arena, &file, sizeof(file));
+        ++given->operands;
+        --given->operand_count;
+    }
 }
 
 static enum exit_code load_and_plan(struct invocation *invocation,
@@ -695,7 +734,7 @@ static enum exit_code load_and_plan(struct invocation *invocation,
     struct loading loading;
     enum exit_code code = EXIT_DONE;
 
-    if (input_stdin_count(invocation) > 1) {
+    if (count_inputs(invocation, is_stdin) > 1) {
         return command_refuse(invocation,
                               "'-', standard input, can be named only once");
     }
@@ -706,10 +745,8 @@ static enum exit_code load_and_plan(struct invocation *invocation,
         return command_out_of_memory(invocation);
     }
     if (invocation->command->operands == OPERAND_PLAN &&
-        given->operand_count > 0 && !is_stdin(given->operands[0]) &&
-        lilyq_is_saved_plan(invocation->run, given->operands[0])) {
-        invocation->saved_plan = *given->operands++;
-        --given->operand_count;
+        given->operand_count > 0) {
+        take_saved_plan(invocation);
     }
     if (!input_is_given(invocation) && !has_framework_file() &&
         can_take_definitions(invocation)) {

@@ -43,8 +43,8 @@ enum exit_code input_optional(struct invocation *invocation);
 enum exit_code input_check_compared(const struct invocation *invocation,
                                     const struct lilyq_drift *drift);
 
-/* How often operands and options name standard input as a file. */
-size_t input_stdin_count(const struct invocation *invocation);
+/* Whether an operand or option names standard input as a file. */
+bool input_reads_stdin(const struct invocation *invocation);
 
 /* Whether a file is named, or the default file exists. */
 bool input_is_given(const struct invocation *invocation);
@@ -76,7 +76,8 @@ const char *input_queue(struct invocation *invocation, const char *does);
 
 /*
  * The file that an option names; its name is NULL if the option is not given.
- * Only standard input is read here; reports why that fails.
+ * If it has no text, the library reads it. Reports a stream that cannot be
+ * read.
  */
 enum exit_code input_file(const struct invocation *invocation,
                           const struct option_row *option,

@@ -50,7 +50,7 @@ static enum exit_code run_command(struct invocation *invocation)
         return command_out_of_memory(invocation);
     }
     toml_enable(invocation->run);
-    if (input_stdin_count(invocation) > 0) {
+    if (input_reads_stdin(invocation)) {
         report_open_keyboard();
     }
     return invocation->options.operand_count > most

@@ -8,6 +8,7 @@
 
 #include <getopt.h>
 #include <string.h>
+#include <unistd.h>
 
 #define MILLIS_PER_DAY UINT64_C(86400000)
 
@@ -95,6 +96,13 @@ bool option_is_file(const struct option_row *row)
     return row->kind == OPTION_FILE || row->kind == OPTION_INPUT_FILE;
 }
 
+const char *option_path(const char *text)
+{
+    return text && lq_str_equal(text, "-") && access(text, F_OK) != 0
+               ? "/dev/stdin"
+               : text;
+}
+
 static struct option_value *find_value(const struct options *options,
                                        const struct option_row *row)
 {
@@ -149,7 +157,9 @@ enum exit_code options_pass(const struct invocation *invocation)
         } else if (row->kind == OPTION_COUNT) {
             code = option_set(invocation, row->sets, given->number);
         } else if (lilyq_set_option_text(invocation->run, row->sets,
-                                         given->text) != LILYQ_OK) {
+                                         row->kind == OPTION_INPUT_FILE
+                                             ? option_path(given->text)
+                                             : given->text) != LILYQ_OK) {
             code = command_out_of_memory(invocation);
         }
     }

@@ -116,6 +116,12 @@ bool option_applies(const struct command *command,
 /* Whether the value of the option is the name of a file. */
 bool option_is_file(const struct option_row *row);
 
+/*
+ * The path of an input that the library opens; NULL stays NULL. '-' is standard
+ * input, unless a file has that name, as '--save-selection -' writes one.
+ */
+const char *option_path(const char *text);
+
 /* Whether it may be given several times, and each value counts. */
 bool option_repeats(const struct option_row *row);
 

@@ -2,7 +2,6 @@
 
 #include "input.h"
 
-#include "core/base/file.h"
 #include "core/base/text.h"
 #include "core/json/dump.h"
 #include "core/json/parse.h"
@@ -40,26 +39,6 @@ static const char *const names[] = {"only",
                                     "create-vhost",
                                     NULL};
 
-/* The member "options" of saved steps, or NULL; the library reports bad steps.
- */
-static const json_t *read_options(struct lilyq_earlier *steps,
-                                  struct lq_arena *arena)
-{
-    struct lq_file_text text = {steps->text, steps->length};
-    struct lq_diags unheard;
-
-    lq_diags_init(&unheard, arena);
-    if (!text.bytes && lq_read_file(steps->name, LQ_FILE_MAX_BYTES, &unheard,
-                                    &text) != LQ_OK) {
-        return NULL;
-    }
-    /* a pipe can be read only once */
-    steps->text = text.bytes;
-    steps->length = text.length;
-    return json_object_get(
-        lq_json_try(text.bytes, text.length, LQ_JSON_EXACT, arena), "options");
-}
-
 /* Whether the command line has an option, or its opposite. */
 static bool is_settled(const struct invocation *invocation, const char *name)
 {
@@ -71,9 +50,14 @@ static bool is_settled(const struct invocation *invocation, const char *name)
 }
 
 enum exit_code saved_options_restore(struct invocation *invocation,
-                                     struct lilyq_earlier *steps)
+                                     const struct lilyq_earlier *steps)
 {
-    const json_t *const saved = read_options(steps, invocation->arena);
+    /* the library reports steps that are unreadable or wrong */
+    const json_t *const saved = json_object_get(
+        steps->text ? lq_json_try(steps->text, steps->length, LQ_JSON_EXACT,
+                                  invocation->arena)
+                    : NULL,
+        "options");
     enum exit_code code = EXIT_DONE;
 
     invocation->saved_owner = lq_json_as_text(json_object_get(saved, "owner"));

@@ -9,7 +9,7 @@
  * `steps` its text if the file can be read. Reports a wrong value.
  */
 enum exit_code saved_options_restore(struct invocation *invocation,
-                                     struct lilyq_earlier *steps);
+                                     const struct lilyq_earlier *steps);
 
 /* Gives the run those options, to save them with its steps. */
 enum exit_code saved_options_pass(struct invocation *invocation);

@@ -1,6 +1,7 @@
 #include "secret.h"
 
 #include "core/base/encoding.h"
+#include "core/base/stream.h"
 #include "core/base/text.h"
 
 #include <errno.h>
@@ -36,27 +37,23 @@ enum exit_code secret_read(const struct invocation *invocation,
                            const char **out)
 {
     struct lq_arena *const arena = invocation->arena;
-    char *const bytes = lq_alloc(arena, FILE_MAX_BYTES);
-    FILE *const file = bytes ? fopen(path, "rb") : NULL;
-    size_t length = file ? fread(bytes, 1, FILE_MAX_BYTES, file) : 0;
-    const int reason = !file || ferror(file) ? errno : 0;
-    const char *text = bytes;
+    const struct lq_kept_input *const kept =
+        lq_read_once(path, FILE_MAX_BYTES, arena);
 
-    if (file) {
-        (void)fclose(file);
+    if (!kept) {
+        return command_out_of_memory(invocation);
     }
-    if (bytes && reason) {
+    path = kept->path;
+    if (kept->error && kept->error != EFBIG) {
         report_error(invocation, "%s: cannot read '%s': %s", source,
-                     lq_shown(arena, path), strerror(reason));
+                     lq_shown(arena, path), strerror(kept->error));
         return EXIT_FAILED;
     }
-    /* a file that fills the buffer is too large, and may not be read to its end
-     */
-    if (bytes && length < FILE_MAX_BYTES) {
-        text = lq_decode_text(arena, bytes, &length);
-        if (length > 0 && text[length - 1] == '\n') {
-            length -= length > 1 && text[length - 2] == '\r' ? 2 : 1;
-        }
+    size_t length = kept->error ? 0 : kept->length;
+    const char *text =
+        length ? lq_decode_text(arena, (const char *)kept->bytes, &length) : "";
+    if (length > 0 && text[length - 1] == '\n') {
+        length -= length > 1 && text[length - 2] == '\r' ? 2 : 1;
     }
     text = lq_strndup(arena, text, length);
     if (arena->failed) {
@@ -64,10 +61,10 @@ enum exit_code secret_read(const struct invocation *invocation,
     }
     if (length == 0 || length > SECRET_MAX_BYTES || strlen(text) < length) {
         return command_refuse(invocation, "%s: '%s' %s", source, path,
-                              length == 0 ? "is empty"
-                              : length > SECRET_MAX_BYTES
+                              kept->error || length > SECRET_MAX_BYTES
                                   ? "is larger than 64 KiB"
-                                  : "contains a NUL byte");
+                              : length == 0 ? "is empty"
+                                            : "contains a NUL byte");
     }
     if (find_addition(text)) {
         report_warning(invocation, "%s: '%s' %s, which is sent as part of it",
@@ -108,6 +105,7 @@ bool secret_is_missing(const struct lilyq_setting *setting)
         return !value || !*value;
     }
     return setting->kind == LILYQ_SETTING_FILE &&
+           !lq_is_stream(setting->text) &&
            (access(setting->text, R_OK) != 0 ||
             stat(setting->text, &file) != 0 || S_ISDIR(file.st_mode) ||
             (S_ISREG(file.st_mode) && file.st_size == 0));

@@ -6,7 +6,7 @@
 /*
  * Reads a file whole, without one newline at its end. `source` is what named
  * the file, for messages, which never quote its content. Warns of what an
- * editor may have added to it.
+ * editor may have added to it. The path NULL is standard input.
  */
 enum exit_code secret_read(const struct invocation *invocation,
                            const char *source, const char *path,

@@ -960,6 +960,10 @@ struct lilyq_earlier {
  */
 LILYQ_API bool lilyq_is_saved_plan(struct lilyq *run, const char *path);
 
+/* The same for `length` bytes of text. */
+LILYQ_API bool lilyq_is_saved_plan_text(struct lilyq *run, const char *text,
+                                        size_t length);
+
 /* What to compare with: one of the first three; the others are NULL. */
 struct lilyq_source {
     /*

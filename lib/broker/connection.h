@@ -30,6 +30,10 @@ struct lq_connection {
     const char *tls_ca_file; /* NULL: the system's certificates */
     const char *tls_cert_file;
     const char *tls_key_file;        /* NULL: in tls_cert_file too */
+    /* The bytes of these three files; NULL unless the file is a stream. */
+    const struct lq_kept_input *tls_ca;
+    const struct lq_kept_input *tls_cert;
+    const struct lq_kept_input *tls_key;
     unsigned connect_timeout_millis; /* TCP, TLS and login; 0: 10 s */
     unsigned timeout_millis;         /* the whole run; 0: no limit */
     unsigned answer_timeout_millis;  /* until a request is answered; 0: 90 s */

@@ -3,6 +3,7 @@
 #include "broker/identity.h"
 #include "broker/url.h"
 #include "core/base/clock.h"
+#include "core/base/file.h"
 #include "core/base/hooks.h"
 #include "core/base/quantity.h"
 #include "core/base/text.h"
@@ -272,6 +273,21 @@ static void complete(struct lq_connection *way,
     lq_connection_settle(way);
 }
 
+/* Each connection loads the TLS files anew, which a pipe does not allow. */
+static enum lq_status keep_tls_streams(struct lq_connection *way,
+                                       struct lq_diags *diags)
+{
+    enum lq_status status =
+        lq_keep_stream(way->tls_ca_file, diags, &way->tls_ca);
+
+    if (status == LQ_OK) {
+        status = lq_keep_stream(way->tls_cert_file, diags, &way->tls_cert);
+    }
+    return status == LQ_OK
+               ? lq_keep_stream(way->tls_key_file, diags, &way->tls_key)
+               : status;
+}
+
 /* LQ_OK if the two are the same; NULL means the certificate's user. */
 static enum lq_status compare(const char *what, const char *one,
                               const char *other, const struct lq_place *place,
@@ -349,6 +365,9 @@ enum lq_status lq_resolve(const struct lilyq_connection *connection,
             check_parameters(&out->ways[i], connection, &broker->place, diags);
         complete(&out->ways[i], connection);
         out->ways[i].links = links;
+        if (status == LQ_OK) {
+            status = keep_tls_streams(&out->ways[i], diags);
+        }
         if (status == LQ_OK) {
             status = compare_ways(&out->ways[0], &out->ways[i], &broker->place,
                                   diags);
@@ -429,7 +448,10 @@ enum lq_status lq_resolve_management(const struct lilyq_connection *connection,
         set_if(&out->proxy.tls_ca_file, way->tls_ca_file);
     }
     lq_management_settle(out);
-    return status;
+    if (status == LQ_OK) {
+        status = keep_tls_streams(peer, diags);
+    }
+    return status == LQ_OK ? keep_tls_streams(&out->proxy, diags) : status;
 }
 
 static const char *address_of(struct lq_arena *arena,

@@ -263,7 +263,7 @@ END
 run "$lilyq" lint -o json - <<END
 {"queues": [{"name": "q", "exchange_name": "orders", "routing_key": "k"}]}
 END
-exits 2 'JSON needs its option on standard input'
+has "$status $err" '2 <stdin>: queues[0]' 'JSON needs no option on standard input'
 
 # --- places --------------------------------------------------------------------------
 

@@ -50,7 +50,7 @@ head -c -9 clean.jsonl >cut.jsonl
 dlq restore --dry-run --expect 2 cut.jsonl
 has "$err" 'cut.jsonl:3: warning: the line is incomplete' 'half a line is named'
 dlq restore --dry-run <(cat clean.jsonl)
-exits 2 'a pipe is refused'
+exits 3 'a pipe is read'
 
 jq -c 'del(.digest) | .message.properties.type = "amqp-1.0"' clean.jsonl >amqp10.jsonl
 dlq restore --dry-run clean.jsonl

@@ -1,10 +1,12 @@
 #include "broker/amqp/amqp.h"
 #include "broker/amqp/link.h"
 #include "core/base/clock.h"
+#include "core/base/stream.h"
 #include "core/base/text.h"
 
 #include <arpa/inet.h>
 #include <openssl/err.h>
+#include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
 #include <openssl/x509_vfy.h>
@@ -53,11 +55,53 @@ static enum lq_status not_loaded(struct lq_link *link, const char *what,
                         reason);
 }
 
+/* Takes the certificates of a stream: as authorities, or as the own chain. */
+static bool use_certificates(SSL_CTX *context, const struct lq_kept_input *pem,
+                             bool are_authorities)
+{
+    BIO *const in = BIO_new_mem_buf(pem->bytes, (int)pem->length);
+    X509 *next = NULL;
+    size_t count = 0;
+    bool good = in != NULL;
+
+    for (; good && (next = PEM_read_bio_X509_AUX(in, NULL, NULL, (char[]){""}));
+         ++count) {
+        if (are_authorities) {
+            good = X509_STORE_add_cert(SSL_CTX_get_cert_store(context), next);
+        } else {
+            good = count == 0 ? SSL_CTX_use_certificate(context, next)
+                              : SSL_CTX_add1_chain_cert(context, next);
+        }
+        X509_free(next);
+    }
+    BIO_free(in);
+    /* OpenSSL reports the end of the text as this error */
+    good &= ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
+    ERR_clear_error();
+    return good && count > 0;
+}
+
+static bool use_key(struct lq_link *link, SSL_CTX *context,
+                    const struct lq_kept_input *pem)
+{
+    BIO *const in = BIO_new_mem_buf(pem->bytes, (int)pem->length);
+    EVP_PKEY *const key =
+        in ? PEM_read_bio_PrivateKey(in, NULL, refuse_passphrase, link) : NULL;
+    const bool good = key && SSL_CTX_use_PrivateKey(context, key) == 1;
+
+    EVP_PKEY_free(key);
+    BIO_free(in);
+    return good;
+}
+
 static enum lq_status load_own(struct lq_link *link, SSL_CTX *context)
 {
     const char *const cert = link->connection.tls_cert_file;
     const char *const key =
         link->connection.tls_key_file ? link->connection.tls_key_file : cert;
+    const struct lq_kept_input *const kept_cert = link->connection.tls_cert;
+    const struct lq_kept_input *const kept_key =
+        key == cert ? kept_cert : link->connection.tls_key;
 
     if (!key) {
         return LQ_OK;
@@ -68,10 +112,13 @@ static enum lq_status load_own(struct lq_link *link, SSL_CTX *context)
                             key);
     }
     ERR_clear_error();
-    if (SSL_CTX_use_certificate_chain_file(context, cert) != 1) {
+    if (kept_cert ? !use_certificates(context, kept_cert, false)
+                  : SSL_CTX_use_certificate_chain_file(context, cert) != 1) {
         return not_loaded(link, "the client certificate", cert, "certificate");
     }
-    if (SSL_CTX_use_PrivateKey_file(context, key, SSL_FILETYPE_PEM) != 1) {
+    if (kept_key ? !use_key(link, context, kept_key)
+                 : SSL_CTX_use_PrivateKey_file(context, key,
+                                               SSL_FILETYPE_PEM) != 1) {
         return not_loaded(link, "the client key", key, "key");
     }
     /* OpenSSL takes a key of another type, such as RSA or EC, and then presents
@@ -119,6 +166,7 @@ bool lq_tls_trust_system(void *context)
 static enum lq_status load_authorities(struct lq_link *link, SSL_CTX *context)
 {
     const char *const file = link->connection.tls_ca_file;
+    const struct lq_kept_input *const kept = link->connection.tls_ca;
 
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
     (void)X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context),
@@ -127,7 +175,8 @@ static enum lq_status load_authorities(struct lq_link *link, SSL_CTX *context)
     if (!file) {
         return lq_tls_trust_system(context) ? LQ_OK : LQ_NOMEM;
     }
-    return SSL_CTX_load_verify_locations(context, file, NULL)
+    return (kept ? use_certificates(context, kept, true)
+                 : SSL_CTX_load_verify_locations(context, file, NULL))
                ? LQ_OK
                : not_loaded(link, "the CA certificates", file, "certificate");
 }

@@ -1,6 +1,7 @@
 #include "core/base/clock.h"
 
 #include "broker/http/link.h"
+#include "core/base/stream.h"
 #include "core/base/text.h"
 
 #include <errno.h>
@@ -151,7 +152,7 @@ static const char *unreadable_file(const struct lq_connection *peer)
                                  peer->tls_key_file};
 
     for (size_t i = 0; i < LQ_COUNT_OF(files); ++i) {
-        if (files[i] && access(files[i], R_OK)) {
+        if (files[i] && !lq_is_stream(files[i]) && access(files[i], R_OK)) {
             return files[i];
         }
     }

@@ -3,6 +3,7 @@
 #include "broker/http/management.h"
 #include "core/base/buffer.h"
 #include "core/base/clock.h"
+#include "core/base/stream.h"
 #include "core/base/text.h"
 
 #include <stdlib.h>
@@ -188,13 +189,8 @@ static CURLcode set_texts(const struct lq_management *management)
         {CURLOPT_PROTOCOLS_STR, "http,https"},
 #endif
         {CURLOPT_USERAGENT, "lilyq"},
-        {CURLOPT_CAINFO, peer->tls_ca_file},
-        /* the system's directory of authorities counts for a proxy too */
-        {CURLOPT_PROXY_CAINFO, management->settings->proxy.tls_ca_file},
         {CURLOPT_USERNAME, peer->username},
         {CURLOPT_PASSWORD, peer->password},
-        {CURLOPT_SSLCERT, peer->tls_cert_file},
-        {CURLOPT_SSLKEY, peer->tls_key_file},
         {CURLOPT_KEYPASSWD, ""}, /* else the terminal is asked for one */
     };
     CURLcode code = CURLE_OK;
@@ -203,6 +199,45 @@ static CURLcode set_texts(const struct lq_management *management)
         if (options[i].value) {
             code = curl_easy_setopt(management->easy, options[i].option,
                                     options[i].value);
+        }
+    }
+    return code;
+}
+
+/* Gives libcurl the path of each TLS file, or the bytes of a stream. */
+static CURLcode set_tls_files(const struct lq_management *management)
+{
+    const struct lq_connection *const peer = &management->peer;
+    const struct lq_connection *const proxy = &management->settings->proxy;
+    const struct {
+        CURLoption path_option;
+        CURLoption blob_option;
+        const char *path;
+        const struct lq_kept_input *kept;
+    } files[] = {
+        {CURLOPT_CAINFO, CURLOPT_CAINFO_BLOB, peer->tls_ca_file, peer->tls_ca},
+        /* the system's directory of authorities counts for a proxy too */
+        {CURLOPT_PROXY_CAINFO, CURLOPT_PROXY_CAINFO_BLOB, proxy->tls_ca_file,
+         proxy->tls_ca},
+        {CURLOPT_SSLCERT, CURLOPT_SSLCERT_BLOB, peer->tls_cert_file,
+         peer->tls_cert},
+        {CURLOPT_SSLKEY, CURLOPT_SSLKEY_BLOB, peer->tls_key_file,
+         peer->tls_key},
+    };
+    CURLcode code = CURLE_OK;
+
+    for (size_t i = 0; i < LQ_COUNT_OF(files) && !code; ++i) {
+        const struct lq_kept_input *const kept = files[i].kept;
+
+        if (files[i].path) {
+            code = curl_easy_setopt(management->easy, files[i].path_option,
+                                    kept ? NULL : files[i].path);
+        }
+        if (kept && !code) {
+            struct curl_blob blob = {kept->bytes, kept->length, CURL_BLOB_COPY};
+
+            code =
+                curl_easy_setopt(management->easy, files[i].blob_option, &blob);
         }
     }
     return code;
@@ -300,6 +335,9 @@ enum lq_status lq_management_set_up(struct lq_management *management)
     code = set_numbers(management);
     if (!code) {
         code = set_texts(management);
+    }
+    if (!code) {
+        code = set_tls_files(management);
     }
     if (!code) {
         code = set_authorities(management);

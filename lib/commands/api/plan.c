@@ -7,6 +7,8 @@
 #include "plan/entries/owner.h"
 #include "plan/v2/plan.h"
 
+#include <sys/stat.h>
+
 /* A run that ran out of memory once may lack input, so it never plans. */
 static enum lilyq_status end_load(struct lilyq *run, enum lq_status status)
 {
@@ -122,7 +124,21 @@ enum lq_status lq_session_earlier(struct lilyq *run,
 
 bool lilyq_is_saved_plan(struct lilyq *run, const char *path)
 {
-    return lq_is_saved_plan(path, &run->arena);
+    struct lq_diags unheard;
+    struct lq_file_text text;
+    struct stat about;
+
+    lq_diags_init(&unheard, &run->arena);
+    /* a pipe would be empty for whoever reads it next */
+    return stat(path, &about) == 0 && S_ISREG(about.st_mode) &&
+           lq_read_file(path, LQ_FILE_MAX_BYTES, &unheard, &text) == LQ_OK &&
+           lq_is_saved_plan(text.bytes, text.length, &run->arena);
+}
+
+bool lilyq_is_saved_plan_text(struct lilyq *run, const char *text,
+                              size_t length)
+{
+    return lq_is_saved_plan(text, length, &run->arena);
 }
 
 void lilyq_count_planned(const struct lilyq *run, struct lilyq_planned *out)

@@ -8,7 +8,6 @@
 #include "plan/v2/plan.h"
 
 #include <string.h>
-#include <sys/stat.h>
 
 /* Copies errors, but no warnings. */
 static void hand_on_errors(const struct lq_diags *from, struct lq_diags *diags)
@@ -208,23 +207,20 @@ static enum lq_status skip(void *data, const struct lq_json_element *element)
     return LQ_OK;
 }
 
-bool lq_is_saved_plan(const char *path, struct lq_arena *arena)
+bool lq_is_saved_plan(const char *text, size_t length, struct lq_arena *arena)
 {
     struct lq_diags unheard;
-    struct lq_file_text text;
-    struct stat about;
 
     lq_diags_init(&unheard, arena);
-    /* a pipe would be empty for whoever reads it next */
-    if (stat(path, &about) != 0 || !S_ISREG(about.st_mode) ||
-        lq_read_file(path, LQ_FILE_MAX_BYTES, &unheard, &text) != LQ_OK ||
-        !lq_looks_like_json(text.bytes, text.length) ||
-        !strstr(text.bytes, "lilyq-plan") || /* spares most files a scan */
-        lq_looks_like_definitions(text.bytes, text.length)) {
+    text = lq_decode_text(arena, text, &length);
+    /* the name of the format spares most files a scan */
+    if (!lq_looks_like_json(text, length) ||
+        !strstr(lq_strndup(arena, text, length), "lilyq-plan") ||
+        lq_looks_like_definitions(text, length)) {
         return false;
     }
-    json_t *const root = lq_json_stream_text(
-        &(struct lq_json_source){path, text.bytes, text.length}, 0,
-        (struct lq_json_handler){skip, NULL}, &unheard);
+    json_t *const root =
+        lq_json_stream_text(&(struct lq_json_source){"", text, length}, 0,
+                            (struct lq_json_handler){skip, NULL}, &unheard);
     return root && lq_plan_is_saved(root);
 }

@@ -39,7 +39,7 @@ struct lq_array lq_vhost_pairs(const struct lq_wanted *wanted,
                                const struct lq_earlier *earlier,
                                struct lq_arena *arena);
 
-/* Whether a regular file is a plan saved as JSON. */
-bool lq_is_saved_plan(const char *path, struct lq_arena *arena);
+/* Whether a text is a plan saved as JSON. */
+bool lq_is_saved_plan(const char *text, size_t length, struct lq_arena *arena);
 
 #endif

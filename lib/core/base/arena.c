@@ -1,5 +1,7 @@
 #include "core/base/arena.h"
 
+#include "core/base/stream.h"
+
 #include <stdalign.h>
 #include <stdarg.h>
 #include <stdint.h>
@@ -87,6 +89,13 @@ void lq_arena_free(struct lq_arena *arena)
     clean_up(arena, NULL);
     free_blocks(arena->blocks, NULL);
     arena->blocks = NULL;
+    while (arena->inputs) {
+        struct lq_kept_input *const input = arena->inputs;
+
+        arena->inputs = input->next;
+        free(input->bytes);
+        free(input);
+    }
 }
 
 static struct lq_arena_block *add_block(struct lq_arena *arena, size_t size)

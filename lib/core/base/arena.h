@@ -9,6 +9,7 @@
 
 struct lq_arena_block;
 struct lq_arena_cleanup;
+struct lq_kept_input;
 
 /*
  * Memory of one run: everything is released together. An arena is not
@@ -26,6 +27,7 @@ struct lq_arena {
     bool failed;  /* until the arena is initialized again */
     void *pcre;   /* what the patterns of policy/pcre.c share, or NULL */
     struct lq_arena *outer; /* of a scratch arena: fails with it; or NULL */
+    struct lq_kept_input *inputs; /* of base/stream.h; they outlast a mark */
 };
 
 void lq_arena_init(struct lq_arena *arena);

@@ -4,7 +4,6 @@
 #include "core/base/encoding.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -29,7 +28,7 @@ static enum lq_status pass_on(int file, size_t limit,
     }
     while (count != 0) {
         count = read(file, piece, sizeof(piece));
-        if (count < 0 && errno != EINTR) {
+        if (count < 0 && !lq_read_again(file)) {
             return LQ_IO;
         }
         length += count > 0 ? (size_t)count : 0;
@@ -43,25 +42,47 @@ static enum lq_status pass_on(int file, size_t limit,
     return lq_decoder_finish(&decoder) ? LQ_OK : LQ_NOMEM;
 }
 
+/* Adds the error for a status as pass_on() returns it; returns that status. */
+static enum lq_status report(enum lq_status status, const char *path,
+                             size_t limit, struct lq_diags *diags)
+{
+    if (status == LQ_INVALID) {
+        (void)lq_error(diags, NULL, "'%s' must be at most %zu MiB", path,
+                       limit / 1024 / 1024);
+    } else if (status == LQ_IO) {
+        (void)lq_error(diags, NULL, "cannot read '%s': %s", path,
+                       strerror(errno));
+    }
+    return status;
+}
+
 enum lq_status lq_pass_file(const char *path, size_t limit,
                             struct lq_diags *diags,
                             const struct lilyq_sink *sink)
 {
-    const int file = open(path, O_RDONLY | O_CLOEXEC);
+    const int file = lq_open_input(path);
     const enum lq_status status = file < 0 ? LQ_IO : pass_on(file, limit, sink);
     const int reason = errno;
 
     if (file >= 0) {
         (void)close(file);
     }
-    if (status == LQ_INVALID) {
-        (void)lq_error(diags, NULL, "'%s' must be at most %zu MiB", path,
-                       limit / 1024 / 1024);
-    } else if (status == LQ_IO) {
-        (void)lq_error(diags, NULL, "cannot read '%s': %s", path,
-                       strerror(reason));
+    errno = reason;
+    return report(status, path, limit, diags);
+}
+
+enum lq_status lq_keep_stream(const char *path, struct lq_diags *diags,
+                              const struct lq_kept_input **out)
+{
+    *out = path && lq_is_stream(path)
+               ? lq_read_once(path, LQ_FILE_MAX_BYTES, diags->lasting)
+               : NULL;
+    if (!*out || !(*out)->error) {
+        return lq_arena_status(diags->lasting, LQ_OK);
     }
-    return status;
+    errno = (*out)->error;
+    return report(errno == EFBIG ? LQ_INVALID : LQ_IO, path, LQ_FILE_MAX_BYTES,
+                  diags);
 }
 
 enum lq_status lq_read_file(const char *path, size_t limit,

@@ -1,5 +1,6 @@
 #include "messages/dlq/log.h"
 
+#include "core/base/stream.h"
 #include "core/base/text.h"
 #include "core/json/parse.h"
 
@@ -177,6 +178,25 @@ enum lq_status lq_log_sync(struct lq_log *log)
                : status;
 }
 
+/* Opens a file, or what the run has kept of a stream; else NULL and errno. */
+static FILE *open_lines(const char *path, const struct lq_diags *diags)
+{
+    const struct lq_kept_input *const kept =
+        lq_kept_input(path, diags->lasting);
+
+    if (kept && kept->length > 0) {
+        return fmemopen(kept->bytes, kept->length, "r");
+    }
+    /* fmemopen() may refuse a size of 0 */
+    const int descriptor = lq_open_input(kept ? "/dev/null" : path);
+    FILE *const file = descriptor < 0 ? NULL : fdopen(descriptor, "r");
+
+    if (descriptor >= 0 && !file) {
+        (void)close(descriptor);
+    }
+    return file;
+}
+
 void lq_log_lines_open(struct lq_log_lines *lines, const char *path,
                        struct lq_diags *diags)
 {
@@ -184,7 +204,7 @@ void lq_log_lines_open(struct lq_log_lines *lines, const char *path,
                                    .place.file = lq_shown(diags->arena, path),
                                    .limit = LQ_LINE_MAX_BYTES};
     lq_arena_init(&lines->scratch);
-    lines->file = fopen(path, "re");
+    lines->file = open_lines(path, diags);
     lines->status = lines->file ? LQ_OK : fail(diags, "read", path);
 }
 
@@ -239,6 +259,18 @@ static int keep_decoded(void *data, const char *bytes, size_t length)
     return 0;
 }
 
+/* As getc(), but it waits for a non-blocking stream. */
+static inline int read_byte(FILE *file)
+{
+    int byte = EOF;
+
+    while ((byte = getc_unlocked(file)) == EOF && ferror(file) &&
+           errno == EAGAIN && lq_read_again(fileno(file))) {
+        clearerr(file);
+    }
+    return byte;
+}
+
 /* Decodes until there is a byte to return, or the file ends. */
 static void decode_more(struct lq_log_lines *lines)
 {
@@ -246,7 +278,7 @@ static void decode_more(struct lq_log_lines *lines)
 
     lines->decoder.sink = &sink;
     for (int next = 0; lines->decoded_count == 0 && next != EOF;) {
-        next = getc_unlocked(lines->file);
+        next = read_byte(lines->file);
         (void)(next == EOF
                    ? lq_decoder_finish(&lines->decoder)
                    : lq_decoder_write(&lines->decoder, &(char){(char)next}, 1));
@@ -260,7 +292,7 @@ static int next_byte(struct lq_log_lines *lines)
     int byte = EOF;
 
     if (lines->decoded_count == 0 && lines->decoder.encoding.unit_bytes == 1) {
-        return getc_unlocked(lines->file);
+        return read_byte(lines->file);
     }
     decode_more(lines);
     if (lines->decoded_count > 0) {

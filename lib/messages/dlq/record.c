@@ -2,6 +2,7 @@
 #define _DEFAULT_SOURCE 1
 
 #include "messages/dlq/record.h"
+#include "core/base/stream.h"
 
 #include "core/base/text.h"
 #include "messages/dlq/copy.h"
@@ -50,9 +51,11 @@ static const char *default_journal(const struct lq_dlq_job *job)
     const char *const beside =
         job->selection ? follow_link(job->selection, arena_of(job)) : "";
 
+    /* a descriptor that leads to no file has no directory: use the current */
     return lq_format(arena_of(job), "%.*slilyq-%s-%s.jsonl",
-                     directory_length(beside), beside, job->run.verb,
-                     job->run.id);
+                     lq_named_descriptor(beside) < 0 ? directory_length(beside)
+                                                     : 0,
+                     beside, job->run.verb, job->run.id);
 }
 
 static const char *journal_path(const struct lq_dlq_job *job)

@@ -1,5 +1,6 @@
 #include "messages/dlq/source.h"
 
+#include "core/base/file.h"
 #include "core/base/text.h"
 #include "core/json/parse.h"
 #include "core/json/value.h"
@@ -50,12 +51,6 @@ static enum lq_status read_first_line(struct lq_source *source,
     const char *fault = NULL;
 
     lq_log_lines_open(&lines, source->path, diags);
-    /* a second reading would miss what the first has buffered */
-    if (lines.file && fseek(lines.file, 0, SEEK_SET) != 0) {
-        lines.status = lq_error(
-            diags, NULL, "'%s' must be a file, not a pipe: it is read twice",
-            source->path);
-    }
     if (!lq_log_records_next(&lines)) {
         return lq_log_lines_close(&lines);
     }
@@ -91,6 +86,12 @@ static enum lq_status read_journal(struct lq_source *source,
                         "'%s' is the journal of a %s, which deleted nothing",
                         source->path, run->verb);
     }
+    if (lq_is_stream(source->path)) {
+        return lq_error(diags, NULL,
+                        "'%s' must be a regular file: a restore writes to the "
+                        "journal of a replay, and reads the copy beside it",
+                        source->path);
+    }
     source->copy = lq_copy_path(source->path, run, diags->arena);
     return access(source->copy, F_OK) == 0
                ? LQ_OK
@@ -105,10 +106,13 @@ enum lq_status lq_source_open(struct lq_source *source, const char *path,
                               bool has_plan, const char **dlq,
                               const char **entry, struct lq_diags *diags)
 {
-    enum lq_status status = LQ_OK;
+    const struct lq_kept_input *kept = NULL;
+    enum lq_status status = lq_keep_stream(path, diags, &kept);
 
     *source = (struct lq_source){.path = path};
-    status = read_first_line(source, diags);
+    if (status == LQ_OK) {
+        status = read_first_line(source, diags);
+    }
     if (status == LQ_OK && source->is_journal) {
         status = read_journal(source, diags);
     }

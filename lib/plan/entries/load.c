@@ -89,11 +89,17 @@ struct lq_remark *lq_config_add_remark(struct lq_config *config,
     return lq_array_add(&config->remarks, &remark, arena);
 }
 
+/* The content decides if the name has no extension, as that of a pipe. */
 static bool is_json(const struct lq_document *document)
 {
-    return document->input == LILYQ_INPUT_JSON ||
-           (document->input == LILYQ_INPUT_AUTO &&
-            lq_ascii_has_suffix(document->name, ".json"));
+    const char *const dot = strrchr(document->name, '.');
+
+    if (document->input != LILYQ_INPUT_AUTO) {
+        return document->input == LILYQ_INPUT_JSON;
+    }
+    return dot && !strchr(dot, '/')
+               ? lq_ascii_has_suffix(dot, ".json")
+               : lq_looks_like_json(document->text, document->length);
 }
 
 /* The first byte that is neither a byte order mark nor in `skipped`; or 0. */

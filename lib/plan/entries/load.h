@@ -3,6 +3,7 @@
 
 #include "core/base/buffer.h"
 #include "core/base/diag.h"
+#include "core/base/file.h"
 #include "core/model/schema.h"
 #include "lilyq.h"
 
@@ -39,8 +40,7 @@ struct lq_config {
     bool has_queue_list;           /* in JSON or TOML; it may be empty */
 };
 
-/* More is refused: of one document, and of entries of a run. */
-#define LQ_ENTRIES_MAX_BYTES ((size_t)64 * 1024 * 1024)
+/* A run with more is refused. */
 #define LQ_ENTRIES_MAX ((size_t)65536)
 #define LQ_ENVIRONMENTS_MAX ((size_t)1024)
 
