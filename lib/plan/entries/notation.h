@@ -1,0 +1,14 @@
+/* Notation of other languages, which in an entry is part of a name: LQ044. */
+#ifndef LQ_CONFIG_NOTATION_H
+#define LQ_CONFIG_NOTATION_H
+
+#include "core/model/schema.h"
+
+/*
+ * What to say after a name that is probably not meant literally, or NULL. Marks
+ * of comments are meant in a name that `was_quoted`.
+ */
+const char *lq_find_notation(const struct lq_key *key, const char *text,
+                             bool was_quoted, struct lq_arena *arena);
+
+#endif
