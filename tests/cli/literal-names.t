@@ -59,6 +59,20 @@ write
 mv late.ini lilyq.ini
 is "$(keys)" '"c" k k' 'a comment on [defaults] covers the entries above it too'
 
+# either SED KEYS READING NAME: routing_key = "k", after that edit, gives KEYS and one warning.
+either() {
+    write 'routing_key = "k"'
+    sed -i "$1" lilyq.ini
+    run "$lilyq" plan
+    is "$status $(keys) $(grep -c "^lilyq.ini:[23]: warning: 'routing_key' is read $3 its quotes" "$err_file")" \
+        "0 $2 1" "$4"
+}
+either "s/^.queue:b/# $accept\n&, c/" 'k k' without "a comment for a queue's name changes no other value"
+either "s/^.queue:b./# $accept\n&\ndead_letter_routing_key = b.*/" 'k k' without 'nor does one for a wildcard'
+either "s/^.queue:b./# $accept\n&\ndead_letter_routing_key = 'b'/" 'k "k"' with 'a comment for two texts is unclear'
+either "s/^.queue:b/&, c/; 1i # $accept" '"k" "k"' with 'so is one for a file with another odd name'
+either "s/\"k\"/\"k.*\" # $accept/" '"k.*" "k.*"' with 'and one for a wildcard in quotes'
+
 for value in '""' '# to do' '" k"'; do
     write "routing_key = $value"
     run "$lilyq" plan

@@ -261,7 +261,8 @@ static const char *store_text(struct document *document,
                  &(struct lq_ini_text){
                      key, document->line.number, lq_strdup(arena, literal),
                      plain, spelled.is_quoted,
-                     document->section == BROKER ? document->broker : NULL},
+                     document->section == BROKER ? document->broker : NULL,
+                     false},
                  arena);
     return NULL;
 }

@@ -16,6 +16,7 @@ struct lq_ini_text {
     const char *plain;   /* without quotes and comment */
     bool is_quoted;
     struct lq_broker_settings *broker; /* NULL: the key is an entry's */
+    bool has_warning;
 };
 
 /* The texts of one file, and where its entries and comments begin. */
