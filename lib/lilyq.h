@@ -501,6 +501,19 @@ LILYQ_API enum lilyq_status lilyq_choose(struct lilyq *run,
  */
 LILYQ_API enum lilyq_status lilyq_check_names(struct lilyq *run);
 
+/* What the caller of lilyq_check_keys() does beside the files, as bits. */
+enum lilyq_keys_flag {
+    LILYQ_KEYS_POLICIES_DECIDED = 1, /* it overrides the key 'policies' */
+    LILYQ_KEYS_RETENTION_GIVEN = 2,  /* it gives the policies a retention */
+    LILYQ_KEYS_LINTED = 4            /* it shows the notes of lilyq_lint() */
+};
+
+/*
+ * Adds a warning for each key of the policies or retries that is set, but has
+ * no effect. Returns as lilyq_check_names() does.
+ */
+LILYQ_API enum lilyq_status lilyq_check_keys(struct lilyq *run, unsigned flags);
+
 /* The size of a plan. */
 struct lilyq_planned {
     size_t logical_queues;

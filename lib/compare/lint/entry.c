@@ -306,14 +306,15 @@ void lq_lint_idle(struct lq_lint_run *run, const struct lq_logical *logical)
         if (field != LQ_FIELD_COUNT) {
             lq_lint_found(
                 run, LQ_LINT_BACKOFF_WITHOUT_ATTEMPTS, logical, field,
-                "'%s' is set, but with retry_attempts = 0 there is no "
+                "'%s' has no effect: with retry_attempts = 0 there is no "
                 "retry to delay",
                 lq_field_name(field));
         }
     } else if (logical->entry->retry_jitter_ratio > 0 && !varies(logical)) {
         lq_lint_found(
             run, LQ_LINT_JITTER_WITHOUT_EFFECT, logical, LQ_RETRY_JITTER_RATIO,
-            "'retry_jitter_ratio' is set, but changes none of the %zu delays",
+            "'retry_jitter_ratio' has no effect: it changes none of the "
+            "%zu delays",
             logical->attempt_count);
     }
 }
