@@ -867,6 +867,50 @@ static enum exit_code note_unused(struct search *search)
     return code;
 }
 
+/*
+ * Warns of keys that the URLs of this run leave without effect. A key that may
+ * be meant for the section's own URL, which the run replaces, is no mistake.
+ */
+static enum exit_code warn_no_effect(struct search *search)
+{
+    const struct lilyq_connection *const found = search->found;
+    const bool is_foreign =
+        !search->choice.section_counts && !search->file_url.place;
+    const bool lacks_tls =
+        is_foreign && !search->file_management.place && !names_tls(search);
+    static const char no_tls[] = "without an amqps:// or https:// URL";
+    const struct {
+        const char *key;
+        bool is_unused;
+        const char *why;
+    } keys[] = {
+        {"password_file",
+         is_foreign && !found->password && found->read_url->has_password,
+         "with a URL from an option or a variable"},
+        {"proxy", !found->read_management_url && !search->file_management.place,
+         "without a management URL"},
+        {"tls_ca_file", lacks_tls, no_tls},
+        {"tls_cert_file", lacks_tls, no_tls},
+        {"tls_key_file", lacks_tls, no_tls},
+    };
+    enum exit_code code = EXIT_DONE;
+
+    for (size_t i = 0; code == EXIT_DONE && i < LQ_COUNT_OF(keys); ++i) {
+        struct lilyq_setting setting = {.place = NULL};
+
+        /* the files of several owners may differ in a key that is not used */
+        if (keys[i].is_unused &&
+            !search->invocation->command->traits.checks_files) {
+            code = input_setting(search->invocation, keys[i].key, &setting);
+        }
+        if (setting.place) {
+            report_warning(search->invocation, "%s has no effect %s",
+                           setting.place, keys[i].why);
+        }
+    }
+    return code;
+}
+
 /* Without TLS, the files of [broker] do not matter. */
 static enum exit_code find_tls(struct search *search)
 {
@@ -1019,9 +1063,10 @@ static enum exit_code find(struct invocation *invocation, bool only_looks,
                            struct target *out)
 {
     static enum exit_code (*const steps[])(struct search *) = {
-        find_parts,    find_application,    choose,          check_overrides,
-        find_url,      find_vhost_and_user, find_management, find_proxy,
-        find_password, note_unused,         find_tls,        find_in_consumer};
+        find_parts,      find_application,    choose,          check_overrides,
+        find_url,        find_vhost_and_user, find_management, find_proxy,
+        find_password,   note_unused,         warn_no_effect,  find_tls,
+        find_in_consumer};
     struct search search = {.invocation = invocation,
                             .found = &out->connection,
                             .only_looks = only_looks,

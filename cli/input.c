@@ -672,6 +672,30 @@ enum exit_code input_outcome(struct invocation *invocation,
     return status == LILYQ_OK ? EXIT_DONE : EXIT_FAILED;
 }
 
+/* Warns of keys that have no effect with this command line. */
+static enum exit_code check_keys(struct invocation *invocation)
+{
+    const struct command_traits *const traits = &invocation->command->traits;
+    unsigned flags = 0;
+
+    if (option_named(invocation, "policies") ||
+        option_named(invocation, "no-policies")) {
+        flags |= LILYQ_KEYS_POLICIES_DECIDED;
+    }
+    if (option_named(invocation, "dlq-retention")) {
+        flags |= LILYQ_KEYS_RETENTION_GIVEN;
+    }
+    if (traits->lints ||
+        lq_str_equal_or_null(option_named(invocation, "fail-on"), "note")) {
+        flags |= LILYQ_KEYS_LINTED;
+    }
+    return traits->checks_names ||
+                   (traits->lints && !option_named(invocation, "all-queues"))
+               ? input_outcome(invocation,
+                               lilyq_check_keys(invocation->run, flags))
+               : EXIT_DONE;
+}
+
 /* Says what was planned, and warns of suspect names where they matter. */
 static enum exit_code report_plan(struct invocation *invocation)
 {
@@ -777,6 +801,9 @@ static enum exit_code load_and_plan(struct invocation *invocation,
     }
     if (code == EXIT_DONE && option_text(invocation, &option_env)) {
         code = input_set_environment(invocation);
+    }
+    if (code == EXIT_DONE) {
+        code = check_keys(invocation);
     }
     return code == EXIT_DONE ? report_plan(invocation) : code;
 }

@@ -2,6 +2,7 @@
 #include "commands/api/session.h"
 
 #include "compare/lint/literal.h"
+#include "compare/lint/no_effect.h"
 
 void lilyq_set_toml_parser(struct lilyq *run, lilyq_toml_parser parser)
 {
@@ -39,6 +40,17 @@ const char *lilyq_name_at(const struct lilyq *run, enum lilyq_name_kind kind,
         return broker ? broker->environment : NULL;
     }
     return NULL;
+}
+
+enum lilyq_status lilyq_check_keys(struct lilyq *run, unsigned flags)
+{
+    if (!lq_session_entries(run)) {
+        return lq_session_end(
+            run, lq_session_misuse(run, "there is no plan to check"));
+    }
+    lq_warn_no_effect(&(struct lq_key_check){
+        &run->config, lq_session_entries(run), flags, &run->diags});
+    return lq_session_end(run, LQ_OK);
 }
 
 enum lilyq_status lilyq_check_names(struct lilyq *run)

@@ -822,6 +822,7 @@ void lq_ini_load(struct lq_config *config, const char *file, const char *text,
         /* what the entries lack may be in the part that was not read */
         config->entries.count = document.first_entry;
     }
+    config->environment_fields |= document.other_fields | document.chosen.given;
     complete_entries(&document);
     lq_ini_texts_settle(&document.texts, config, diags);
     lq_config_note_ini_owner(config, file, diags);

@@ -26,6 +26,7 @@ struct lq_config {
     struct lq_array former_dlqs;      /* const char *, from "lilyq:dlq NAME" */
     struct lq_broker_settings broker; /* [broker], then the environments */
     size_t environment_count;
+    uint64_t environment_fields; /* that any [defaults:NAME] sets */
     /* The sections with these names in the files of other owners, last first.
      */
     struct lq_broker_settings *other_brokers;
