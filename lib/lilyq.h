@@ -510,7 +510,8 @@ enum lilyq_keys_flag {
 
 /*
  * Adds a warning for each key of the policies or retries that is set, but has
- * no effect. Returns as lilyq_check_names() does.
+ * no effect, and for each text that a comment may have made literal by mistake.
+ * Returns as lilyq_check_names() does.
  */
 LILYQ_API enum lilyq_status lilyq_check_keys(struct lilyq *run, unsigned flags);
 

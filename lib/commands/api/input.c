@@ -48,6 +48,12 @@ enum lilyq_status lilyq_check_keys(struct lilyq *run, unsigned flags)
         return lq_session_end(
             run, lq_session_misuse(run, "there is no plan to check"));
     }
+    for (size_t i = 0; i < run->config.unclear_texts.count; ++i) {
+        const struct lq_diag *const at =
+            lq_array_at(&run->config.unclear_texts, i);
+
+        lq_warning(&run->diags, &at->place, "%s", at->text);
+    }
     lq_warn_no_effect(&(struct lq_key_check){
         &run->config, lq_session_entries(run), flags, &run->diags});
     return lq_session_end(run, LQ_OK);
