@@ -154,9 +154,16 @@ def write_inputs(vhost, urls):
                   ["discard q --dry-run --save-selection selection.json",
                    "discard q --selection selection.json"]):
         for body in (b"one", b"two"):
-            vhost.channel.basic_publish("", "q.dlq.v2", body)
+            vhost.channel.basic_publish("orders", "q", body)
+            vhost.channel.basic_reject(vhost.channel.basic_get("q")[0].delivery_tag, requeue=False)
+        broker.wait_until(lambda: vhost.ready("q.dlq.v2") == 2, "the messages are dead-lettered")
         for line in lines:
-            lilyq("dlq " + line, urls)
+            if (result := lilyq("dlq " + line, urls)).returncode not in (0, 3):
+                raise broker.SetupError(result.stderr)
+
+
+def check(passed, name, details):
+    tap.result(passed, name, "" if passed else details)
 
 
 def check_table(urls):
@@ -181,19 +188,19 @@ def main(vhost):
     write_inputs(vhost, urls)
     for file, status, line, *keys in ROWS:
         _, output = outcome(plain := lilyq(line, urls, file, *keys), file)
-        tap.result(plain.returncode == status, f"{line}: {file}", plain.stderr)
+        check(plain.returncode == status, f"{line}: {file}", plain.stderr)
         for stream in STREAMS:
             if not keys or stream[1] != "-":
                 result, name = through(stream, file, line, urls, *keys)
-                tap.result(outcome(result, name) == (status, output),
-                           f"{line}: {file} in a {stream[0]} as {stream[1]}",
-                           result.stdout + result.stderr)
+                check(outcome(result, name) == (status, output),
+                      f"{line}: {file} in a {stream[0]} as {stream[1]}",
+                      result.stdout + result.stderr)
     tap.equal(vhost.ready("q.dlq.v2"), 4 * (1 + len(STREAMS)), "each restore has returned its messages")
     for file, line in REFUSED:
         for stream in STREAMS:
             result, _ = through(stream, file, line, urls)
-            tap.result(result.returncode == 2 and "must be a regular file" in result.stderr,
-                       f"{line}: {file} in a {stream[0]} as {stream[1]} is refused", result.stderr)
+            check(result.returncode == 2 and "must be a regular file" in result.stderr,
+                  f"{line}: {file} in a {stream[0]} as {stream[1]} is refused", result.stderr)
 
 
 if __name__ == "__main__":

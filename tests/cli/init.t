@@ -41,7 +41,8 @@ is "$(grep -c '^\[queue:orders.created\]$' lilyq.ini)" 1 \
 sed 's/^;\([a-z]\)/\1/' lilyq.ini >all.ini
 run "$lilyq" plan -o tree all.ini
 exits 0 'plans with every key switched on'
-is "$err" '' 'without a warning then'
+is "$(grep -v "has no effect without 'policies = yes'" "$err_file")" '' \
+    'with no warning but that the policies are off'
 sed '/^\[/!s/^\([a-z].*\)/;\1/' lilyq.ini >none.ini
 run "$lilyq" plan none.ini
 exits 2 'does not plan with every key switched off'

@@ -24,7 +24,9 @@ warns() {
     covered[$1]=yes
     local -r line=$(grep -n "^$1 =" lilyq.ini | cut -d: -f1)
     for command in ${commands:-plan lint apply diff sync}; do
-        run "$lilyq" "$command" "${@:3}"
+        local -a yes=()
+        [[ $command != sync ]] || yes=(--yes)
+        run "$lilyq" "$command" "${yes[@]}" "${@:3}"
         is "$(grep -c "^\(lilyq: warning: \)\?lilyq.ini:$line:.*'$1' has no effect" <<<"$out
 $err")" 1 "$command: $1 has no effect with $2 ${A:-} ${*:3}"
     done
