@@ -259,10 +259,13 @@ static const char *store_text(struct document *document,
     }
     lq_array_add(&document->texts.items,
                  &(struct lq_ini_text){
-                     key, document->line.number, lq_strdup(arena, literal),
-                     plain, spelled.is_quoted,
+                     key,
+                     document->line.number,
+                     lq_strdup(arena, literal),
+                     plain,
+                     spelled.is_quoted,
                      document->section == BROKER ? document->broker : NULL,
-                     false},
+                     {false}},
                  arena);
     return NULL;
 }
@@ -796,7 +799,8 @@ void lq_ini_load(struct lq_config *config, const char *file, const char *text,
         (struct lq_ini_texts){.file = file,
                               .items.item_size = sizeof(struct lq_ini_text),
                               .first_entry = config->entries.count,
-                              .first_remark = config->remarks.count};
+                              .first_remark = config->remarks.count,
+                              .unclear = &config->unclear_texts};
     lq_lines_init(&document.lines, text, length);
     lq_fill_defaults(&document.blank, arena);
     document.defaults = document.chosen = document.blank;

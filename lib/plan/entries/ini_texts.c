@@ -118,20 +118,33 @@ static struct candidates find_candidates(const struct lq_ini_texts *texts,
     return found;
 }
 
-/* Says which reading a text has got. A setting is not shown: it may be a URL.
+/*
+ * Says which reading a text has got, but not the text, which may be a URL. If
+ * the comment does not apply, every command warns: 0.9.0 planned another name.
  */
-static void warn_of_readings(struct lq_ini_text *text, const char *file,
-                             bool is_literal, struct lq_diags *diags)
+static void warn_of_readings(const struct lq_ini_texts *texts,
+                             struct lq_ini_text *text, bool is_literal,
+                             struct lq_diags *diags)
 {
-    if (!text->has_warning) {
-        lq_warning(diags, &(struct lq_place){.file = file, .line = text->line},
-                   "'%s' is read %s its %s, but 'lilyq:ignore " NAME_AS_WRITTEN
-                   "' could mean either: write only the exact name after the "
-                   "'=', and if lint reports it, accept it above this line",
-                   text->key->name, is_literal ? "with" : "without",
-                   text->is_quoted ? "quotes" : "'#' comment");
+    if (text->has_warning[is_literal]) {
+        return;
     }
-    text->has_warning = true;
+    const struct lq_diag warning = {
+        .place = {.file = texts->file, .line = text->line},
+        .text = lq_format(
+            diags->arena,
+            "'%s' is read %s its %s, but 'lilyq:ignore " NAME_AS_WRITTEN
+            "' could mean either: write only the exact name after the "
+            "'=', and if lint reports it, accept it above this line",
+            text->key->name, is_literal ? "with" : "without",
+            text->is_quoted ? "quotes" : "'#' comment")};
+
+    text->has_warning[is_literal] = true;
+    if (is_literal) {
+        lq_array_add(texts->unclear, &warning, diags->arena);
+    } else {
+        lq_warning(diags, &warning.place, "%s", warning.text);
+    }
 }
 
 /*
@@ -177,12 +190,13 @@ static void settle_entry(const struct lq_ini_texts *texts,
             ((is_unclear && !on_line) ||
              (is_literal && lq_find_notation(text->key, text->plain,
                                              text->is_quoted, arena)))) {
-            warn_of_readings(text, texts->file, is_literal, diags);
+            warn_of_readings(texts, text, is_literal, diags);
         }
     }
 }
 
-static void settle_setting(struct lq_ini_text *text, const char *file,
+static void settle_setting(const struct lq_ini_texts *texts,
+                           struct lq_ini_text *text,
                            const struct accepted_lines *accepted,
                            struct lq_diags *diags)
 {
@@ -193,10 +207,11 @@ static void settle_setting(struct lq_ini_text *text, const char *file,
         text->broker, NULL, diags->arena);
 
     if (fault) {
-        lq_error(diags, &(struct lq_place){.file = file, .line = text->line},
+        lq_error(diags,
+                 &(struct lq_place){.file = texts->file, .line = text->line},
                  "%s %s", lq_broker_label(diags->arena, text->broker), fault);
     } else if (accepted->has_several && !on_line) {
-        warn_of_readings(text, file, true, diags);
+        warn_of_readings(texts, text, true, diags);
     }
 }
 
@@ -221,7 +236,7 @@ void lq_ini_texts_settle(const struct lq_ini_texts *texts,
         struct lq_ini_text *const text = lq_array_at(&texts->items, i);
 
         if (text->broker) {
-            settle_setting(text, texts->file, &accepted, diags);
+            settle_setting(texts, text, &accepted, diags);
         }
     }
     for (size_t i = texts->first_entry; i < config->entries.count; ++i) {

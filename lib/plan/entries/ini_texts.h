@@ -16,7 +16,7 @@ struct lq_ini_text {
     const char *plain;   /* without quotes and comment */
     bool is_quoted;
     struct lq_broker_settings *broker; /* NULL: the key is an entry's */
-    bool has_warning;
+    bool has_warning[2]; /* of the plain and the literal reading */
 };
 
 /* The texts of one file, and where its entries and comments begin. */
@@ -25,6 +25,7 @@ struct lq_ini_texts {
     struct lq_array items; /* struct lq_ini_text, in the order of their lines */
     size_t first_entry;    /* in the config */
     size_t first_remark;
+    struct lq_array *unclear; /* the config's `unclear_texts` */
 };
 
 /*

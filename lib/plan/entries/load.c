@@ -21,6 +21,7 @@ void lq_config_init(struct lq_config *config)
         .unread_entries.item_size = sizeof(struct lq_entry),
         .former_dlqs.item_size = sizeof(const char *),
         .definitions.item_size = sizeof(struct lq_json_source),
+        .unclear_texts.item_size = sizeof(struct lq_diag),
         .remarks.item_size = sizeof(struct lq_remark),
         .consumers.item_size = sizeof(struct lq_consumer_settings)};
 }

@@ -30,6 +30,8 @@ struct lq_config {
     /* The sections with these names in the files of other owners, last first.
      */
     struct lq_broker_settings *other_brokers;
+    /* struct lq_diag: texts that a comment has made literal, perhaps wrongly */
+    struct lq_array unclear_texts;
     bool allows_owners;        /* the files may name different owners */
     const char *environment;   /* whose [defaults:NAME] count, or NULL */
     struct lq_array consumers; /* struct lq_consumer_settings, in input order */
