@@ -1044,8 +1044,9 @@ static enum exit_code settle(const struct search *search, struct target *out)
                 out->addresses, out->login, others);
         }
     }
-    return target.management && !is_preview ? set_check(search, &target)
-                                            : EXIT_DONE;
+    return found->read_management_url && !is_preview
+               ? set_check(search, &target)
+               : EXIT_DONE;
 }
 
 /* Whether the run may write, or is the review of a write. */

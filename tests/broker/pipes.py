@@ -15,7 +15,9 @@ from pathlib import Path
 from harness import broker, tap
 
 TLS = "--url {amqps} --management-url {https}"
-CA, CERT, KEY = "--tls-ca-cert-file ca.pem", "--tls-cert-file client.pem", "--tls-key-file client.key"
+CA = "--tls-ca-cert-file ca.pem"
+CERT = "--tls-cert-file client.pem"
+KEY = "--tls-key-file client.key"
 
 # The file, the exit status, and the command line, in which FILE stands for the file. A row
 # with "key = VALUE" gets that line in [broker].
@@ -43,6 +45,8 @@ ROWS = [
     ("both.pem", 0, f"apply {TLS} {CA} --tls-cert-file FILE"),
     ("empty", 2, "apply --url {amqps} --tls-ca-cert-file FILE"),
     ("empty", 2, f"dlq list {TLS} --tls-ca-cert-file FILE"),
+    ("client.pem", 1, "apply --url {amqps} --tls-ca-cert-file FILE"),
+    ("client.pem", 1, f"export {TLS} --tls-ca-cert-file FILE {CERT} {KEY}"),
     ("ca.pem", 0, "dlq show q", "url = {amqps}?cacertfile=FILE"),
     ("selection.json", 0, "dlq discard q --selection FILE"),
     ("lilyq-audit.jsonl", 0, "dlq verify FILE"),
@@ -124,7 +128,8 @@ def through(stream, file, line, urls, keys=None):
     reader, writer = os.pipe() if kind == "pipe" else (end.detach() for end in socket.socketpair())
     os.set_blocking(reader, "non-blocking" not in kind)
     # a late writer lets the reader find the socket empty; the result must not depend on that
-    threading.Timer(0.1 * ("non-blocking" in kind), in_background, (write_once, writer, file)).start()
+    delay = 0.1 if "non-blocking" in kind else 0
+    threading.Timer(delay, in_background, (write_once, writer, file)).start()
     given = {"pass_fds": [reader]} if "{}" in name else {"stdin": reader}
     result = lilyq(line, urls, name.format(reader), keys, **given)
     os.close(reader)
@@ -138,8 +143,9 @@ def outcome(result, name):
 
 
 def write_inputs(vhost, urls):
+    both = Path("client.pem").read_text() + Path("client.key").read_text()
     for name, text in {"empty": "", "password": broker.setting("PASSWORD"), "vhost": vhost.name,
-                       "both.pem": Path("client.pem").read_text() + Path("client.key").read_text()}.items():
+                       "both.pem": both}.items():
         Path(name).write_text(text)
     retention = {f"{queue}_max_{unit}": 7 for queue in ("main", "retry_bucket", "dead_letter")
                  for unit in ("messages", "bytes")}
@@ -149,8 +155,10 @@ def write_inputs(vhost, urls):
     for name, line in {"plan.json": "plan", "exported.json": "plan -o definitions",
                        "steps.json": "sync --dry-run -o json other.ini"}.items():
         Path(name).write_text(lilyq(line, urls).stdout)
-    for lines in (["export q --output-file export.jsonl", "discard q --expect 2 --journal discard.jsonl"],
-                  ["replay q --expect 2 --allow-no-consumer --journal replay.jsonl"],
+    for lines in (["export q --output-file export.jsonl",
+                   "discard q --expect 2 --journal discard.jsonl"],
+                  ["replay q --expect 2 --allow-no-consumer --allow-refused"
+                   " --journal replay.jsonl"],
                   ["discard q --dry-run --save-selection selection.json",
                    "discard q --selection selection.json"]):
         for body in (b"one", b"two"):
@@ -195,7 +203,8 @@ def main(vhost):
                 check(outcome(result, name) == (status, output),
                       f"{line}: {file} in a {stream[0]} as {stream[1]}",
                       result.stdout + result.stderr)
-    tap.equal(vhost.ready("q.dlq.v2"), 4 * (1 + len(STREAMS)), "each restore has returned its messages")
+    tap.equal(vhost.ready("q.dlq.v2"), 4 * (1 + len(STREAMS)),
+              "each restore has returned its messages")
     for file, line in REFUSED:
         for stream in STREAMS:
             result, _ = through(stream, file, line, urls)
