@@ -43,7 +43,16 @@ const struct lq_binding *lq_own_binding_to(const struct lq_own *own,
 static const char *pair(const struct lq_own *own, const char *source,
                         const char *key)
 {
-    return lq_format(own->arena, "%zu %s%s", strlen(source), source, key);
+    char buffer[LQ_DIGITS_BYTES];
+    const char *const digits = lq_digits(strlen(source), buffer);
+    char *const text = lq_alloc(own->arena, strlen(digits) + strlen(source) +
+                                                strlen(key) + sizeof(" "));
+
+    /* printf would take much of the time of the index */
+    if (text) {
+        (void)stpcpy(stpcpy(stpcpy(stpcpy(text, digits), " "), source), key);
+    }
+    return text ? text : "";
 }
 
 const struct lq_binding *lq_own_binding_of(const struct lq_own *own,
