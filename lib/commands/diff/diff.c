@@ -34,6 +34,7 @@ struct vhost_diff {
     const struct lq_records *synced; /* a broker's, once they are as wanted */
     const struct lq_map *accepting;  /* of lq_accepting_entries() */
     bool owns_vhost;
+    bool is_declared; /* lq_diff() is known to find nothing */
     struct lq_diags *diags;
     struct lq_live live; /* has no arena unless the source shows one */
     struct lq_diff_document drift;
@@ -87,7 +88,8 @@ static enum lq_status compare_live(struct vhost_diff *job)
     job->drift.vhost = live->vhost;
     job->drift.version = live->version;
     if (status == LQ_OK) {
-        status = lq_diff_all(job->whole, live, own, arena, &job->drift.diff);
+        status = (job->is_declared ? lq_diff_complete : lq_diff_all)(
+            job->whole, live, own, arena, &job->drift.diff);
     }
     if (status == LQ_OK && job->owns_vhost && !job->whole->entries) {
         lq_diff_undefined(job->whole, live, false, arena, &job->drift.diff);
@@ -675,5 +677,33 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
         lq_advice_withdraw(commands, out);
     }
     lq_client_close(request->survey ? NULL : survey.client);
+    return status;
+}
+
+enum lq_status lq_find_drift_in(const struct lq_diff_request *request,
+                                const struct lq_vhost_pair *pair,
+                                const struct lq_live *live, bool is_declared,
+                                struct lq_diags *diags, struct lq_diff *out)
+{
+    const struct lq_map accepting =
+        lq_accepting_entries(request->wanted, diags->arena);
+    struct vhost_diff job = {.request = request,
+                             .vhost = &pair->now,
+                             .whole = lq_whole(pair->now.plan),
+                             .accepting = &accepting,
+                             .owns_vhost =
+                                 request->owns_vhost && !pair->has_left,
+                             .is_declared = is_declared,
+                             .diags = diags,
+                             .live = *live};
+    enum lq_status status = compare_live(&job);
+
+    status = status == LQ_OK ? split_neighbours(&job) : status;
+    if (status == LQ_OK) {
+        status = lq_diff_note_retained(job.vhost, live, job.owns_vhost,
+                                       &job.drift.diff);
+        sift(&job);
+    }
+    *out = job.drift.diff;
     return status;
 }

@@ -39,4 +39,14 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
                              struct lq_diff_document *out,
                              struct lq_array *commands) LQ_CHECK;
 
+/*
+ * The findings of lq_find_drift() for one vhost that holds `live`, without
+ * advice or I/O. `is_declared` saves time if lq_diff() would find nothing.
+ */
+enum lq_status lq_find_drift_in(const struct lq_diff_request *request,
+                                const struct lq_vhost_pair *pair,
+                                const struct lq_live *live, bool is_declared,
+                                struct lq_diags *diags,
+                                struct lq_diff *out) LQ_CHECK;
+
 #endif
