@@ -238,6 +238,8 @@ static const struct finding_row rows[] = {
         {"exchange-unfinished", MAY_BE_REPLACED,
          "it may lack bindings, other teams' too: unless "
          "lilyq is still running, finish with 'lilyq sync'"},
+    [LQ_QUEUE_LACKS_MESSAGES] = {"queue-lacks-messages", TOLERATED,
+                                 "give the rescue file to 'lilyq dlq restore'"},
     [LQ_QUEUE_STAND_IN] = {"queue-stand-in", TEMPORARY,
                            "unless lilyq is still running, resume the "
                            "migration with 'lilyq sync'"},

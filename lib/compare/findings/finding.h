@@ -126,6 +126,7 @@ enum lq_finding_code {
     LQ_FORGOTTEN_POLICY_IN_FORCE, /* a note: lq_diff_shadowed() */
     LQ_ALTERNATE_UNUSED,          /* because of an anchor; the same function */
     LQ_QUEUE_LACKS_MEMBERS,       /* lq_diff_notes() */
+    LQ_QUEUE_LACKS_MESSAGES,      /* lq_diff_unfinished() */
     LQ_DEFINED_POLICY_DELETES     /* a note: lq_diff_shadowed() */
 };
 

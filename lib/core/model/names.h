@@ -63,6 +63,15 @@ bool lq_event_id_valid(const char *text, size_t length);
 #define LQ_BACKUP_ARGUMENT "x-lilyq-bindings-of"
 
 /*
+ * The arguments of the exchange that marks a rescue file whose messages a queue
+ * lacks: see transfer/rescue_mark.h.
+ */
+#define LQ_RESCUE_FILE_ARGUMENT "x-lilyq-rescue-file"
+#define LQ_RESCUE_QUEUE_ARGUMENT "x-lilyq-rescue-queue"
+#define LQ_RESCUE_OWNER_ARGUMENT "x-lilyq-rescue-owner" /* or "" */
+#define LQ_RESCUE_COPY_ARGUMENT "x-lilyq-rescue-copy"   /* only if it is one */
+
+/*
  * The routing key of an anchor, and the name of its argument. An anchor is a
  * binding of an auto-delete exchange to itself. It keeps the exchange once its
  * last subscriber is unbound. A reading leaves it out.

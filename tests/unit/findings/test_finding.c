@@ -109,6 +109,7 @@ static const char *const code_names[CODE_COUNT] = {
     "queue-returned",
     "forgotten-policy-in-force",
     "alternate-exchange-unused",
+    "queue-lacks-messages",
     "queue-lacks-members",
     "defined-policy-deletes",
 };
