@@ -185,7 +185,7 @@ static enum lq_status check_readable(struct lq_session *session,
     status = lq_consumer_start(session->consumer, queue->name, 1, &answer);
     if (answer.code == ACCESS_REFUSED) {
         (void)lq_session_refuse(
-            session, "queue '%s': the user needs permission to read it",
+            session, "queue '%s': the user" LQ_NEEDS_PERMISSION "read it",
             queue->name);
     }
     return status == LQ_OK ? lq_consumer_let_go(session->consumer, &answer)

@@ -134,6 +134,9 @@ void lq_warning(struct lq_diags *diags, const struct lq_place *place,
  */
 bool lq_is_of_external(const char *text);
 
+/* Is in each error about a permission that the broker has denied. */
+#define LQ_NEEDS_PERMISSION " needs permission to "
+
 /* Adds a brief to the warning that was added last. Its texts may be raw. */
 void lq_warning_brief(struct lq_diags *diags, struct lq_review_brief brief);
 

@@ -271,10 +271,10 @@ enum lq_status lq_probe_write(struct lq_session *session, const char *exchange)
         lq_probe_permission(session, exchange, NO_QUEUE, &event);
 
     return status == LQ_OK && event.code == ACCESS_REFUSED
-               ? lq_session_refuse(
-                     session,
-                     "exchange '%s': the user needs permission to write to it",
-                     exchange)
+               ? lq_session_refuse(session,
+                                   "exchange '%s': the user" LQ_NEEDS_PERMISSION
+                                   "write to it",
+                                   exchange)
                : status;
 }
 

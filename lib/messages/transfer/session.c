@@ -365,9 +365,13 @@ enum lq_status lq_session_lock_all(struct lq_session *session,
 
     return answer.code == LQ_RESOURCE_LOCKED
                ? lq_session_refuse_locked(session, queue)
-               : lq_session_refuse(session, "cannot take the lock '%s': %s",
+               : lq_session_refuse(session, "cannot take the lock '%s': %s%s",
                                    lq_session_lock_name(session, queue),
-                                   answer.shown ? answer.shown : "");
+                                   answer.shown ? answer.shown : "",
+                                   answer.code == 403
+                                       ? "; the user" LQ_NEEDS_PERMISSION
+                                         "configure it"
+                                       : "");
 }
 
 enum lq_status lq_session_lock(struct lq_session *session, const char *queue,

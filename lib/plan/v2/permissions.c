@@ -295,6 +295,9 @@ static enum lq_status build_migrator(const struct lq_topology *topology,
         if (entry->topology_ownership == LQ_FRAMEWORK_MANAGED) {
             lq_array_add(&queues, &entry->name, arena);
             lq_array_add(&exchanges, &entry->exchange_name, arena);
+            if (entry->renamed_from) {
+                lq_array_add(&queues, &entry->renamed_from, arena);
+            }
             if (entry->dead_letter_exchange) {
                 lq_array_add(&exchanges, &entry->dead_letter_exchange, arena);
             }
