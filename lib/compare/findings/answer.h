@@ -108,6 +108,11 @@ const char *lq_difference_text(const struct lq_difference *difference,
 const char *lq_finding_difference(const struct lq_finding *finding,
                                   struct lq_arena *arena);
 
+/* The same for a denial, with `advice`; NULL if it names no difference. */
+const char *lq_denied_difference(const struct lq_request *request,
+                                 const struct lq_answer *answer,
+                                 struct lq_arena *arena, const char **advice);
+
 /*
  * A denial in one line: which resource, what differs or is not allowed, and
  * what to do about it; for answers of an unknown shape, the broker's own words.

@@ -119,6 +119,37 @@ static const char *usual_permission(const struct lq_request *request,
     return "configure, write or read";
 }
 
+const char *lq_denied_difference(const struct lq_request *request,
+                                 const struct lq_answer *answer,
+                                 struct lq_arena *arena, const char **advice)
+{
+    struct lq_difference difference;
+
+    if (answer->code != PRECONDITION || !answer->text ||
+        lq_is_about_binding(request) ||
+        lq_difference_parse(answer->text, lq_about_request(request).name, arena,
+                            &difference) != LQ_OK) {
+        return NULL;
+    }
+    const struct lq_side_value planned =
+        lq_planned_side(request, difference.field, arena);
+    struct lq_finding finding = lq_about_request(request);
+
+    /* the broker names a type only where the other side has none */
+    difference.there.type = NULL;
+    difference.planned = (struct lq_side){true, planned.text, planned.type};
+    finding.code = finding.resource == LQ_EXCHANGE
+                       ? LQ_EXCHANGE_PROPERTY_DIFFERENT
+                       : LQ_QUEUE_PROPERTY_DIFFERENT;
+    finding.field = difference.field;
+    finding.planned = planned;
+    finding.actual.text = difference.there.value;
+    finding.advice = lq_advice_on_type(&finding, NULL, arena);
+    *advice = lq_format(arena, "%s; sync needs '--management-url'",
+                        lq_finding_advice(&finding));
+    return lq_difference_text(&difference, arena);
+}
+
 const char *lq_reason_text(const struct lq_request *request,
                            const struct lq_answer *answer,
                            struct lq_arena *arena)
@@ -127,7 +158,9 @@ const char *lq_reason_text(const struct lq_request *request,
     const char *const text = answer->text ? answer->text : "";
     const char *const words =
         lq_answer_words(answer) ? lq_answer_words(answer) : "";
-    struct lq_difference difference;
+    const char *advice = NULL;
+    const char *const difference =
+        lq_denied_difference(request, answer, arena, &advice);
     struct lq_refusal refusal;
 
     if (lq_reason_of(request, answer) == LQ_REASON_MISSING) {
@@ -137,33 +170,16 @@ const char *lq_reason_text(const struct lq_request *request,
         return lq_format(arena, "%s: is exclusive to another connection there",
                          what);
     }
-    if (answer->code == PRECONDITION && !lq_is_about_binding(request) &&
-        lq_difference_parse(text, lq_about_request(request).name, arena,
-                            &difference) == LQ_OK) {
-        const struct lq_side_value planned =
-            lq_planned_side(request, difference.field, arena);
-        struct lq_finding finding = lq_about_request(request);
-
-        /* the broker names a type only where the other side has none */
-        difference.there.type = NULL;
-        difference.planned = (struct lq_side){true, planned.text, planned.type};
-        finding.code = finding.resource == LQ_EXCHANGE
-                           ? LQ_EXCHANGE_PROPERTY_DIFFERENT
-                           : LQ_QUEUE_PROPERTY_DIFFERENT;
-        finding.field = difference.field;
-        finding.planned = planned;
-        finding.actual.text = difference.there.value;
-        finding.advice = lq_advice_on_type(&finding, NULL, arena);
-        return lq_format(arena, "%s: %s; %s; sync needs '--management-url'",
-                         what, lq_difference_text(&difference, arena),
-                         lq_finding_advice(&finding));
+    if (difference) {
+        return lq_format(arena, "%s: %s; %s", what, difference, advice);
     }
     if (answer->code == FORBIDDEN &&
         lq_refusal_parse(text, arena, &refusal) == LQ_OK) {
         /* to look, any permission is enough, though the broker names the first
          */
         return lq_format(
-            arena, "%s: user '%s' needs permission to %s %s '%s' in vhost '%s'",
+            arena,
+            "%s: user '%s'" LQ_NEEDS_PERMISSION "%s %s '%s' in vhost '%s'",
             what, lq_shown(arena, refusal.user),
             refusal.permission && !lq_is_check(request)
                 ? refusal.permission
