@@ -2,6 +2,7 @@
 
 #include "connection.h"
 #include "core/base/buffer.h"
+#include "core/base/diag.h"
 #include "core/base/map.h"
 #include "core/base/shell.h"
 #include "core/base/text.h"
@@ -340,6 +341,37 @@ enum exit_code remedy_pass_input(const struct invocation *invocation)
                                  lq_buffer_text(&line.text)) == LILYQ_OK
                ? EXIT_DONE
                : command_out_of_memory(invocation);
+}
+
+void remedy_report_role(const struct invocation *invocation, const char *role,
+                        const struct lilyq_connection *connection)
+{
+    const struct options *const given = &invocation->options;
+    const struct lilyq_problem *problem = NULL;
+    struct lilyq_target target;
+    bool is_denied = false;
+
+    for (size_t i = 0; (problem = lilyq_problem_at(invocation->run, i)); ++i) {
+        is_denied |=
+            !problem->warning && strstr(problem->text, LQ_NEEDS_PERMISSION);
+    }
+    if (!is_denied || definitions_file(invocation) ||
+        lilyq_resolve(invocation->run, connection, &target) != LILYQ_OK) {
+        return;
+    }
+    struct command_line line = begin(invocation, "permissions");
+    add_words(&line,
+              (const char *[]){"--role", role, "--vhost", target.vhost, NULL});
+    for (size_t i = 0; i < given->count; ++i) {
+        if (option_applies(command_find(invocation, NULL, "permissions"),
+                           given->values[i].row)) {
+            add_option(&line, &given->values[i]);
+        }
+    }
+    report_error(invocation, "%s",
+                 finish(&line, given, "",
+                        "to print the permissions for these entries",
+                        invocation->reporter.terminal));
 }
 
 /* The files that name one owner. */

@@ -34,6 +34,13 @@ void remedy_report_commands(const struct invocation *invocation,
 enum exit_code remedy_pass_input(const struct invocation *invocation);
 
 /*
+ * If a run on entries has lacked a permission, prints the command that gives
+ * those of `role` in the vhost of its connection.
+ */
+void remedy_report_role(const struct invocation *invocation, const char *role,
+                        const struct lilyq_connection *connection);
+
+/*
  * If the files name different owners, prints the user's command for the files
  * of each owner.
  */

@@ -382,6 +382,7 @@ static enum exit_code call(struct invocation *invocation,
                            watch_begin(invocation), out);
     watch_end(invocation);
     input_show_problems(invocation);
+    remedy_report_role(invocation, "migrator", connection);
     if (status == LILYQ_NOMEM) {
         return command_out_of_memory(invocation);
     }
