@@ -53,7 +53,9 @@ def finds_what_a_byte_limit_drops(test):
     assert test.take() == list(range(20, 40))
     test.vhost.reconnect()
     run(test, definitions(queue("jobs")), "migrate")
+    run(test, definitions(queue("jobs")), "sync", "--yes", status=3)
     restore(test, result)
+    run(test, definitions(queue("jobs")), "sync", "--yes")
     assert test.take() == list(range(10, 40))
 
 

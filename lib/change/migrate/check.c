@@ -2,7 +2,6 @@
 
 #include "change/migrate/lapses.h"
 #include "change/migrate/rename.h"
-#include "change/steps/aside.h"
 #include "change/steps/exchange.h"
 #include "change/steps/temporary.h"
 #include "compare/findings/advice.h"
@@ -318,8 +317,6 @@ void lq_migration_check(const struct lq_migration_input *about,
             check_queue(&checker, items[i]);
         }
         warn_if_missing(&checker, items[i]);
-        lq_warn_of_asides(about->live, items[i]->planned[LQ_ORIGINAL]->name,
-                          diags);
     }
     if (about->limited && migration->needed_queues > about->free_queues) {
         (void)lq_error(diags, NULL,

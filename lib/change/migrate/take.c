@@ -8,6 +8,7 @@
 #include "change/migrate/rollback.h"
 #include "change/steps/aside.h"
 #include "change/steps/leader.h"
+#include "change/steps/private_copy.h"
 #include "core/base/clock.h"
 #include "messages/transfer/members.h"
 #include "messages/transfer/poll.h"
@@ -159,13 +160,16 @@ enum lq_status lq_migrate_try(struct lq_migrate_job *job)
 enum lq_status lq_migrate_prepare(struct lq_migrate_job *job,
                                   struct lq_execution *execution)
 {
-    const enum lq_status status = restore(job->session, &job->migration);
+    enum lq_status status = restore(job->session, &job->migration);
 
-    for (size_t i = 0; i < job->migration.replaced.count; ++i) {
+    job->session->copy->owner = job->vhost->all->owner;
+    for (size_t i = 0; i < job->migration.replaced.count && status == LQ_OK;
+         ++i) {
         const struct lq_replaced *const item =
             lq_array_pointer(&job->migration.replaced, i);
 
-        lq_asides_inherit(job->session, item->planned[LQ_ORIGINAL]->name);
+        status =
+            lq_asides_inherit(job->session, item->planned[LQ_ORIGINAL]->name);
     }
     execution->policies = job->policies.policies ? &job->policies : NULL;
     execution->check_backlog = lq_capacity_measured;

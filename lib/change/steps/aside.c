@@ -1,23 +1,22 @@
 #include "change/steps/aside.h"
 
 #include "change/steps/demand.h"
-#include "change/steps/exchange.h"
 #include "change/steps/private_copy.h"
+#include "compare/findings/unfinished.h"
 #include "core/base/clock.h"
 #include "core/base/hooks.h"
-#include "core/base/shell.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
 #include "messages/transfer/drain.h"
 #include "messages/transfer/mover.h"
 #include "messages/transfer/republish.h"
+#include "messages/transfer/rescue_mark.h"
 
-#include <string.h>
+#include <limits.h>
 #include <unistd.h>
 
 /* To publish the messages; an alarm that stays would block that for ever. */
 #define RETURN_MILLIS 60000
-#define ASIDE_KEY "lilyq-aside " /* PATH */
 
 struct lq_aside_queue *lq_aside_open(struct lq_session *session,
                                      const char *queue)
@@ -38,29 +37,32 @@ struct lq_aside_queue *lq_aside_open(struct lq_session *session,
                                                                         : NULL;
 }
 
-/* The command that publishes the messages of the file, printable. */
-static const char *restore_command(const struct lq_rescue_file *file,
-                                   const char *vhost)
+enum lq_status lq_rescue_mark(struct lq_session *session, const char *queue,
+                              const char *path, bool is_copy)
 {
-    return lq_format(file->arena, "lilyq dlq restore %s --vhost %s",
-                     lq_shell_quoted(file->arena, file->path),
-                     lq_shell_quoted(file->arena, vhost));
-}
+    struct lq_arena *const arena = session->diags->arena;
+    char directory[PATH_MAX];
 
-/* Has the file's whole path, or only its name if a key cannot be so long. */
-static const char *key_of(const struct lq_rescue_file *file)
-{
-    char directory[UINT8_MAX];
-    const bool is_relative =
-        *file->path != '/' && getcwd(directory, sizeof(directory));
-    const char *const key =
-        lq_format(file->arena, ASIDE_KEY "%s%s%s", is_relative ? directory : "",
-                  is_relative ? "/" : "",
-                  file->path + (lq_has_prefix(file->path, "./") ? 2 : 0));
+    if (*path != '/' && getcwd(directory, sizeof(directory))) {
+        path = lq_joined(arena, directory, "/",
+                         path + (lq_has_prefix(path, "./") ? 2 : 0));
+    }
+    const char *const owner = session->copy->owner;
+    const struct lq_argument arguments[] = {
+        {LQ_RESCUE_FILE_ARGUMENT, .type = LQ_LONGSTR,
+         .text = lq_shown(arena, path)},
+        {LQ_RESCUE_QUEUE_ARGUMENT, .type = LQ_LONGSTR, .text = queue},
+        {LQ_RESCUE_OWNER_ARGUMENT, .type = LQ_LONGSTR,
+         .text = owner ? owner : ""},
+        {LQ_RESCUE_COPY_ARGUMENT, .type = LQ_LONGSTR, .text = "yes"}};
+    const struct lq_exchange mark = {.name = lq_rescue_mark_name(path, arena),
+                                     .type = "fanout",
+                                     .arguments = arguments,
+                                     .argument_count =
+                                         LQ_COUNT_OF(arguments) - !is_copy};
 
-    return strlen(key) <= UINT8_MAX
-               ? key
-               : lq_format(file->arena, ASIDE_KEY "%s", strrchr(key, '/') + 1);
+    return lq_demand_one(
+        session, (struct lq_request){LQ_DECLARE_EXCHANGE, {.exchange = &mark}});
 }
 
 /* Tells the user and the next run where the messages are. */
@@ -69,8 +71,6 @@ static enum lq_status announce(struct lq_aside_queue *aside,
 {
     const struct lq_rescue_file *const file = &aside->file;
     struct lq_arena *const arena = file->arena;
-    const char *const temporary =
-        lq_name_join(arena, file->queue, LQ_TEMPORARY_SUFFIX);
 
     lq_hooks_notice(
         session->hooks,
@@ -80,12 +80,9 @@ static enum lq_status announce(struct lq_aside_queue *aside,
                       "setting the last messages of queue '%s' aside until "
                       "the alarm ends; if lilyq is killed, run: %s",
                       file->queue,
-                      restore_command(file, session->connection.vhost))));
-    aside->mark = (struct lq_binding){
-        .source = lq_transfer_exchange_name(temporary, arena),
-        .destination = temporary,
-        .routing_key = key_of(file)};
-    return lq_demand_bindings(session, LQ_BIND_QUEUE, &aside->mark, 1);
+                      lq_restore_command(file->path, session->connection.vhost,
+                                         arena))));
+    return lq_rescue_mark(session, file->queue, file->path, false);
 }
 
 enum lq_status lq_aside_add(struct lq_aside_queue *aside,
@@ -110,51 +107,20 @@ enum lq_status lq_aside_add(struct lq_aside_queue *aside,
     return file->count == 1 ? announce(aside, session) : LQ_OK;
 }
 
-/* The files that a killed run has named on a temporary queue: const char *. */
-static struct lq_array earlier_files(const struct lq_live *live,
-                                     const char *queue, struct lq_arena *arena)
+enum lq_status lq_asides_inherit(struct lq_session *session, const char *queue)
 {
-    struct lq_array paths = {.item_size = sizeof(const char *)};
+    const char *const temporary =
+        lq_name_join(session->diags->arena, queue, LQ_TEMPORARY_SUFFIX);
+    enum lq_status status = LQ_OK;
 
-    for (const struct lq_live_binding *at = lq_live_bindings_to(
-             live, lq_name_join(arena, queue, LQ_TEMPORARY_SUFFIX));
-         at; at = at->next) {
-        if (lq_name_is_road(at->source) &&
-            lq_has_prefix(at->routing_key, ASIDE_KEY)) {
-            const char *const path = at->routing_key + strlen(ASIDE_KEY);
+    for (const struct lq_live_binding *at =
+             lq_live_bindings_to(&session->live, temporary);
+         at && status == LQ_OK; at = at->next) {
+        const char *const path = lq_former_rescue_mark(at);
 
-            lq_array_add(&paths, &path, arena);
-        }
+        status = path ? lq_rescue_mark(session, queue, path, false) : LQ_OK;
     }
-    return paths;
-}
-
-void lq_warn_of_asides(const struct lq_live *live, const char *queue,
-                       struct lq_diags *diags)
-{
-    const struct lq_array paths = earlier_files(live, queue, diags->arena);
-
-    for (size_t i = 0; i < paths.count; ++i) {
-        lq_warning(diags, NULL,
-                   "an earlier run has set messages of queue '%s' aside in its "
-                   "file '%s': restore them after this run",
-                   queue, (const char *)lq_array_pointer(&paths, i));
-    }
-}
-
-void lq_asides_inherit(struct lq_session *session, const char *queue)
-{
-    const struct lq_array paths =
-        earlier_files(&session->live, queue, session->diags->arena);
-
-    for (size_t i = 0; i < paths.count; ++i) {
-        struct lq_aside_queue *const aside = lq_aside_open(session, queue);
-
-        if (aside) {
-            aside->file.path = lq_array_pointer(&paths, i);
-            aside->is_inherited = true;
-        }
-    }
+    return status;
 }
 
 static enum lq_status read_message(void *data, size_t index,
@@ -195,10 +161,8 @@ static enum lq_status publish(struct lq_aside_queue *aside,
     if (!aside->is_returned) { /* all of them will be published again */
         *duplicates += mover.counts.confirmed + mover.counts.doubtful;
     } else if (aside->file.path) {
+        lq_rescue_unmark(session, aside->file.path);
         (void)unlink(aside->file.path);
-    }
-    if (aside->is_returned && aside->mark.source) {
-        status = lq_demand_bindings(session, LQ_UNBIND_QUEUE, &aside->mark, 1);
     }
     return status == LQ_IO ? LQ_REFUSED : status;
 }
@@ -212,7 +176,7 @@ enum lq_status lq_asides_return(struct lq_session *session,
     for (size_t i = 0; i < all->count && status != LQ_LOST; ++i) {
         struct lq_aside_queue *const aside = lq_array_pointer(all, i);
 
-        if (!aside->is_returned && !aside->is_inherited) {
+        if (!aside->is_returned) {
             status = lq_worse(status, publish(aside, session, duplicates));
         }
     }
@@ -225,11 +189,11 @@ void lq_aside_end(struct lq_aside_queue *aside, const char *vhost,
     const struct lq_rescue_file *const file = &aside->file;
 
     lq_spill_free(&aside->spill);
-    if (!aside->is_returned && (file->count > 0 || aside->is_inherited)) {
+    if (!aside->is_returned && file->count > 0) {
         lq_error(diags, NULL,
-                 "queue '%s' lacks the messages that %s has set aside; run: %s",
+                 "queue '%s' lacks the messages that this run has set aside; "
+                 "run: %s",
                  file->queue,
-                 aside->is_inherited ? "an earlier run" : "this run",
-                 restore_command(file, vhost));
+                 lq_restore_command(file->path, vhost, file->arena));
     }
 }

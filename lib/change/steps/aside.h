@@ -16,11 +16,7 @@ struct lq_aside_queue {
     struct lq_rescue_file file; /* as they were delivered; for a kill */
     struct lq_spill spill;      /* as they are to be published */
     struct lq_array positions;  /* uint64_t: of each message in the spill */
-    /* Names the file on the broker, for the run after a kill. */
-    struct lq_binding mark;
-    bool
-        is_inherited; /* a killed run has left it, and only its path is known */
-    bool is_returned; /* all are confirmed, and the file is deleted */
+    bool is_returned;           /* all are confirmed, and the file is deleted */
 };
 
 /* Returns NULL if out of memory. The queue's name is borrowed. */
@@ -40,15 +36,19 @@ enum lq_status lq_aside_add(struct lq_aside_queue *aside,
 enum lq_status lq_asides_return(struct lq_session *session,
                                 uint64_t *duplicates) LQ_CHECK;
 
-/* Warns of each file in which a killed run has left messages of a queue. */
-void lq_warn_of_asides(const struct lq_live *live, const char *queue,
-                       struct lq_diags *diags);
+/*
+ * Declares the mark of transfer/rescue_mark.h. `is_copy`: the file is a private
+ * copy, and so has other messages too.
+ */
+enum lq_status lq_rescue_mark(struct lq_session *session, const char *queue,
+                              const char *path, bool is_copy) LQ_CHECK;
 
 /*
- * Lists each such file for lq_aside_end(), since the steps delete the temporary
- * queue that names it.
+ * Does so for each lq_former_rescue_mark() of a queue, since the steps delete
+ * its temporary queue.
  */
-void lq_asides_inherit(struct lq_session *session, const char *queue);
+enum lq_status lq_asides_inherit(struct lq_session *session,
+                                 const char *queue) LQ_CHECK;
 
 /* Frees the spill. If the file stays, an error says how to restore it. */
 void lq_aside_end(struct lq_aside_queue *aside, const char *vhost,

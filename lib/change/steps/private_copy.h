@@ -22,11 +22,13 @@ struct lq_queue_copy {
         covers_temporary; /* it has all that was moved to the temporary queue */
     bool has_gap;         /* the spill had no room for a message */
     bool is_needed;       /* the queue lacks messages, or may */
+    bool has_lost;        /* a count has shown that, and has failed the run */
 };
 
 /* Shared by a run and its rollback, as the `copy` of their sessions. */
 struct lq_private_copy {
     bool wanted;           /* as rescue files from the start */
+    const char *owner;     /* of the files, for the marks; or NULL */
     bool single;           /* the broker is known to be no cluster */
     struct lq_array list;  /* struct lq_queue_copy *; some have no file */
     struct lq_map by_name; /* the same */

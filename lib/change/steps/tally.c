@@ -183,6 +183,14 @@ static void judge(const struct tally *tally, uint64_t missing)
                    "restore their copy only if no consumer has taken them%s",
                    share, tally->queue, save_copy(tally));
     } else {
+        struct lq_queue_copy *const copy =
+            session->copy ? lq_map_get(&session->copy->by_name,
+                                       tally->item->planned[LQ_ORIGINAL]->name)
+                          : NULL;
+
+        if (copy) {
+            copy->has_lost = true;
+        }
         tally->execution->has_loss = true;
         lq_session_refuse(
             session, "queue '%s' lacks %s: %s%s", tally->queue, share,

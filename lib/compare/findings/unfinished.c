@@ -1,10 +1,13 @@
 #include "compare/findings/unfinished.h"
 
+#include "core/base/shell.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
 #include "core/state/owners.h"
 
 #include <string.h>
+
+#define MARK_FORMAT "queue '%s' %s: %s"
 
 /* A passive declaration of one temporary queue. */
 struct temporary_probe {
@@ -37,13 +40,83 @@ const struct lq_exchange *lq_managed_exchange(const struct lq_topology *plan,
     return NULL;
 }
 
-/* The exchange whose backup is the one at an index of `live`; or NULL. */
-static const char *original_exchange(const struct lq_live *live, size_t index)
+/* An argument of the exchange at an index of `live`; or NULL. */
+static const char *argument_at(const struct lq_live *live, size_t index,
+                               const char *key)
 {
-    const struct lq_live_argument *const original = lq_live_argument(
-        &lq_live_exchange_at(live, index)->arguments, LQ_BACKUP_ARGUMENT);
+    const struct lq_live_argument *const argument =
+        lq_live_argument(&lq_live_exchange_at(live, index)->arguments, key);
 
-    return original ? original->text : NULL;
+    return argument ? argument->text : NULL;
+}
+
+const char *lq_restore_command(const char *path, const char *vhost,
+                               struct lq_arena *arena)
+{
+    return lq_format(arena, "lilyq dlq restore %s --vhost %s",
+                     lq_shell_quoted(arena, path),
+                     lq_shell_quoted(arena, vhost ? vhost : "/"));
+}
+
+/* Whose queue a rescue file is for. */
+enum mark { NO_MARK, OWN_MARK, OTHERS_MARK };
+
+/* If the exchange at an index marks a rescue file, gives its finding. */
+static enum mark read_mark(const struct lq_topology *plan,
+                           const struct lq_live *live, size_t index,
+                           struct lq_finding *out)
+{
+    struct lq_arena *const arena = live->arena;
+    const char *const path = argument_at(live, index, LQ_RESCUE_FILE_ARGUMENT);
+    const char *const name = argument_at(live, index, LQ_RESCUE_QUEUE_ARGUMENT);
+
+    if (!path || !name) {
+        return NO_MARK;
+    }
+    const struct lq_queue *const queue = lq_managed_queue(plan, name);
+    *out = queue ? lq_about_queue(queue)
+                 : (struct lq_finding){.resource = LQ_QUEUE, .name = name};
+    out->code = LQ_QUEUE_LACKS_MESSAGES;
+    out->reason = "lacks messages that wait in a rescue file";
+    out->advice = lq_shown(
+        arena, lq_format(arena,
+                         "if the file is restored or is lost, delete exchange "
+                         "'%s'; otherwise, once the run that wrote it has "
+                         "ended, run: %s",
+                         lq_live_exchange_at(live, index)->name,
+                         lq_restore_command(path, live->vhost, arena)));
+    bool is_own =
+        queue ||
+        (plan->owner && !plan->whole &&
+         lq_str_equal_or_null(
+             argument_at(live, index, LQ_RESCUE_OWNER_ARGUMENT), plan->owner));
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        is_own |= lq_str_equal_or_null(plan->queues[i].renamed_from, name);
+    }
+    return is_own ? OWN_MARK : OTHERS_MARK;
+}
+
+bool lq_report_rescue_files(const struct lq_topology *plan,
+                            const struct lq_live *live, struct lq_diags *diags)
+{
+    bool has_error = false;
+    struct lq_finding mark;
+
+    for (size_t i = 0; i < live->exchanges.count; ++i) {
+        if (read_mark(plan, live, i, &mark) != OWN_MARK) {
+            continue;
+        }
+        /* the queue may need a migration before the copy fits */
+        if (argument_at(live, i, LQ_RESCUE_COPY_ARGUMENT)) {
+            lq_warning(diags, NULL, MARK_FORMAT, mark.name, mark.reason,
+                       mark.advice);
+        } else {
+            lq_error(diags, NULL, MARK_FORMAT, mark.name, mark.reason,
+                     mark.advice);
+            has_error = true;
+        }
+    }
+    return has_error;
 }
 
 void lq_diff_unfinished(const struct lq_topology *plan,
@@ -51,10 +124,14 @@ void lq_diff_unfinished(const struct lq_topology *plan,
                         struct lq_diff *diff)
 {
     for (size_t i = 0; i < live->exchanges.count; ++i) {
-        const char *const name = original_exchange(live, i);
+        const char *const name = argument_at(live, i, LQ_BACKUP_ARGUMENT);
+        struct lq_finding mark;
         const struct lq_exchange *const planned =
             name ? lq_managed_exchange(plan, name) : NULL;
 
+        if (read_mark(plan, live, i, &mark) == OWN_MARK) {
+            lq_diff_add(diff, &mark, arena);
+        }
         if (planned) {
             lq_differ_add(&(struct lq_differ){live, arena, diff,
                                               lq_about_exchange(planned)},
@@ -95,8 +172,13 @@ static void warn_temporaries(const struct lq_topology *plan,
                              struct lq_diags *diags)
 {
     for (size_t i = 0; i < live->exchanges.count; ++i) {
-        const char *const name = original_exchange(live, i);
+        const char *const name = argument_at(live, i, LQ_BACKUP_ARGUMENT);
+        struct lq_finding mark;
 
+        if (!planned && read_mark(plan, live, i, &mark) == OTHERS_MARK) {
+            lq_warning(diags, NULL, MARK_FORMAT, mark.name, mark.reason,
+                       mark.advice);
+        }
         if (name && (planned || !lq_managed_exchange(plan, name))) {
             lq_warning(diags, NULL,
                        "the replacement of exchange '%s' is unfinished, so it "

@@ -16,6 +16,7 @@
 #include "messages/format/reason.h"
 #include "messages/transfer/inspect.h"
 #include "messages/transfer/members.h"
+#include "messages/transfer/rescue_mark.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -869,6 +870,10 @@ enum lq_status lq_dlq_job_run(struct lq_client *client, struct lq_dlq_job *job)
             "holds messages or the broker is recovering: repeat the command "
             "when the queue has no consumer",
             lq_counted(diags->arena, job->unseen, "message"), job->queue.name);
+    }
+    if (job->verb == LQ_VERB_RESTORE &&
+        result->report.ending == LILYQ_DLQ_DONE) {
+        lq_rescue_unmark(&job->session, job->source.path);
     }
     if (job->session.refused > 0 &&
         result->report.ending == LILYQ_DLQ_UNTOUCHED) {
