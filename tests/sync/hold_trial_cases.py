@@ -341,10 +341,11 @@ def leaves_a_file_that_restores_what_a_kill_has_left_aside(test):
         test.vhost.await_no_locks()
         [file] = rescue_files(test)
         assert file.name in said, said
-        said = switch(test, typed("classic"), "echo; cat", *PATIENT, "-q").stderr
+        said = switch(test, typed("classic"), "echo; cat", *PATIENT, "-q", status=3).stderr
         assert str(file.resolve()) in said, said
         advice = shlex.split(re.search(r"run: lilyq (dlq restore .*)", said)[1])
         test.lilyq.require(*advice, "--yes")
+        switch(test, typed("classic"), "echo; cat", *PATIENT)
         await_handling(worker, ledger)
 
 

@@ -5,6 +5,7 @@
 #include "change/prune/deletions.h"
 #include "change/prune/records.h"
 #include "change/prune/vhost.h"
+#include "compare/findings/unfinished.h"
 #include "core/base/text.h"
 #include "messages/transfer/poll.h"
 #include "output/steps.h"
@@ -551,6 +552,19 @@ enum lq_status lq_run_end(struct lq_steps_run *run, enum lq_status status)
     struct lilyq_steps_report *const report = &plan->report;
     struct lq_client *const client = run->survey.client;
 
+    /* a sync counts a rescue file as drift, but a migrate does not compare */
+    for (size_t i = 0;
+         status == LQ_OK && !run->options->dry_run && i < run->parts.count;
+         ++i) {
+        const struct lq_run_part *const part = lq_part_at(run, i);
+
+        if (part->migration &&
+            lq_report_rescue_files(part->vhost.plan, &part->session.live,
+                                   run->diags) &&
+            !run->apply) {
+            status = LQ_REFUSED;
+        }
+    }
     if (status == LQ_OK) {
         plan->compared =
             run->apply && (!run->options->dry_run || report->steps == 0);
