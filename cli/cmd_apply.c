@@ -180,7 +180,11 @@ static void report_success(const struct invocation *invocation,
     const bool dry = mode == LILYQ_DRY_RUN;
     const size_t unverified =
         report->management ? 0 : report->bindings.unverified;
+    const char *const names = info_text(invocation, LILYQ_INFO_NEW_QUEUES);
 
+    if (names) {
+        report_note(invocation, "new: %s", names);
+    }
     if (all_fresh(invocation, report) > 0) {
         report_note(invocation, "%s on %s", achieved(invocation, report, mode),
                     target);
@@ -374,13 +378,10 @@ static bool compare(struct invocation *invocation,
     const struct lilyq_source source = {.connection = &connection,
                                         .policies = policies};
     struct lilyq_drift drift;
-    bool owns = false;
 
     /* the apply has checked that both URLs lead to one broker */
     if (lilyq_set_broker_check(invocation->run, LILYQ_CHECK_NONE, false,
-                               &connection.read_management_url) != LILYQ_OK ||
-        input_answer(invocation, "owns_vhost", &owns) != EXIT_DONE ||
-        option_set(invocation, LILYQ_OPTION_OWNS_VHOST, owns) != EXIT_DONE) {
+                               &connection.read_management_url) != LILYQ_OK) {
         return false;
     }
     const enum lilyq_status status =
@@ -391,8 +392,8 @@ static bool compare(struct invocation *invocation,
 }
 
 /*
- * Prints the commands that end the conflicts. Sync also deletes what is left
- * over, which apply has not read, so only a diff can find its options.
+ * Prints the commands that end the conflicts, or show the drift that remains.
+ * Sync also deletes what is left over, so only a diff can find its options.
  */
 static void advise(struct invocation *invocation, const struct target *target,
                    const struct lilyq_policy_options *policies)
@@ -436,6 +437,23 @@ static enum exit_code finish(struct invocation *invocation,
     return code == EXIT_DONE ? printed : code;
 }
 
+/* What somebody is to agree to after a dry run; NULL: it found no write. */
+static const char *pending_writes(const struct invocation *invocation,
+                                  const struct lilyq_report *report)
+{
+    if (all_fresh(invocation, report) > 0) {
+        return achieved(invocation, report, LILYQ_DRY_RUN);
+    }
+    if (info_count(invocation, LILYQ_INFO_CHANGES_LIST) > 0) {
+        return lq_format(invocation->arena,
+                         "would only change the list of owner '%s'",
+                         info_text(invocation, LILYQ_INFO_OWNER));
+    }
+    return report->bindings.unverified > 0
+               ? "would only bind again what AMQP does not show"
+               : NULL;
+}
+
 /* Applies the plan; `asks` wants somebody to agree first. */
 static enum exit_code apply_plan(struct invocation *invocation,
                                  const struct lilyq_policy_options *policies,
@@ -470,14 +488,14 @@ static enum exit_code apply_plan(struct invocation *invocation,
             return input_outcome(invocation, status);
         }
         input_show_problems(invocation);
-        if (!asks || report.ending != LILYQ_ENDED_DRY ||
-            all_fresh(invocation, &report) + report.bindings.unverified == 0) {
+        remedy_report_role(invocation, "deployer", &target.connection);
+        const char *const writes = asks && report.ending == LILYQ_ENDED_DRY
+                                       ? pending_writes(invocation, &report)
+                                       : NULL;
+        if (!writes) {
             return finish(invocation, policies, wanted.mode, &target, &report);
         }
-        report_paragraph(invocation, "This %s on %s.",
-                         all_fresh(invocation, &report) > 0
-                             ? achieved(invocation, &report, LILYQ_DRY_RUN)
-                             : "would only bind again what AMQP does not show",
+        report_paragraph(invocation, "This %s on %s.", writes,
                          where(invocation, &target, &report));
         if (!interrupt_or_yes("continue")) {
             report_error(invocation, "cancelled, nothing written");
@@ -563,6 +581,7 @@ static enum exit_code run_command(struct invocation *invocation)
     const struct lilyq_policy_options *policies = NULL;
     struct lilyq_policy_options read;
     bool asks = false;
+    bool owns = false;
     enum exit_code code = EXIT_DONE;
 
     if (!is_consistent(invocation) ||
@@ -588,6 +607,13 @@ static enum exit_code run_command(struct invocation *invocation)
     }
     if (code == EXIT_DONE) {
         code = check_saved_plan(invocation);
+    }
+    /* the key says what is drift, as it does for diff */
+    if (code == EXIT_DONE) {
+        code = input_answer(invocation, "owns_vhost", &owns);
+    }
+    if (code == EXIT_DONE) {
+        code = option_set(invocation, LILYQ_OPTION_OWNS_VHOST, owns);
     }
     return code == EXIT_DONE ? apply_plan(invocation, policies, asks) : code;
 }

@@ -327,6 +327,7 @@ enum lilyq_info {
      * Text: the program's commands that end the drift, or part of it, after a
      * diff or an apply with conflicts, in order. Each is a line with tabs
      * between its purpose, its name, further options, and those that agree.
+     * An apply that succeeds, but leaves drift, gives "diff".
      */
     LILYQ_INFO_COMMANDS,
     /* text: what the last prune or sync found left over, as "3 bindings, 1
@@ -384,6 +385,13 @@ enum lilyq_info {
      * application has not got all its former queues back.
      */
     LILYQ_INFO_LOCKED_OUT_COUNT,
+    /* Number: 1 if the last apply has changed its owner's list, or would. */
+    LILYQ_INFO_CHANGES_LIST,
+    /*
+     * Text, after an apply that has succeeded: a few of the entries and other
+     * queues that it has created, printable.
+     */
+    LILYQ_INFO_NEW_QUEUES,
 };
 
 /* A command of the program that ends drift. The run owns it. */

@@ -257,6 +257,28 @@ enum lq_status lq_apply_text_render(const struct lq_topology *topology,
     return lq_writer_end(&printer.writer);
 }
 
+const char *lq_apply_new_queues(const struct lq_topology *topology,
+                                const struct lq_apply_report *report,
+                                struct lq_arena *arena)
+{
+    struct lq_few names = {.count = 0};
+
+    for (size_t k = 0; k < lq_apply_part_count(report);
+         ++k, topology = topology->next) {
+        for (size_t i = 0; i < topology->queue_count; ++i) {
+            const struct lq_queue *const queue = &topology->queues[i];
+
+            if (queue->role == LQ_ROLE_MAIN &&
+                lq_apply_part(report, k)->queues[i].result == LQ_CREATED) {
+                lq_few_add(&names, lq_format(arena, "%s '%s'",
+                                             queue->logical ? "entry" : "queue",
+                                             lq_shown(arena, queue->name)));
+            }
+        }
+    }
+    return names.count > 0 ? lq_few_text(&names, arena) : NULL;
+}
+
 struct apply_document {
     struct lq_json json;
     struct lq_arena *arena;

@@ -28,4 +28,9 @@ enum lq_status lq_apply_json_render(const struct lq_topology *topology,
                                     struct lq_arena *arena,
                                     const struct lilyq_sink *sink) LQ_CHECK;
 
+/* The text of LILYQ_INFO_NEW_QUEUES, or NULL. */
+const char *lq_apply_new_queues(const struct lq_topology *topology,
+                                const struct lq_apply_report *report,
+                                struct lq_arena *arena);
+
 #endif

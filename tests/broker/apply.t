@@ -78,6 +78,13 @@ is "$status" 4 'AMQP shows no bindings, so there is always something to ask'
 has "$shown" 'This would only bind again what AMQP does not show on ' 'which is said'
 answer '' --management-url "http://127.0.0.1:$BROKER_API_PORT"
 is "$status" 0 'otherwise nobody is asked when there is nothing to do'
+owned=(--management-url "http://127.0.0.1:$BROKER_API_PORT" --owner shop)
+answer '' "${owned[@]}"
+like "$status $shown" "^4 .*would only change the list of owner 'shop'" 'a new owner is asked about'
+answer yes "${owned[@]}"
+has "$(api GET "exchanges/$vhost")" lilyq.owner.shop 'and recorded'
+answer '' "${owned[@]}"
+is "$status" 0 'once'
 
 # at_terminal LINE: runs a shell line at a terminal, where somebody types yes
 at_terminal() {

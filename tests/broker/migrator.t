@@ -39,4 +39,28 @@ queue orders.paid.late >other.ini
 as_migrator apply other.ini
 has "$err" 'needs permission to configure' "another entry's queues are out of reach"
 
+# grant_advised: gives the user the permissions that the last run has advised
+grant_advised() {
+    local -a words
+    read -ra words < <(sed -n 's/.*: lilyq permissions //p' "$err_file")
+    mapfile -t patterns < <("$lilyq" permissions "${words[@]}" |
+        jq -r --arg vhost "$vhost" '.permissions[] | select(.vhost == $vhost) | .configure, .write, .read')
+    allow "$user" "${patterns[@]}"
+}
+
+is "$(grep -c -e '--role deployer' "$err_file")" 1 'apply names its role once'
+grant_advised
+as_migrator apply other.ini
+exits 0 'which is enough'
+has "$err" "new: entry 'orders.paid.late'" 'to create the entry'
+
+amqp-publish -u "$admin_url" -p -e orders -r orders.paid -b main
+sed 's/^\[queue:.*/[queue:settled]\nrenamed_from = orders.paid/' new.ini >renamed.ini
+as_migrator sync --yes renamed.ini
+has "$err" '--role migrator' 'sync names its role'
+grant_advised
+as_migrator sync --yes renamed.ini
+exits 0 'which is enough for a rename'
+is "$(amqp-get -u "$admin_url" -q settled)" main 'with the messages'
+
 done_testing

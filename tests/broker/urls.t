@@ -18,7 +18,7 @@ whom="vhost '$vhost' as $BROKER_USER"
 
 apply_to "$url,$down" lilyq.ini
 exits 0 'the first broker is used when it is there'
-is "$err" "lilyq: created 3 exchanges, 4 queues, 4 bindings on $at $whom" \
+is "$(grep -v "^lilyq: new: " "$err_file")" "lilyq: created 3 exchanges, 4 queues, 4 bindings on $at $whom" \
     'and the second is not even looked at'
 
 apply_to "$down" --url "$url" lilyq.ini

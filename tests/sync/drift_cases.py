@@ -1,12 +1,14 @@
 """Without an owner, sync and diff agree about drift, and sync can end it. Prints TAP."""
 
 import functools
+import hashlib
+import re
 import shlex
 import signal
 
 from harness import broker, relay
 from harness.fixture import entry, run_cases
-from harness.migrations import DELETE, Signal, binding, definitions, queue
+from harness.migrations import DELETE, Signal, binding, definitions, policy, queue
 
 import owner_cases
 from owner_cases import BOTH, ENTRIES, JOBS, JOBS_ENTRY, keys_of, queues
@@ -146,7 +148,110 @@ def resumes_saved_steps_of_migrate(test):
     assert test.take() == list(range(5))
 
 
+def remains(test, document, *arguments):
+    """Apply twice. Return the line on what remains, which is there only if diff finds drift."""
+    first, second = ("".join(re.findall(".* remains?: .*", lilyq(
+        test, document, "apply", *arguments).stderr)) for _ in range(2))
+    assert first == second, (first, second)
+    lilyq(test, document, "diff", *arguments, status=3 if first else 0)
+    if first:
+        assert test.lilyq.run(*shlex.split(first.rpartition(": lilyq ")[2])).status == 3, first
+    return first
+
+
+OWNER = ("--owner", "shop")
+CAPPED = definitions(queue("jobs"), policies=[policy("cap", "^jobs$", max_length=5)])
+# The file before and after, what apply names, and its options.
+EDITS = {
+    "fewer retries": (JOBS_ENTRY, entry(retry_attempts=1), "queue 'jobs.retry.v2."),
+    "no retries": (entry(retry_attempts=1), entry(retry_attempts=0), "exchange 'shop.retry.v2'"),
+    "a new entry": (JOBS_ENTRY, ENTRIES, ""),
+    "a neighbour": (ENTRIES, JOBS_ENTRY, ""),
+    "a listed entry": (ENTRIES, JOBS_ENTRY, "queue 'audit'", *OWNER),
+    "an unchosen entry": (ENTRIES, JOBS_ENTRY + entry("audit"), "", "--only", "jobs"),
+    "a forgotten entry": (ENTRIES, "[broker]\nforget = audit\n" + JOBS_ENTRY, "", *OWNER),
+    "an owned vhost": (ENTRIES, "[broker]\nowns_vhost = yes\n" + JOBS_ENTRY, "queue 'audit'"),
+    "a rename": (entry(), entry("work", renamed_from="jobs"), "queue 'jobs"),
+    "a listed queue": (BOTH, JOBS, "queue 'audit'", *OWNER),
+    "a listed policy": (CAPPED, JOBS, "policy 'cap'", *OWNER),
+    "a policy in force": (CAPPED, JOBS, "queue 'jobs'"),
+    "another key": (JOBS, definitions(queue("jobs"), bindings=[binding("shop", "jobs", "new")]),
+                    "with key 'jobs'", *OWNER),
+    "an extra argument": (definitions(queue("jobs", zone="a")), JOBS, "queue 'jobs'"),
+}
+
+
+def says_what_apply_leaves(test, edit):
+    before, after, named, *options = EDITS[edit]
+    lilyq(test, before, "apply", *(OWNER if "--owner" in options else ()))
+    line = remains(test, after, *options)
+    assert named in line if named else not line, line
+
+
+def says_what_has_left_a_whole_file(test):
+    def document(*vhosts, **more):
+        return {"vhosts": [{"name": each.name} for each in vhosts],
+                "queues": [{**queue("jobs"), "vhost": each.name} for each in vhosts], **more}
+
+    options = ("--whole-file", "--owner", test.vhost.name)
+    limit = {"vhost": test.vhost.name, "component": "vhost-limits", "name": "limits",
+             "value": {"max-queues": 99}}
+    with broker.Vhost("left") as other:
+        assert not remains(test, document(test.vhost, other, parameters=[limit]), *options)
+        line = remains(test, document(test.vhost), *options)
+        assert "max-queues" in line and f"queue 'jobs' in vhost '{other.name}'" in line, line
+
+
+def applies_silently_beside_a_retired_queue(test, kind):
+    before, after = owner_cases.KINDS[kind]
+    deploy(test, before, owner="shop")
+    test.fill([0], key="audit")
+    deploy(test, after, owner="shop")
+    assert not remains(test, after, *OWNER)
+
+
+def groups_the_conflicts_of_apply(test):
+    old = "".join(entry(name, retry_attempts=3) for name in "abc")
+    assert "new: entry 'a', entry 'b', entry 'c'\n" in lilyq(test, old, "apply").stderr
+    said = lilyq(test, re.sub("(max_messages *= *)", r"\g<1>9", old), "apply", status=4).stderr
+    assert said.count("cannot be changed in place") == 1 and "15 queues: " in said, said
+    assert said.count("5 queues '") == 3 and "15 conflicts" in said, said
+
+
+def keeps_the_mark_of_a_rescue_file(test, fate):
+    """The mark is that of release 0.9.0, on the temporary queue."""
+    temporary, channel = "jobs.lilyq-migrate", test.vhost.channel
+    exchange = "lilyq.migrate." + hashlib.sha256(temporary.encode()).hexdigest()[:16]
+    file = test.file.with_name("lilyq-rescue-a1B2c3")
+    restore = ("dlq", "restore", file.name, "--yes")
+    deploy(test, BOTH, owner="shop")
+    test.fill([0])
+    test.lilyq.require("dlq", "export", "--dlq", "jobs", "--output-file", file.name)
+    channel.queue_purge("jobs")
+    channel.queue_declare(temporary, durable=True)
+    channel.exchange_declare(exchange, "fanout", durable=True)
+    channel.queue_bind(temporary, exchange, f"lilyq-aside {file}")
+    if fate != "restored first":
+        for status in 5, 4:
+            assert str(file) in lilyq(test, BOTH, "migrate", status=status).stderr
+        test.assert_in_service()
+        said = deploy(test, BOTH, status=3).stderr
+        assert str(file) in said and remains(test, BOTH), said
+        assert str(file) in lilyq(test, definitions(queue("audit")), "diff").stderr
+    if fate == "lost":
+        channel.exchange_delete(re.search(r"is lost, delete exchange '(.*?)'", said)[1])
+    else:
+        test.lilyq.require(*restore)
+    deploy(test, BOTH)
+    assert test.take() == ([] if fate == "lost" else [0])
+
+
 CASES = [
+    *((says_what_apply_leaves, edit) for edit in EDITS),
+    (groups_the_conflicts_of_apply,),
+    (says_what_has_left_a_whole_file,),
+    *((applies_silently_beside_a_retired_queue, kind) for kind in owner_cases.KINDS),
+    *((keeps_the_mark_of_a_rescue_file, fate) for fate in ("restored", "restored first", "lost")),
     (moves_the_only_key_of_a_queue,),
     (offers_no_sync_that_leaves_drift,),
     (counts_a_removed_entry_by_the_key_and_deletes_it_by_the_option,),

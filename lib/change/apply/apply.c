@@ -210,6 +210,7 @@ static void end_vhost(struct lq_apply_run *run, struct vhost_apply *job,
 
     lq_job_end(&job->topology, status);
     report->management = job->live.source;
+    report->live = job->options.live;
     if (client->amqp.used) {
         report->broker =
             lq_connection_address(run->diags->arena, client->amqp.used);
@@ -331,6 +332,32 @@ static enum lq_status compare_vhost(const struct lq_apply_run *run,
     return status;
 }
 
+/* Files without policies need none read, unless a policy has left them. */
+static enum lq_status read_listed_policies(const struct lq_client *client,
+                                           const struct lq_topology *plan,
+                                           struct lq_live *live)
+{
+    const struct lq_owner_list *const list =
+        plan->skips_policies || lq_live_has(live, LQ_LIVE_HAS_POLICIES)
+            ? NULL
+            : lq_list_of_plan(plan, live);
+
+    for (size_t i = 0; list && i < list->lines.items.count; ++i) {
+        if (lq_has_prefix(lq_line_at(&list->lines, i), LQ_LINE_POLICY " ")) {
+            struct lq_live again;
+            const enum lq_status status =
+                lq_live_ask(client->management, client->vhost,
+                            &(struct lq_live_wants){.policies = true},
+                            client->diags, &again);
+
+            live->policies = again.policies;
+            live->parts |= again.parts & LQ_LIVE_HAS_POLICIES;
+            return status;
+        }
+    }
+    return LQ_OK;
+}
+
 /* Reads a vhost, guards its policies, and compares it. Writes nothing. */
 static enum lq_status check_vhost(struct lq_apply_run *run,
                                   struct vhost_apply *job)
@@ -368,6 +395,7 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
                  : lq_lazy_connect(&client->amqp);
     if (status == LQ_OK && run->owner.survey) {
         lq_map_keep(&run->survey->readings, client->vhost, &job->live);
+        status = read_listed_policies(client, plan, &job->live);
     }
     if (records) {
         job->options.durable_at = &run->durable_at;
@@ -592,6 +620,7 @@ static void end(const struct lq_apply_run *run, enum lq_status status)
         report->management = lq_client_api_address(client);
         report->version = report->parts->version;
     }
+    report->survey = run->survey;
     if (status == LQ_OK) {
         report->ending = dry ? LILYQ_ENDED_DRY : LILYQ_APPLIED;
         return;
@@ -645,6 +674,7 @@ static enum lq_status check_claims(struct lq_apply_run *run)
         lq_claims_announce(&claims, is_dry, run->survey->client->hooks,
                            run->diags->arena);
     }
+    run->report->changes_list = claims.changes_lines || claims.items.count > 0;
     run->conflict = status == LQ_REFUSED;
     return status;
 }

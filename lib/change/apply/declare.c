@@ -17,7 +17,9 @@ void lq_job_deny(struct lq_job *job, const struct lq_request *request,
 {
     struct lq_diags *const diags = job->stages.diags;
     const enum lq_reason reason = lq_reason_of(request, answer);
-    const char *const text = lq_reason_text(request, answer, diags->arena);
+    const char *advice = NULL;
+    const char *const difference =
+        lq_denied_difference(request, answer, diags->arena, &advice);
 
     *outcome = (struct lq_outcome){
         .result = reason == LQ_REASON_CONFLICT ? LQ_CONFLICT : LQ_FAILED,
@@ -29,7 +31,14 @@ void lq_job_deny(struct lq_job *job, const struct lq_request *request,
     } else {
         job->conflict = true;
     }
-    (void)lq_error(diags, NULL, "%s", text);
+    if (difference) {
+        const struct lq_finding about = lq_about_request(request);
+
+        lq_job_add_conflict(job, &about, difference, advice);
+    } else {
+        lq_error(diags, NULL, "%s",
+                 lq_reason_text(request, answer, diags->arena));
+    }
 }
 
 /* The name of an exchange or queue; for a binding, that of its source. */
@@ -178,6 +187,7 @@ static enum lq_status declare_all(struct lq_job *job, enum lq_request_kind kind,
                 at->answer.kind == LQ_DONE ? result_of(job, at) : LQ_UNCERTAIN;
         }
     }
+    lq_job_report_conflicts(job);
     return status == LQ_OK && (job->conflict || job->failed) ? LQ_REFUSED
                                                              : status;
 }

@@ -66,20 +66,15 @@ static void add_conflict(struct taking *taking,
     }
 }
 
-/* Reports the conflict, if there is one, now that it is complete. */
+/* Notes the conflict, if there is one, now that it is complete. */
 static void close_conflict(struct taking *taking)
 {
-    struct lq_diags *const diags = taking->job->stages.diags;
-    const struct lq_finding *const conflict = taking->conflict;
-    const char *subject = NULL;
-
-    if (!conflict) {
-        return;
+    if (taking->conflict) {
+        lq_job_add_conflict(taking->job, taking->conflict,
+                            taking->object->outcome->text,
+                            lq_finding_advice(taking->conflict));
     }
     taking->conflict = NULL;
-    subject = lq_request_subject(&taking->object->request, diags->arena);
-    lq_error(diags, conflict->place, "%s: %s; %s", subject,
-             taking->object->outcome->text, lq_finding_advice(conflict));
 }
 
 /* What is external must be there before anything is declared. */
@@ -115,6 +110,7 @@ static void warn(const struct taking *taking, const char *subject,
                                  ? lq_finding_difference(finding, diags->arena)
                                  : "is external, but does not exist";
 
+    taking->job->report->has_warned = true;
     lq_warning(diags, finding->place, "%s: %s; %s", subject, text,
                lq_finding_advice(finding));
 }
@@ -231,7 +227,7 @@ static void take_all(struct lq_job *job, const struct lq_diff *diff)
             continue;
         }
         object = find(&taking, finding);
-        if (object != taking.object) {
+        if (taking.object && object != taking.object) {
             close_conflict(&taking);
         }
         taking.object = object;
@@ -309,6 +305,7 @@ static void warn_default_type(const struct lq_job *job)
         return;
     }
     finding = lq_diff_at(&diff, 0);
+    job->report->has_warned = true;
     lq_warning(diags, finding->place, "the vhost's %s; %s",
                finding->actual.text
                    ? lq_finding_difference(finding, diags->arena)
@@ -360,6 +357,7 @@ enum lq_status lq_job_compare(struct lq_job *job)
     const enum lq_status status =
         job->options->live ? compare_live(job) : compare_broker(job);
 
+    lq_job_report_conflicts(job);
     if (status == LQ_OK) {
         warn_default_type(job);
         warn_former_names(job);

@@ -4,6 +4,7 @@
 
 #include "broker/broker.h"
 #include "change/apply/topology.h"
+#include "compare/findings/finding.h"
 
 /* An exchange, queue or binding of a job. */
 struct lq_job_object {
@@ -25,8 +26,9 @@ struct lq_job {
     struct lq_apply_report *report;
     struct lq_job_object *objects; /* exchanges, queues, then bindings */
     size_t count;
-    bool conflict; /* something is there, but not as planned */
-    bool failed;   /* something was refused */
+    bool conflict;             /* something is there, but not as planned */
+    bool failed;               /* something was refused */
+    struct lq_array conflicts; /* of conflicts.c: those not yet reported */
 };
 
 static inline bool lq_is_managed(enum lq_ownership ownership)
@@ -50,8 +52,19 @@ bool lq_job_has(const struct lq_job *job, enum lq_result result);
 /* Whether a request with this result has, or may have, changed the broker. */
 bool lq_is_write(enum lq_result result);
 
+/* conflicts.c: notes how an exchange or queue differs. Texts are printable. */
+void lq_job_add_conflict(struct lq_job *job, const struct lq_finding *about,
+                         const char *difference, const char *advice);
+
 /*
- * Makes a denial the outcome of what was requested, and reports it.
+ * conflicts.c: adds the errors for those. As in the text of diff, many objects
+ * of an entry that differ alike share a line, and each advice is given once.
+ */
+void lq_job_report_conflicts(struct lq_job *job);
+
+/*
+ * Makes a denial the outcome of what was requested. Reports it, or leaves that
+ * to lq_job_report_conflicts().
  */
 void lq_job_deny(struct lq_job *job, const struct lq_request *request,
                  const struct lq_answer *answer, struct lq_outcome *outcome);

@@ -10,6 +10,7 @@
 #include "lilyq.h"
 
 struct lq_records;
+struct lq_survey;
 
 /* What happened, in the arena; outcomes run parallel to the topology's. */
 struct lq_apply_report {
@@ -18,6 +19,7 @@ struct lq_apply_report {
     struct lq_outcome *exchanges;
     struct lq_outcome *queues;
     struct lq_outcome *bindings;
+    bool has_warned; /* of a planned object that differs, and stays so */
     /* lq_declare() leaves the rest alone */
     enum lilyq_cause cause;
     const struct lq_own_policies *policies; /* NULL: none were to be set */
@@ -26,6 +28,10 @@ struct lq_apply_report {
     const char *broker;     /* "host:5672", printable; NULL: not connected */
     const char *vhost;      /* NULL likewise */
     const char *management; /* the API that showed what is live, or NULL */
+    const struct lq_live *live;     /* what that API showed, or NULL */
+    const struct lq_survey *survey; /* of the run; not of a part */
+    bool changes_list;              /* of the owner; the same */
+    const char *new_queues;         /* LILYQ_INFO_NEW_QUEUES; the same */
     /* What is live, if its conflicts leave a command to advise; else NULL. */
     const struct lq_live *in_conflict;
     bool conflicts_shown; /* the user has seen an error for each */

@@ -2,6 +2,7 @@
 
 #include "change/apply/apply.h"
 #include "commands/diff/advise.h"
+#include "commands/diff/remains.h"
 #include "commands/sync/run.h"
 #include "output/apply.h"
 #include "output/plan.h"
@@ -110,6 +111,11 @@ enum lilyq_status lilyq_apply(struct lilyq *run,
                     request.options->policies != NULL);
             }
         }
+    }
+    if (status == LQ_OK) {
+        lq_advise_remains(&request, &run->report, &run->arena, &run->commands);
+        run->report.new_queues = lq_apply_new_queues(lq_session_plan(run),
+                                                     &run->report, &run->arena);
     }
     lq_session_write_commands(run);
     return lq_session_end(run, status);

@@ -93,6 +93,10 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
     case LILYQ_INFO_RECORD_CONFLICT_COUNT:
         return number(true, count_records(run, LQ_CONFLICT) +
                                 count_records(run, LQ_FAILED));
+    case LILYQ_INFO_CHANGES_LIST:
+        return number(run->report.survey, run->report.changes_list);
+    case LILYQ_INFO_NEW_QUEUES:
+        return text(run->report.new_queues);
     case LILYQ_INFO_NEIGHBOUR_COUNT:
         return number(run->compared, run->drift.neighbours.findings.count);
     case LILYQ_INFO_COMMANDS:

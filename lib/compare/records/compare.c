@@ -417,6 +417,17 @@ static void judge_extras(const struct lq_records_job *job,
     }
 }
 
+struct lq_array lq_records_unplanned(const struct lq_records_job *job)
+{
+    struct lq_array findings = {.item_size = sizeof(struct lq_record_finding)};
+
+    if (job->wanted) {
+        judge_extras(job, &(struct record_differ){NULL, &findings,
+                                                  job->diags->arena, false});
+    }
+    return findings;
+}
+
 enum lq_status lq_records_compare(struct lq_records_job *job)
 {
     struct record_differ differ = {NULL, &job->findings, job->diags->arena,

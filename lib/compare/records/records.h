@@ -185,6 +185,9 @@ struct lq_records_job {
 /* For diff: finds what differs. Does no I/O. LQ_OK or LQ_NOMEM. */
 enum lq_status lq_records_compare(struct lq_records_job *job) LQ_CHECK;
 
+/* Only its struct lq_record_finding about the records that the files lack. */
+struct lq_array lq_records_unplanned(const struct lq_records_job *job);
+
 /*
  * For apply: decides on each step, and changes nothing on the broker. A
  * conflict is reported, sets `conflict`, and is no failure. LQ_INVALID for a

@@ -222,6 +222,11 @@ static enum lq_status update_list(struct lq_owner_job *job,
                 : lq_live_fetch(
                       client, &(struct lq_live_wants){.policies = true}, &live);
 
+    if (status == LQ_OK && !reading) {
+        job->survey->read_for_lists.arena = diags->arena;
+        lq_map_keep(&job->survey->read_for_lists, client->vhost,
+                    lq_clone(diags->arena, &live, sizeof(live)));
+    }
     if (status == LQ_OK) {
         status = lq_owner_check_list(&live, job->wanted->owner, diags);
     }

@@ -17,6 +17,8 @@ struct lq_survey {
     struct lq_live empty;           /* a new vhost, once one is needed */
     /* By vhost, a struct lq_live that lq_survey_read() gives without asking. */
     struct lq_map readings;
+    /* By vhost, the first struct lq_live that lq_owner_record() has fetched. */
+    struct lq_map read_for_lists;
     /* Set by the caller; the first three are for the client. */
     bool reads_messages;
     bool assumes_idle;

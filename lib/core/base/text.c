@@ -450,3 +450,24 @@ bool lq_has_prefix(const char *text, const char *prefix)
     return text && (*text == *prefix || !*prefix) &&
            strncmp(text, prefix, strlen(prefix)) == 0;
 }
+
+void lq_few_add(struct lq_few *few, const char *text)
+{
+    if (few->count < LQ_COUNT_OF(few->texts)) {
+        few->texts[few->count] = text;
+    }
+    ++few->count;
+}
+
+const char *lq_few_text(const struct lq_few *few, struct lq_arena *arena)
+{
+    const char *text = "";
+
+    for (size_t i = 0; i < few->count; ++i) {
+        if (i == LQ_COUNT_OF(few->texts)) {
+            return lq_format(arena, "%s and %zu more", text, few->count - i);
+        }
+        text = lq_joined(arena, text, ", ", few->texts[i]);
+    }
+    return text;
+}

@@ -108,6 +108,17 @@ const char *lq_suggest(const char *word, const char *const *words,
 /* The index of `word` among `words`, or `count` if it is none of them. */
 size_t lq_word_index(const char *word, const char *const *words, size_t count);
 
+/* The first of many texts, and their number. All zero: there is none. */
+struct lq_few {
+    const char *texts[3];
+    size_t count;
+};
+
+void lq_few_add(struct lq_few *few, const char *text);
+
+/* "a, b, c and 2 more" */
+const char *lq_few_text(const struct lq_few *few, struct lq_arena *arena);
+
 bool lq_str_equal(const char *a, const char *b);
 
 /* The same for texts that may be NULL, which equals only NULL. */

@@ -91,16 +91,18 @@ static void lists_every_conflict_and_writes_nothing(void **state)
         {LQ_CHECK_QUEUE, "q.dlq.v2", 405, "RESOURCE_LOCKED"},
     };
     static const char *const lines[] = {
+        "queue 'q.dlq.v2': is exclusive to another connection there",
+        "lilyq.ini:1: "
         "exchange 'orders': type is 'topic' there, plan says 'direct'; a "
         "direct exchange matches only exact keys, so its wildcard bindings, "
         "which only the management API shows, would stop matching: use another "
         "exchange in the file, or if that loss is meant, stop the publishers "
         "before sync replaces it; sync needs '--management-url'",
+        "lilyq.ini:1: "
         "queue 'q': x-max-length is 1 there, plan says 100000; a queue "
         "cannot be changed in place: change the file to match, or replace the "
         "queue with 'lilyq sync', which keeps its messages; sync needs "
         "'--management-url'",
-        "queue 'q.dlq.v2': is exclusive to another connection there",
     };
     static const enum lq_result exchanges[] = {LQ_CONFLICT, LQ_NOT_DONE,
                                                LQ_NOT_DONE};

@@ -1,0 +1,93 @@
+/* Words the conflicts of a job. */
+#include "change/apply/job.h"
+
+#include "core/base/text.h"
+
+struct conflict {
+    const struct lq_place *place;
+    const char *kind;  /* "queue" or "exchange" */
+    const char *name;  /* printable, in quotes */
+    const char *group; /* the name of its entry, or else its own */
+    const char *difference;
+    const char *advice;
+    /* The names of the conflicts that have its line, and its advice. */
+    struct lq_few *alike;
+    struct lq_few *advised;
+};
+
+void lq_job_add_conflict(struct lq_job *job, const struct lq_finding *about,
+                         const char *difference, const char *advice)
+{
+    struct lq_arena *const arena = job->stages.diags->arena;
+    const struct conflict conflict = {
+        .place = about->place,
+        .kind = about->resource == LQ_QUEUE ? "queue" : "exchange",
+        .name = lq_format(arena, "'%s'", lq_shown(arena, about->name)),
+        .group = about->logical ? about->logical->entry->name : about->name,
+        .difference = difference,
+        .advice = advice};
+
+    job->conflicts.item_size = sizeof(conflict);
+    lq_array_add(&job->conflicts, &conflict, arena);
+}
+
+/* Adds a name to those of a key, and returns them; NULL when out of memory. */
+static struct lq_few *join(struct lq_map *groups, const char *key,
+                           const char *name)
+{
+    struct lq_few *const names =
+        lq_map_keep(groups, key, lq_alloc(groups->arena, sizeof(*names)));
+
+    if (names) {
+        lq_few_add(names, name);
+    }
+    return names;
+}
+
+void lq_job_report_conflicts(struct lq_job *job)
+{
+    struct lq_diags *const diags = job->stages.diags;
+    struct lq_arena *const arena = diags->arena;
+    struct conflict *const all = job->conflicts.items;
+    const size_t count = job->conflicts.count;
+    struct lq_map groups = {.arena = arena};
+
+    job->conflicts.count = 0;
+    for (size_t i = 0; i < count; ++i) {
+        struct conflict *const at = &all[i];
+        const char *const key = lq_joined(arena, at->kind, "\n", at->advice);
+
+        at->advised = join(&groups, key, at->name);
+        at->alike =
+            join(&groups,
+                 lq_format(arena, "%s\n%s\n%s", key, at->difference, at->group),
+                 at->name);
+    }
+    /* Shared advice comes first, since only the first errors are kept. It has
+       no place, and so is shown last. */
+    for (size_t i = 0; i < count && !arena->failed; ++i) {
+        const struct lq_few *const names = all[i].advised;
+
+        if (names->count > 1 && names->texts[0] == all[i].name) {
+            lq_error(diags, NULL, "%s%s: %s",
+                     lq_counted(arena, names->count, all[i].kind),
+                     names->count < count
+                         ? lq_format(arena, " (%s)", lq_few_text(names, arena))
+                         : "",
+                     all[i].advice);
+        }
+    }
+    for (size_t i = 0; i < count && !arena->failed; ++i) {
+        const struct conflict *const at = &all[i];
+
+        if (at->alike->count <= LQ_COUNT_OF(at->alike->texts)) {
+            lq_error(diags, at->place, "%s %s: %s", at->kind, at->name,
+                     lq_joined(arena, at->difference, "; ",
+                               at->advised->count == 1 ? at->advice : ""));
+        } else if (at->alike->texts[0] == at->name) {
+            lq_error(diags, at->place, "%s %s: %s",
+                     lq_counted(arena, at->alike->count, at->kind),
+                     lq_few_text(at->alike, arena), at->difference);
+        }
+    }
+}

@@ -1,0 +1,188 @@
+#include "commands/diff/remains.h"
+
+#include "change/steps/deployed.h"
+#include "commands/diff/diff.h"
+#include "core/base/text.h"
+#include "core/model/names.h"
+
+static bool was_found(const struct lq_outcome *outcome)
+{
+    return outcome->result == LQ_EXISTING || outcome->result == LQ_VERIFIED;
+}
+
+static size_t count_found(const struct lq_outcome *outcomes, size_t count)
+{
+    size_t found = 0;
+
+    for (size_t i = 0; i < count; ++i) {
+        found += was_found(&outcomes[i]);
+    }
+    return found;
+}
+
+/*
+ * Whether a vhost held only what is planned, and transfer exchanges. That
+ * spares the usual run a second comparison.
+ */
+static bool held_only_planned(const struct lq_topology *plan,
+                              const struct lq_apply_report *report)
+{
+    const struct lq_live *const live = report->live;
+    size_t held = live->queues.count + live->policies.count +
+                  live->operator_policies.count;
+    size_t found = count_found(report->queues, plan->queue_count) +
+                   count_found(report->bindings, plan->binding_count) +
+                   count_found(report->policy_outcomes,
+                               report->policies ? report->policies->count : 0);
+
+    for (size_t i = 0; i < plan->exchange_count; ++i) {
+        found += was_found(&report->exchanges[i]) &&
+                 !lq_name_is_reserved(plan->exchanges[i].name);
+    }
+    for (size_t i = 0; i < live->exchanges.count; ++i) {
+        const struct lq_live_exchange *const at = lq_live_exchange_at(live, i);
+
+        held += *at->name && !lq_name_is_reserved(at->name) &&
+                (at->arguments.count > 0 || !lq_name_is_road(at->name));
+    }
+    for (size_t i = 0; i < live->bindings.count; ++i) {
+        held += !lq_name_is_road(lq_live_binding_at(live, i)->source);
+    }
+    return held == found;
+}
+
+/* Copies the planned objects that apply writes, and sets their `count`. */
+static const void *written(const void *objects, size_t size, size_t *count,
+                           const struct lq_outcome *outcomes,
+                           struct lq_arena *arena)
+{
+    struct lq_array out = {.item_size = size};
+
+    for (size_t i = 0; i < *count; ++i) {
+        if (!was_found(&outcomes[i]) && outcomes[i].result != LQ_UNVERIFIED) {
+            lq_array_add(&out, (const char *)objects + i * size, arena);
+        }
+    }
+    *count = out.count;
+    return out.items;
+}
+
+/* What a vhost holds after the writes of a report. LQ_OK or LQ_NOMEM. */
+static enum lq_status predict(const struct lq_topology *plan,
+                              const struct lq_apply_report *report,
+                              struct lq_live *out)
+{
+    struct lq_arena *const arena = report->live->arena;
+    struct lq_topology new = {.exchange_count = plan->exchange_count,
+                              .queue_count = plan->queue_count,
+                              .binding_count = plan->binding_count};
+
+    new.exchanges = written(plan->exchanges, sizeof(*plan->exchanges),
+                            &new.exchange_count, report->exchanges, arena);
+    new.queues = written(plan->queues, sizeof(*plan->queues), &new.queue_count,
+                         report->queues, arena);
+    new.bindings = written(plan->bindings, sizeof(*plan->bindings),
+                           &new.binding_count, report->bindings, arena);
+    if (report->policies) {
+        new.policy_count = report->policies->count;
+        new.policies =
+            written(report->policies->list, sizeof(*plan->policies),
+                    &new.policy_count, report->policy_outcomes, arena);
+    }
+    *out = *report->live;
+    return new.exchanges || new.queues || new.bindings || new.policies
+               ? lq_live_deployed(&new, report->live, out)
+               : lq_arena_status(arena, LQ_OK);
+}
+
+/* Names each object with drift once. Queues come first, as they tell most. */
+static void name_objects(const struct lq_diff *diff, const char *vhost,
+                         struct lq_arena *arena, struct lq_few *out)
+{
+    static const enum lq_resource order[] = {LQ_QUEUE, LQ_POLICY, LQ_EXCHANGE,
+                                             LQ_BINDING, LQ_VHOST};
+    const char *const suffix =
+        vhost ? lq_format(arena, " in vhost '%s'", lq_shown(arena, vhost)) : "";
+    struct lq_map named = {.arena = arena};
+
+    for (size_t k = 0; k < LQ_COUNT_OF(order); ++k) {
+        for (size_t i = 0; i < diff->findings.count; ++i) {
+            const struct lq_finding *const at = lq_diff_at(diff, i);
+
+            if (at->resource != order[k] ||
+                lq_finding_kind(at->code) >= LILYQ_UNVERIFIED) {
+                continue;
+            }
+            const char *const subject =
+                at->code == LQ_QUEUE_PROPERTY_DIFFERENT &&
+                        lq_str_equal(at->field, "name")
+                    ? lq_format(arena, "queue '%s' (not yet renamed)",
+                                lq_shown(arena, at->actual.text))
+                    : lq_finding_subject(at, arena);
+            if (lq_map_keep(&named, subject, at) == at) {
+                lq_few_add(out, lq_name_join(arena, subject, suffix));
+            }
+        }
+    }
+}
+
+void lq_advise_remains(const struct lq_apply_request *request,
+                       const struct lq_apply_report *report,
+                       struct lq_arena *arena, struct lq_array *commands)
+{
+    static const char *const no_arguments[] = {NULL};
+    const struct lilyq_source source = {.policies = request->options->policies};
+    const struct lq_diff_request comparison = {
+        .wanted = request->wanted,
+        .source = &source,
+        .owns_vhost = request->records.owns_vhosts};
+    const struct lq_array pairs =
+        lq_survey_pairs(report->survey, request->wanted, NULL);
+    const struct lq_array records =
+        lq_records_unplanned(&report->survey->records);
+    struct lq_few objects = {.count = 0};
+    struct lq_diags said; /* apply has given the same warnings */
+
+    lq_diags_init(&said, arena);
+    for (size_t i = 0; i < pairs.count && !arena->failed; ++i) {
+        const struct lq_vhost_pair *const pair = lq_array_at(&pairs, i);
+        const struct lq_topology *const plan = pair->now.plan;
+        /* the last vhosts have left the files, and got no write */
+        const struct lq_apply_report *const part =
+            i < lq_apply_part_count(report) ? lq_apply_part(report, i) : NULL;
+        const bool differs = part && part->has_warned;
+        const struct lq_live *live = NULL;
+        struct lq_live after;
+        struct lq_diff diff;
+
+        if (!part) {
+            live = lq_map_get(&report->survey->read_for_lists, pair->now.name);
+        } else if (part->live && (differs || !held_only_planned(plan, part)) &&
+                   predict(plan, part, &after) == LQ_OK) {
+            live = &after;
+        }
+        if (live &&
+            lq_find_drift_in(&comparison, pair, live, !differs && !plan->whole,
+                             &said, &diff) == LQ_OK) {
+            name_objects(&diff, pair->now.name, arena, &objects);
+        }
+    }
+    for (size_t i = 0; i < records.count; ++i) {
+        const struct lq_record_finding *const at = lq_array_at(&records, i);
+
+        if (at->kind == LILYQ_UNEXPECTED) {
+            lq_few_add(&objects, lq_record_label(at->record, arena));
+        }
+    }
+    if (objects.count > 0) {
+        const char *const purpose = lq_format(
+            arena, "drift %s: %s; to see how to end it",
+            report->mode == LILYQ_DRY_RUN ? "would remain" : "remains",
+            lq_few_text(&objects, arena));
+
+        lq_array_add(
+            commands,
+            &(struct lilyq_command){purpose, "diff", no_arguments, NULL},
+            arena);
+    }
+}
