@@ -3,8 +3,8 @@
 #include "input.h"
 
 #include "core/base/buffer.h"
+#include "core/base/diag.h"
 #include "core/base/text.h"
-#include "core/model/violations.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -134,6 +134,10 @@ void lq_warning(struct lq_diags *diags, const struct lq_place *place,
  */
 bool lq_is_of_external(const char *text);
 
+/* Is in the warning about an argument of another queue type, which lint
+   reports as an error. */
+#define LQ_CREATES_NO "RabbitMQ creates no "
+
 /* Is in each error about a permission that the broker has denied. */
 #define LQ_NEEDS_PERMISSION " needs permission to "
 

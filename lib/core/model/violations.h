@@ -10,9 +10,6 @@
 #include "core/base/version.h"
 #include "core/model/topology.h"
 
-/* Begins the text of LQ_OTHER_QUEUE_TYPE, which lint reports as an error. */
-#define LQ_CREATES_NO "RabbitMQ creates no "
-
 enum lq_violation_kind {
     LQ_INVALID_VALUE,
     /* An argument of another queue type; an old broker may have taken it. */
