@@ -249,10 +249,6 @@ enum lq_status lq_diff_markdown_render(const struct lq_diff_document *about,
     lq_writer_init(&page.writer, sink);
     write_title(&page, "diff", diff->counts, words,
                 is_change ? "no change" : "in sync");
-    if (about->lacks_policies) {
-        lq_write_text(&page.writer,
-                      "\nPolicies were not compared (`--policies`).\n");
-    }
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(diff, i);
 

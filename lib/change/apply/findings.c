@@ -227,7 +227,7 @@ static void take_all(struct lq_job *job, const struct lq_diff *diff)
             continue;
         }
         object = find(&taking, finding);
-        if (taking.object && object != taking.object) {
+        if (object != taking.object) {
             close_conflict(&taking);
         }
         taking.object = object;
