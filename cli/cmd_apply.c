@@ -608,6 +608,9 @@ static enum exit_code run_command(struct invocation *invocation)
     if (code == EXIT_DONE) {
         code = check_saved_plan(invocation);
     }
+    if (code == EXIT_DONE) {
+        code = remedy_pass_input(invocation);
+    }
     /* the key says what is drift, as it does for diff */
     if (code == EXIT_DONE) {
         code = input_answer(invocation, "owns_vhost", &owns);

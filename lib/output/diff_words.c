@@ -1,5 +1,6 @@
 #include "output/diff.h"
 
+#include "compare/findings/advice.h"
 #include "core/base/text.h"
 #include "core/model/arguments.h"
 #include "core/model/names.h"
@@ -328,19 +329,6 @@ const char *lq_finding_detail(const struct lq_finding *finding,
     return finding->field ? field_detail(finding, arena) : "";
 }
 
-/* A command with the user's input, whose '--policies' it may have already. */
-static const char *completed(const char *command, const char *input,
-                             struct lq_arena *arena)
-{
-    static const char policies[] = " --policies";
-    const bool repeats =
-        input && lq_has_prefix(input, policies) && strstr(command, policies);
-
-    return input ? lq_name_join(arena, command,
-                                input + (repeats ? strlen(policies) : 0))
-                 : command;
-}
-
 static const char *with_command(const struct lq_diff_document *about,
                                 const char *remark, const char *command,
                                 struct lq_arena *arena)
@@ -348,27 +336,7 @@ static const char *with_command(const struct lq_diff_document *about,
     return lq_joined(
         arena, remark, "; ",
         lq_format(arena, "run '%s'",
-                  completed(command, about->command_input, arena)));
-}
-
-/* Adds the user's input to the sync or apply that `advice` has in quotes. */
-static const char *with_input(const char *advice, const char *input,
-                              struct lq_arena *arena)
-{
-    const char *const sync = strstr(advice, "'lilyq sync");
-    const char *const command = sync ? sync : strstr(advice, "'lilyq apply");
-    const char *end = command && input ? strchr(command + 1, '\'') : NULL;
-
-    /* the last argument has quotes of its own; no advice has any after that */
-    if (end && end[-1] == ' ') {
-        end = strrchr(end, '\'');
-    }
-    return end ? lq_name_join(arena,
-                              completed(lq_strndup(arena, advice,
-                                                   (size_t)(end - advice)),
-                                        input, arena),
-                              end)
-               : advice;
+                  lq_command_with_input(command, about->command_input, arena)));
 }
 
 const char *lq_finding_way(const struct lq_diff_document *about,
@@ -376,8 +344,8 @@ const char *lq_finding_way(const struct lq_diff_document *about,
                            struct lq_arena *arena)
 {
     if (!finding->command) {
-        return with_input(lq_finding_advice(finding), about->command_input,
-                          arena);
+        return lq_advice_with_input(lq_finding_advice(finding),
+                                    about->command_input, arena);
     }
     return names_command
                ? with_command(about, finding->remark, finding->command, arena)

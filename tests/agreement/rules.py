@@ -130,15 +130,14 @@ class Deployment:
 
     def check_advice(self, result):
         """Rule 6: a printed command has the files, is not refused, and has an exact limit."""
-        for line in re.findall(r"lilyq (?:sync|apply|migrate|prune)\b[^'\n]*", result.stdout):
+        for line in re.findall(r"lilyq (?:sync|apply|diff|migrate|prune)\b[^'\n]*",
+                               result.stdout + result.stderr):
             if not set(self.files) <= set(line.split()):
                 yield "6, files", line
         if (re.search(r"drift: \d+ missing(, \d+ (unverified|worth a look))*;", result.stderr)
                 and "external" not in result.stdout and "lilyq apply" not in result.stderr):
             yield "6, apply", f"objects are only missing: {result}"
         for _, words in commands(result):
-            if not set(self.files) <= set(words):
-                yield "6, files", shlex.join(words)
             if "--dry-run" in words:
                 if self.run(*words, files=[]).status != REFUSED:
                     yield "6, false alarm", str(self.log[-1])

@@ -46,6 +46,7 @@ struct lq_apply_request lq_session_apply_request(
         .connection = connection,
         .options = options,
         .hooks = hooks,
+        .command_input = lq_option_text(run, LILYQ_OPTION_COMMAND_INPUT),
         .expect_dropped = lq_option_text(run, LILYQ_OPTION_EXPECT_DROPPED),
         .forces_owner = lq_option_number(run, LILYQ_OPTION_FORCE_OWNER),
         .reads_messages = lq_option_number(run, LILYQ_OPTION_READ_MESSAGES),

@@ -148,9 +148,8 @@ void lq_diff_unfinished(const struct lq_topology *plan,
             {.resource = LQ_QUEUE,
              .name = at->holder,
              .irreplaceable = true,
-             .advice =
-                 "the files no longer declare this queue: first finish "
-                 "its migration, with 'lilyq sync' and a file that does"}};
+             .advice = "the files no longer declare this queue: first finish "
+                       "its migration, by a sync of a file that does"}};
 
         if (lq_is_temporary(at->holder)) {
             lq_differ_add(&differ, LQ_QUEUE_STAND_IN);
