@@ -109,8 +109,8 @@ static const char *const code_names[CODE_COUNT] = {
     "queue-returned",
     "forgotten-policy-in-force",
     "alternate-exchange-unused",
-    "queue-lacks-messages",
     "queue-lacks-members",
+    "queue-lacks-messages",
     "defined-policy-deletes",
 };
 
