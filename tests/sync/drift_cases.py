@@ -246,7 +246,36 @@ def keeps_the_mark_of_a_rescue_file(test, fate):
     assert test.take() == ([] if fate == "lost" else [0])
 
 
+def marked_file(test):
+    """Deploy both queues, and return a marked rescue file with two messages of 'audit'."""
+    file = test.file.with_name("lilyq-rescue-a1B2c3")
+    deploy(test, BOTH)
+    test.fill([0, 1], key="audit")
+    test.lilyq.require("dlq", "export", "--dlq", "audit", "--output-file", file.name)
+    test.vhost.channel.queue_purge("audit")
+    test.vhost.channel.exchange_declare(
+        f"lilyq.migrate.{file.name}", "fanout", durable=True,
+        arguments={"x-lilyq-rescue-file": str(file), "x-lilyq-rescue-queue": "audit"})
+    return file
+
+
+def keeps_the_mark_after_a_restore_of(test, what):
+    file = marked_file(test)
+    text = file.read_text()
+    name, text, *options = {"a part": (f"{file.name}.aa", text.splitlines(True)[0]),
+                            "a cut file": (file.name, text[:-9]),
+                            "an empty file": (file.name, "", "--dlq", "audit"),
+                            "another queue": (file.name, text, "--dlq", "jobs")}[what]
+    file.with_name(name).write_text(text)
+    said = test.lilyq.require("dlq", "restore", name, "--yes", *options).stderr
+    deploy(test, BOTH, status=3)
+    test.vhost.channel.exchange_delete(re.search("are back, delete exchange '(.*)'", said)[1])
+    deploy(test, BOTH)
+
+
 CASES = [
+    *((keeps_the_mark_after_a_restore_of, what)
+      for what in ("a part", "a cut file", "an empty file", "another queue")),
     *((says_what_apply_leaves, edit) for edit in EDITS),
     (groups_the_conflicts_of_apply,),
     (says_what_has_left_a_whole_file,),

@@ -873,7 +873,10 @@ enum lq_status lq_dlq_job_run(struct lq_client *client, struct lq_dlq_job *job)
     }
     if (job->verb == LQ_VERB_RESTORE &&
         result->report.ending == LILYQ_DLQ_DONE) {
-        lq_rescue_unmark(&job->session, job->source.path);
+        lq_rescue_restored(
+            &job->session, job->source.path, job->queue.name,
+            !job->source.is_cut &&
+                lq_str_equal_or_null(job->source.named_dlq, job->queue.name));
     }
     if (job->session.refused > 0 &&
         result->report.ending == LILYQ_DLQ_UNTOUCHED) {

@@ -116,6 +116,7 @@ enum lq_status lq_source_open(struct lq_source *source, const char *path,
     if (status == LQ_OK && source->is_journal) {
         status = read_journal(source, diags);
     }
+    source->named_dlq = source->dlq;
     if (status != LQ_OK || *dlq || *entry) {
         source->queue = NULL;
         source->dlq = NULL;
@@ -268,7 +269,7 @@ static void warn_of_doubts(const struct lq_source *source,
     }
 }
 
-enum lq_status lq_source_take(const struct lq_source *source,
+enum lq_status lq_source_take(struct lq_source *source,
                               struct lq_browse *browse,
                               struct lq_resume *resume, struct lq_array *noted)
 {
@@ -302,6 +303,7 @@ enum lq_status lq_source_take(const struct lq_source *source,
         if (lines->whole) {
             lines->status = take_line(&reading);
         } else if (!source->is_journal) {
+            source->is_cut = true;
             lq_warning(diags, &lines->place,
                        "the line is incomplete, and is left out");
         }

@@ -14,6 +14,9 @@ struct lq_source {
     bool is_journal;   /* `past` is that of the run that removed them */
     const char *copy;  /* the file with the messages of a replay; else NULL */
     struct lq_past past;
+    /* The queue that the file names, wherever its messages go; NULL: none. */
+    const char *named_dlq;
+    bool is_cut; /* lq_source_take() has left out an incomplete line */
 };
 
 /*
@@ -32,7 +35,7 @@ enum lq_status lq_source_open(struct lq_source *source, const char *path,
  * those that it lists and has not moved, and adds their numbers to `noted`
  * (size_t). LQ_OK, LQ_INVALID (a line is damaged), LQ_IO or LQ_NOMEM.
  */
-enum lq_status lq_source_take(const struct lq_source *source,
+enum lq_status lq_source_take(struct lq_source *source,
                               struct lq_browse *browse,
                               struct lq_resume *resume,
                               struct lq_array *noted) LQ_CHECK;
