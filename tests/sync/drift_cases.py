@@ -231,6 +231,7 @@ def keeps_the_mark_of_a_rescue_file(test, fate):
     channel.queue_declare(temporary, durable=True)
     channel.exchange_declare(exchange, "fanout", durable=True)
     channel.queue_bind(temporary, exchange, f"lilyq-aside {file}")
+    assert str(file) in lilyq(test, BOTH, "migrate", "-n", status=3).stderr
     if fate != "restored first":
         for status in 5, 4:
             assert str(file) in lilyq(test, BOTH, "migrate", status=status).stderr
@@ -273,7 +274,18 @@ def keeps_the_mark_after_a_restore_of(test, what):
     deploy(test, BOTH)
 
 
+def keeps_the_queue_of_a_rescue_file(test, *options):
+    file = marked_file(test)
+    document = definitions(queue("jobs"), queue("log"))
+    assert file.name in deploy(test, document, *options, status=4).stderr
+    test.lilyq.require("dlq", "restore", file.name, "--yes")
+    assert test.take("audit") == [0, 1]
+    deploy(test, document, *options)
+
+
 CASES = [
+    (keeps_the_queue_of_a_rescue_file, "--owns-vhost"),
+    (keeps_the_queue_of_a_rescue_file, "--rename", "audit=log"),
     *((keeps_the_mark_after_a_restore_of, what)
       for what in ("a part", "a cut file", "an empty file", "another queue")),
     *((says_what_apply_leaves, edit) for edit in EDITS),

@@ -13,6 +13,7 @@
 #include "core/policy/own_policies.h"
 #include "core/policy/replaceable.h"
 #include "core/policy/risk.h"
+#include "messages/transfer/rescue_mark.h"
 
 #include <string.h>
 
@@ -290,6 +291,23 @@ static void warn_if_missing(const struct checker *checker,
     }
 }
 
+/* No finding shows a mark of release 0.9.0, until the run has converted it. */
+static void warn_of_former_marks(const struct checker *checker,
+                                 const struct lq_replaced *item)
+{
+    for (const struct lq_live_binding *at = lq_live_bindings_to(
+             checker->about->live, item->planned[LQ_TEMPORARY]->name);
+         at; at = at->next) {
+        if (lq_former_rescue_mark(at)) {
+            lq_warning(checker->diags, NULL,
+                       "an earlier run has set messages of queue '%s' aside in "
+                       "its file '%s': restore them after this run",
+                       item->planned[LQ_ORIGINAL]->name,
+                       lq_former_rescue_mark(at));
+        }
+    }
+}
+
 void lq_migration_check(const struct lq_migration_input *about,
                         const struct lq_migration *migration,
                         struct lq_diags *diags)
@@ -317,6 +335,7 @@ void lq_migration_check(const struct lq_migration_input *about,
             check_queue(&checker, items[i]);
         }
         warn_if_missing(&checker, items[i]);
+        warn_of_former_marks(&checker, items[i]);
     }
     if (about->limited && migration->needed_queues > about->free_queues) {
         (void)lq_error(diags, NULL,

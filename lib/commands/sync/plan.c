@@ -11,10 +11,14 @@
 #include "change/steps/amqp10.h"
 #include "change/steps/deployed.h"
 #include "change/steps/publishers.h"
+#include "compare/findings/unfinished.h"
 #include "compare/vhosts/choose.h"
 #include "core/base/text.h"
 #include "core/state/planned.h"
+#include "messages/transfer/rescue_mark.h"
 #include "output/steps.h"
+
+#include <string.h>
 
 void lq_sync_init(struct lq_sync *sync)
 {
@@ -317,6 +321,33 @@ static enum lq_status plan_migration(struct lq_steps_run *run,
     return status == LQ_OK ? lq_migrate_check(part->migration) : status;
 }
 
+/* Refuses to delete or rename a queue to which a rescue file must return. */
+static enum lq_status check_rescue_files(struct lq_run_part *part)
+{
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < part->before.exchanges.count; ++i) {
+        const struct lq_live_exchange *const mark =
+            lq_live_exchange_at(&part->before, i);
+        const char *const queue = lq_rescue_marked_queue(mark);
+
+        for (size_t k = 0; queue && k < part->steps.items.count; ++k) {
+            const struct lq_step *const step = lq_step_at(&part->steps, k);
+
+            if (step->kind == LQ_STEP_DELETE_QUEUE &&
+                lq_str_equal(step->name, queue) &&
+                !lq_managed_queue(part->vhost.all, queue)) {
+                status = lq_session_refuse(
+                    &part->session,
+                    "queue '%s' lacks the messages of rescue file '%s': first "
+                    "restore that file, or if it is lost, delete exchange '%s'",
+                    queue, mark->name + strlen(LQ_ROAD_PREFIX), mark->name);
+            }
+        }
+    }
+    return status;
+}
+
 enum lq_status lq_plan_part(struct lq_steps_run *run, struct lq_run_part *part,
                             const struct lq_steps *earlier)
 {
@@ -334,6 +365,7 @@ enum lq_status lq_plan_part(struct lq_steps_run *run, struct lq_run_part *part,
         part->before = session->live;
         status = part->migration ? plan_migration(run, part)
                                  : plan_deletions(run, part, earlier);
+        status = status == LQ_OK ? check_rescue_files(part) : status;
     }
     if (status == LQ_OK && session->address) {
         status = lq_amqp10_mark_moves(session, &part->steps);
