@@ -48,7 +48,7 @@ ROWS = [
     ("client.pem", 1, "apply --url {amqps} --tls-ca-cert-file FILE"),
     ("client.pem", 1, f"export {TLS} --tls-ca-cert-file FILE {CERT} {KEY}"),
     ("ca.pem", 0, "dlq show q", "url = {amqps}?cacertfile=FILE"),
-    ("selection.json", 0, "dlq discard q --selection FILE"),
+    ("selection.json", 0, "dlq discard q --selection FILE --journal selected.jsonl"),
     ("lilyq-audit.jsonl", 0, "dlq verify FILE"),
     ("export.jsonl", 0, "dlq restore --expect 2 FILE"),
     ("discard.jsonl", 0, "dlq restore --expect 2 FILE"),
@@ -160,7 +160,7 @@ def write_inputs(vhost, urls):
                   ["replay q --expect 2 --allow-no-consumer --allow-refused"
                    " --journal replay.jsonl"],
                   ["discard q --dry-run --save-selection selection.json",
-                   "discard q --selection selection.json"]):
+                   "discard q --selection selection.json --journal selected.jsonl"]):
         for body in (b"one", b"two"):
             vhost.channel.basic_publish("orders", "q", body)
             vhost.channel.basic_reject(vhost.channel.basic_get("q")[0].delivery_tag, requeue=False)
@@ -210,6 +210,9 @@ def main(vhost):
             result, _ = through(stream, file, line, urls)
             check(result.returncode == 2 and "must be a regular file" in result.stderr,
                   f"{line}: {file} in a {stream[0]} as {stream[1]} is refused", result.stderr)
+    result, _ = through(("pipe", "-"), "selection.json", "dlq discard q --selection FILE", urls)
+    check(result.returncode == 2 and "needs '--journal'" in result.stderr,
+          "a piped selection must name its journal, or it could act twice", result.stderr)
 
 
 if __name__ == "__main__":

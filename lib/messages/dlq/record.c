@@ -112,6 +112,13 @@ enum lq_status lq_record_find(struct lq_dlq_job *job)
                      : lq_format(arena_of(job), "%.*slilyq-audit.jsonl",
                                  directory_length(journal), journal),
         .whole = job->verb == LQ_VERB_DISCARD};
+    /* a run in another directory would not find the journal, and act again */
+    if (job->selection && !job->options.journal && !job->options.dry_run &&
+        lq_named_descriptor(follow_link(job->selection, arena_of(job))) >= 0) {
+        return lq_error(job->session.diags, NULL,
+                        "a selection from a pipe needs '--journal', with the "
+                        "same file in every run of that selection");
+    }
     if (job->selection) {
         status = read_progress(job);
     }
