@@ -22,6 +22,7 @@
 struct vhost_apply {
     const struct lq_vhost *vhost;
     struct lq_live live; /* if the management API is used */
+    const struct lq_live *reported; /* of with_listed_policies(), or NULL */
     struct lq_apply_options options;
     struct lq_job topology;
     struct lq_policy_job policies; /* has `policies` once there are any */
@@ -210,7 +211,7 @@ static void end_vhost(struct lq_apply_run *run, struct vhost_apply *job,
 
     lq_job_end(&job->topology, status);
     report->management = job->live.source;
-    report->live = job->options.live;
+    report->live = job->reported ? job->reported : job->options.live;
     if (client->amqp.used) {
         report->broker =
             lq_connection_address(run->diags->arena, client->amqp.used);
@@ -332,30 +333,42 @@ static enum lq_status compare_vhost(const struct lq_apply_run *run,
     return status;
 }
 
-/* Files without policies need none read, unless a policy has left them. */
-static enum lq_status read_listed_policies(const struct lq_client *client,
-                                           const struct lq_topology *plan,
-                                           struct lq_live *live)
+/*
+ * The state of a vhost for its report. Files without policies need none read,
+ * but the report names a listed policy that has left them. That reading decides
+ * no write, and may fail.
+ */
+static const struct lq_live *
+with_listed_policies(const struct lq_client *client,
+                     const struct lq_topology *plan, const struct lq_live *live)
 {
     const struct lq_owner_list *const list =
         plan->skips_policies || lq_live_has(live, LQ_LIVE_HAS_POLICIES)
             ? NULL
             : lq_list_of_plan(plan, live);
+    const struct lq_diags before = *client->diags;
+    bool lists_policy = false;
+    struct lq_live again;
 
     for (size_t i = 0; list && i < list->lines.items.count; ++i) {
-        if (lq_has_prefix(lq_line_at(&list->lines, i), LQ_LINE_POLICY " ")) {
-            struct lq_live again;
-            const enum lq_status status =
-                lq_live_ask(client->management, client->vhost,
-                            &(struct lq_live_wants){.policies = true},
-                            client->diags, &again);
-
-            live->policies = again.policies;
-            live->parts |= again.parts & LQ_LIVE_HAS_POLICIES;
-            return status;
-        }
+        lists_policy |=
+            lq_has_prefix(lq_line_at(&list->lines, i), LQ_LINE_POLICY " ");
     }
-    return LQ_OK;
+    if (!lists_policy) {
+        return live;
+    }
+    const enum lq_status status = lq_live_ask(
+        client->management, client->vhost,
+        &(struct lq_live_wants){.policies = true}, client->diags, &again);
+    struct lq_live *const copy = lq_clone(live->arena, live, sizeof(*live));
+
+    lq_diags_excuse(client->diags, &before);
+    lq_arena_note(live->arena, status);
+    if (copy && status == LQ_OK) {
+        copy->policies = again.policies;
+        copy->parts |= again.parts & LQ_LIVE_HAS_POLICIES;
+    }
+    return copy;
 }
 
 /* Reads a vhost, guards its policies, and compares it. Writes nothing. */
@@ -396,7 +409,7 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
                  : lq_lazy_connect(&client->amqp);
     if (status == LQ_OK && run->owner.survey) {
         lq_map_keep(&run->survey->readings, client->vhost, &job->live);
-        status = read_listed_policies(client, plan, &job->live);
+        job->reported = with_listed_policies(client, plan, &job->live);
     }
     if (records) {
         job->options.durable_at = &run->durable_at;
