@@ -280,6 +280,7 @@ def keeps_the_queue_of_a_rescue_file(test, *options):
     assert file.name in deploy(test, document, *options, status=4).stderr
     test.lilyq.require("dlq", "restore", file.name, "--yes")
     assert test.take("audit") == [0, 1]
+    test.vhost.reconnect()
     deploy(test, document, *options)
 
 
