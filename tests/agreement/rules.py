@@ -44,16 +44,25 @@ class Deployment:
     def __init__(self, test, form, old, new):
         self.test = test
         self.log = []  # of every Result
+        self.answers = {}  # the Result of each run that only reads, by its arguments
         self.is_invalid = False  # the new files are refused, as a transient quorum queue is
         self.directory = test.file.parent
         self.files = table.write(old, form, self.directory)
         self.drift_before = self.findings()
         self.earlier = self.save_earlier()
         self.files = table.write(new, form, self.directory)
+        self.answers.clear()
 
     def run(self, *arguments, files=None):
-        self.log.append(self.test.lilyq.run(*arguments, *(self.files if files is None else files)))
-        return self.log[-1]
+        """Run lilyq on the files, or give its last answer if nothing has changed since."""
+        arguments += tuple(self.files if files is None else files)
+        result = self.answers.get(arguments) or self.test.lilyq.run(*arguments)
+        if arguments[0] in ("plan", "lint", "diff") or "--dry-run" in arguments:
+            self.answers[arguments] = result
+        elif result.status != REFUSED:
+            self.answers.clear()
+        self.log.append(result)
+        return result
 
     def findings(self):
         """Return the drift that diff finds."""

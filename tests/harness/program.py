@@ -50,7 +50,7 @@ class Lilyq:
             "LILYQ_URL": f"amqp://{broker.setting('USER')}@{address}/{self.vhost.name}",
             "LILYQ_PASSWORD": broker.setting("PASSWORD"),
             "LILYQ_MANAGEMENT_URL": f"http://{broker.HOST}:{self._port('API_PORT')}"}
-        offline = arguments[0] == "plan" or arguments[:2] == ("diff", "--against")
+        offline = arguments[0] in ("plan", "lint") or arguments[:2] == ("diff", "--against")
         patience = [] if offline else ["--connect-timeout", str(broker.PATIENCE)]
         self.process = subprocess.Popen(
             [self.program, *arguments, *patience], cwd=self.directory, env=environment,
