@@ -11,6 +11,9 @@ bool lq_depends_on_steps(const struct lq_finding *finding)
         return finding->verdict != LQ_VERDICT_NEIGHBOUR &&
                !(finding->evidence & (LQ_HAS_OWNER | LQ_OWNS_VHOST));
     }
+    if (lq_finding_is_foreign(finding)) {
+        return !finding->is_listed && !finding->accepted;
+    }
     return finding->code == LQ_QUEUE_SHADOWED ||
            finding->code == LQ_EXCHANGE_SHADOWED ||
            finding->code == LQ_POLICY_SHADOWED ||

@@ -60,7 +60,8 @@ static void list_differences(struct lq_steps_run *run,
     }
     lq_judge_unplanned(
         &(struct lq_unplanned_case){.plan = lq_whole(vhost->plan),
-                                    .live = &after},
+                                    .live = &after,
+                                    .accepting = run->prune->accepting},
         &diff);
     if (vhost->plan->whole) {
         lq_diff_keep_part(vhost->plan, NULL, arena, &diff);
