@@ -3,7 +3,7 @@
 BENCH_PROGRAMS := $(addprefix $(BUILD)/bench/,time_process phases sync take)
 
 # The commit that the benchmarks and check-compare compare with, and where it is built.
-LAST_RELEASE := d3a3dc78
+LAST_RELEASE := 6f1dad67
 RELEASE_TREE := $(BUILD)/release-$(LAST_RELEASE)
 
 .PHONY: bench bench-instructions bench-plan bench-broker
