@@ -16,6 +16,7 @@
 #include "compare/lint/lint.h"
 #include "compare/vhosts/owner.h"
 #include "core/base/shell.h"
+#include "core/base/stream.h"
 #include "core/base/text.h"
 #include "core/model/removal.h"
 #include "core/policy/options.h"
@@ -574,14 +575,30 @@ static void add_records(const struct lq_diff_request *request,
     }
 }
 
-/* How a command names an earlier file. It cannot read a pipe again. */
-static const char *earlier_file(const struct lilyq_earlier *earlier,
-                                struct lq_arena *arena)
+/* What the advice on all virtual hosts of a request depends on. */
+static struct lq_advice advice_for(const struct lq_diff_request *request,
+                                   struct lq_array *commands,
+                                   struct lq_arena *arena)
 {
-    return access(earlier->name, F_OK) != 0 ||
-                   lq_has_prefix(earlier->name, "/dev/")
-               ? "FILE"
-               : lq_shown(arena, lq_shell_quoted(arena, earlier->name));
+    const struct lilyq_source *const source = request->source;
+    const char *const earlier = source->earlier ? source->earlier->name : NULL;
+    struct lq_advice advice = {
+        .is_of_sync = request->survey != NULL,
+        .is_whole_file = request->wanted->records != NULL,
+        .earlier_file = "FILE",
+        .policies = source->policies,
+        .accepting = lq_accepting_entries(request->wanted, arena),
+        .arena = arena,
+        .commands = commands};
+
+    /* another command cannot read a pipe again */
+    if (earlier && access(earlier, F_OK) == 0 && !lq_is_stream(earlier)) {
+        advice.earlier_file = lq_shown(arena, lq_shell_quoted(arena, earlier));
+    }
+    if (source->connection && lq_has_management(source->connection)) {
+        advice.previewer = request->previewer;
+    }
+    return advice;
 }
 
 enum lq_status lq_find_drift(const struct lq_diff_request *request,
@@ -593,13 +610,7 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
     const struct lilyq_source *const source = request->source;
     struct lq_survey survey = {
         .records = {.diags = diags, .owns_vhosts = request->owns_vhost}};
-    struct lq_advice advice = {.is_of_sync = request->survey != NULL,
-                               .is_whole_file = wanted->records != NULL,
-                               .policies = source->policies,
-                               .accepting =
-                                   lq_accepting_entries(wanted, diags->arena),
-                               .arena = diags->arena,
-                               .commands = commands};
+    struct lq_advice advice = advice_for(request, commands, diags->arena);
     struct lq_records synced = {0};
     struct lq_buffer owners = {.arena = diags->arena};
     enum lq_status status = lq_arena_status(diags->arena, LQ_OK);
@@ -610,12 +621,6 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
     } else if (status == LQ_OK && source->connection && !request->live) {
         status = lq_survey_open(&survey, wanted, source->connection,
                                 request->hooks, true, diags);
-    }
-    if (request->earlier) {
-        advice.earlier_file = earlier_file(source->earlier, diags->arena);
-    }
-    if (survey.client && survey.client->management) {
-        advice.previewer = request->previewer;
     }
     /* The records come first, since shovels decide what may be deleted. */
     if (status == LQ_OK && wanted->records) {
