@@ -426,12 +426,13 @@ static enum exit_code finish(struct invocation *invocation,
         conclude(invocation, report, mode, where(invocation, target, report));
     input_tell_left_out(invocation, "applied");
     advise(invocation, target, policies);
-    /* what to know about the policies, if any were set or would be */
+    /* what to know about the policies: if any are set, or a key has no effect
+     */
     if (policies && !definitions_only(invocation) &&
         (report->ending == LILYQ_APPLIED ||
          report->ending == LILYQ_ENDED_DRY) &&
-        (set->created + set->updated + set->pending > 0 ||
-         set->existing == 0)) {
+        (set->created + set->updated + set->pending > 0 || set->existing == 0 ||
+         policy_options_skip_limit(invocation, report->version))) {
         policy_options_tell(invocation, report->version);
     }
     return code == EXIT_DONE ? printed : code;

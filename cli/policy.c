@@ -253,6 +253,15 @@ static bool is_given(const struct invocation *invocation,
             setting.text);
 }
 
+bool policy_options_skip_limit(const struct invocation *invocation,
+                               const char *broker_version)
+{
+    return is_given(invocation, &option_dlq_delivery_limit,
+                    "dlq_delivery_limit") &&
+           !lq_broker_may(lq_version_of(broker_version),
+                          LQ_DOES_NEGATIVE_LIMIT_IS_NONE);
+}
+
 void policy_options_tell(const struct invocation *invocation,
                          const char *broker_version)
 {
@@ -276,9 +285,7 @@ void policy_options_tell(const struct invocation *invocation,
             "no delivery-limit for quorum DLQs: RabbitMQ 4.0 and "
             "later drop a message that was delivered more than 20 times "
             "without being acknowledged; '--broker-version' names the version");
-    } else if (is_given(invocation, &option_dlq_delivery_limit,
-                        "dlq_delivery_limit") &&
-               !lq_broker_may(broker, LQ_DOES_NEGATIVE_LIMIT_IS_NONE)) {
+    } else if (policy_options_skip_limit(invocation, broker_version)) {
         report_warning(
             invocation,
             "no delivery-limit for quorum DLQs: RabbitMQ %u.%u has none by "

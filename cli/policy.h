@@ -45,6 +45,13 @@ enum exit_code policy_options_settle(struct invocation *invocation,
                                      const struct lilyq_policy_options **out);
 
 /*
+ * Whether a delivery limit for DLQs is asked for, and is not set on a broker of
+ * that version. `broker_version` may be NULL: not known.
+ */
+bool policy_options_skip_limit(const struct invocation *invocation,
+                               const char *broker_version);
+
+/*
  * Notes what people should know about the policies of the planned queues.
  * `broker_version` may be NULL: not known.
  */
