@@ -403,6 +403,7 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
         (struct lq_policy_job){.topology = job->vhost->entries,
                                .diags = run->diags,
                                .client = client,
+                               .command_input = run->request->command_input,
                                .updates = run->request->survey != NULL};
     status = client->management
                  ? lq_survey_read(run->survey, plan, &wants, &job->live)
@@ -659,11 +660,13 @@ static void begin_list(struct lq_apply_run *run, bool with_api)
     const struct lq_apply_request *const request = run->request;
 
     if (with_api) {
-        run->owner = (struct lq_owner_job){.wanted = request->wanted,
-                                           .survey = run->survey,
-                                           .policies = request->options->policies,
-                                           .creates = true,
-                                           .forces = request->forces_owner};
+        run->owner =
+            (struct lq_owner_job){.wanted = request->wanted,
+                                  .survey = run->survey,
+                                  .policies = request->options->policies,
+                                  .command_input = request->command_input,
+                                  .creates = true,
+                                  .forces = request->forces_owner};
     } else {
         lq_warning(run->diags, NULL,
                    "nothing is recorded for owner '%s': that needs %s",

@@ -137,8 +137,9 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
     status = lq_arena_status(arena, status);
     if (status == LQ_OK && wants && lq_has_v2_part(plan)) {
         status = lq_own_policies_judge(
-            &(struct lq_policy_case){job->topology, &own, &future}, job->diags,
-            job->steps + first);
+            &(struct lq_policy_case){job->topology, &own, &future,
+                                     job->command_input},
+            job->diags, job->steps + first);
     }
     if (status != LQ_OK) {
         return status;

@@ -53,8 +53,8 @@ static enum lq_status judge(struct scene *scene)
 {
     struct fixture *const fixture = scene->fixture;
 
-    const struct lq_policy_case about = {scene->plan, &scene->own,
-                                         &scene->live};
+    const struct lq_policy_case about = {scene->plan, &scene->own, &scene->live,
+                                         NULL};
 
     return lq_own_policies_judge(&about, &fixture->diags, scene->steps);
 }
@@ -328,7 +328,7 @@ static void survives_any_failed_allocation(void **state)
     add_policy(&scene.live, "lilyq-dlq-9 ^(x)\\z", 5, "message-ttl=1");
     for (; status == LQ_NOMEM; ++limit) {
         const struct lq_policy_case about = {scene.plan, &scene.own,
-                                             &scene.live};
+                                             &scene.live, NULL};
 
         lq_arena_init(&arena);
         limit_memory(&arena, limit);
