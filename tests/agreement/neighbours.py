@@ -1,0 +1,275 @@
+"""Deploys edits beside another team, and checks by publishing that the team is not harmed."""
+
+import collections
+import itertools
+import json
+import os
+import random
+import re
+import sys
+import traceback
+from concurrent.futures import ThreadPoolExecutor
+
+import pika
+
+from harness import broker, tap
+from harness.fixture import fixture
+from harness.program import DONE, DRIFT, REFUSED
+from harness.seeded import Verdict, counts, parse_arguments, report
+
+import teams
+from rules import commands, state
+
+OWNERS = ("shop", None)
+WAYS = ("advice", "sync")  # with "advice", apply and the printed commands run before sync
+OUR_RETRY = "our retry"
+HINT = re.compile(rf"--owner[ =]'?{teams.THEIR_OWNER}|--(rename|retire)[ =]'?ledger")
+
+# Each row is played in every valid combination of its neighbours, forms, edits and owners.
+TABLE = [
+    (["owned entry, same key", "entry, same key", "queue, same key", "bound exchange, same key"],
+     ["entries"], ["first deployment", "take the key", "retire"], OWNERS),
+    (["owned entry, same key", "queue, same key"],
+     ["entries", "definitions", "both, exchange bound"], ["add a subscriber"], OWNERS),
+    (["entry, same key"], ["entries"],
+     ["leave the key", "rename", "new delay", "first retries", "new argument"], [None]),
+    (["owned entry", "entry"], ["entries"],
+     ["remove", "leave the exchange", "no more retries"], OWNERS),
+    (["exact topic", "wildcard", "fanout", "headers", "bound exchange, wildcard",
+      "alternate exchange"], ["entries", "definitions"],
+     ["add a subscriber", "plain direct exchange"], ["shop"]),
+    (["wildcard"], ["entries", "both, exchange bound"], ["join the exchange"], OWNERS),
+    (["owned entry", "queue"], ["definitions"], ["topic exchange", "remove"], ["shop"]),
+    (["only an exchange", "only an auto-delete exchange", "alternate exchange"],
+     ["entries, bound by hand", "both, queue bound"], ["remove", "retire"], OWNERS),
+]
+
+
+class Scenario(collections.namedtuple("Scenario", "neighbour form edit owner way seed",
+                                      defaults=[None, None])):
+    """An edit beside a neighbour; the first three fields are names in teams.py."""
+
+    def __str__(self):
+        return (f"seed {self.seed}: " * (self.seed is not None)
+                + f"{self.edit} beside {self.neighbour} "
+                + f"({self.form}; {'an' if self.owner else 'no'} owner; by {self.way})")
+
+    def parts(self):
+        """Return the Neighbour, the Form, and our files before and after the edit."""
+        neighbour = teams.NEIGHBOURS[self.neighbour]
+        return (neighbour, teams.FORMS[self.form],
+                *teams.versions(neighbour, teams.EDITS[self.edit], self.owner))
+
+    def is_valid(self):
+        """Whether the earlier files can be deployed, and the edit concerns the neighbour."""
+        neighbour, form, old, new = self.parts()
+        before, after = (teams.declared_events(files, form) for files in (old, new))
+        if "events" in teams.EDITS[self.edit].change and before == after:
+            return False
+        if form.by_hand:
+            return "mail" in old
+        # An exchange that our files declare, and that leads to nobody else's queue, is ours.
+        is_shared = form.binds or neighbour.bindings or neighbour.entries
+        return bool(is_shared) and before in (None, neighbour.exchange)
+
+
+def combinations(*choices):
+    return [each for each in itertools.starmap(Scenario, itertools.product(*choices))
+            if each.is_valid()]
+
+
+def fixed():
+    """Yield the scenarios of the table. The ways take turns, out of step with the owners."""
+    turns = itertools.cycle([*WAYS, WAYS[0]])
+    return (each._replace(way=next(turns)) for row in TABLE for each in combinations(*row))
+
+
+def drawn(seeds):
+    choices = combinations(teams.NEIGHBOURS, teams.FORMS, teams.EDITS, OWNERS, WAYS)
+    return (random.Random(seed).choice(choices)._replace(seed=seed) for seed in seeds)
+
+
+class OtherTeam:
+    """Declares a neighbour's objects in an empty virtual host, and observes them."""
+
+    def __init__(self, test, neighbour):
+        self.vhost = test.vhost
+        self.neighbour = neighbour
+        if neighbour.entries:
+            test.run(neighbour.entries, "apply")
+            test.file.unlink()
+        else:
+            self.declare_by_hand()
+        self.objects = self.vhost.topology()
+
+    def declare_by_hand(self):
+        channel, name = self.vhost.channel, self.vhost.name
+        broker.api("PUT", f"exchanges/{name}/events", self.neighbour.exchange | {"durable": True})
+        if teams.RELAYED in self.neighbour.bindings:
+            channel.exchange_declare("relay", "fanout", durable=True)
+        if self.neighbour.bindings:
+            channel.queue_declare("ledger", durable=True)
+        for each in self.neighbour.bindings:
+            bind = getattr(channel, f"{each['destination_type']}_bind")
+            bind(each["destination"], each["source"], each["routing_key"], each["arguments"])
+        if self.neighbour.policy:
+            broker.api("PUT", f"policies/{name}/theirs", {
+                "pattern": "^events$", "apply-to": "exchanges",
+                "definition": self.neighbour.policy})
+
+    def lost_objects(self, now):
+        """Return the team's objects that the Topology `now` lacks, or has with other arguments."""
+        theirs = self.objects
+        return [*(theirs.exchanges - now.exchanges), *(theirs.bindings - now.bindings),
+                *(name for name, each in theirs.queues.items() if now.queues.get(name) != each),
+                *(name for name, each in theirs.policies.items() if now.policies.get(name) != each)]
+
+    def deliveries(self, now):
+        """Publish on every route, empty all queues, and count each (queue, body) of the team."""
+        channel = self.vhost.channel
+        # A key that we bind is no longer unroutable, so no alternate exchange is owed it.
+        has_alternate = self.neighbour.policy or self.neighbour.exchange["arguments"]
+        routes = [("events", key, f"event {key}") for key in ("booked", "refunded", "paid")
+                  if key != "paid" or not has_alternate]
+        if self.neighbour.entries and "ledger" in now.queues:
+            routes.append(("events.retry.v2", f"ledger.retry.{teams.DELAY}ms", "their retry"))
+            channel.basic_publish("", "ledger", "their dead letter")
+            channel.basic_reject(channel.basic_get("ledger")[0].delivery_tag, requeue=False)
+        delays = [name for name, arguments in now.queues.items() if "x-message-ttl" in arguments]
+        routes += [("", name, OUR_RETRY) for name in delays if name not in self.objects.queues]
+        for exchange, key, body in routes:
+            if exchange in now.exchanges | {""}:
+                channel.basic_publish(exchange, key, body,
+                                      pika.BasicProperties(headers=teams.HEADERS))
+        # A classic queue has passed its dead letters on before it answers the next request.
+        broker.wait_until(lambda: not any(map(self.vhost.ready, delays)), "the retries return")
+        found = collections.Counter()
+        for name in sorted(now.queues):
+            while body := channel.basic_get(name, auto_ack=True)[2]:
+                if name in self.objects.queues:
+                    found[name, body.decode()] += 1
+        return found
+
+
+class Deployment:
+    """Our deployment of one edit. Each check yields (kind, text) for what breaks the rule."""
+
+    def __init__(self, test, scenario, log):
+        self.test = test
+        self.scenario = scenario
+        self.log = log  # of every Result
+        neighbour, form, old, new = scenario.parts()
+        self.team = OtherTeam(test, neighbour)
+        if teams.queues(old):
+            test.lilyq.require("apply", *teams.write(old, form, test.file.parent))
+        if form.by_hand:
+            test.vhost.channel.queue_bind("mail", "events", "paid")
+        self.files = teams.write(new, form, test.file.parent)
+        events = teams.declared_events(new, form) or neighbour.exchange
+        self.replaces_events = events != neighbour.exchange
+        self.is_harmful = (events["type"] not in neighbour.types
+                           or events["arguments"] != neighbour.exchange["arguments"])
+        self.state = state(test.vhost)
+        self.topology = test.vhost.topology()
+        self.reached = self.team.deliveries(self.topology)
+        bodies = {body for _, body in self.reached}
+        assert bodies or not self.team.objects.queues, "nothing reaches the neighbour"
+        assert not neighbour.entries or {"their retry", "their dead letter"} <= bodies, bodies
+
+    def run(self, *arguments):
+        """Run lilyq, yield what that breaks, and return the Result."""
+        result = self.test.lilyq.run(*arguments)
+        self.log.append(result)
+        if result.status not in (DONE, DRIFT, REFUSED):
+            yield "status", str(result)
+        if hint := HINT.search(" ".join((result.stdout + result.stderr).split())):
+            yield "hint", f"{arguments[0]} prints {hint[0]}"
+        before, self.state = self.state, state(self.test.vhost)
+        if self.state != before:
+            if result.status == REFUSED:
+                yield "written", f"{sorted(self.state ^ before)} after {result}"
+            yield from self.check_team(result)
+        return result
+
+    def check_team(self, result):
+        """The team keeps its objects and messages, and gets our retries only after a warning."""
+        self.topology = self.test.vhost.topology()
+        if lost := self.team.lost_objects(self.topology):
+            yield "objects", f"{lost} are gone after {result}"
+        before, self.reached = self.reached, self.team.deliveries(self.topology)
+        if wrong := {each: self.reached[each] for each in before
+                     if each[1] != OUR_RETRY and self.reached[each] != 1}:
+            yield "messages", f"{wrong} arrive after {result}"
+        warnings = "".join(re.findall("warning: (?!.*--rename).*", result.stderr))
+        for queue, body in self.reached.keys() - before.keys():
+            if body == OUR_RETRY and f"'{queue}'" not in warnings:
+                yield "no warning", f"our retries reach '{queue}' after {result}"
+
+    def check_limit(self, diff):
+        """diff lists every deletion that its command allows."""
+        for _, words in commands(diff):
+            if "--max-deletions" in words:
+                limit = int(words[words.index("--max-deletions") + 1])
+                found = json.loads(self.test.lilyq.run("diff", "-o", "json", *self.files).stdout)
+                # A neighbour's binding with our key is drift, but no deletion.
+                listed = [each["code"] for each in found["findings"]
+                          if each["kind"] == "unexpected" and not each["code"].endswith("-shared")]
+                if len(listed) < limit:
+                    yield "limit", f"diff lists only {listed}: {diff}"
+
+    def follow_advice(self, diff):
+        """Run apply, and then each command that it or diff has printed."""
+        applied = yield from self.run("apply", *self.files)
+        if teams.EDITS[self.scenario.edit].only_adds and not self.replaces_events:
+            if applied.status != DONE:
+                yield "safe, but refused", str(applied)
+        for words in dict.fromkeys(tuple(each) for _, each in commands(applied) + commands(diff)):
+            result = yield from self.run(*words)
+            if result.status == REFUSED and "--dry-run" not in words:
+                yield "advice refused", str(result)
+
+    def play(self):
+        """Deploy the edit. The last sync must be refused if, and only if, it would do harm."""
+        diff = yield from self.run("diff", *self.files)
+        yield from self.check_limit(diff)
+        if self.scenario.way == "advice":
+            yield from self.follow_advice(diff)
+        synced = yield from self.run("sync", "--yes", *self.files)
+        if synced.status == REFUSED and "--publishers-stopped" in synced.stderr:
+            synced = yield from self.run("sync", "--yes", "--publishers-stopped", *self.files)
+        if self.is_harmful != (synced.status == REFUSED):
+            yield "not refused" if self.is_harmful else "safe, but refused", str(synced)
+        yield from self.run("diff", *self.files)
+
+
+def judge(scenario, verbose):
+    log, problems = [], []
+    try:
+        with fixture() as test:
+            problems.extend(Deployment(test, scenario, log).play())
+    except Exception:  # fails this scenario, and lets the others finish
+        problems.append(("harness", traceback.format_exc()))
+    return Verdict(scenario, "broken" if problems else "holds", list(dict.fromkeys(problems)),
+                   [f"{result}\n{result.stdout[:3000]}" for result in log if verbose])
+
+
+def main():
+    options = parse_arguments(jobs=8)
+    scenarios = (drawn(itertools.chain(*options.seeds)) if options.seeds
+                 else [*fixed(), *drawn(range(1, 13))])
+    scenarios = [each for each in scenarios if re.search(os.environ.get("EDITS", ""), str(each))]
+    if options.list:
+        print(*scenarios, sep="\n")
+        return 0
+    tap.plan(len(scenarios))
+    broken = collections.Counter()
+    with ThreadPoolExecutor(options.jobs) as pool:
+        for verdict in pool.map(lambda each: judge(each, options.verbose), scenarios):
+            report(verdict, options.verbose)
+            broken.update({kind for kind, _ in verdict.problems})
+    tap.comment(f"scenarios that fail a check: {counts(dict(sorted(broken.items())))}")
+    return tap.done()
+
+
+if __name__ == "__main__":
+    sys.exit(main())
