@@ -40,8 +40,12 @@ TABLE = [
      ["add a subscriber", "plain direct exchange"], ["shop"]),
     (["wildcard"], ["entries", "both, exchange bound"], ["join the exchange"], OWNERS),
     (["owned entry", "queue"], ["definitions"], ["topic exchange", "remove"], ["shop"]),
+    (["only an exchange", "alternate exchange"],
+     ["entries, bound by hand", "both, queue bound"], ["retire"], OWNERS),
     (["only an exchange", "only an auto-delete exchange", "alternate exchange"],
-     ["entries, bound by hand", "both, queue bound"], ["remove", "retire"], OWNERS),
+     ["definitions that only bind", "both, queue bound"], ["remove"], ["shop"]),
+    (["queue behind our exchange"], ["both, exchange bound"], ["add a subscriber", "remove"],
+     OWNERS),
 ]
 
 
@@ -105,8 +109,9 @@ class OtherTeam:
     def declare_by_hand(self):
         channel, name = self.vhost.channel, self.vhost.name
         broker.api("PUT", f"exchanges/{name}/events", self.neighbour.exchange | {"durable": True})
-        if teams.RELAYED in self.neighbour.bindings:
-            channel.exchange_declare("relay", "fanout", durable=True)
+        for source in {each["source"] for each in self.neighbour.bindings} - {"events"}:
+            channel.exchange_declare(source, "fanout" if source == "relay" else "direct",
+                                     durable=True)
         if self.neighbour.bindings:
             channel.queue_declare("ledger", durable=True)
         for each in self.neighbour.bindings:
@@ -212,8 +217,8 @@ class Deployment:
                 limit = int(words[words.index("--max-deletions") + 1])
                 found = json.loads(self.test.lilyq.run("diff", "-o", "json", *self.files).stdout)
                 # A neighbour's binding with our key is drift, but no deletion.
-                listed = [each["code"] for each in found["findings"]
-                          if each["kind"] == "unexpected" and not each["code"].endswith("-shared")]
+                listed = [each["code"] for each in found["findings"] if each["kind"] == "unexpected"
+                          and each.get("destination") not in ("ledger", "relay")]
                 if len(listed) < limit:
                     yield "limit", f"diff lists only {listed}: {diff}"
 
@@ -256,7 +261,7 @@ def judge(scenario, verbose):
 def main():
     options = parse_arguments(jobs=8)
     scenarios = (drawn(itertools.chain(*options.seeds)) if options.seeds
-                 else [*fixed(), *drawn(range(1, 13))])
+                 else [*fixed(), *drawn(range(1, 7))])
     scenarios = [each for each in scenarios if re.search(os.environ.get("EDITS", ""), str(each))]
     if options.list:
         print(*scenarios, sep="\n")

@@ -67,6 +67,9 @@ NEIGHBOURS = {
     "headers": with_queue("headers", "", ("headers",), **HEADERS),
     "bound exchange, same key": with_relay("direct", "paid"),
     "bound exchange, wildcard": with_relay("topic", "*", ("topic",)),
+    "queue behind our exchange": Neighbour(
+        bindings=[binding("events", "post", "booked", "exchange"),
+                  binding("post", "ledger", "booked")]),
     "alternate exchange": Neighbour({"arguments": ALTERNATE}, [RELAYED]),
     "alternate exchange by policy": Neighbour(bindings=[RELAYED], policy=ALTERNATE),
     "only an exchange": Neighbour(),
@@ -149,6 +152,7 @@ def as_entries(files, form):
     bindings = []
     for name, keys in queues(files).items():
         if form.binds and keys["exchange_name"] == "events":
+            # `shop` stays when `mail` is removed, and `post` leaves the files with it.
             keys["exchange_name"] = "shop" if form.binds == "queue" else "post"
             bindings.append(binding("events", name if form.binds == "queue" else "post",
                                     keys["routing_key"], form.binds))
@@ -168,8 +172,9 @@ def as_definitions(files, form):
                                   | {key: keys[key] for key in keys.keys() & {"renamed_from"}})
         document["bindings"].append(binding(keys["exchange_name"], name, keys["routing_key"]))
         if keys["retry_attempts"]:
-            delay = keys["retry_backoff_millis"]
-            document["queues"].append({"name": f"{name}.wait.{delay}", "arguments": {
+            # A rename keeps the delay queue, which a run without an owner could not delete.
+            stem, delay = keys.get("renamed_from", name), keys["retry_backoff_millis"]
+            document["queues"].append({"name": f"{stem}.wait.{delay}", "arguments": {
                 "x-message-ttl": delay, "x-dead-letter-exchange": "",
                 "x-dead-letter-routing-key": name}})
     return document
