@@ -1,0 +1,101 @@
+"""Cases of guide.t for the recipes that change which messages reach an entry."""
+
+import json
+
+from harness import broker
+
+from guide_reader import DONE, IN_SYNC, SECTIONS, Reader
+
+ENTRY = SECTIONS["lilyq"].files[0]  # of the README
+LIMITS = ENTRY[ENTRY.index("retention."):]
+SAME_EVENT = "Two services get the same event"
+SUBSCRIBER, ROUTES = SECTIONS[SAME_EVENT].files
+
+
+def retry(reader, exchange, queue):
+    """Publish a retry as a consumer does, and wait until it has left its bucket."""
+    reader.publish(1, f"{exchange}.retry.v2", f"{queue}.retry.1000ms")
+    broker.wait_until(lambda: not reader.shop.vhost.ready(f"{queue}.retry.v2.1000ms"),
+                      "the retry has returned")
+
+
+def check_services_hold(reader, *expected):
+    """Empty the queues of the services mail and ledger, and compare their messages."""
+    found = reader.holds("mail.invoices"), reader.holds("ledger.invoices")
+    assert found == expected, found
+
+
+def subscribe(reader):
+    """Follow the recipe as the service mail: both get the events, and only it its retry."""
+    reader.write("lilyq.ini", SUBSCRIBER + LIMITS)
+    reader.write("routes.json", ROUTES)
+    reader.follow(SAME_EVENT, IN_SYNC)
+    reader.publish(2, "billing", "invoice.paid")
+    check_services_hold(reader, [0, 1], [0, 1])
+    retry(reader, "mail", "mail.invoices")
+    check_services_hold(reader, [0], [])
+
+
+def the_same_event_from_a_topic_exchange(shop):
+    reader = Reader(shop)
+    reader.channel.exchange_declare("billing", "topic", durable=True)
+    shop.declare("ledger.invoices")
+    reader.channel.queue_bind("ledger.invoices", "billing", "#")
+    subscribe(reader)
+    reader.publish(1, "billing", "invoice.sent")
+    check_services_hold(reader, [], [0])
+
+
+def the_same_event_as_another_entry(shop):
+    reader = Reader(shop)
+    theirs = SUBSCRIBER.replace("mail", "ledger") + LIMITS
+    reader.write("ledger.ini", theirs.replace("exchange_name = ledger", "exchange_name = billing"))
+    reader.prepare("lilyq apply ledger.ini")
+    subscribe(reader)
+    retry(reader, "billing", "ledger.invoices")
+    check_services_hold(reader, [0], [0])
+
+    reader.write("ledger.ini", theirs)
+    routes = json.loads(ROUTES.replace("mail", "ledger"))
+    routes["exchanges"] = [{"name": "billing", "type": "direct"}]
+    reader.write("ledger.json", json.dumps(routes))
+    reader.prepare("lilyq sync ledger.ini ledger.json")
+    subscribe(reader)
+    retry(reader, "ledger", "ledger.invoices")
+    check_services_hold(reader, [], [0])
+
+
+def change_route(shop, exchange, key):
+    """Give the README's entry, which has a backlog, this exchange and key."""
+    reader, heading = Reader(shop), "A new routing key or exchange while old publishers run"
+    queue, former = "orders.created", ("orders", "orders.created")
+    reader.write("lilyq.ini", f"{ENTRY}[broker]\nowner = orders\n")
+    reader.prepare("lilyq apply")
+    reader.publish(4, *former)
+    reader.edit("lilyq.ini", "exchange_name = orders\nrouting_key = orders.created",
+                f"exchange_name = {exchange}\nrouting_key = {key}")
+    reader.follow(heading, DONE, part=slice(1))
+    reader.reconnect()
+    reader.publish(3, *former)
+    reader.publish(2, exchange, key)
+    retry(reader, exchange, queue)
+    assert reader.holds(queue) == [*range(4), *range(3), *range(2), 0]
+    reader.prepare("lilyq diff; test $? = 3")
+
+    reader.follow(heading, IN_SYNC, part=slice(1, None))
+    assert (*former, queue) not in shop.vhost.topology().bindings
+    reader.publish(2, exchange, key)
+    retry(reader, exchange, queue)
+    assert reader.holds(queue) == [*range(2), 0]
+
+
+def a_new_routing_key(shop):
+    change_route(shop, "orders", "orders.placed")
+
+
+def a_new_exchange(shop):
+    change_route(shop, "sales", "orders.created")
+
+
+CASES = [the_same_event_as_another_entry, a_new_exchange, a_new_routing_key,
+         the_same_event_from_a_topic_exchange]
