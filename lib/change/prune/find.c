@@ -17,6 +17,8 @@ bool lq_needs_claim(const struct lq_finding *finding)
 {
     return !finding->is_listed &&
            (lq_finding_is_stray(finding) ||
+            (finding->code == LQ_EXCHANGE_ORPHANED && finding->logical &&
+             (finding->evidence & LQ_MAY_BE_ANYBODYS)) ||
             (finding->code == LQ_BINDING_LEFT && finding->logical &&
              finding->role == LQ_ROLE_MAIN));
 }

@@ -257,7 +257,10 @@ void lq_formers_init(struct lq_formers *formers, const struct lq_own *own,
         struct lq_former *const found =
             lq_formers_binding(formers, at, &role);
 
-        if (found) {
+        /* a main queue may also be bound to another team's exchange */
+        if (found && (role != LQ_ROLE_MAIN || found->roots.count == 0 ||
+                      lq_map_get(&found->roots, at->source) ||
+                      lq_own_exchange(own, at->source))) {
             note_exchange(formers, found, at->source, role);
         }
     }

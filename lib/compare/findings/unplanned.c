@@ -192,6 +192,23 @@ static unsigned find_skipped(const struct evidence_search *search,
     return 0;
 }
 
+/*
+ * The evidence against an exchange that no list has, and that only its name or
+ * its bindings tie to an entry. A binding does not show who has declared it.
+ */
+static unsigned doubts_about_exchange(struct evidence_search *search,
+                                      const char *name)
+{
+    if (search->about->plan->owner) {
+        return LQ_MAY_BE_ANYBODYS;
+    }
+    return lq_map_get(&search->sources, name)
+               ? LQ_MAY_BE_ANYBODYS |
+                     bit_if(lq_own_exchange(entries_of(search), name),
+                            LQ_SERVES_NEIGHBOUR)
+               : 0U;
+}
+
 /* Gives a finding its evidence and its verdict. */
 static void judge(struct evidence_search *search, struct lq_finding *finding)
 {
@@ -230,8 +247,8 @@ static void judge(struct evidence_search *search, struct lq_finding *finding)
                  bit_if(lq_map_get(&about->moved, route), LQ_KEY_HAS_MOVED);
     }
     if (finding->code == LQ_EXCHANGE_ORPHANED && finding->logical &&
-        !finding->is_listed && lq_map_get(&search->sources, finding->name)) {
-        found |= LQ_SERVES_NEIGHBOUR | LQ_MAY_BE_ANYBODYS;
+        !finding->is_listed && !about->has_earlier) {
+        found |= doubts_about_exchange(search, finding->name);
     }
     finding->evidence =
         found | about->run | kind_of(finding, about->has_earlier) |

@@ -30,7 +30,9 @@ enum lq_evidence {
     LQ_IS_SKIPPED = 1 << 12,       /* a file that is not deployed has it */
     LQ_MAY_BE_SKIPPED = 1 << 13,   /* such a file may have it */
     LQ_MAY_BE_ANYBODYS = 1 << 14,  /* nothing ties it to the files */
-    LQ_SERVES_NEIGHBOUR = 1 << 15, /* an exchange that a stray entry uses */
+    /* An exchange that is named after one of the files, and that a stray entry
+       uses. */
+    LQ_SERVES_NEIGHBOUR = 1 << 15,
     /* Of a binding. */
     LQ_MEETS_ENTRY = 1 << 16,      /* it takes or brings an entry's messages */
     LQ_IS_ACCEPTED = 1 << 17,      /* by a comment above that entry */
