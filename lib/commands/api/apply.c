@@ -114,7 +114,7 @@ enum lilyq_status lilyq_apply(struct lilyq *run,
         }
     }
     if (status == LQ_OK) {
-        lq_advise_remains(&request, &run->report, &run->arena, &run->commands);
+        lq_advise_remains(&request, &run->report, &run->diags, &run->commands);
         run->report.new_queues = lq_apply_new_queues(lq_session_plan(run),
                                                      &run->report, &run->arena);
     }

@@ -7,10 +7,11 @@
 /*
  * After an apply that has succeeded, or would: appends a struct lilyq_command
  * for diff if that would find drift, as far as the readings of the apply show.
- * Its purpose names a few of the objects. The arena notes a lack of memory.
+ * Its purpose names a few of the objects. Also warns of the retries that
+ * neighbours get too. The arena of `diags` notes a lack of memory.
  */
 void lq_advise_remains(const struct lq_apply_request *request,
                        const struct lq_apply_report *report,
-                       struct lq_arena *arena, struct lq_array *commands);
+                       struct lq_diags *diags, struct lq_array *commands);
 
 #endif

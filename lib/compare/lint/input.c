@@ -2,6 +2,7 @@
 
 #include "broker/read/source.h"
 #include "compare/findings/compare.h"
+#include "compare/findings/neighbours.h"
 #include "compare/findings/shadow.h"
 #include "compare/findings/unfinished.h"
 #include "compare/lint/vhost.h"
@@ -9,6 +10,7 @@
 #include "core/policy/conflict.h"
 #include "core/policy/meeting.h"
 #include "core/policy/options.h"
+#include "core/policy/transition.h"
 #include "core/state/planned.h"
 
 /* What the lints of all vhosts of a run share. */
@@ -147,6 +149,17 @@ static enum lq_status lint_entries(const struct lint_input *input,
         warn_unseen(input->diags, &live);
         lq_warn_unfinished(lq_v2_part(vhost->plan), &live, input->diags);
         status = lq_diff_all(vhost->entries, &live, NULL, input->arena, &diff);
+    }
+    if (status == LQ_OK && options->source) {
+        struct lq_live deployed = live;
+
+        if (diff.counts[LILYQ_MISSING] + diff.counts[LILYQ_DIFFERENT] > 0) {
+            status =
+                lq_live_as_planned(vhost->all, &live, input->arena, &deployed);
+        }
+        if (status == LQ_OK) {
+            settings.shared_keys = lq_shared_keys(vhost->all, &deployed);
+        }
     }
     return status == LQ_OK
                ? lq_lint(vhost->entries, &settings, input->arena, out)

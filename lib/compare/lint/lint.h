@@ -165,6 +165,7 @@ struct lq_lint_settings {
     size_t remark_count;
     /* [broker] and the environments, which remarks may be about; or NULL */
     const struct lq_broker_settings *broker;
+    struct lq_array shared_keys; /* struct lq_shared_key, on a broker */
     const struct lq_live *live; /* a broker, or all files; or NULL */
     const struct lq_diff *diff; /* its diff, by entry; or NULL */
     const bool *chosen; /* for each entry whether to report what is about it;

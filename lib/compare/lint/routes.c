@@ -1,3 +1,4 @@
+#include "compare/findings/neighbours.h"
 #include "compare/lint/literal.h"
 #include "compare/lint/run.h"
 #include "core/base/map.h"
@@ -144,6 +145,40 @@ void lq_lint_routes(struct lq_lint_run *run)
 
 /* Bindings on the broker that take messages where they do not belong. */
 
+/* Reports a key that another team's entry has too, as if one file had both. */
+static void report_shared_keys(struct lq_lint_run *run)
+{
+    const struct lq_lint_settings *const settings = run->settings;
+    struct lq_ignores *const ignores =
+        settings->shared_keys.count > 0
+            ? lq_ignores_read(settings->remarks, settings->remark_count,
+                              run->arena)
+            : NULL;
+
+    for (size_t i = 0; ignores && i < settings->shared_keys.count; ++i) {
+        const struct lq_shared_key *const at =
+            lq_array_at(&settings->shared_keys, i);
+        const struct lq_logical *const logical = at->queue->logical;
+
+        /* a plain queue that gets the entry's retries is a foreign binding */
+        if (!logical || (!at->has_entry && logical->bucket_count > 0)) {
+            continue;
+        }
+        /* one comment accepts others' bindings for every command */
+        if (lq_ignores_reason(ignores, logical->entry, LQ_FIELD_COUNT,
+                              LQ_LINT_FOREIGN_BINDING)) {
+            lq_lint_found(run, LQ_LINT_FOREIGN_BINDING, logical, LQ_FIELD_COUNT,
+                          "%s", at->text);
+        } else if (at->is_retry) {
+            lq_lint_found(run, LQ_LINT_SHARED_ROUTING_KEY, logical,
+                          LQ_ROUTING_KEY, "%s; " LQ_SEE_SAME_EVENT, at->text);
+        } else {
+            lq_lint_found(run, LQ_LINT_SHARED_DEAD_LETTER_KEY, logical,
+                          LQ_DEAD_LETTER_ROUTING_KEY, "%s", at->text);
+        }
+    }
+}
+
 void lq_lint_bindings(struct lq_lint_run *run)
 {
     /* what a binding that is not planned does */
@@ -156,6 +191,7 @@ void lq_lint_bindings(struct lq_lint_run *run)
     const struct lq_diff *const diff = run->settings->diff;
     const struct lq_live *const live = run->settings->live;
 
+    report_shared_keys(run);
     for (size_t i = 0; diff && i < diff->findings.count; ++i) {
         const struct lq_finding *const finding = lq_diff_at(diff, i);
         const char *const effect = effects[finding->code];
