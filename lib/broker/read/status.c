@@ -66,6 +66,26 @@ enum lq_status lq_live_ask_limits(struct lq_management *management,
     return status;
 }
 
+enum lq_status lq_live_ask_khepri(struct lq_management *management,
+                                  enum lq_live_flag *out)
+{
+    json_t *flags = NULL;
+    const enum lq_status status =
+        lq_management_json(management, "feature-flags", LQ_JSON_IF_ANY, &flags);
+
+    *out = json_array_size(flags) > 0 ? LQ_LIVE_NO : LQ_LIVE_UNKNOWN;
+    for (size_t i = 0; i < json_array_size(flags); ++i) {
+        const json_t *const flag = json_array_get(flags, i);
+
+        if (lq_json_text_is(flag, "name", "khepri_db") &&
+            !lq_json_text_is(flag, "state", "disabled") &&
+            !lq_json_text_is(flag, "state", "unavailable")) {
+            *out = LQ_LIVE_YES;
+        }
+    }
+    return status;
+}
+
 /* Without the plugin, the answer is 404 and there are none. */
 enum lq_status lq_live_ask_shovels(struct lq_management *management,
                                    struct lq_live *live)

@@ -15,6 +15,10 @@
 enum lq_status lq_live_ask_limits(struct lq_management *management,
                                   struct lq_live *live) LQ_CHECK;
 
+/* Whether Khepri is the metadata store. LQ_OK, or as lq_management_get(). */
+enum lq_status lq_live_ask_khepri(struct lq_management *management,
+                                  enum lq_live_flag *out) LQ_CHECK;
+
 /*
  * Sets `shovels` from those of every virtual host that the user may see, or
  * `shovels_denied`. LQ_OK, or as lq_management_get().

@@ -902,6 +902,7 @@ enum lq_status lq_run_plan(struct lq_steps_run *run)
     status = status == LQ_OK
                  ? lq_run_check_known_losses(run, &run->plan.steps, NULL)
                  : status;
+    status = status == LQ_OK ? lq_run_check_routing(run) : status;
     if (status != LQ_OK) {
         return status;
     }

@@ -273,6 +273,13 @@ enum lq_status lq_run_hide_first_shovels(const struct lq_steps_run *run,
  */
 enum lq_status lq_run_delete_first_shovels(struct lq_steps_run *run) LQ_CHECK;
 
+/*
+ * routing.c: sets `refused` if the steps would keep messages from a neighbour's
+ * queue, or from a binding that stays. Warns of the retries that neighbours get
+ * too. LQ_OK, or as lq_management_get().
+ */
+enum lq_status lq_run_check_routing(struct lq_steps_run *run) LQ_CHECK;
+
 /* applied.c: appends the writes that apply has left to do, as steps. */
 void lq_list_applied(const struct lq_steps_run *run, struct lq_steps *out);
 
@@ -290,7 +297,9 @@ struct lq_steps lq_part_first_steps(const struct lq_run_part *part);
 void lq_run_list_steps(struct lq_steps_run *run,
                        const struct lq_run_part *part);
 
-/* left.c: adds to the plan what it leaves behind, and warns of likely renames.
+/*
+ * left.c: adds to the plan what it leaves behind, and warns of likely renames.
+ * Sets `refused` if `forget` almost names an object that the plan deletes.
  */
 void lq_run_list_left(struct lq_steps_run *run);
 

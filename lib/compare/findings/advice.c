@@ -185,12 +185,13 @@ const char *lq_advice_on_type(const struct lq_finding *finding,
     } else if (lq_str_equal(former, "topic")) {
         stopped = "its wildcard bindings, which only the management API shows,";
     }
-    return lq_format(arena,
-                     "a direct exchange matches only exact keys, so %s would "
-                     "stop matching: use another exchange in the file, or if "
-                     "that loss is meant, stop the publishers before sync "
-                     "replaces it",
-                     stopped);
+    return lq_format(
+        arena,
+        "a direct exchange matches only exact keys, so %s would "
+        "stop matching: use an exchange of your own, and bind it "
+        "to this exchange in a definitions file; sync replaces "
+        "this exchange only if no other team's queue loses messages",
+        stopped);
 }
 
 static void advise_on_exchange(const struct lq_topology *plan,

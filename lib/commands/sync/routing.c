@@ -1,0 +1,98 @@
+/* What a run does to the routing of bindings that it does not change. */
+#include "commands/sync/run.h"
+
+#include "broker/read/status.h"
+#include "change/steps/deployed.h"
+#include "change/steps/routing.h"
+#include "compare/findings/neighbours.h"
+
+/* Refuses the unbinds with which Khepri would end the routing of a kept
+ * binding. */
+static enum lq_status check_unbinds(struct lq_steps_run *run,
+                                    const struct lq_run_part *deletions,
+                                    const struct lq_live *after)
+{
+    enum lq_live_flag has_khepri = LQ_LIVE_NO;
+
+    if (!lq_broker_may(lq_version_of(deletions->before.version),
+                       LQ_DOES_KHEPRI_UNBINDS_BY_KEY)) {
+        return LQ_OK;
+    }
+    const struct lq_steps unbinds =
+        lq_unbinds_of_kept_keys(&deletions->steps, after);
+    const enum lq_status status =
+        unbinds.items.count > 0
+            ? lq_live_ask_khepri(run->survey.client->management, &has_khepri)
+            : LQ_OK;
+
+    for (size_t i = 0;
+         status == LQ_OK && has_khepri != LQ_LIVE_NO && i < unbinds.items.count;
+         ++i) {
+        lq_error(run->diags, NULL,
+                 "cannot %s: before RabbitMQ 4.2, Khepri then also stops "
+                 "routing by the binding that differs only in its arguments%s; "
+                 "keep the binding, or see 'A binding differs only in its "
+                 "arguments' in lilyq-removal(7)",
+                 lq_step_text(lq_step_at(&unbinds, i), after->arena),
+                 has_khepri == LQ_LIVE_YES
+                     ? ""
+                     : ", and the management API does not show this user "
+                       "whether the broker uses Khepri");
+        run->refused = true;
+    }
+    return status;
+}
+
+static enum lq_status check_vhost(struct lq_steps_run *run,
+                                  const struct lq_vhost *vhost,
+                                  const struct lq_map *accepting)
+{
+    const struct lq_run_part *const migrated =
+        lq_run_part_in(run, vhost->name, true);
+    const struct lq_run_part *const deletions =
+        lq_run_part_in(run, vhost->name, false);
+    const struct lq_run_part *const first = migrated ? migrated : deletions;
+    const struct lq_live *const before =
+        first ? &first->before : lq_run_reading(run, vhost);
+    const bool owns_vhost = run->prune && run->prune->owns_vhost;
+
+    if (!before || !before->arena) {
+        return LQ_OK;
+    }
+    struct lq_live after = *before;
+    if (run->plan.steps.items.count > 0 &&
+        lq_live_take_steps(&after, &run->plan.steps) != LQ_OK) {
+        return LQ_NOMEM;
+    }
+    for (size_t i = 0; migrated && !owns_vhost &&
+                       i < migrated->migration->exchanges.items.count;
+         ++i) {
+        const struct lq_exchange_change *const change =
+            lq_array_pointer(&migrated->migration->exchanges.items, i);
+
+        run->refused |= lq_refuse_lost_routes(vhost->all, change->planned,
+                                              before, &after, run->diags);
+    }
+    if (run->migrate && !run->survey.is_forecast) {
+        lq_warn_shared_keys(vhost->plan, &after, accepting, run->diags);
+    }
+    return deletions ? check_unbinds(run, deletions, &after) : LQ_OK;
+}
+
+enum lq_status lq_run_check_routing(struct lq_steps_run *run)
+{
+    const struct lq_map accepting =
+        lq_accepting_entries(&run->wanted, run->diags->arena);
+    const struct lq_array pairs =
+        lq_survey_pairs(&run->survey, &run->wanted, run->plan.against);
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < pairs.count && status == LQ_OK; ++i) {
+        const struct lq_vhost_pair *const pair = lq_array_at(&pairs, i);
+
+        run->diags->vhost = pair->now.name;
+        status = check_vhost(run, &pair->now, &accepting);
+    }
+    run->diags->vhost = NULL;
+    return lq_arena_status(run->diags->arena, status);
+}
