@@ -44,6 +44,8 @@ TABLE = [
      ["entries, bound by hand", "both, queue bound"], ["retire"], OWNERS),
     (["only an exchange", "only an auto-delete exchange", "alternate exchange"],
      ["definitions that only bind", "both, queue bound"], ["remove"], ["shop"]),
+    (["alternate exchange", "alternate exchange by policy"], ["entries", "definitions"],
+     ["remove", "leave the exchange"], ["shop"]),
     (["queue behind our exchange"], ["both, exchange bound"], ["add a subscriber", "remove"],
      OWNERS),
 ]

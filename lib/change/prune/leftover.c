@@ -1,6 +1,7 @@
 #include "change/prune/leftover.h"
 
 #include "change/prune/feed.h"
+#include "change/prune/neighbours.h"
 #include "compare/findings/verdict.h"
 #include "core/base/text.h"
 #include "core/model/arguments.h"
@@ -208,7 +209,7 @@ static bool has_binding(const struct lq_leftovers *left, const char *exchange,
         const struct lq_live_binding *const at =
             lq_live_binding_at(left->live, i);
 
-        if (lq_str_equal(at->source, exchange) &&
+        if (lq_binding_has_exchange(at, exchange) &&
             binding_stays(left, at) == stays) {
             return true;
         }
@@ -242,7 +243,14 @@ static void take_v1_bindings(struct lq_leftovers *left, const char *exchange)
 static void take_exchange(struct lq_leftovers *left,
                           const struct lq_finding *finding)
 {
-    if (!lq_live_exchange(left->live, finding->name)) {
+    struct lq_neighbour_routes routes = {.about = left->about,
+                                         .graph = &left->graph};
+
+    if (!lq_live_exchange(left->live, finding->name) ||
+        (finding->code != LQ_EXCHANGE_OF_V1 &&
+         lq_neighbour_of_alternate(
+             &routes, finding->name,
+             lq_router_alternate(left->graph.router, finding->name)))) {
         return;
     }
     if (has_binding(left, finding->name, true) ||

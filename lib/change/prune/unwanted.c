@@ -4,6 +4,7 @@
  */
 #include "change/prune/unwanted.h"
 
+#include "change/prune/neighbours.h"
 #include "change/prune/retire.h"
 #include "change/prune/search.h"
 #include "change/steps/deployed.h"
@@ -221,6 +222,41 @@ static void check_exchange(struct unwanted_search *search,
     lq_search_keep_last_binding(search, exchange);
 }
 
+/*
+ * Keeps what brings messages to other teams' queues. An object on the owner's
+ * list waits until it can stay without being drift.
+ */
+static void keep_for_neighbours(struct unwanted_search *search)
+{
+    const struct lq_router *const router = search->before.router;
+    struct lq_neighbour_routes routes = {.about = search->about,
+                                         .graph = &search->after};
+
+    for (size_t i = 0; i < search->count; ++i) {
+        struct unwanted_object *const at = &search->objects[i];
+        const char *const name = at->finding->name;
+        const char *queue = NULL;
+
+        if (at->stays || (at->finding->is_listed && !search->retains)) {
+            continue;
+        }
+        if (at->finding->resource == LQ_EXCHANGE) {
+            queue = lq_neighbour_of_alternate(
+                &routes, name, lq_router_alternate(router, name));
+        } else if (at->binding && at->binding->to_exchange) {
+            queue = lq_neighbour_of_binding(
+                &routes, at->binding, lq_binding_keys(router, at->binding));
+        }
+        if (queue) {
+            lq_search_keep(search, at,
+                           at->binding ? "it feeds somebody else's queue"
+                                       : "its alternate exchange feeds "
+                                         "somebody else's queue",
+                           queue);
+        }
+    }
+}
+
 /* Routes come last: they are judged with the exchanges that are sure to stay.
  */
 static enum lq_status run_round(struct unwanted_search *search,
@@ -248,6 +284,7 @@ static enum lq_status run_round(struct unwanted_search *search,
                        "it is the dead-letter exchange of queue", name);
     }
     lq_search_keep_routes(search);
+    keep_for_neighbours(search);
     return LQ_OK;
 }
 
