@@ -10,6 +10,7 @@
 #include "compare/findings/listed.h"
 #include "compare/findings/unplanned.h"
 #include "core/base/text.h"
+#include "core/model/removal.h"
 
 struct lq_steps lq_part_first_steps(const struct lq_run_part *part)
 {
@@ -106,27 +107,61 @@ static void warn_of_renames(const struct lq_steps_run *run)
     }
 }
 
-/* If the run deletes anything, a mistyped name in `forget` may be the cause. */
-static void warn_of_forgotten(const struct lq_steps_run *run)
+/* Adds the names by which `forget` would have prevented a deletion. */
+static void add_deleted_names(const struct lq_run_part *part,
+                              const struct lq_step *step,
+                              struct lq_arena *arena, struct lq_array *out)
 {
-    const struct lq_steps *const steps = &run->plan.steps;
+    const struct lq_record *const record = step->record;
+
+    if (record && record->kind == LQ_RECORD_OPERATOR_POLICY) {
+        lq_array_add(
+            out,
+            &(struct lq_deleted_name){
+                lq_json_get_text(record->fields, "name", ""), record->vhost},
+            arena);
+    }
+    /* of a queue that is retired, only the bindings are deleted */
+    if (record || (step->binding && step->binding->to_exchange)) {
+        return;
+    }
+    const char *const names[] = {step->name, lq_name_entry(step->name, arena)};
+    for (size_t i = 0; i < LQ_COUNT_OF(names); ++i) {
+        if (!lq_queue_named(part->vhost.all, names[i])) {
+            lq_array_add(
+                out, &(struct lq_deleted_name){names[i], part->before.vhost},
+                arena);
+        }
+    }
+}
+
+/* If the run deletes anything, a mistyped name in `forget` may be the cause. */
+static void check_forgotten(struct lq_steps_run *run)
+{
+    const struct lq_topology *const plan = run->wanted.first.all;
+    struct lq_arena *const arena = run->diags->arena;
     struct lq_array readings = {.item_size = sizeof(const struct lq_live *)};
+    struct lq_array deleted = {.item_size = sizeof(struct lq_deleted_name)};
     bool deletes = false;
 
-    for (size_t i = 0; i < steps->items.count; ++i) {
-        deletes |= lq_step_at(steps, i)->prunes &&
-                   lq_step_deletes(lq_step_at(steps, i)->kind);
-    }
-    for (size_t i = 0; deletes && i < run->parts.count; ++i) {
+    for (size_t i = 0; lq_has_removals(plan) && i < run->parts.count; ++i) {
         const struct lq_run_part *const part = lq_part_at(run, i);
 
         if (part->about.plan) {
-            lq_array_add(&readings, &part->about.present, run->diags->arena);
+            lq_array_add(&readings, &part->about.present, arena);
+        }
+        for (size_t k = 0; k < part->steps.items.count; ++k) {
+            const struct lq_step *const step = lq_step_at(&part->steps, k);
+
+            if (step->prunes && lq_step_deletes(step->kind)) {
+                add_deleted_names(part, step, arena, &deleted);
+                deletes = true;
+            }
         }
     }
-    if (readings.count > 0) {
-        lq_warn_unmatched_forgotten(run->wanted.first.all, &readings,
-                                    run->diags);
+    if (deletes && readings.count > 0) {
+        run->refused |=
+            !lq_check_forgotten(plan, &readings, &deleted, run->diags);
     }
 }
 
@@ -331,7 +366,7 @@ void lq_run_list_left(struct lq_steps_run *run)
                 lq_format(arena, "do not %s", lq_step_text(step, arena)));
         }
     }
-    warn_of_forgotten(run);
+    check_forgotten(run);
     if (!run->apply) {
         return;
     }
