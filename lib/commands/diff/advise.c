@@ -4,12 +4,14 @@
 #include "change/prune/deletions.h"
 #include "change/prune/find.h"
 #include "change/prune/renamed.h"
+#include "change/prune/retire.h"
 #include "change/prune/unwanted.h"
 #include "change/steps/temporary.h"
 #include "commands/diff/renames.h"
 #include "compare/findings/advice.h"
 #include "compare/findings/compare.h"
 #include "compare/findings/defined.h"
+#include "compare/findings/verdict.h"
 #include "compare/vhosts/choose.h"
 #include "core/base/shell.h"
 #include "core/base/text.h"
@@ -17,6 +19,8 @@
 #include "core/policy/replaceable.h"
 #include "core/state/owners.h"
 #include "core/state/planned.h"
+
+#include <string.h>
 
 /* The command for one virtual host, or for a whole file, while it is found. */
 struct adviser {
@@ -98,7 +102,9 @@ static struct adviser begin(const struct lq_advice *advice,
         const struct lq_finding *const at = lq_diff_at(diff, i);
 
         it.work.options.claims |=
-            advice->owns_vhost && !advice->before && lq_needs_claim(at);
+            advice->owns_vhost && !advice->before &&
+            (lq_needs_claim(at) ||
+             (at->logical && at->resource == LQ_EXCHANGE && at->by_name));
         it.work.needs_sync |= lq_finding_kind(at->code) < LILYQ_UNVERIFIED &&
                               (lq_finding_kind(at->code) != LILYQ_MISSING ||
                                !lq_finding_mender(at));
@@ -587,6 +593,73 @@ static void count_steps(const struct lq_steps *steps, struct lq_work *work)
     }
 }
 
+/* The name that a queue has before the command renames it or its entry. */
+static const char *present_name(const struct adviser *it,
+                                const struct lq_live *live, const char *queue)
+{
+    const struct lq_array *const renames = &it->work.options.renames;
+
+    for (size_t i = 0; i < renames->count && !lq_live_queue(live, queue); ++i) {
+        const struct lq_rename *const at = lq_array_at(renames, i);
+
+        if (lq_is_queue_of(queue, at->new_name, it->arena)) {
+            return lq_name_join(it->arena, at->old_name,
+                                queue + strlen(at->new_name));
+        }
+    }
+    return queue;
+}
+
+/*
+ * Makes drift of each object that the command deletes although no verdict says
+ * so, such as a binding that somebody has added to a retired queue.
+ */
+static void list_deletions(const struct adviser *it, const struct lq_live *live,
+                           struct lq_diff *neighbours)
+{
+    const struct lq_steps *const steps = &it->forecast.steps;
+    struct lq_arena *const arena = it->arena;
+    const struct lq_map deleted = deletion_ids(steps, arena);
+    struct lq_map listed = {.arena = arena};
+
+    for (size_t i = 0; i < neighbours->findings.count; ++i) {
+        struct lq_finding *const at = lq_array_at(&neighbours->findings, i);
+
+        if (lq_map_get(&deleted,
+                       deletion_id(lq_deletion_of(at, NULL), arena))) {
+            at->verdict = LQ_VERDICT_DELETE;
+        }
+    }
+    lq_diff_remove(neighbours, LQ_VERDICT_DELETE, it->diff, arena);
+    for (size_t i = 0; i < it->diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(it->diff, i);
+
+        if (at->binding) {
+            lq_map_keep(&listed, lq_planned_binding_id(at->binding, arena), it);
+        }
+    }
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(steps, i);
+        struct lq_binding *const binding =
+            step->kind == LQ_STEP_UNBIND
+                ? lq_clone(arena, step->binding, sizeof(*binding))
+                : NULL;
+
+        if (!binding || binding->to_exchange) {
+            continue;
+        }
+        binding->destination = present_name(it, live, binding->destination);
+        if (!lq_map_get(&listed, lq_planned_binding_id(binding, arena))) {
+            struct lq_finding found = lq_about_binding(binding);
+
+            found.code = LQ_BINDING_ORPHANED;
+            lq_diff_add(it->diff, &found, arena);
+        }
+    }
+    lq_arena_note(arena,
+                  lq_diff_order(it->advice->vhost->all, arena, it->diff));
+}
+
 /* Counts the steps, and tells each finding whether the command ends it. */
 static void account(struct adviser *it)
 {
@@ -666,19 +739,32 @@ static bool is_unadvised_stray(const struct lq_finding *finding)
            !finding->remark;
 }
 
-/* Says how to delete such bindings, as far as that sync would delete them. */
+/*
+ * Says how to delete such bindings, as far as that sync would delete them, and
+ * would unbind no neighbour from the entry's key.
+ */
 static void advise_on_strays(const struct adviser *it,
                              const struct lq_live *live)
 {
     struct lq_arena *const arena = it->arena;
     struct lq_array entries = {.item_size = sizeof(const char *)};
     const struct lq_topology *part = NULL;
+    struct lq_map sharing = {.arena = arena}; /* set of the names of entries */
 
+    for (size_t i = 0; i < it->diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(it->diff, i);
+
+        if (at->code == lq_shared_code(at->role) &&
+            !(at->evidence & LQ_IS_OF_OTHER)) {
+            lq_map_keep(&sharing, at->logical->entry->name, at);
+        }
+    }
     for (size_t i = 0; !it->advice->before && i < it->diff->findings.count;
          ++i) {
         const struct lq_finding *const at = lq_diff_at(it->diff, i);
 
-        if (is_unadvised_stray(at)) {
+        if (is_unadvised_stray(at) &&
+            !lq_map_get(&sharing, at->logical->entry->name)) {
             lq_array_add(&entries, &at->logical->entry->name, arena);
         }
     }
@@ -796,6 +882,9 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
     }
     it.work.options.renames = lq_suggest_renames(drift, live, it.arena);
     choose_part(&it, live);
+    if (advice->live && it.forecast.steps.items.count > 0) {
+        list_deletions(&it, live, &drift->neighbours);
+    }
     account(&it);
     advise_on_strays(&it, live);
     total->needs_sync |= it.work.needs_sync;

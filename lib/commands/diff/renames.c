@@ -1,6 +1,7 @@
 #include "commands/diff/renames.h"
 
 #include "change/migrate/rename.h"
+#include "compare/findings/verdict.h"
 #include "core/base/buffer.h"
 #include "core/base/pattern.h"
 #include "core/base/shell.h"
@@ -73,6 +74,11 @@ static void add_leftovers(struct groups *groups, const struct lq_live *live,
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(diff, i);
 
+        /* a list shows that such a queue was never the files' */
+        if (may_be_foreign &&
+            (at->evidence & (LQ_HAS_OWNER | LQ_IS_OF_OTHER))) {
+            continue;
+        }
         if (at->resource == LQ_QUEUE && at->role == LQ_ROLE_MAIN &&
             lq_finding_mender(at) == LILYQ_MENDS_PRUNE) {
             add_queue(groups, live, at->name, LEFT_OVER, may_be_foreign);
@@ -94,15 +100,21 @@ static void suggest(const struct bound_alike *group, struct lq_finding *finding,
         return;
     }
     finding->suggests_rename = true;
+    const char *const names = lq_shell_quoted(
+        arena, lq_format(arena, "%s=%s", pair.old_name, pair.new_name));
     finding->advice = lq_format(
-        arena,
-        "queue '%s' has the bindings of queue '%s': if that was its name, "
-        "give it 'renamed_from' or sync with --rename %s, which moves the "
-        "messages%s",
+        arena, "queue '%s' has the bindings of queue '%s': %s",
         lq_shown(arena, pair.new_name), lq_shown(arena, pair.old_name),
-        lq_shell_quoted(
-            arena, lq_format(arena, "%s=%s", pair.old_name, pair.new_name)),
-        group->may_be_foreign ? "" : "; otherwise leave that out");
+        lq_format(arena,
+                  group->may_be_foreign
+                      ? "that may be another team's queue; only if you have "
+                        "renamed it, add 'renamed_from', or give the former "
+                        "file to 'lilyq diff --against', which then advises "
+                        "the rename %s"
+                      : "if that was its name, give it 'renamed_from' or sync "
+                        "with --rename %s, which moves the messages; otherwise "
+                        "leave that out",
+                  names));
     if (!group->may_be_foreign) {
         lq_array_add(renames, &pair, arena);
     }

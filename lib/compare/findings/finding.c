@@ -149,12 +149,9 @@ static const char *const defined_advice[LQ_FINDING_CODE_COUNT] = {
 };
 
 static const struct finding_row rows[] = {
-    [LQ_EXCHANGE_MISSING] = {"exchange-missing", TO_CREATE,
-                             DECLARE},
-    [LQ_QUEUE_MISSING] = {"queue-missing", TO_CREATE,
-                          DECLARE},
-    [LQ_BINDING_MISSING] = {"binding-missing", TO_CREATE,
-                            DECLARE},
+    [LQ_EXCHANGE_MISSING] = {"exchange-missing", TO_CREATE, DECLARE},
+    [LQ_QUEUE_MISSING] = {"queue-missing", TO_CREATE, DECLARE},
+    [LQ_BINDING_MISSING] = {"binding-missing", TO_CREATE, DECLARE},
     [LQ_EXTERNAL_EXCHANGE_MISSING] =
         {"external-exchange-missing", AWAITED,
          "ask the owner to declare the external resource"},
@@ -165,16 +162,12 @@ static const struct finding_row rows[] = {
         {"external-binding-missing", OWNERS_TO_CREATE,
          "ask the owner to bind the external queue"},
     [LQ_EXCHANGE_PROPERTY_DIFFERENT] = {"exchange-property-different",
-                                        TO_REPLACE,
-                                        REPLACE_EXCHANGE},
+                                        TO_REPLACE, REPLACE_EXCHANGE},
     [LQ_EXCHANGE_ARGUMENT_DIFFERENT] = {"exchange-argument-different",
-                                        TO_REPLACE,
-                                        REPLACE_EXCHANGE},
-    [LQ_QUEUE_PROPERTY_DIFFERENT] = {"queue-property-different",
-                                     TO_REPLACE,
+                                        TO_REPLACE, REPLACE_EXCHANGE},
+    [LQ_QUEUE_PROPERTY_DIFFERENT] = {"queue-property-different", TO_REPLACE,
                                      DIFFERENT},
-    [LQ_QUEUE_ARGUMENT_DIFFERENT] = {"queue-argument-different",
-                                     TO_REPLACE,
+    [LQ_QUEUE_ARGUMENT_DIFFERENT] = {"queue-argument-different", TO_REPLACE,
                                      DIFFERENT},
     [LQ_EXCHANGE_ARGUMENT_EXTRA] =
         {"exchange-argument-extra", MAY_BE_REPLACED,
@@ -192,18 +185,18 @@ static const struct finding_row rows[] = {
         {"argument-rounded", UNVERIFIED,
          "a tool such as jq seems to have rounded a large integer in the file: "
          "compare with an unedited export"},
-    [LQ_EXCHANGE_CREATED] = {"exchange-created", TO_CREATE,
-                             DECLARE},
-    [LQ_QUEUE_CREATED] = {"queue-created", TO_CREATE,
-                          DECLARE},
-    [LQ_BINDING_CREATED] = {"binding-created", TO_CREATE,
-                            DECLARE},
-    [LQ_EXTERNAL_EXCHANGE_WANTED] = {"external-exchange-wanted", AWAITED, WANTED},
+    [LQ_EXCHANGE_CREATED] = {"exchange-created", TO_CREATE, DECLARE},
+    [LQ_QUEUE_CREATED] = {"queue-created", TO_CREATE, DECLARE},
+    [LQ_BINDING_CREATED] = {"binding-created", TO_CREATE, DECLARE},
+    [LQ_EXTERNAL_EXCHANGE_WANTED] = {"external-exchange-wanted", AWAITED,
+                                     WANTED},
     [LQ_EXTERNAL_QUEUE_WANTED] = {"external-queue-wanted", AWAITED, WANTED},
     [LQ_EXTERNAL_BINDING_WANTED] = {"external-binding-wanted", OWNERS_TO_CREATE,
                                     "ask the owner to bind the external queue"},
-    [LQ_QUEUE_PROPERTY_CHANGED] = {"queue-property-changed", TO_REPLACE, CHANGED},
-    [LQ_QUEUE_ARGUMENT_CHANGED] = {"queue-argument-changed", TO_REPLACE, CHANGED},
+    [LQ_QUEUE_PROPERTY_CHANGED] = {"queue-property-changed", TO_REPLACE,
+                                   CHANGED},
+    [LQ_QUEUE_ARGUMENT_CHANGED] = {"queue-argument-changed", TO_REPLACE,
+                                   CHANGED},
     [LQ_OWNER_ENTERS] =
         {"owner-enters", TOLERATED,
          "apply declares the resource from now on, and ends with a conflict, "
@@ -212,27 +205,22 @@ static const struct finding_row rows[] = {
                          "apply only checks from now on that the resource "
                          "exists: the new owner must keep it as planned"},
     [LQ_EXCHANGE_ORPHANED] = {"exchange-orphaned", TO_PRUNE, NULL},
-    [LQ_QUEUE_ORPHANED] = {"queue-orphaned", TO_PRUNE,
-                           NULL},
-    [LQ_BINDING_ORPHANED] =
-        {"binding-orphaned", TO_PRUNE,
-         "the binding is deleted with its queue"},
+    [LQ_QUEUE_ORPHANED] = {"queue-orphaned", TO_PRUNE, NULL},
+    [LQ_BINDING_ORPHANED] = {"binding-orphaned", TO_PRUNE,
+                             "the binding is deleted with its queue"},
     [LQ_BINDING_LEFT] =
         {"binding-left", TO_PRUNE,
          "messages with this routing key still reach the queue; to unbind, run "
          "'lilyq sync --against FILE' with the file that had the binding"},
-    [LQ_EXTERNAL_EXCHANGE_DROPPED] = {"external-exchange-dropped",
-                                      EXTRA,
+    [LQ_EXTERNAL_EXCHANGE_DROPPED] = {"external-exchange-dropped", EXTRA,
                                       DROPPED},
     [LQ_EXTERNAL_QUEUE_DROPPED] = {"external-queue-dropped", EXTRA, DROPPED},
-    [LQ_EXTERNAL_BINDING_DROPPED] = {"external-binding-dropped",
-                                     EXTRA,
+    [LQ_EXTERNAL_BINDING_DROPPED] = {"external-binding-dropped", EXTRA,
                                      DROPPED},
     [LQ_EXTRAS_NOT_SEEN] = {"extras-unverified", UNVERIFIED, UNSEEN},
     [LQ_QUEUE_OF_GONE_ENTRY] = {"queue-of-gone-entry", TO_PRUNE, NULL},
     [LQ_BINDING_OF_GONE_ENTRY] = {"binding-of-gone-entry", TO_PRUNE, NULL},
-    [LQ_EXCHANGE_OF_V1] = {"exchange-of-v1", TO_PRUNE,
-                           V1_LEFT SYNC},
+    [LQ_EXCHANGE_OF_V1] = {"exchange-of-v1", TO_PRUNE, V1_LEFT SYNC},
     [LQ_QUEUE_OF_V1] = {"queue-of-v1", TO_PRUNE, NULL},
     [LQ_EXCHANGE_UNFINISHED] =
         {"exchange-unfinished", MAY_BE_REPLACED,
@@ -246,8 +234,8 @@ static const struct finding_row rows[] = {
     [LQ_MAIN_KEY_SHARED] =
         {"main-key-shared", EXTRA,
          "the destination gets every message of the main queue, and a "
-         "duplicate with each retry: unbind it, give it an exchange or routing "
-         "key of its own, or " ACCEPT},
+         "duplicate with each retry: give the entry an exchange or routing "
+         "key of its own, unbind the destination if it is yours, or " ACCEPT},
     [LQ_RETRY_SHARED] = {"retry-shared", EXTRA,
                          "retries with this routing key also go to the "
                          "destination: delete the binding"},
@@ -265,7 +253,8 @@ static const struct finding_row rows[] = {
     [LQ_BINDING_DUPLICATE] =
         {"binding-duplicate", EXTRA,
          "a direct exchange ignores arguments, so this binding keeps routing "
-         "when the planned one is removed"},
+         "when the planned one is removed; before you unbind it by hand, see "
+         "lilyq-removal(7)"},
     [LQ_QUEUE_LEADERLESS] =
         {"queue-leaderless", CONFLICT,
          "a quorum queue without a leader accepts and delivers nothing: start "
@@ -274,15 +263,12 @@ static const struct finding_row rows[] = {
     [LQ_BUCKET_CONSUMED] = {"bucket-consumed", NOTE,
                             "a message consumed from a retry bucket is not "
                             "retried: stop the bucket's consumers"},
-    [LQ_QUEUE_NEAR_BOUND] = {"queue-near-bound", NOTE,
-                             NULL},
+    [LQ_QUEUE_NEAR_BOUND] = {"queue-near-bound", NOTE, NULL},
     [LQ_EXCHANGE_SHADOWED] = {"exchange-shadowed", SHADOWED, NULL},
-    [LQ_QUEUE_SHADOWED] = {"queue-shadowed", SHADOWED,
-                           NULL},
+    [LQ_QUEUE_SHADOWED] = {"queue-shadowed", SHADOWED, NULL},
     [LQ_POLICIES_NOT_SEEN] = {"policies-unverified", UNVERIFIED, UNSEEN},
     [LQ_OPERATOR_POLICIES_NOT_SEEN] = {"operator-policies-unverified",
-                                       UNVERIFIED,
-                                       UNSEEN},
+                                       UNVERIFIED, UNSEEN},
     [LQ_POLICY_DOUBTFUL] =
         {"policy-unverified", UNVERIFIED,
          "its pattern and keys leave open whether the policy is in force: make "
@@ -322,21 +308,15 @@ static const struct finding_row rows[] = {
         {"own-policy-changed", TO_UPDATE,
          "update with 'lilyq apply --policies', which keeps former retry "
          "buckets in the policy until sync deletes them"},
-    [LQ_EXCHANGE_PROPERTY_CHANGED] = {"exchange-property-changed",
-                                      TO_REPLACE,
+    [LQ_EXCHANGE_PROPERTY_CHANGED] = {"exchange-property-changed", TO_REPLACE,
                                       REPLACE_EXCHANGE},
-    [LQ_EXCHANGE_ARGUMENT_CHANGED] = {"exchange-argument-changed",
-                                      TO_REPLACE,
+    [LQ_EXCHANGE_ARGUMENT_CHANGED] = {"exchange-argument-changed", TO_REPLACE,
                                       REPLACE_EXCHANGE},
-    [LQ_BINDING_EXTRA] = {"binding-extra", TO_PRUNE,
-                          UNBIND},
-    [LQ_POLICY_MISSING] = {"policy-missing", TO_CREATE,
-                           DECLARE},
+    [LQ_BINDING_EXTRA] = {"binding-extra", TO_PRUNE, UNBIND},
+    [LQ_POLICY_MISSING] = {"policy-missing", TO_CREATE, DECLARE},
     [LQ_POLICY_DIFFERENT] = {"policy-different", TO_UPDATE, UPDATE},
-    [LQ_POLICY_CREATED] = {"policy-created", TO_CREATE,
-                           DECLARE},
-    [LQ_POLICY_CHANGED] = {"policy-changed", TO_UPDATE,
-                           UPDATE},
+    [LQ_POLICY_CREATED] = {"policy-created", TO_CREATE, DECLARE},
+    [LQ_POLICY_CHANGED] = {"policy-changed", TO_UPDATE, UPDATE},
     [LQ_POLICY_ORPHANED] = {"policy-orphaned", TO_PRUNE, LEFT},
     [LQ_POLICY_SHADOWED] =
         {"policy-shadowed", SHADOWED,
@@ -347,12 +327,9 @@ static const struct finding_row rows[] = {
     [LQ_BINDING_UNDEFINED] = {"binding-undefined", TO_PRUNE, UNDEFINED},
     [LQ_POLICY_UNDEFINED] = {"policy-undefined", TO_PRUNE, UNDEFINED},
     [LQ_EXCHANGE_UNPLANNED] = {"exchange-unplanned", NOTE, UNPLANNED},
-    [LQ_QUEUE_UNPLANNED] = {"queue-unplanned", NOTE,
-                            UNPLANNED},
-    [LQ_BINDING_UNPLANNED] = {"binding-unplanned", NOTE,
-                              UNPLANNED},
-    [LQ_POLICY_UNPLANNED] = {"policy-unplanned", NOTE,
-                             UNPLANNED},
+    [LQ_QUEUE_UNPLANNED] = {"queue-unplanned", NOTE, UNPLANNED},
+    [LQ_BINDING_UNPLANNED] = {"binding-unplanned", NOTE, UNPLANNED},
+    [LQ_POLICY_UNPLANNED] = {"policy-unplanned", NOTE, UNPLANNED},
     [LQ_DEFAULT_TYPE_DIFFERENT] =
         {"default-queue-type-different", NOTE,
          "the broker refuses an application that declares a queue of the "

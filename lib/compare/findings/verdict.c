@@ -15,17 +15,20 @@ static void make_note(struct lq_finding *finding, enum lq_finding_code code,
 
 static void say_released(const struct lq_unplanned *object)
 {
+    static const char unlists[] = "sync only takes it off the owner's list";
     const struct lq_keeper keeper = {object->other_owner, NULL};
 
     object->finding->is_listed = false;
     if (object->finding->evidence & LQ_IS_FORGOTTEN) {
-        make_note(object->finding, LQ_OBJECT_RELEASED, LQ_FORGOTTEN,
-                  "sync only takes it off the owner's list");
+        make_note(object->finding, LQ_OBJECT_RELEASED, LQ_FORGOTTEN, unlists);
     } else {
         make_note(object->finding, LQ_OBJECT_RELEASED,
                   lq_release_reason(keeper, object->arena),
-                  keeper.owner ? lq_keeper_advice(keeper, object->arena)
-                               : NULL);
+                  keeper.owner ? unlists : NULL);
+        /* teams often share an exchange, but rarely a queue */
+        if (keeper.owner && object->finding->resource == LQ_QUEUE) {
+            object->finding->advice = lq_keeper_advice(keeper, object->arena);
+        }
     }
 }
 

@@ -175,7 +175,7 @@ struct lq_array lq_claims_advice(const struct lq_claims *claims,
 
         /* teams often share an exchange, but rarely a queue */
         if (claim->keeper.owner &&
-            (claim->action == LQ_CLAIM_RELEASE ||
+            ((claim->action == LQ_CLAIM_RELEASE && claim->keeper.vhost) ||
              lq_has_prefix(claim->line, LQ_LINE_QUEUE))) {
             lq_line_set_add(&texts, lq_keeper_advice(claim->keeper, arena));
         }

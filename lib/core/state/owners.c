@@ -2,7 +2,6 @@
 
 #include "core/base/buffer.h"
 #include "core/base/sha256.h"
-#include "core/base/shell.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
 #include "core/model/removal.h"
@@ -519,10 +518,7 @@ const char *lq_keeper_advice(struct lq_keeper keeper, struct lq_arena *arena)
                   "its files too; if there is none, see lilyq-owner(7)",
                   keeper.vhost)
             : lq_format(arena,
-                        "if '%s' is a mistyped or former name, also sync with "
-                        "'--owner %s', then delete exchange '" LQ_OWNER_PREFIX
-                        "%s' in the files' vhosts; that sync deletes every "
-                        "object of '%s' that these files lack",
-                        keeper.owner, lq_shell_quoted(arena, keeper.owner),
-                        keeper.owner, keeper.owner));
+                        "if '%s' is your own mistyped or former name, see "
+                        "'Renaming an owner' in lilyq-owner(7)",
+                        keeper.owner));
 }
