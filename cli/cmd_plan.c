@@ -130,6 +130,66 @@ static enum exit_code check_plan(struct invocation *invocation,
                : code;
 }
 
+/*
+ * A key of [broker], or NULL. Unlike input_setting(), this reports no problem:
+ * a key that only decides on a warning must not fail the plan.
+ */
+static const char *peek_key(const struct invocation *invocation,
+                            const char *key)
+{
+    const char *const environment = input_environment(invocation);
+    struct lilyq_setting setting;
+
+    if (environment &&
+        lilyq_set_environment(invocation->run, environment, NULL) != LILYQ_OK) {
+        return NULL;
+    }
+    return lilyq_broker_setting(invocation->run, key, &setting) == LILYQ_OK
+               ? setting.text
+               : NULL;
+}
+
+/* Whether a key of [broker] says yes. */
+static bool is_on(const struct invocation *invocation, const char *key)
+{
+    const char *const text = peek_key(invocation, key);
+
+    return text && (lq_str_equal(text, "yes") || lq_str_equal(text, "true"));
+}
+
+/*
+ * Warns where another tool would treat the entries' policies differently from
+ * apply, which sets them for 'policies = yes' and refuses to overwrite another
+ * team's. `printed` is NULL if the output has no policies.
+ */
+static void warn_of_policies(const struct invocation *invocation,
+                             const struct lilyq_planned *planned,
+                             const struct lilyq_policy_options *printed)
+{
+    const bool has_retention =
+        printed ? printed->dlq_retention_seconds > 0
+                : peek_key(invocation, "dlq_retention") != NULL;
+
+    /* external entries get no policy, and classic ones only for a retention */
+    if (planned->external == planned->logical_queues ||
+        (!planned->has_quorum_dlq && !has_retention)) {
+        return;
+    }
+    if (!printed && is_on(invocation, "policies")) {
+        report_warning(invocation,
+                       "the policies that [broker] asks for are not in the "
+                       "%s: add '--policies'",
+                       declarations[format_of(invocation)]);
+    }
+    if (printed && !printed->name && !is_on(invocation, "owns_vhost")) {
+        report_warning(invocation,
+                       "the policies have the default names, so two teams in "
+                       "one vhost would overwrite each other's: set "
+                       "'policy_name' in [broker], or 'owns_vhost = yes' if "
+                       "the vhost is yours alone; see lilyq-plan(1)");
+    }
+}
+
 /* The exit code of a plan that has been printed. */
 static enum exit_code conclude(const struct invocation *invocation,
                                const struct lilyq_findings *found)
@@ -201,6 +261,9 @@ static enum exit_code run_command(struct invocation *invocation)
     }
     if (code == EXIT_DONE && wanted.policies && !definitions_only(invocation)) {
         policy_options_tell(invocation, policies.broker_version);
+    }
+    if (code == EXIT_DONE && declares) {
+        warn_of_policies(invocation, &planned, wanted.policies);
     }
     return code == EXIT_DONE ? conclude(invocation, &found) : code;
 }
