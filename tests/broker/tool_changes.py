@@ -1,0 +1,221 @@
+"""Runs the commands of "Changing or removing entries" in lilyq-plan(1), for tool-changes.t."""
+
+import os
+import pathlib
+import re
+import subprocess
+import sys
+
+import pika
+
+from harness import broker
+from harness.fixture import entry, run_cases
+
+PAGE = (pathlib.Path(__file__).parents[2] / "man/lilyq-plan.1").read_text()
+DISPLAYS = re.findall(r"(?ms)^\.Bd -literal\n(.*?)^\.Ed",
+                      PAGE.partition(".Ss Changing or removing entries\n")[2].replace(r"\e", "\\"))
+TOOLS = ("terraform", "kubectl")
+# What a team runs that does not follow the steps, and for its first deployment.
+DEPLOY = {
+    "terraform": "lilyq plan -o terraform --policies > lilyq.tf.json && terraform apply",
+    "kubectl": "lilyq plan -o kubernetes --cluster rabbit --policies | kubectl apply -f -"}
+SHORT, LONG = 8000, 300000  # delays in ms: sync waits for the first, and not for the second
+
+
+class Team:
+    """A directory with a file of entries and the state of one tool, which has deployed it.
+
+    Quorum queues are deployed with policies, and classic ones without.
+    """
+
+    def __init__(self, test, name, tool, queue_type, entries):
+        self.test, self.name, self.tool, self.queue_type = test, name, tool, queue_type
+        self.file = test.file.parent / name / "lilyq.ini"
+        self.file.parent.mkdir()
+        self.adopt, self.release, self.sync, self.take_over = (
+            display for display in DISPLAYS
+            if tool in display or not any(other in display for other in TOOLS))
+        self.write(entries)
+        self.run(DEPLOY[tool])
+
+    def write(self, entries):
+        """Write the entries, given as their keys by name. The former file becomes old.ini."""
+        if self.file.exists():
+            self.file.rename(self.file.with_name("old.ini"))
+        self.file.write_text(
+            f"[broker]\npolicy_name = {self.name}\nbroker_version = {broker.setting('VERSION')}\n"
+            + "".join(entry(name, **{"queue_type": self.queue_type, **keys})
+                      for name, keys in entries.items()))
+
+    def run(self, commands, succeeds=True):
+        """Run shell commands, and return all that they print. `--yes` answers sync's question."""
+        commands = commands.replace("lilyq sync", "lilyq sync --yes")
+        if self.queue_type == "classic":
+            commands = commands.replace(" --policies", "")
+        address = f"{broker.setting('USER')}@{broker.HOST}:{broker.setting('PORT')}"
+        environment = {
+            **os.environ, "OWNER": self.name,
+            "LILYQ_URL": f"amqp://{address}/{self.test.vhost.name}",
+            "LILYQ_PASSWORD": broker.setting("PASSWORD"),
+            "LILYQ_MANAGEMENT_URL": f"http://{broker.HOST}:{broker.setting('API_PORT')}"}
+        result = subprocess.run(
+            ["bash", "-o", "pipefail", "-c", commands], cwd=self.file.parent, env=environment,
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+            timeout=2 * broker.PATIENCE, check=False)
+        assert (result.returncode == 0) == succeeds, f"{commands}\n{result.stdout}"
+        return result.stdout
+
+    def finish(self):
+        """Take the last step, and check that the tool leaves the broker as sync has made it."""
+        synced = self.test.vhost.topology()
+        self.run(self.take_over)
+        if self.tool == "kubectl":
+            self.run("kubectl rollout restart")
+        assert self.test.vhost.topology() == synced
+
+    def delete_resources(self, kind, name, succeeds=True):
+        """Delete the Kubernetes resources of a kind that old.ini gives for one entry."""
+        return self.run(f"lilyq plan -o kubernetes --cluster rabbit --only {name} old.ini | "
+                        f"jq '.items[] | select(.kind == \"{kind}\")' | kubectl delete -f -",
+                        succeeds)
+
+
+def retried(delay, exchange="shop", **keys):
+    """Return the keys of an entry with one retry."""
+    return {"exchange_name": exchange, "retry_attempts": 1, "retry_backoff_millis": delay,
+            "max_retry_backoff_millis": delay, **keys}
+
+
+def neighbour_of(test, tool, queue_type):
+    """Deploy another team's entry on the exchange 'shop'."""
+    return Team(test, "post", tool, queue_type, {"mail": retried(100)})
+
+
+def assert_receives(test, queue, numbers):
+    """Check that each of these messages arrives in a queue, once."""
+    test.vhost.reconnect()
+    broker.wait_until(lambda: test.vhost.ready(queue) >= len(numbers), f"{queue} has its messages")
+    assert sorted(test.take(queue)) == list(numbers), queue
+    test.vhost.reconnect()  # ends the consumer
+
+
+def assert_in_service(neighbour):
+    """Check that the neighbour gets an event, a retry and a dead letter, and has no drift."""
+    test = neighbour.test
+    test.fill([1], "shop", "mail")
+    test.fill([2], "shop.retry.v2", "mail.retry.100ms")
+    test.fill([3], "shop.dlx.v2", "mail")
+    assert_receives(test, "mail", [1, 2])
+    assert_receives(test, "mail.dlq.v2", [3])
+    neighbour.run("lilyq diff --policies")
+
+
+def is_routed(test, exchange, key):
+    """Publish a message, and return whether it reaches a queue."""
+    try:
+        test.fill([0], exchange, key)
+    except (pika.exceptions.UnroutableError, pika.exceptions.ChannelClosedByBroker):
+        test.vhost.reconnect()
+        return False
+    return True
+
+
+def every_change_keeps_retries_and_neighbour(test, tool, queue_type):
+    neighbour = neighbour_of(test, tool, queue_type)
+    # Only the removed entry uses 'shop', so the neighbour's exchanges leave the output.
+    new = {"delay": retried(500, "work"), "limit": retried(SHORT, "work", limit=2000),
+           "key": retried(SHORT, "work", routing_key="new")}
+    team = Team(test, "sales", tool, queue_type,
+                {"audit": retried(SHORT), **dict.fromkeys(new, retried(SHORT, "work"))})
+    team.write(new)
+    for number, step in enumerate((team.adopt, team.release, team.sync)):
+        for name in new:
+            test.fill([2 * number], "work", name)
+            test.fill([2 * number + 1], "work.retry.v2", f"{name}.retry.{SHORT}ms")
+        team.run(step)
+    team.finish()
+
+    test.vhost.reconnect()
+    test.fill([6], "work.retry.v2", "delay.retry.500ms")
+    test.fill([6], "work", "limit")
+    test.fill([6], "work", "new")
+    for name in new:
+        assert_receives(test, name, range(7))
+    queues = test.vhost.topology().queues
+    assert queues["limit"]["x-max-length"] == 2000, queues
+    assert not {"audit", f"delay.retry.v2.{SHORT}ms"} & queues.keys(), queues
+    assert not is_routed(test, "work", "key")
+    assert_in_service(neighbour)
+
+
+def remove_with_retries(test, tool, queue_type):
+    """Return a team whose file has lost its entry on 'shop', of which three retries wait."""
+    kept = {"jobs": {"exchange_name": "work", "queue_type": "classic"}}  # needs no policy
+    team = Team(test, "sales", tool, queue_type, {"audit": retried(LONG), **kept})
+    test.fill(range(3), "shop.retry.v2", f"audit.retry.{LONG}ms")
+    team.write(kept)
+    return team
+
+
+def steps_stop_while_a_removed_entry_has_retries(test, tool):
+    neighbour = neighbour_of(test, tool, "classic")
+    team = remove_with_retries(test, tool, "quorum")
+    team.run(team.adopt)
+    team.run(team.release)
+    assert team.run(team.sync, succeeds=False).endswith("false\n")
+    assert is_routed(test, "shop", "audit"), "the retries cannot return"
+    assert_receives(test, "audit", [0])
+    assert_receives(test, f"audit.retry.v2.{LONG}ms", range(3))
+    team.run(team.sync)
+    team.finish()
+    assert not test.vhost.topology().policies
+    assert_in_service(neighbour)
+
+
+def control_loses_retries_and_neighbour_without_the_steps(test, tool):
+    neighbour = neighbour_of(test, tool, "classic")
+    team = remove_with_retries(test, tool, "classic")
+    assert_in_service(neighbour)
+    team.run(DEPLOY[tool])
+    if tool == "kubectl":
+        team.delete_resources("Exchange", "audit")
+    else:
+        assert f"audit.retry.v2.{LONG}ms" not in test.vhost.topology().queues
+    assert not is_routed(test, "shop", "audit")
+    assert not is_routed(test, "shop", "mail")
+
+
+def control_cannot_update_or_delete_an_unreleased_queue_resource(test):
+    team = Team(test, "sales", "kubectl", "quorum", {"jobs": {}})
+    team.write({"jobs": {"limit": 2000}})
+    test.vhost.channel.queue_delete("jobs")
+    assert "cannot be updated" in team.run(DEPLOY["kubectl"], succeeds=False)
+    assert "/jobs: 404" in team.delete_resources("Queue", "jobs", succeeds=False)
+
+
+def names_repair_overwritten_policies(test):
+    def protected():
+        return {name for name in ("jobs", "mail")
+                for pattern, definition in test.vhost.topology().policies.values()
+                if name in pattern and "dead-letter-strategy" in definition}
+
+    teams = [Team(test, name, "terraform", "quorum", {name: {}}) for name in ("jobs", "mail")]
+    for team in teams:
+        team.run("sed -i.named /policy_name/d lilyq.ini")
+        assert "'policy_name'" in team.run(DEPLOY["terraform"])
+    assert protected() == {"mail"}
+    for team in teams:
+        team.run("mv lilyq.ini.named lilyq.ini && lilyq apply --policies")
+    for team in teams:
+        team.run(DEPLOY["terraform"])
+        assert protected() == {"jobs", "mail"}
+
+
+if __name__ == "__main__":
+    sys.exit(run_cases([
+        *((every_change_keeps_retries_and_neighbour, tool, queue_type)
+          for tool in TOOLS for queue_type in ("quorum", "classic")),
+        *((steps_stop_while_a_removed_entry_has_retries, tool) for tool in TOOLS),
+        *((control_loses_retries_and_neighbour_without_the_steps, tool) for tool in TOOLS),
+        (control_cannot_update_or_delete_an_unreleased_queue_resource,),
+        (names_repair_overwritten_policies,)]))

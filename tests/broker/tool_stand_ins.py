@@ -1,0 +1,120 @@
+"""Stand-ins for `terraform` and `kubectl`: tool_stand_ins.py TOOL ARGUMENT...
+
+Terraform's provider cyrilgdn/rabbitmq has no package, and RabbitMQ's messaging topology operator
+needs a Kubernetes cluster. So this program sends the test broker the requests that their source
+code sends. It knows only the commands of lilyq-plan(1), and keeps its resources in ./state.json.
+Unlike the operator, it has finished its work when it exits.
+"""
+
+import json
+import pathlib
+import subprocess
+import sys
+
+from harness import broker
+
+LIB = pathlib.Path(__file__).parents[1] / "lib"
+STATE = pathlib.Path("state.json")
+
+
+def jq(text, *arguments):
+    """Return the JSON that jq prints for a text."""
+    return json.loads(subprocess.check_output(["jq", *arguments], input=text, text=True))
+
+
+def objects_of(form, documents):
+    """Return the API's path and body for each of lilyq's outputs, which has one resource."""
+    program = (LIB / f"{form}.jq").read_text()
+    found = jq(json.dumps(documents), f"map({program} | to_entries[] | [.key] + (.value[] | [.]))")
+    return [[f"{kind}/{body['vhost']}/"
+             + (body.get("name") or f"e/{body['source']}/q/{body['destination']}"), body]
+            for kind, body in found]
+
+
+def declare(path, body):
+    """Both tools accept an equal object, and overwrite a policy."""
+    broker.api("POST" if path.startswith("bindings/") else "PUT", path, body)
+
+
+def delete(path, body):
+    """Neither tool checks what else goes with an object, or minds if it is gone."""
+    try:
+        broker.api("DELETE", f"{path}/{body['routing_key']}" if "routing_key" in body else path)
+    except broker.ApiError as error:
+        if ": 404 " not in str(error):
+            raise
+
+
+def terraform(state, *arguments):
+    """Run `state rm ADDRESS...` or `apply`."""
+    if arguments[:2] == ("state", "rm"):
+        for address in arguments[2:]:
+            del state[address]
+        return
+    assert arguments == ("apply",), arguments
+    resources = json.loads(pathlib.Path("lilyq.tf.json").read_text(encoding="utf-8"))["resource"]
+    addresses = [f"{kind}.{name}" for each in resources for kind in each for name in each[kind]]
+    objects = objects_of("terraform", [{"resource": [each]} for each in resources])
+    wanted = dict(zip(addresses, objects))
+    changed = [address for address in state if state[address] != wanted.get(address)]
+    if any(address.startswith("rabbitmq_queue.") for address in wanted.keys() & changed):
+        sys.exit("prevent_destroy forbids replacing a queue")
+    for address in changed:
+        if not (address in wanted and address.startswith("rabbitmq_policy.")):
+            delete(*state.pop(address))
+    for address, target in wanted.items():
+        if state.get(address) != target:
+            declare(*target)
+            state[address] = target
+
+
+def finalize(resource):
+    """Do what the operator does before it lets a resource go."""
+    spec, (path, body) = resource["spec"], resource["object"]
+    if spec.get("deletionPolicy") == "retain":
+        return
+    if spec.get("type") == "quorum":
+        # A missing queue fails this request, and so the resource stays.
+        if broker.api("GET", path).get("messages"):
+            sys.exit(f"{path} has messages")
+    elif spec.get("deleteIfEmpty"):
+        path += "?if-empty=true"
+    delete(path, body)
+
+
+def kubectl(state, verb, *arguments):
+    """Run `apply -f FILE`, `delete -f FILE`, or `rollout restart` for the operator."""
+    if (verb, *arguments) == ("rollout", "restart"):
+        for resource in state.values():
+            declare(*resource["object"])
+        return
+    option, file = arguments
+    assert verb in ("apply", "delete") and option == "-f", (verb, option)
+    text = sys.stdin.read() if file == "-" else pathlib.Path(file).read_text(encoding="utf-8")
+    items = jq(text, "--slurp", "map((.items // [.])[])")
+    names = [f"{item['kind']}/{item['metadata']['name']}" for item in items]
+    if verb == "delete":
+        for name in names:
+            finalize(state[name])
+            del state[name]
+        return
+    objects = objects_of("kubernetes", [{"items": [item]} for item in items])
+    for name, item, target in zip(names, items, objects):
+        resource = {"spec": item["spec"], "object": target}
+        if item["kind"] != "Policy" and state.get(name, resource)["object"] != target:
+            sys.exit(f"{name} cannot be updated")
+        if state.get(name) != resource:
+            declare(*target)
+            state[name] = resource
+
+
+def main(tool, *arguments):
+    state = json.loads(STATE.read_text(encoding="utf-8")) if STATE.exists() else {}
+    try:
+        {"terraform": terraform, "kubectl": kubectl}[tool](state, *arguments)
+    finally:
+        STATE.write_text(json.dumps(state), encoding="utf-8")
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
