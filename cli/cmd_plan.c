@@ -149,14 +149,6 @@ static const char *peek_key(const struct invocation *invocation,
                : NULL;
 }
 
-/* Whether a key of [broker] says yes. */
-static bool is_on(const struct invocation *invocation, const char *key)
-{
-    const char *const text = peek_key(invocation, key);
-
-    return text && (lq_str_equal(text, "yes") || lq_str_equal(text, "true"));
-}
-
 /*
  * Warns where another tool would treat the entries' policies differently from
  * apply, which sets them for 'policies = yes' and refuses to overwrite another
@@ -175,18 +167,18 @@ static void warn_of_policies(const struct invocation *invocation,
         (!planned->has_quorum_dlq && !has_retention)) {
         return;
     }
-    if (!printed && is_on(invocation, "policies")) {
+    if (!printed && input_is_yes(peek_key(invocation, "policies"))) {
         report_warning(invocation,
                        "the policies that [broker] asks for are not in the "
                        "%s: add '--policies'",
                        declarations[format_of(invocation)]);
     }
-    if (printed && !printed->name && !is_on(invocation, "owns_vhost")) {
+    if (printed && !printed->name &&
+        !input_is_yes(peek_key(invocation, "owns_vhost"))) {
         report_warning(invocation,
                        "the policies have the default names, so two teams in "
                        "one vhost would overwrite each other's: set "
-                       "'policy_name' in [broker], or 'owns_vhost = yes' if "
-                       "the vhost is yours alone; see lilyq-plan(1)");
+                       "'policy_name' in [broker]; see lilyq-plan(1)");
     }
 }
 

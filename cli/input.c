@@ -540,6 +540,11 @@ enum exit_code input_setting(struct invocation *invocation, const char *key,
                : code;
 }
 
+bool input_is_yes(const char *text)
+{
+    return text && (lq_str_equal(text, "yes") || lq_str_equal(text, "true"));
+}
+
 enum exit_code input_answer(struct invocation *invocation, const char *key,
                             bool *out)
 {
@@ -547,8 +552,7 @@ enum exit_code input_answer(struct invocation *invocation, const char *key,
     const enum exit_code code = input_setting(invocation, key, &setting);
 
     if (code == EXIT_DONE && setting.text) {
-        *out = lq_str_equal(setting.text, "yes") ||
-               lq_str_equal(setting.text, "true");
+        *out = input_is_yes(setting.text);
     }
     return code;
 }

@@ -270,8 +270,7 @@ static const char *const *agreement_to(const struct invocation *invocation,
     return lq_str_equal(advised->name, "apply") &&
                    lilyq_broker_setting(invocation->run, "confirm", &confirm) ==
                        LILYQ_OK &&
-                   (lq_str_equal_or_null(confirm.text, "yes") ||
-                    lq_str_equal_or_null(confirm.text, "true") ||
+                   (input_is_yes(confirm.text) ||
                     option_named(invocation, "confirm"))
                ? yes
                : advised->agreement;
