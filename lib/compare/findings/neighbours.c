@@ -68,6 +68,7 @@ static bool may_copy_messages(const struct lq_live *live)
 }
 
 struct shared_search {
+    const struct lq_topology *whole;
     const struct lq_live *live;
     struct lq_map others; /* of lq_neighbour_queues() */
     struct lq_map found;  /* struct lq_shared_key, by the name of any queue */
@@ -105,8 +106,13 @@ static const struct lq_queue_edge *check_key(struct shared_search *search,
                                                  LQ_DEAD_LETTER_QUEUE_SUFFIX));
         }
     }
-    for (const struct lq_queue_edge *at = first; names.count > 0 && at != end;
-         at = at->next_out) {
+    /* a former bucket of the files gets no further retries */
+    if (names.count == 0 ||
+        (!lq_map_get(&search->others, from->queue->name) &&
+         !lq_queue_named(search->whole, from->queue->name))) {
+        return end;
+    }
+    for (const struct lq_queue_edge *at = first; at != end; at = at->next_out) {
         const char *const name = at->to->queue->name;
 
         if (at->certain && !lq_map_get(&search->others, name)) {
@@ -129,7 +135,8 @@ struct lq_array lq_shared_keys(const struct lq_topology *plan,
 {
     struct lq_arena *const arena = deployed->arena;
     struct lq_array out = {.item_size = sizeof(struct lq_shared_key)};
-    struct shared_search search = {.live = deployed, .found.arena = arena};
+    struct shared_search search = {
+        .whole = lq_whole(plan), .live = deployed, .found.arena = arena};
     struct lq_queue_graph graph;
 
     if (may_copy_messages(deployed)) {

@@ -11,6 +11,7 @@
 #include "core/policy/meeting.h"
 #include "core/policy/options.h"
 #include "core/policy/transition.h"
+#include "core/state/owners.h"
 #include "core/state/planned.h"
 
 /* What the lints of all vhosts of a run share. */
@@ -110,6 +111,33 @@ static struct lq_lint_settings settings_of(const struct lint_input *input,
                                      .accepted = input->accepted};
 }
 
+/* The lq_shared_keys() that a broker with these differences would have after
+ * apply. */
+static struct lq_array find_shared_keys(const struct lint_input *input,
+                                        struct lq_topology plan,
+                                        const struct lq_live *live,
+                                        const struct lq_diff *diff)
+{
+    const char *const named = input->request->wanted->config->broker.owner;
+    struct lq_live deployed = *live;
+
+    /* lint has no '--owner', and a removed entry is no neighbour */
+    if (!plan.owner && lq_owner_list_of(live, named)) {
+        plan.owner = named;
+    }
+    for (size_t i = 0;
+         !plan.owner && live->lists.count > 0 && i < plan.queue_count; ++i) {
+        plan.owner = lq_other_owner(
+            live, NULL,
+            lq_line_of(LQ_LINE_QUEUE, plan.queues[i].name, input->arena));
+    }
+    if (diff->counts[LILYQ_MISSING] + diff->counts[LILYQ_DIFFERENT] > 0 &&
+        lq_live_as_planned(&plan, live, input->arena, &deployed) != LQ_OK) {
+        return (struct lq_array){0};
+    }
+    return lq_shared_keys(&plan, &deployed);
+}
+
 /*
  * Lints entries alone. Their policies count as set on the source, or, without
  * one, on a broker that has no others.
@@ -151,15 +179,8 @@ static enum lq_status lint_entries(const struct lint_input *input,
         status = lq_diff_all(vhost->entries, &live, NULL, input->arena, &diff);
     }
     if (status == LQ_OK && options->source) {
-        struct lq_live deployed = live;
-
-        if (diff.counts[LILYQ_MISSING] + diff.counts[LILYQ_DIFFERENT] > 0) {
-            status =
-                lq_live_as_planned(vhost->all, &live, input->arena, &deployed);
-        }
-        if (status == LQ_OK) {
-            settings.shared_keys = lq_shared_keys(vhost->all, &deployed);
-        }
+        settings.shared_keys =
+            find_shared_keys(input, *vhost->all, &live, &diff);
     }
     return status == LQ_OK
                ? lq_lint(vhost->entries, &settings, input->arena, out)
