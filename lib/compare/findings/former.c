@@ -227,6 +227,28 @@ static void learn_from_queue(struct lq_formers *formers, const char *queue)
     }
 }
 
+/*
+ * Whether a binding to an entry's main queue is from neither the entry's
+ * exchange nor an exchange of the plan. Another binding must show the entry's
+ * exchange.
+ */
+static bool is_from_other_exchange(const struct lq_formers *formers,
+                                   const struct lq_former *former,
+                                   const struct lq_live_binding *binding)
+{
+    const struct lq_live_binding *own =
+        lq_live_bindings_to(formers->live, former->name);
+
+    if (lq_map_get(&former->roots, binding->source) ||
+        lq_own_exchange(formers->own, binding->source)) {
+        return false;
+    }
+    while (own && !lq_map_get(&former->roots, own->source)) {
+        own = own->next;
+    }
+    return own != NULL;
+}
+
 void lq_formers_init(struct lq_formers *formers, const struct lq_own *own,
                      const struct lq_live *live, struct lq_arena *arena)
 {
@@ -257,10 +279,8 @@ void lq_formers_init(struct lq_formers *formers, const struct lq_own *own,
         struct lq_former *const found =
             lq_formers_binding(formers, at, &role);
 
-        /* a main queue may also be bound to another team's exchange */
-        if (found && (role != LQ_ROLE_MAIN || found->roots.count == 0 ||
-                      lq_map_get(&found->roots, at->source) ||
-                      lq_own_exchange(own, at->source))) {
+        if (found && (role != LQ_ROLE_MAIN ||
+                      !is_from_other_exchange(formers, found, at))) {
             note_exchange(formers, found, at->source, role);
         }
     }

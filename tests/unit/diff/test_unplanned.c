@@ -26,6 +26,22 @@ static struct row rows[] = {
      "binding-orphaned events.dlx.v2>mail>mail.dlq.v2",
      "binding events>mail>mail, queue mail, "
      "binding events.dlx.v2>mail>mail.dlq.v2, queue mail.dlq.v2"},
+    {"but not an exchange that the entry was only bound to",
+     {SHOP "entry:bill", .listed = "entry:mail bind:theirs>k>mail"},
+     "queue-orphaned mail, queue-orphaned mail.dlq.v2, "
+     "binding-orphaned events>mail>mail, "
+     "binding-orphaned events.dlx.v2>mail>mail.dlq.v2, "
+     "binding-orphaned theirs>k>mail",
+     "binding events>mail>mail, binding theirs>k>mail, queue mail, "
+     "binding events.dlx.v2>mail>mail.dlq.v2, queue mail.dlq.v2"},
+    {"an unused retry exchange of an entry is deleted",
+     {"entry:bill", .unlisted = "exchange:events.retry.v2"},
+     "exchange-orphaned events.retry.v2",
+     "exchange events.retry.v2"},
+    {"but with an owner, only if that lists it",
+     {SHOP "entry:bill", .listed = "", .unlisted = "exchange:events.retry.v2"},
+     "?exchange-orphaned events.retry.v2",
+     ""},
     {"a list means nothing to a run without its owner",
      {BILL, .listed = MAIL},
      "?queue-undefined mail, ?binding-undefined events>m>mail",
