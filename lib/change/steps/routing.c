@@ -51,6 +51,19 @@ static void add_reached(struct lq_router *router, const char *exchange,
     }
 }
 
+/* Whether a binding leads to an exchange. */
+static bool is_destination(const struct lq_live *live, const char *exchange)
+{
+    for (size_t i = 0; i < live->bindings.count; ++i) {
+        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
+
+        if (at->to_exchange && lq_str_equal(at->destination, exchange)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool lq_refuse_lost_routes(const struct lq_topology *plan,
                            const struct lq_exchange *replaced,
                            const struct lq_live *before,
@@ -70,13 +83,14 @@ bool lq_refuse_lost_routes(const struct lq_topology *plan,
     if (!old || !former || !later) {
         return false;
     }
-    const bool turns_internal =
-        replaced->internal && old->internal == LQ_LIVE_NO;
+    const bool is_unreachable = replaced->internal &&
+                                old->internal == LQ_LIVE_NO &&
+                                !is_destination(after, name);
     for (size_t i = 0; i < after->bindings.count; ++i) {
         const struct lq_live_binding *const at = lq_live_binding_at(after, i);
 
         if (!lq_str_equal(at->source, name) ||
-            (!turns_internal &&
+            (!is_unreachable &&
              still_matches(at, old->type, lq_exchange_type(replaced)))) {
             continue;
         }
@@ -89,7 +103,7 @@ bool lq_refuse_lost_routes(const struct lq_topology *plan,
     }
     add_reached(former, lq_router_alternate(former, name), LQ_ANY_KEY,
                 &had_unrouted);
-    if (!turns_internal) {
+    if (!is_unreachable) {
         add_reached(later, lq_router_alternate(later, name), LQ_ANY_KEY,
                     &has_unrouted);
     }

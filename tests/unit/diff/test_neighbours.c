@@ -1,0 +1,110 @@
+/* Which retries reach another team, and which exchange types keep its messages
+ * from it. */
+#include "compare/findings/neighbours.h"
+
+#include "change/steps/routing.h"
+
+#include "deployment.h"
+
+#define MAIL "entry:mail>paid>1"
+#define LEDGER "queue:ledger bind:events>paid>ledger"
+
+static struct lq_live live_of(const struct deployment *it,
+                              struct fixture *fixture)
+{
+    const struct lilyq_definitions export = export_of(it, &fixture->arena);
+    struct lq_live live;
+
+    assert_int_equal(lq_live_from_definitions(&export, &fixture->diags, &live),
+                     LQ_OK);
+    return live;
+}
+
+static void finds_the_retries_that_two_teams_get(void **state)
+{
+    static const struct {
+        struct deployment deployment;
+        size_t count;
+    } rows[] = {
+        {{MAIL, .unlisted = LEDGER}, 1},
+        {{MAIL, .of_other = "entry:ledger>paid"}, 1},
+        {{"entry:ledger>paid", .unlisted = MAIL}, 1},
+        {{LEDGER, .unlisted = MAIL}, 1},
+        {{"owner:shop forget:ledger " MAIL, .listed = LEDGER}, 1},
+        {{"entry:mail>paid", .unlisted = "entry:ledger>paid"}, 0},
+        {{MAIL, .unlisted = "entry:ledger>booked>1"}, 0},
+        {{"entry:bill", .unlisted = MAIL " " LEDGER}, 0},
+        {{"owner:shop " MAIL, .listed = LEDGER}, 0},
+        {{"retire:ledger " MAIL, .unlisted = LEDGER}, 0},
+        {{MAIL, .unlisted = "exclusive:dev bind:events>paid>dev"}, 0},
+    };
+    struct fixture *const fixture = *state;
+
+    for (size_t i = 0; i < COUNT(rows); ++i) {
+        const struct deployment *const it = &rows[i].deployment;
+        const struct lq_live live = live_of(it, fixture);
+
+        if (lq_shared_keys(input_of(it, &fixture->arena)->first.all, &live)
+                .count != rows[i].count) {
+            fail_msg("row %zu", i);
+        }
+    }
+}
+
+static void refuses_a_type_under_which_a_neighbour_gets_less(void **state)
+{
+    static const struct {
+        const char *former;
+        const char *type;
+        const char *key;
+        bool internal;
+        bool is_refused;
+    } rows[] = {
+        {"topic", "direct", "#", false, true},
+        {"topic", "direct", "a.*", false, true},
+        {"topic", "direct", "a*", false, false},
+        {"direct", "topic", "a.*", false, false},
+        {"fanout", "direct", "a", false, true},
+        {"fanout", "topic", "a", false, true},
+        {"fanout", "topic", "#", false, false},
+        {"headers", "topic", "a", false, true},
+        {"topic", "fanout", "a", false, false},
+        {"topic", "headers", "a", false, false},
+        {"topic", "topic", "#", false, false},
+        {"topic", "topic", "#", true, true},
+    };
+    struct fixture *const fixture = *state;
+    struct lq_arena *const arena = &fixture->arena;
+
+    for (size_t i = 0; i < COUNT(rows); ++i) {
+        const char *const ledger =
+            lq_format(arena, "queue:ledger bind:events>%s>ledger", rows[i].key);
+        const struct lq_live live =
+            live_of(&(struct deployment){.files = ledger}, fixture);
+        struct lq_live_exchange *const old =
+            lq_map_get(&live.exchange_index, "events");
+        const struct lq_exchange planned = {.name = "events",
+                                            .type = rows[i].type,
+                                            .internal = rows[i].internal};
+
+        old->type = rows[i].former;
+        assert_false(lq_refuse_lost_routes(plan_of(arena, ledger), &planned,
+                                           &live, &live, &fixture->diags));
+        if (lq_refuse_lost_routes(plan_of(arena, "queue:mail"), &planned, &live,
+                                  &live,
+                                  &fixture->diags) != rows[i].is_refused) {
+            fail_msg("row %zu", i);
+        }
+        lq_diags_init(&fixture->diags, arena);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(finds_the_retries_that_two_teams_get),
+        TEST(refuses_a_type_under_which_a_neighbour_gets_less),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
