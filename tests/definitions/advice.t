@@ -110,8 +110,8 @@ for option in --against=before.json --owns-vhost; do
 done
 deploy .
 compare d.json
-has "$out" '--rename a=a=2' "a queue that may be another team's is mentioned"
-hasnt "$(commands)" --rename 'but not taken'
+like "$out" "may be another team's queue.*a=a=2" "a queue that may be another team's is mentioned"
+hasnt "$out$err" --rename 'but no option would take it'
 apply d.json "${managed[@]}"
 compare --owns-vhost d.json
 hasnt "$out$err" --rename 'a queue that exists may be a second subscriber, which would get the messages twice'

@@ -68,7 +68,8 @@ def ends_a_stray_binding_of_an_entry(test, name, source, key):
     before = test.vhost.topology()
     test.vhost.channel.queue_bind(name, source, key)
     advice = lilyq(test, JOBS_ENTRY, "diff", status=3).stdout
-    assert "'lilyq sync --owns-vhost --only jobs e.ini'" in advice, advice
+    # 'tap' may be another team's queue
+    assert ("'lilyq sync --owns-vhost --only jobs e.ini'" in advice) == (name != "tap"), advice
     deploy(test, JOBS_ENTRY, status=3)
     deploy(test, JOBS_ENTRY, "--owns-vhost", "--only", "jobs")
     assert test.vhost.topology() == before

@@ -105,16 +105,15 @@ static void suggest(const struct bound_alike *group, struct lq_finding *finding,
     finding->advice = lq_format(
         arena, "queue '%s' has the bindings of queue '%s': %s",
         lq_shown(arena, pair.new_name), lq_shown(arena, pair.old_name),
-        lq_format(arena,
-                  group->may_be_foreign
-                      ? "that may be another team's queue; only if you have "
-                        "renamed it, add 'renamed_from', or give the former "
-                        "file to 'lilyq diff --against', which then advises "
-                        "the rename %s"
-                      : "if that was its name, give it 'renamed_from' or sync "
-                        "with --rename %s, which moves the messages; otherwise "
-                        "leave that out",
-                  names));
+        lq_format(
+            arena,
+            group->may_be_foreign
+                ? "that may be another team's queue; only if you mean the "
+                  "rename %s, give the new queue 'renamed_from'"
+                : "if that was its name, give it 'renamed_from' or sync "
+                  "with --rename %s, which moves the messages; otherwise "
+                  "leave that out",
+            names));
     if (!group->may_be_foreign) {
         lq_array_add(renames, &pair, arena);
     }
