@@ -1,0 +1,120 @@
+"""What each command says and does beside another team. Prints TAP."""
+
+import json
+import re
+
+from harness import broker
+from harness.fixture import entry, run_cases
+from harness.migrations import binding, definitions, policy, queue
+
+from drift_cases import offered
+from owner_cases import deploy, keys_of, lilyq, queues, words
+
+STOPPED = "--publishers-stopped"
+API = ("--management-url", f"http://{broker.HOST}:{broker.setting('API_PORT')}")
+SHARED = {"LQ003": {"routing_key": "paid", "retry_attempts": 1},
+          "LQ004": {"dead_letter_routing_key": "dead"}}
+
+
+def lint(test, text, status):
+    return lilyq(test, text, "lint", *API, "--fail-on", "error", owner=None, status=status).stdout
+
+
+def warns(result):
+    return bool(re.search("warning: each .* and 'ledger", result.stderr))
+
+
+def reports_a_shared_key(test, code):
+    ours = entry("mail", **SHARED[code])
+    deploy(test, entry("ledger", **SHARED[code]), owner="accounts")
+    assert re.search(f"error: {code} .*'ledger", lint(test, ours, 3))
+    assert warns(lilyq(test, ours, "apply", "--dry-run", status=3))
+    assert "and 'ledger" in lilyq(test, ours, "sync", "-n", "-o", "json", status=3).stdout
+    assert warns(lilyq(test, ours, "apply"))
+    assert warns(deploy(test, ours, status=3))
+    assert code in lint(test, ours, 3)
+
+    accepted = "; lilyq:ignore LQ036 both expect copies\n" + ours
+    assert code not in lint(test, accepted, 0)
+    assert not warns(lilyq(test, accepted, "apply")) and not warns(deploy(test, accepted))
+
+
+def takes_no_former_entry_for_a_neighbour(test, owner, keys):
+    deploy(test, entry() + entry("ledger", **SHARED["LQ003"]), owner=owner)
+    ours = entry() + entry("mail", **SHARED["LQ003"], **keys)
+    assert "LQ003" not in lint(test, ours, 0)
+    assert not warns(lilyq(test, ours, "apply", "--dry-run", owner=owner, status=3))
+
+
+def lints_as_the_owner_that_the_file_names(test):
+    deploy(test, entry("ledger", **SHARED["LQ003"]))
+    for owner, status in ("shop", 0), ("post", 3):
+        lint(test, f"[broker]\nowner = {owner}\n" + entry("mail", **SHARED["LQ003"]), status)
+
+
+def replaces_an_exchange_only_with_owns_vhost(test):
+    test.vhost.channel.exchange_declare("shop", "topic", durable=True)
+    test.vhost.channel.queue_declare("ledger", durable=True)
+    test.vhost.channel.queue_bind("ledger", "shop", "#")
+    for command in ("migrate",), ("sync", "--yes"), ("sync", "--preview"):
+        result = lilyq(test, entry(), *command, STOPPED, status=4)
+        assert "queue 'ledger', which the files do not have" in words(result.stderr), result
+    advice = lilyq(test, entry(), "diff", "--owns-vhost", status=3).stderr
+    test.lilyq.require(*re.search(": lilyq (sync .*--yes.*)", advice)[1].split())
+    test.fill([0])
+    assert test.take() == [0] and keys_of(test, "ledger")
+
+
+def deletes_a_binding_once_the_neighbour_has_another_route(test):
+    def document(key):
+        return definitions(queue("jobs"), bindings=[binding("amq.topic", "shop", key, "exchange")])
+
+    deploy(test, document("order.*"))
+    test.vhost.channel.queue_declare("ledger", durable=True)
+    test.vhost.channel.queue_bind("ledger", "shop", "order.paid")
+    for number, (key, stays) in enumerate((("mail.*", True), ("order.#", False))):
+        result = deploy(test, document(key))
+        assert ("feeds somebody else's queue 'ledger'" in words(result.stderr)) == stays, result
+        assert ("order.*" in str(broker.api("GET", f"bindings/{test.vhost.name}"))) == stays
+        test.fill([number], "amq.topic", "order.paid")
+    assert test.take("ledger") == [0, 1]
+
+
+def lists_the_bindings_of_a_retired_queue(test):
+    deploy(test, entry() + entry("mail"))
+    test.vhost.channel.queue_bind("mail", "amq.headers", "", {"site": "north"})
+    test.vhost.channel.queue_bind("mail", "amq.direct", "paid")
+    files = "[broker]\nowner = shop\nretire = mail\n" + entry()
+    found = json.loads(lilyq(test, files, "diff", "-o", "json", owner=None, status=3).stdout)
+    command = offered(test, files, "to bring the broker in sync")
+    assert sum(each["kind"] == "unexpected" for each in found["findings"]) == 6, found
+    assert command[command.index("--max-deletions") + 1] == "6", command
+    test.lilyq.require(*command)
+
+
+def refuses_a_near_miss_in_forget(test, name, backlog=0):
+    old = definitions(queue("jobs"), queue("mail"), policies=[policy("cap", "^x$", max_length=9)])
+    old["exchanges"].append({"name": "post", "type": "direct"})
+    deploy(test, old)
+    test.fill(range(backlog), "shop", "mail")
+    before = test.vhost.topology()
+    new = definitions(queue("jobs"), lilyq_forget=[name])
+    for command in ("sync", "--yes"), ("prune", "--dry-run"):
+        assert "the run would delete" in words(lilyq(test, new, *command, status=4).stderr)
+    assert "in sync" not in lilyq(test, new, "diff", status=3).stderr
+    assert test.vhost.topology() == before
+    deploy(test, new | {"lilyq_forget": ["mail", "Jobs"]})
+    assert "mail" in queues(test)
+
+
+if __name__ == "__main__":
+    raise SystemExit(run_cases([
+        *((reports_a_shared_key, code) for code in SHARED),
+        (takes_no_former_entry_for_a_neighbour, "shop", {}),
+        (takes_no_former_entry_for_a_neighbour, None, {"renamed_from": "ledger"}),
+        (lints_as_the_owner_that_the_file_names,),
+        (replaces_an_exchange_only_with_owns_vhost,),
+        (deletes_a_binding_once_the_neighbour_has_another_route,),
+        (lists_the_bindings_of_a_retired_queue,),
+        *((refuses_a_near_miss_in_forget, name) for name in ("mail, other", "POST", " cap")),
+        (refuses_a_near_miss_in_forget, "Mail", 1)]))
