@@ -1,6 +1,7 @@
 #include "change/steps/routing.h"
 
 #include "compare/findings/neighbours.h"
+#include "compare/findings/unfinished.h"
 #include "core/base/text.h"
 #include "core/model/arguments.h"
 #include "core/routing/router.h"
@@ -36,17 +37,40 @@ static struct lq_router *router_of(const struct lq_live *live)
                : NULL;
 }
 
-/* Adds the queues that messages may reach from an exchange, which may be NULL.
- */
-static void add_reached(struct lq_router *router, const char *exchange,
-                        struct lq_routing_key keys, struct lq_line_set *queues)
+/* One call of lq_refuse_lost_routes(). */
+struct route_check {
+    const struct lq_topology *plan;
+    const struct lq_topology *earlier;
+    const struct lq_live *before;
+    const struct lq_live *after;
+    struct lq_router *former; /* of `before` */
+    struct lq_router *later;  /* of `after` */
+    struct lq_map others;     /* of lq_neighbour_queues() */
+};
+
+/* Adds "queue 'NAME'", if the queue is another team's. */
+static void add_queue(const struct route_check *check, const char *queue,
+                      struct lq_line_set *out)
+{
+    if (lq_map_get(&check->others, queue) &&
+        !lq_managed_queue(check->earlier, queue)) {
+        lq_line_set_add(out,
+                        lq_format(check->after->arena, "queue '%s'", queue));
+    }
+}
+
+/* The same for each queue that may be reached from `exchange`, if that is not
+ * NULL. */
+static void add_reached(const struct route_check *check,
+                        struct lq_router *router, const char *exchange,
+                        struct lq_routing_key keys, struct lq_line_set *out)
 {
     if (exchange) {
         const struct lq_routing routing =
             lq_router_route(router, exchange, keys);
 
         for (size_t i = 0; i < routing.count; ++i) {
-            lq_line_set_add(queues, routing.items[i].queue->name);
+            add_queue(check, routing.items[i].queue->name, out);
         }
     }
 }
@@ -64,71 +88,124 @@ static bool is_destination(const struct lq_live *live, const char *exchange)
     return false;
 }
 
+/*
+ * Adds the neighbours behind each binding of an exchange that matches less
+ * under the new `type`. With `ends_all`, every binding counts.
+ */
+static void add_bound(const struct route_check *check,
+                      const struct lq_live_exchange *old, const char *type,
+                      bool ends_all, struct lq_line_set *out)
+{
+    struct lq_arena *const arena = check->after->arena;
+    struct lq_binding_index kept = {check->after, {.arena = arena}};
+
+    for (size_t i = 0; i < check->before->bindings.count; ++i) {
+        const struct lq_live_binding *const at =
+            lq_live_binding_at(check->before, i);
+
+        if (!lq_str_equal(at->source, old->name) ||
+            (!ends_all && still_matches(at, old->type, type))) {
+            continue;
+        }
+        const struct lq_binding *const binding =
+            lq_planned_binding_of(at, arena);
+        const bool stays =
+            binding && lq_binding_index_has(&kept, binding) != LQ_LIVE_NO;
+
+        /* prune judges a binding under the new type, and may miss this loss */
+        if (at->to_exchange) {
+            add_reached(check, check->former, at->destination,
+                        lq_binding_keys(check->former, at), out);
+        } else if (stays) {
+            add_queue(check, at->destination, out);
+        }
+        /* another team's subscribers may bind their queues later */
+        if (at->to_exchange && stays && !lq_name_is_road(at->destination) &&
+            !lq_managed_exchange(check->plan, at->destination)) {
+            lq_line_set_add(out,
+                            lq_format(arena, "exchange '%s'", at->destination));
+        }
+    }
+}
+
+/* The neighbours that get less from an exchange afterwards: const char *, in
+ * order. */
+static struct lq_array find_losing(const struct route_check *check,
+                                   const struct lq_live_exchange *old,
+                                   const struct lq_live_exchange *new)
+{
+    const char *const had = lq_router_alternate(check->former, old->name);
+    const char *const has = lq_router_alternate(check->later, old->name);
+    /* a transient exchange loses its bindings when the broker restarts */
+    const bool ends_all =
+        (old->durable == LQ_LIVE_YES && new->durable == LQ_LIVE_NO) ||
+        (old->internal == LQ_LIVE_NO && new->internal == LQ_LIVE_YES &&
+         !is_destination(check->after, old->name));
+    struct lq_line_set losing = lq_line_set_new(check->after->arena);
+    struct lq_line_set served = losing;
+
+    if (ends_all || !lq_str_equal(old->type, new->type)) {
+        add_bound(check, old, new->type, ends_all, &losing);
+    }
+    if (ends_all || !lq_str_equal_or_null(had, has)) {
+        struct lq_line_set unrouted = served;
+
+        add_reached(check, check->former, had, LQ_ANY_KEY, &unrouted);
+        add_reached(check, check->later, ends_all ? NULL : has, LQ_ANY_KEY,
+                    &served);
+        const struct lq_array lost = lq_lines_lacking(&unrouted, &served);
+        for (size_t i = 0; i < lost.count; ++i) {
+            lq_line_set_add(&losing, lq_array_pointer(&lost, i));
+        }
+    }
+    lq_array_sort(&losing.items, lq_compare_names);
+    return losing.items;
+}
+
 bool lq_refuse_lost_routes(const struct lq_topology *plan,
-                           const struct lq_exchange *replaced,
+                           const struct lq_topology *earlier,
                            const struct lq_live *before,
                            const struct lq_live *after, struct lq_diags *diags)
 {
-    struct lq_arena *const arena = diags->arena;
-    const char *const name = replaced->name;
-    const struct lq_live_exchange *const old = lq_live_exchange(before, name);
-    struct lq_router *const former = router_of(before);
-    struct lq_router *const later = router_of(after);
-    const struct lq_map others = lq_neighbour_queues(plan, after);
-    struct lq_line_set losing = lq_line_set_new(arena); /* queues */
-    struct lq_line_set had_unrouted = losing;
-    struct lq_line_set has_unrouted = losing;
-    struct lq_few names = {.count = 0};
+    const struct route_check check = {.plan = plan,
+                                      .earlier = earlier,
+                                      .before = before,
+                                      .after = after,
+                                      .former = router_of(before),
+                                      .later = router_of(after),
+                                      .others =
+                                          lq_neighbour_queues(plan, after)};
+    bool refuses = false;
 
-    if (!old || !former || !later) {
-        return false;
-    }
-    const bool is_unreachable = replaced->internal &&
-                                old->internal == LQ_LIVE_NO &&
-                                !is_destination(after, name);
-    for (size_t i = 0; i < after->bindings.count; ++i) {
-        const struct lq_live_binding *const at = lq_live_binding_at(after, i);
+    for (size_t i = 0;
+         check.former && check.later && i < before->exchanges.count; ++i) {
+        const struct lq_live_exchange *const old =
+            lq_live_exchange_at(before, i);
+        const struct lq_live_exchange *const new =
+            lq_live_exchange(after, old->name);
+        const struct lq_array losing =
+            new && * old->name && !lq_name_is_road(old->name)
+                ? find_losing(&check, old, new)
+                : (struct lq_array){0};
+        struct lq_few names = {.count = 0};
 
-        if (!lq_str_equal(at->source, name) ||
-            (!is_unreachable &&
-             still_matches(at, old->type, lq_exchange_type(replaced)))) {
+        for (size_t k = 0; k < losing.count; ++k) {
+            lq_few_add(&names, lq_array_pointer(&losing, k));
+        }
+        if (names.count == 0) {
             continue;
         }
-        if (at->to_exchange) {
-            add_reached(former, at->destination, lq_binding_keys(former, at),
-                        &losing);
-        } else {
-            lq_line_set_add(&losing, at->destination);
-        }
+        const struct lq_exchange *const planned =
+            lq_managed_exchange(plan, old->name);
+        lq_error(diags, planned ? planned->place : NULL,
+                 "%s, which the files do not have, would stop getting "
+                 "messages from exchange '%s'; keep that exchange and its "
+                 "policy as they are, and bind an exchange of your own to it "
+                 "in a definitions file: " LQ_SEE_SAME_EVENT,
+                 lq_few_text(&names, diags->arena), old->name);
+        refuses = true;
     }
-    add_reached(former, lq_router_alternate(former, name), LQ_ANY_KEY,
-                &had_unrouted);
-    if (!is_unreachable) {
-        add_reached(later, lq_router_alternate(later, name), LQ_ANY_KEY,
-                    &has_unrouted);
-    }
-    for (size_t i = 0; i < had_unrouted.items.count; ++i) {
-        if (!lq_line_set_has(&has_unrouted, lq_line_at(&had_unrouted, i))) {
-            lq_line_set_add(&losing, lq_line_at(&had_unrouted, i));
-        }
-    }
-    /* a broker lists in any order */
-    lq_array_sort(&losing.items, lq_compare_names);
-    for (size_t i = 0; i < losing.items.count; ++i) {
-        if (lq_map_get(&others, lq_line_at(&losing, i))) {
-            lq_few_add(&names,
-                       lq_format(arena, "queue '%s'", lq_line_at(&losing, i)));
-        }
-    }
-    if (names.count > 0) {
-        lq_error(diags, replaced->place,
-                 "exchange '%s' cannot be replaced: %s, which the files do "
-                 "not have, would stop getting messages from it; use an "
-                 "exchange of your own, and bind that to '%s' in a "
-                 "definitions file: " LQ_SEE_SAME_EVENT,
-                 name, lq_few_text(&names, arena), name);
-    }
-    return names.count > 0;
+    return refuses;
 }
 
 struct lq_steps lq_unbinds_of_kept_keys(const struct lq_steps *deletions,

@@ -43,10 +43,25 @@ static enum lq_status check_unbinds(struct lq_steps_run *run,
     return status;
 }
 
+/* Whether steps replace an exchange, or may give it another policy. */
+static bool may_change_exchanges(const struct lq_steps *steps)
+{
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(steps, i);
+
+        if (step->change || step->policy ||
+            step->kind == LQ_STEP_DELETE_POLICY) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum lq_status check_vhost(struct lq_steps_run *run,
-                                  const struct lq_vhost *vhost,
+                                  const struct lq_vhost_pair *pair,
                                   const struct lq_map *accepting)
 {
+    const struct lq_vhost *const vhost = &pair->now;
     const struct lq_run_part *const migrated =
         lq_run_part_in(run, vhost->name, true);
     const struct lq_run_part *const deletions =
@@ -64,14 +79,9 @@ static enum lq_status check_vhost(struct lq_steps_run *run,
         lq_live_take_steps(&after, &run->plan.steps) != LQ_OK) {
         return LQ_NOMEM;
     }
-    for (size_t i = 0; migrated && !owns_vhost &&
-                       i < migrated->migration->exchanges.items.count;
-         ++i) {
-        const struct lq_exchange_change *const change =
-            lq_array_pointer(&migrated->migration->exchanges.items, i);
-
-        run->refused |= lq_refuse_lost_routes(vhost->all, change->planned,
-                                              before, &after, run->diags);
+    if (!owns_vhost && may_change_exchanges(&run->plan.steps)) {
+        run->refused |= lq_refuse_lost_routes(vhost->all, pair->before, before,
+                                              &after, run->diags);
     }
     if (run->migrate && !run->survey.is_forecast) {
         lq_warn_shared_keys(vhost->plan, &after, accepting, run->diags);
@@ -91,7 +101,7 @@ enum lq_status lq_run_check_routing(struct lq_steps_run *run)
         const struct lq_vhost_pair *const pair = lq_array_at(&pairs, i);
 
         run->diags->vhost = pair->now.name;
-        status = check_vhost(run, &pair->now, &accepting);
+        status = check_vhost(run, pair, &accepting);
     }
     run->diags->vhost = NULL;
     return lq_arena_status(run->diags->arena, status);

@@ -79,20 +79,25 @@ static void refuses_a_type_under_which_a_neighbour_gets_less(void **state)
     for (size_t i = 0; i < COUNT(rows); ++i) {
         const char *const ledger =
             lq_format(arena, "queue:ledger bind:events>%s>ledger", rows[i].key);
-        const struct lq_live live =
-            live_of(&(struct deployment){.files = ledger}, fixture);
+        const struct deployment broker = {.files = ledger};
+        const struct lq_live before = live_of(&broker, fixture);
+        const struct lq_live after = live_of(&broker, fixture);
         struct lq_live_exchange *const old =
-            lq_map_get(&live.exchange_index, "events");
-        const struct lq_exchange planned = {.name = "events",
-                                            .type = rows[i].type,
-                                            .internal = rows[i].internal};
+            lq_map_get(&before.exchange_index, "events");
+        struct lq_live_exchange *const new =
+            lq_map_get(&after.exchange_index, "events");
+        const struct lq_topology *const with = plan_of(arena, ledger);
+        const struct lq_topology *const without = plan_of(arena, "queue:mail");
+        struct lq_diags *const diags = &fixture->diags;
 
         old->type = rows[i].former;
-        assert_false(lq_refuse_lost_routes(plan_of(arena, ledger), &planned,
-                                           &live, &live, &fixture->diags));
-        if (lq_refuse_lost_routes(plan_of(arena, "queue:mail"), &planned, &live,
-                                  &live,
-                                  &fixture->diags) != rows[i].is_refused) {
+        new->type = rows[i].type;
+        new->internal = rows[i].internal ? LQ_LIVE_YES : LQ_LIVE_NO;
+        assert_false(lq_refuse_lost_routes(with, NULL, &before, &after, diags));
+        assert_false(
+            lq_refuse_lost_routes(without, with, &before, &after, diags));
+        if (lq_refuse_lost_routes(without, NULL, &before, &after, diags) !=
+            rows[i].is_refused) {
             fail_msg("row %zu", i);
         }
         lq_diags_init(&fixture->diags, arena);
