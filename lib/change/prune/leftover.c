@@ -248,9 +248,8 @@ static void take_exchange(struct lq_leftovers *left,
 
     if (!lq_live_exchange(left->live, finding->name) ||
         (finding->code != LQ_EXCHANGE_OF_V1 &&
-         lq_neighbour_of_alternate(
-             &routes, finding->name,
-             lq_router_alternate(left->graph.router, finding->name)))) {
+         lq_neighbour_of_alternate(&routes, finding->name,
+                                   &left->graph.policies))) {
         return;
     }
     if (has_binding(left, finding->name, true) ||

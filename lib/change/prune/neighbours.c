@@ -31,8 +31,19 @@ static struct lq_array reached_from(struct lq_neighbour_routes *routes,
 
 const char *lq_neighbour_of_alternate(struct lq_neighbour_routes *routes,
                                       const char *exchange,
-                                      const char *alternate)
+                                      const struct lq_policies *policies)
 {
+    const struct lq_live_exchange *const found =
+        lq_live_exchange(policies->live, exchange);
+
+    if (!found) {
+        return NULL;
+    }
+    const struct lq_queue_facts facts = {
+        .arguments = &found->arguments,
+        .in_force = lq_policies_find(policies, LQ_TARGET_EXCHANGE, exchange)};
+    const char *const alternate =
+        lq_setting_of(&facts, "alternate-exchange").text;
     size_t length = 0;
 
     /* only the entries' own consumers publish to such an exchange */
@@ -47,32 +58,49 @@ const char *lq_neighbour_of_alternate(struct lq_neighbour_routes *routes,
     return first ? first->queue->name : NULL;
 }
 
+/* Whether all messages with such keys get from an exchange to a queue. */
+static bool always_reaches(struct lq_router *router, const char *exchange,
+                           struct lq_routing_key keys,
+                           const struct lq_live_queue *queue)
+{
+    const struct lq_routing routing = lq_router_route(router, exchange, keys);
+
+    for (size_t i = 0; i < routing.count; ++i) {
+        if (routing.items[i].queue == queue) {
+            return routing.items[i].certain;
+        }
+    }
+    return false;
+}
+
 const char *lq_neighbour_of_binding(struct lq_neighbour_routes *routes,
                                     const struct lq_live_binding *binding,
                                     struct lq_routing_key keys)
 {
+    const struct lq_live *const live = routes->graph->live;
     struct lq_router *const router = routes->graph->router;
     const struct lq_array reached =
         reached_from(routes, binding->destination, keys);
 
     for (size_t i = 0; i < reached.count; ++i) {
-        const struct lq_destination *const at = lq_array_at(&reached, i);
-        const struct lq_routing_key taken =
-            at->binding ? lq_binding_keys(router, at->binding) : keys;
-        /* the queue may take only some of the keys */
-        const struct lq_routing rest = lq_router_route(
-            router, binding->source,
-            keys.is_pattern && lq_topic_match(keys.text, taken) == LQ_MATCH_YES
-                ? taken
-                : keys);
-        bool has_other_route = false;
+        const struct lq_destination *const end = lq_array_at(&reached, i);
 
-        for (size_t k = 0; k < rest.count; ++k) {
-            has_other_route |=
-                rest.items[k].queue == at->queue && rest.items[k].certain;
-        }
-        if (!has_other_route) {
-            return at->queue->name;
+        /* each binding of the queue may take only some of the keys */
+        for (const struct lq_live_binding *at =
+                 lq_live_bindings_to(live, end->queue->name);
+             at; at = at->next) {
+            const struct lq_routing_key taken = lq_binding_keys(router, at);
+            const enum lq_match passes = keys.is_pattern
+                                             ? lq_topic_match(keys.text, taken)
+                                             : LQ_MATCH_UNKNOWN;
+
+            if (passes != LQ_MATCH_NO && *at->source &&
+                !lq_name_is_road(at->source) &&
+                !always_reaches(router, binding->source,
+                                passes == LQ_MATCH_YES ? taken : keys,
+                                end->queue)) {
+                return end->queue->name;
+            }
         }
     }
     return NULL;

@@ -14,11 +14,11 @@ struct lq_neighbour_routes {
     struct lq_map queues; /* zeroed by the caller, and filled on first use */
 };
 
-/* Such a queue that `alternate`, the exchange's alternate exchange or NULL,
- * feeds; else NULL. */
+/* Such a queue that an exchange's alternate exchange under `policies` feeds;
+ * else NULL. */
 const char *lq_neighbour_of_alternate(struct lq_neighbour_routes *routes,
                                       const char *exchange,
-                                      const char *alternate);
+                                      const struct lq_policies *policies);
 
 /*
  * Such a queue that gets messages only through a binding to an exchange; else

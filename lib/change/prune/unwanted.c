@@ -241,8 +241,7 @@ static void keep_for_neighbours(struct unwanted_search *search)
             continue;
         }
         if (at->finding->resource == LQ_EXCHANGE) {
-            queue = lq_neighbour_of_alternate(
-                &routes, name, lq_router_alternate(router, name));
+            queue = lq_neighbour_of_alternate(&routes, name, &search->original);
         } else if (at->binding && at->binding->to_exchange) {
             queue = lq_neighbour_of_binding(
                 &routes, at->binding, lq_binding_keys(router, at->binding));
