@@ -9,6 +9,7 @@ from harness.migrations import binding, definitions, policy, queue
 
 from drift_cases import offered
 from owner_cases import deploy, keys_of, lilyq, queues, words
+from sync_cases import save
 
 STOPPED = "--publishers-stopped"
 API = ("--management-url", f"http://{broker.HOST}:{broker.setting('API_PORT')}")
@@ -80,6 +81,59 @@ def deletes_a_binding_once_the_neighbour_has_another_route(test):
     assert test.take("ledger") == [0, 1]
 
 
+def keeps_a_binding_for_each_key_of_the_neighbour(test, narrowed):
+    for key in "#", narrowed:
+        deploy(test, definitions(queue("jobs"),
+                                 bindings=[binding("amq.topic", "shop", key, "exchange")]))
+        test.vhost.channel.queue_declare("ledger", durable=True)
+        for number, theirs in enumerate(("paid", "sent")):
+            test.vhost.channel.queue_bind("ledger", "shop", theirs)
+            test.fill([number], "amq.topic", theirs)
+    assert test.take("ledger") == [0, 1, 0, 1]
+
+
+RELAYED = {"bindings": [binding("shop", "relay", "#", "exchange")]}
+ALTERNATE = {"policies": [policy("rest", "^shop$", alternate_exchange="relay")
+                          | {"apply-to": "exchanges"}]}
+DIRECT = {"exchanges": [{"name": "shop", "type": "direct"}]}
+# What the files have before and after an edit, and whether 'relay' has a queue meanwhile.
+HARMFUL = {
+    "a new type without the binding": (RELAYED, DIRECT, True),
+    "a new type before a queue is bound": (RELAYED, RELAYED | DIRECT, False),
+    "a transient exchange": (
+        RELAYED, RELAYED | {"exchanges": [{"name": "shop", "type": "topic", "durable": False}]},
+        True),
+    "no policy for the alternate exchange": (ALTERNATE, {}, True),
+    "neither that policy nor the exchange": (ALTERNATE, {"exchanges": []}, True)}
+
+
+def refuses(test, edit):
+    old, new, is_bound = HARMFUL[edit]
+    files, channel = definitions(queue("jobs"), bindings=[]), test.vhost.channel
+    channel.exchange_declare("relay", durable=True)
+    channel.queue_declare("ledger", durable=True)
+    deploy(test, files | old)
+    if is_bound:
+        channel.queue_bind("ledger", "relay", "paid")
+    result = deploy(test, files | new, STOPPED, status=4)
+    assert "stop getting messages from exchange 'shop'" in words(result.stderr), result
+    channel.queue_bind("ledger", "relay", "paid")
+    test.fill([0], "shop", "paid")
+    assert test.take("ledger") == [0]
+
+
+def advises_no_option_that_unbinds_a_neighbour(test):
+    save(test, "routes.json", {"bindings": [binding("amq.topic", "shop", "jobs", "exchange")]})
+    lilyq(test, entry(), "apply", "routes.json")
+    test.vhost.channel.queue_bind("jobs", "amq.topic", "other")
+    test.vhost.channel.queue_bind("jobs", "shop", "other")
+    assert "--owns-vhost" in lilyq(test, entry(), "diff", "routes.json", status=3).stdout
+    test.vhost.channel.queue_declare("ledger", durable=True)
+    test.vhost.channel.queue_bind("ledger", "shop", "jobs")
+    result = lilyq(test, entry(), "diff", "routes.json", status=3)
+    assert "sync --owns-vhost" not in result.stdout + result.stderr, result.stdout
+
+
 def lists_the_bindings_of_a_retired_queue(test):
     deploy(test, entry() + entry("mail"))
     test.vhost.channel.queue_bind("mail", "amq.headers", "", {"site": "north"})
@@ -115,6 +169,9 @@ if __name__ == "__main__":
         (lints_as_the_owner_that_the_file_names,),
         (replaces_an_exchange_only_with_owns_vhost,),
         (deletes_a_binding_once_the_neighbour_has_another_route,),
+        *((keeps_a_binding_for_each_key_of_the_neighbour, key) for key in ("paid", "sent")),
+        *((refuses, edit) for edit in HARMFUL),
+        (advises_no_option_that_unbinds_a_neighbour,),
         (lists_the_bindings_of_a_retired_queue,),
         *((refuses_a_near_miss_in_forget, name) for name in ("mail, other", "POST", " cap")),
         (refuses_a_near_miss_in_forget, "Mail", 1)]))

@@ -761,8 +761,16 @@ static void advise_on_strays(const struct adviser *it,
     }
     for (size_t i = 0; !it->advice->before && i < it->diff->findings.count;
          ++i) {
-        const struct lq_finding *const at = lq_diff_at(it->diff, i);
+        struct lq_finding *const at = lq_array_at(&it->diff->findings, i);
 
+        /* the verdict's advice has the same command */
+        if (at->verdict == LQ_VERDICT_KEEP &&
+            (at->evidence & LQ_HAS_OTHER_SOURCE) &&
+            (at->to_exchange || lq_map_get(&sharing, at->name))) {
+            at->advice =
+                "an application or another team may need the binding, so sync "
+                "keeps it: add it to the file, or unbind it by hand";
+        }
         if (is_unadvised_stray(at) &&
             !lq_map_get(&sharing, at->logical->entry->name)) {
             lq_array_add(&entries, &at->logical->entry->name, arena);

@@ -189,8 +189,8 @@ const char *lq_advice_on_type(const struct lq_finding *finding,
         arena,
         "a direct exchange matches only exact keys, so %s would "
         "stop matching: use an exchange of your own, and bind it "
-        "to this exchange in a definitions file; sync replaces "
-        "this exchange only if no other team's queue loses messages",
+        "to this exchange in a definitions file; if those "
+        "bindings are yours, stop the publishers before sync replaces it",
         stopped);
 }
 

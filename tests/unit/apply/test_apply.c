@@ -97,8 +97,9 @@ static void lists_every_conflict_and_writes_nothing(void **state)
         "direct exchange matches only exact keys, so its wildcard bindings, "
         "which only the management API shows, would stop matching: use an "
         "exchange of your own, and "
-        "bind it to this exchange in a definitions file; sync replaces this "
-        "exchange only if no other team's queue loses messages; sync needs "
+        "bind it to this exchange in a definitions file; if those "
+        "bindings are yours, stop the publishers before sync replaces it; sync "
+        "needs "
         "'--management-url'",
         "lilyq.ini:1: "
         "queue 'q': x-max-length is 1 there, plan says 100000; a queue "

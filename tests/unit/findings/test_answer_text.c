@@ -184,8 +184,9 @@ static const struct saying differences[] = {
      "exchange matches only exact keys, so its wildcard bindings, which only "
      "the management API shows, would stop matching: use an "
      "exchange of your own, and "
-     "bind it to this exchange in a definitions file; sync replaces this "
-     "exchange only if no other team's queue loses messages" NEEDS_API},
+     "bind it to this exchange in a definitions file; if those "
+     "bindings are yours, stop the publishers before sync replaces "
+     "it" NEEDS_API},
     {LQ_DECLARE_EXCHANGE, 406,
      DIFFERS "'durable' for exchange 'x' in vhost '/': received 'true' "
              "but current is 'false'",
