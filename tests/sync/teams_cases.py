@@ -146,6 +146,20 @@ def lists_the_bindings_of_a_retired_queue(test):
     test.lilyq.require(*command)
 
 
+def lists_the_former_key_of_a_renamed_entry(test, *options):
+    deploy(test, entry() + entry("mail"))
+    files = entry() + entry("post", routing_key="mail", renamed_from="mail")
+    found = lilyq(test, files, "diff", *options, status=3).stdout
+    assert "- binding from exchange 'shop.dlx.v2' to queue 'mail.dlq.v2'" in found, found
+
+
+def keeps_a_former_exchange_that_another_team_has_bound(test):
+    deploy(test, entry())
+    test.vhost.channel.exchange_bind("shop", "amq.topic", "theirs")
+    deploy(test, entry(exchange_name="sales"), status=3)
+    assert "theirs" in str(broker.api("GET", f"bindings/{test.vhost.name}"))
+
+
 def refuses_a_near_miss_in_forget(test, name, backlog=0):
     old = definitions(queue("jobs"), queue("mail"), policies=[policy("cap", "^x$", max_length=9)])
     old["exchanges"].append({"name": "post", "type": "direct"})
@@ -172,6 +186,9 @@ if __name__ == "__main__":
         *((keeps_a_binding_for_each_key_of_the_neighbour, key) for key in ("paid", "sent")),
         *((refuses, edit) for edit in HARMFUL),
         (advises_no_option_that_unbinds_a_neighbour,),
+        (lists_the_former_key_of_a_renamed_entry,),
+        (lists_the_former_key_of_a_renamed_entry, "--only", "post"),
+        (keeps_a_former_exchange_that_another_team_has_bound,),
         (lists_the_bindings_of_a_retired_queue,),
         *((refuses_a_near_miss_in_forget, name) for name in ("mail, other", "POST", " cap")),
         (refuses_a_near_miss_in_forget, "Mail", 1)]))

@@ -612,7 +612,9 @@ static const char *present_name(const struct adviser *it,
 
 /*
  * Makes drift of each object that the command deletes although no verdict says
- * so, such as a binding that somebody has added to a retired queue.
+ * so, such as a binding that somebody has added to a retired queue. These
+ * findings get no entry: the forecast may have its own copies of the entries,
+ * and a neighbour's finding may have an entry that is not chosen.
  */
 static void list_deletions(const struct adviser *it, const struct lq_live *live,
                            struct lq_diff *neighbours)
@@ -620,6 +622,7 @@ static void list_deletions(const struct adviser *it, const struct lq_live *live,
     const struct lq_steps *const steps = &it->forecast.steps;
     struct lq_arena *const arena = it->arena;
     const struct lq_map deleted = deletion_ids(steps, arena);
+    const size_t count = it->diff->findings.count;
     struct lq_map listed = {.arena = arena};
 
     for (size_t i = 0; i < neighbours->findings.count; ++i) {
@@ -628,6 +631,7 @@ static void list_deletions(const struct adviser *it, const struct lq_live *live,
         if (lq_map_get(&deleted,
                        deletion_id(lq_deletion_of(at, NULL), arena))) {
             at->verdict = LQ_VERDICT_DELETE;
+            at->logical = NULL;
         }
     }
     lq_diff_remove(neighbours, LQ_VERDICT_DELETE, it->diff, arena);
@@ -648,6 +652,7 @@ static void list_deletions(const struct adviser *it, const struct lq_live *live,
         if (!binding || binding->to_exchange) {
             continue;
         }
+        binding->logical = NULL;
         binding->destination = present_name(it, live, binding->destination);
         if (!lq_map_get(&listed, lq_planned_binding_id(binding, arena))) {
             struct lq_finding found = lq_about_binding(binding);
@@ -656,8 +661,10 @@ static void list_deletions(const struct adviser *it, const struct lq_live *live,
             lq_diff_add(it->diff, &found, arena);
         }
     }
-    lq_arena_note(arena,
-                  lq_diff_order(it->advice->vhost->all, arena, it->diff));
+    if (it->diff->findings.count > count) {
+        lq_arena_note(arena, lq_diff_order(lq_whole(it->advice->vhost->plan),
+                                           arena, it->diff));
+    }
 }
 
 /* Counts the steps, and tells each finding whether the command ends it. */
