@@ -80,12 +80,8 @@ def judge(scenario, verbose):
                    [f"{result}\n{result.stdout[:2000]}" for result in log if verbose])
 
 
-def main():
-    options = parse_arguments(jobs=8)
-    is_sample = "SAMPLE" in os.environ
-    scenarios = [] if options.seeds else list(singles(is_sample))
-    for seeds in options.seeds or [range(1, 5 if is_sample else 41)]:
-        scenarios += map(pair, seeds)
+def play_all(scenarios, verdict_of, options):
+    """Play or list the scenarios that EDITS chooses. Print TAP, and return the exit status."""
     scenarios = [each for each in scenarios if re.search(os.environ.get("EDITS", ""), str(each))]
     if options.list:
         print(*scenarios, sep="\n")
@@ -93,11 +89,20 @@ def main():
     tap.plan(len(scenarios))
     broken = collections.Counter()
     with ThreadPoolExecutor(options.jobs) as pool:
-        for verdict in pool.map(lambda each: judge(each, options.verbose), scenarios):
+        for verdict in pool.map(lambda each: verdict_of(each, options.verbose), scenarios):
             report(verdict, options.verbose)
             broken.update({rule for rule, _ in verdict.problems})
     tap.comment(f"scenarios that break a rule: {counts(dict(sorted(broken.items())))}")
     return tap.done()
+
+
+def main():
+    options = parse_arguments(jobs=8)
+    is_sample = "SAMPLE" in os.environ
+    scenarios = [] if options.seeds else list(singles(is_sample))
+    for seeds in options.seeds or [range(1, 5 if is_sample else 41)]:
+        scenarios += map(pair, seeds)
+    return play_all(scenarios, judge, options)
 
 
 if __name__ == "__main__":

@@ -3,21 +3,20 @@
 import collections
 import itertools
 import json
-import os
 import random
 import re
 import sys
 import traceback
-from concurrent.futures import ThreadPoolExecutor
 
 import pika
 
-from harness import broker, tap
+from harness import broker
 from harness.fixture import fixture
 from harness.program import DONE, DRIFT, REFUSED
-from harness.seeded import Verdict, counts, parse_arguments, report
+from harness.seeded import Verdict, parse_arguments
 
 import teams
+from main import play_all
 from rules import commands, state
 
 OWNERS = ("shop", None)
@@ -46,8 +45,8 @@ TABLE = [
      ["definitions that only bind", "both, queue bound"], ["remove"], ["shop"]),
     (["alternate exchange", "alternate exchange by policy"], ["entries", "definitions"],
      ["remove", "leave the exchange"], ["shop"]),
-    (["queue behind our exchange"], ["both, exchange bound"], ["add a subscriber", "remove"],
-     OWNERS),
+    (["queue behind our exchange"], ["both, exchange bound"],
+     ["add a subscriber", "remove", "leave the exchange"], OWNERS),
 ]
 
 
@@ -264,18 +263,7 @@ def main():
     options = parse_arguments(jobs=8)
     scenarios = (drawn(itertools.chain(*options.seeds)) if options.seeds
                  else [*fixed(), *drawn(range(1, 7))])
-    scenarios = [each for each in scenarios if re.search(os.environ.get("EDITS", ""), str(each))]
-    if options.list:
-        print(*scenarios, sep="\n")
-        return 0
-    tap.plan(len(scenarios))
-    broken = collections.Counter()
-    with ThreadPoolExecutor(options.jobs) as pool:
-        for verdict in pool.map(lambda each: judge(each, options.verbose), scenarios):
-            report(verdict, options.verbose)
-            broken.update({kind for kind, _ in verdict.problems})
-    tap.comment(f"scenarios that fail a check: {counts(dict(sorted(broken.items())))}")
-    return tap.done()
+    return play_all(scenarios, judge, options)
 
 
 if __name__ == "__main__":
