@@ -99,12 +99,11 @@ def names_the_owner_that_keeps_a_queue(test, kind, command):
     for arguments in "diff", "sync -n", "sync -n -o markdown", command:
         text = said(lilyq(test, jobs, *arguments.split()))
         assert re.search("queue 'audit':( it)? has left the file, but owner 'shpo'", text), text
-        assert "nothing to do" not in text and "--owner shpo" in text, text
+        assert "nothing to do" not in text and "'Renaming an owner'" in text, text
+        assert "--owner shpo" not in text, "that owner may be another team"
     assert keys_of(test, "audit")
-    former, exchange = re.search(r"'--owner (\S+)', then delete exchange '(\S+)'", text).groups()
-    assert f"that sync deletes every object of '{former}'" in text, text
-    deploy(test, jobs, owner=former)
-    test.vhost.channel.exchange_delete(exchange)
+    deploy(test, jobs, owner="shpo")
+    test.vhost.channel.exchange_delete("lilyq.owner.shpo")
     assert "nothing to do" in deploy(test, jobs).stderr and "audit" not in queues(test)
 
 

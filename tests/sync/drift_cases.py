@@ -96,7 +96,7 @@ def is_in_sync_beside_a_developers_exclusive_queue(test):
 
 
 def warns_of_a_forgotten_name_without_object_only_when_deleting(test, command):
-    mistyped = '[broker]\nforget = "audit, tap"\n'
+    mistyped = '[broker]\nforget = audits\n'
     assert "no object has that name" not in deploy(test, mistyped + ENTRIES).stderr
     save(test, "earlier.ini", ENTRIES)
     text = lilyq(test, mistyped + JOBS_ENTRY, command, "-n", "--against", "earlier.ini",

@@ -518,7 +518,7 @@ const char *lq_keeper_advice(struct lq_keeper keeper, struct lq_arena *arena)
                   "its files too; if there is none, see lilyq-owner(7)",
                   keeper.vhost)
             : lq_format(arena,
-                        "if '%s' is your own mistyped or former name, see "
+                        "if '%s' is a mistyped or former name of yours, see "
                         "'Renaming an owner' in lilyq-owner(7)",
                         keeper.owner));
 }
