@@ -156,7 +156,7 @@ def lists_the_former_key_of_a_renamed_entry(test, *options):
 def keeps_a_former_exchange_that_another_team_has_bound(test):
     deploy(test, entry())
     test.vhost.channel.exchange_bind("shop", "amq.topic", "theirs")
-    deploy(test, entry(exchange_name="sales"), status=3)
+    deploy(test, entry(exchange_name="sales"))
     assert "theirs" in str(broker.api("GET", f"bindings/{test.vhost.name}"))
 
 
