@@ -1,6 +1,7 @@
 # lilyq: build, test and install. `make help` lists the targets.
 
 VERSION := $(shell sed -n 's/^\#define LILYQ_VERSION "\(.*\)"/\1/p' lib/lilyq.h)
+# Independent of VERSION: every release runs the programs linked against an earlier release.
 SOVERSION := 0
 
 BUILD ?= build

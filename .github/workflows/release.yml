@@ -1,4 +1,4 @@
-# Attaches the archives of `make dist` to the release of a tag such as v0.9.0, once
+# Attaches the archives of `make dist` to the release of a tag such as v1.0.0, once
 # `.ci/run full` has passed on that commit.
 name: Release
 
