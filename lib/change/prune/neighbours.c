@@ -11,7 +11,7 @@ static struct lq_array reached_from(struct lq_neighbour_routes *routes,
 {
     const struct lq_live *const live = routes->graph->live;
     const struct lq_routing routing =
-        lq_router_route(routes->graph->router, exchange, keys);
+        lq_router_route_fully(routes->graph->router, exchange, keys);
     struct lq_array found = {.item_size = sizeof(struct lq_destination)};
 
     if (routing.count > 0 && !routes->queues.arena) {

@@ -67,7 +67,7 @@ static void add_reached(const struct route_check *check,
 {
     if (exchange) {
         const struct lq_routing routing =
-            lq_router_route(router, exchange, keys);
+            lq_router_route_fully(router, exchange, keys);
 
         for (size_t i = 0; i < routing.count; ++i) {
             add_queue(check, routing.items[i].queue->name, out);
@@ -132,20 +132,20 @@ static void add_bound(const struct route_check *check,
  * order. */
 static struct lq_array find_losing(const struct route_check *check,
                                    const struct lq_live_exchange *old,
-                                   const struct lq_live_exchange *new)
+                                   const struct lq_live_exchange *next)
 {
     const char *const had = lq_router_alternate(check->former, old->name);
     const char *const has = lq_router_alternate(check->later, old->name);
     /* a transient exchange loses its bindings when the broker restarts */
     const bool ends_all =
-        (old->durable == LQ_LIVE_YES && new->durable == LQ_LIVE_NO) ||
-        (old->internal == LQ_LIVE_NO && new->internal == LQ_LIVE_YES &&
+        (old->durable == LQ_LIVE_YES && next->durable == LQ_LIVE_NO) ||
+        (old->internal == LQ_LIVE_NO && next->internal == LQ_LIVE_YES &&
          !is_destination(check->after, old->name));
     struct lq_line_set losing = lq_line_set_new(check->after->arena);
     struct lq_line_set served = losing;
 
-    if (ends_all || !lq_str_equal(old->type, new->type)) {
-        add_bound(check, old, new->type, ends_all, &losing);
+    if (ends_all || !lq_str_equal(old->type, next->type)) {
+        add_bound(check, old, next->type, ends_all, &losing);
     }
     if (ends_all || !lq_str_equal_or_null(had, has)) {
         struct lq_line_set unrouted = served;
@@ -181,11 +181,11 @@ bool lq_refuse_lost_routes(const struct lq_topology *plan,
          check.former && check.later && i < before->exchanges.count; ++i) {
         const struct lq_live_exchange *const old =
             lq_live_exchange_at(before, i);
-        const struct lq_live_exchange *const new =
+        const struct lq_live_exchange *const next =
             lq_live_exchange(after, old->name);
         const struct lq_array losing =
-            new && * old->name && !lq_name_is_road(old->name)
-                ? find_losing(&check, old, new)
+            next && *old->name && !lq_name_is_road(old->name)
+                ? find_losing(&check, old, next)
                 : (struct lq_array){0};
         struct lq_few names = {.count = 0};
 

@@ -516,6 +516,18 @@ struct lq_routing lq_router_route(struct lq_router *router,
     return result_of(router);
 }
 
+struct lq_routing lq_router_route_fully(struct lq_router *router,
+                                        const char *exchange,
+                                        struct lq_routing_key key)
+{
+    const size_t budget = router->budget;
+
+    router->budget = SIZE_MAX - BUDGET_PER_ROUTE;
+    const struct lq_routing routing = lq_router_route(router, exchange, key);
+    router->budget = budget;
+    return routing;
+}
+
 const char *lq_router_passed(const struct lq_router *router, size_t index)
 {
     struct indexed_exchange *const *const passed = router->pending.items;

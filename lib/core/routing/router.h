@@ -38,6 +38,11 @@ struct lq_routing lq_router_route(struct lq_router *router,
                                   const char *exchange,
                                   struct lq_routing_key key);
 
+/* The same for a caller that must miss no queue, however long that takes. */
+struct lq_routing lq_router_route_fully(struct lq_router *router,
+                                        const char *exchange,
+                                        struct lq_routing_key key);
+
 /* The exchanges that the last route may pass, from 0; NULL after them. */
 const char *lq_router_passed(const struct lq_router *router, size_t index);
 

@@ -2,6 +2,7 @@
  * from it. */
 #include "compare/findings/neighbours.h"
 
+#include "change/prune/neighbours.h"
 #include "change/steps/routing.h"
 
 #include "deployment.h"
@@ -104,11 +105,38 @@ static void refuses_a_type_under_which_a_neighbour_gets_less(void **state)
     }
 }
 
+/* The router's limit on its work must not hide a neighbour. */
+static void finds_a_neighbour_after_many_wide_routes(void **state)
+{
+    struct fixture *const fixture = *state;
+    struct lq_arena *const arena = &fixture->arena;
+    const char *own = "queue:mail";
+
+    for (int i = 0; i < 200; ++i) {
+        own = lq_format(arena, "%s bind:events>k%d>mail", own, i);
+    }
+    const struct deployment broker = {own, .unlisted = LEDGER};
+    const struct lq_live live = live_of(&broker, fixture);
+    const struct lq_prune_case about = {.plan = plan_of(arena, own)};
+    const struct lq_live_binding feed = {"amq.topic", "events",
+                                         .routing_key = "#"};
+    struct lq_queue_graph graph;
+    struct lq_neighbour_routes routes = {.about = &about, .graph = &graph};
+
+    assert_int_equal(lq_queue_graph_build(&live, arena, &graph), LQ_OK);
+    while (!lq_router_route(graph.router, "events", LQ_ANY_KEY).partial) {
+    }
+    for (int i = 0; i < 3; ++i) { /* each route adds a little to the limit */
+        assert_non_null(lq_neighbour_of_binding(&routes, &feed, LQ_ANY_KEY));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(finds_the_retries_that_two_teams_get),
         TEST(refuses_a_type_under_which_a_neighbour_gets_less),
+        TEST(finds_a_neighbour_after_many_wide_routes),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
