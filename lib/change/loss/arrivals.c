@@ -261,6 +261,9 @@ void lq_arrivals_add(const struct loss_search *search,
                  route->old_walk.hops->end.certainty != LQ_NEVER) &&
                 (former || !is_added_copy(search, route, hop));
             arrival.part.is_new |= exposure > exposure_of(former);
+            arrival.is_as_before = !backlog->part.is_new &&
+                                   exposure_of(former) > 0 &&
+                                   hop->node->purpose == LQ_PURPOSE_WORK;
             if (arrival.part.is_new) {
                 arrival.part.is_new = !lq_is_resumed(search, hop->node);
                 arrival.cause = lq_cause_on(search, route);

@@ -212,6 +212,7 @@ static bool add_arriving(struct loss_search *search,
     const struct lq_array *const arrivals =
         &lq_later_queue(search, will)->arrivals;
     bool is_new = false;
+    bool has_new_way = false;
 
     for (size_t i = 0; i < arrivals->count; ++i) {
         struct loss_arrival arrival =
@@ -222,7 +223,8 @@ static bool add_arriving(struct loss_search *search,
         }
         if (is_stricter) {
             arrival.part.at_risk = arrival.part.is_new = true;
-        } else if (arrival.part.is_new && !is_new) {
+        } else if (arrival.part.is_new && !has_new_way) {
+            has_new_way = !arrival.is_as_before;
             loss->cause = arrival.cause;
             loss->text = lq_format(
                 search->arena,
@@ -232,6 +234,7 @@ static bool add_arriving(struct loss_search *search,
                            loss->kind == LQ_LOSS_BYTES ? "byte" : "message"));
             /* one line for a queue with both limits */
             if (arrival.part.at_risk && !arrival.part.by_expiration &&
+                has_new_way &&
                 (loss->kind == LQ_LOSS_LENGTH ||
                  lq_queue_number(will, "x-max-length") < 0)) {
                 lq_loss_add(search,

@@ -15,6 +15,9 @@ struct loss_arrival {
     /* They came back to their queue by expiry alone, so the broker dropped
      * them. */
     bool is_cyclic;
+    /* They are retries on an unchanged way to a bounded queue. A copy that
+     * another subscriber got was never a substitute. */
+    bool is_as_before;
     struct lq_loss_cause cause;
 };
 
