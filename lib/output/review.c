@@ -334,6 +334,33 @@ static bool is_held(const struct risk *risk, const struct lq_change_plan *plan)
     return risk->needs_publishers && plan->holds_publishers;
 }
 
+/* What becomes of "former-consumers" while the new buckets are missing. */
+#define BUCKETS_FIRST                                                          \
+    " stop at their next retry, so first add the new buckets and then "        \
+    "restart the consumers, as lilyq-apply(1) shows"
+
+/* A risk in the words that suit a plan. */
+static struct risk worded(const struct risk *risk,
+                          const struct lq_change_plan *plan)
+{
+    struct risk out = *risk;
+
+    if (is_held(risk, plan)) {
+        out.brief = held_publishers;
+    }
+    for (size_t i = 0;
+         risk->holds == is_bucket_unbound && i < plan->steps.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&plan->steps, i);
+
+        if (step->kind == LQ_STEP_DECLARE_QUEUE && !step->replaced &&
+            step->queue->role == LQ_ROLE_RETRY) {
+            out.text = "consumers with the former configuration" BUCKETS_FIRST;
+            out.brief.after = BUCKETS_FIRST;
+        }
+    }
+    return out;
+}
+
 /* The sentence on `count` objects; `names` lists all but the `last`. */
 static const char *risk_text(const struct risk *risk, size_t count,
                              struct lq_buffer *names, const char *last)
@@ -394,13 +421,15 @@ struct lq_array lq_plan_risks(const struct lq_change_plan *plan,
             }
         }
         if (count > 0) {
+            const struct risk words = worded(risk, plan);
+
             lq_array_add(
                 &found,
                 &(struct lq_risk){
                     risk->code,
                     .text = lq_format(arena, "%s%s",
                                       is_held(risk, plan) ? UNLESS_HELD : "",
-                                      risk_text(risk, count, &names, last))},
+                                      risk_text(&words, count, &names, last))},
                 arena);
         }
     }
@@ -439,8 +468,7 @@ static void add_risks(struct lq_notes *notes, const struct lq_change_plan *plan,
     }
     for (const struct risk *risk = risks; risk < risks + LQ_COUNT_OF(risks);
          ++risk) {
-        struct lq_review_brief brief =
-            is_held(risk, plan) ? held_publishers : risk->brief;
+        struct lq_review_brief brief = worded(risk, plan).brief;
         const bool applies =
             brief.before && (all || risk->announced) &&
             !(risk->needs_publishers && plan->publishers_stopped);
