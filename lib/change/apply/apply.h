@@ -30,6 +30,7 @@ struct lq_apply_request {
     const struct lq_map *migrated;
     struct lq_owner_job *owner; /* that sync checks, and records before apply */
     struct lq_drop_consent *consent; /* sync judges its sum */
+    bool owns_vhost;                 /* sync has '--owns-vhost' */
 };
 
 /* What `migrated` of a request has for a vhost, or NULL. */

@@ -43,10 +43,12 @@ enum lq_status lq_migrate_compare_policies(struct lq_migrate_job *job,
                                            const struct lq_topology *plan,
                                            const struct lq_live *live)
 {
-    job->policies = (struct lq_policy_job){.topology = job->vhost->entries,
-                                           .updates = job->request->syncs,
-                                           .diags = job->session->diags,
-                                           .client = job->session->client};
+    job->policies =
+        (struct lq_policy_job){.topology = job->vhost->entries,
+                               .deletes_unplanned = job->request->owns_vhost,
+                               .updates = job->request->syncs,
+                               .diags = job->session->diags,
+                               .client = job->session->client};
     return lq_policy_job_compare(&job->policies, plan, job->request->policies,
                                  live);
 }

@@ -104,8 +104,7 @@ static bool holds_dead_letters(const struct lq_live_policy *policy)
 }
 
 /* Reports a meeting, as a conflict or as a warning. */
-static void tell(struct lq_judge *judge, const struct lq_meeting *met,
-                 const char *command_input)
+static void tell(struct lq_judge *judge, const struct lq_meeting *met)
 {
     struct lq_arena *const arena = judge->diags->arena;
     const struct lq_policy *const own = &judge->own->list[met->own];
@@ -132,8 +131,8 @@ static void tell(struct lq_judge *judge, const struct lq_meeting *met,
                       "also in force for %s, which the plan does not have; use "
                       "'--policy-name' if the queue belongs to another "
                       "topology, else delete the queue first with "
-                      "'lilyq sync --against FILE%s'",
-                      queues, command_input ? command_input : ""));
+                      "'lilyq prune --against OLD NEW'",
+                      queues));
     } else if (met->kind == LQ_POLICY_LEFTOVER) {
         lq_warning(
             judge->diags, NULL,
@@ -324,10 +323,9 @@ enum lq_status lq_own_policies_judge(const struct lq_policy_case *about,
         return LQ_NOMEM;
     }
     for (size_t i = 0; i < judge.meetings.count; ++i) {
-        tell(&judge, (const struct lq_meeting *)judge.meetings.items + i,
-             about->command_input);
+        tell(&judge, (const struct lq_meeting *)judge.meetings.items + i);
     }
-    for (size_t i = 0; i < policies->count; ++i) {
+    for (size_t i = 0; i < policies->count && !about->deletes_unplanned; ++i) {
         const struct lq_live_policy *const policy =
             lq_live_policy_at(policies, i);
 
