@@ -1,12 +1,12 @@
 #include "broker/busy_lock.h"
 
 #include "broker/amqp/consumer.h"
+#include "broker/amqp/library.h"
+#include "broker/http/codes.h"
 #include "broker/url.h"
 #include "core/base/clock.h"
 #include "core/base/quantity.h"
 #include "core/base/text.h"
-
-#define HTTP_OK 200
 
 enum lq_status lq_client_persist(const struct lq_client *client,
                                  struct lq_diags *diags,
@@ -43,7 +43,7 @@ static enum lq_status look_for_lock(void *data)
                                                      .answers = &answer});
 
     if (status == LQ_OK &&
-        (response.status == HTTP_OK || answer.code == LQ_RESOURCE_LOCKED)) {
+        (response.status == HTTP_OK || answer.code == AMQP_RESOURCE_LOCKED)) {
         lq_error(client->diags, NULL, "another run holds the lock '%s'",
                  lock.name);
         return LQ_LOST;

@@ -122,6 +122,8 @@ is "$(users 'ini\.h' 'lib/plan/entries/ini\.c')" '' \
     'inih is used in entries/ini.c only'
 is "$(users '(rabbitmq-c/|amqp).*' 'lib/broker/amqp/[a-z_]*\.[ch]')" '' \
     'rabbitmq-c is used in broker/amqp/ only'
+is "$(imports lib cli ! -path 'lib/broker/amqp/*' | grep '^amqp_')" '' \
+    'other folders use only its constants'
 is "$(users 'openssl/.*' 'lib/(core/base/(sha256|base64)|broker/(amqp/tls|connection))\.c')" '' \
     'OpenSSL is used in sha256.c, base64.c, broker/amqp/tls.c and connection.c only'
 is "$(users 'curl/.*' 'lib/broker/http/[a-z_]*\.[ch]')" '' \

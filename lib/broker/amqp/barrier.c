@@ -2,14 +2,11 @@
 
 #include "broker/amqp/link.h"
 
-/* A migration proves before its first step that the user may unbind this. */
-#define UNUSED_KEY "lilyq.permission-check"
-
 const struct lq_binding *lq_barrier_new(const char *exchange, const char *queue,
                                         struct lq_arena *arena)
 {
     const struct lq_binding barrier = {
-        .source = exchange, .destination = queue, .routing_key = UNUSED_KEY};
+        .source = exchange, .destination = queue, .routing_key = LQ_UNUSED_KEY};
 
     return lq_clone(arena, &barrier, sizeof(barrier));
 }

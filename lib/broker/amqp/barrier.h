@@ -15,6 +15,12 @@
 
 #include "broker/broker.h"
 
+/*
+ * No binding has this key, so unbinding it only checks permissions. A migration
+ * proves before its first step that the user may unbind it.
+ */
+#define LQ_UNUSED_KEY "lilyq.permission-check"
+
 /* Returns a barrier in `arena`, or NULL without memory. Names are borrowed. */
 const struct lq_binding *lq_barrier_new(const char *exchange, const char *queue,
                                         struct lq_arena *arena);

@@ -14,9 +14,6 @@
 /* More cannot be asked for, and 0 would mean 2000 on a quorum queue. */
 #define LQ_PREFETCH_MAX 65535
 
-/* The reply code for an exclusive queue of another connection. */
-#define LQ_RESOURCE_LOCKED 405
-
 struct lq_consumer;
 
 /*

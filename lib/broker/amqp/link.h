@@ -2,6 +2,7 @@
 #ifndef LQ_BROKER_AMQP_LINK_H
 #define LQ_BROKER_AMQP_LINK_H
 
+#include "broker/amqp/library.h"
 #include "broker/amqp/wire.h"
 #include "broker/broker.h"
 #include "broker/connection.h"
@@ -10,13 +11,6 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-
-/* its headers moved in 0.12 */
-#if __has_include(<rabbitmq-c/amqp.h>)
-#include <rabbitmq-c/amqp.h>
-#else
-#include <amqp.h>
-#endif
 
 #define LQ_CHANNELS 64           /* at most, on a connection */
 #define LQ_AMQP_FRAME_MAX 131072 /* bytes in a frame at most, overhead too */

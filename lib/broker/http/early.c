@@ -1,5 +1,6 @@
 /* GET requests that are sent together, and whose answers are read later. */
 
+#include "broker/http/codes.h"
 #include "broker/http/link.h"
 #include "core/base/clock.h"
 #include "core/base/quantity.h"
@@ -9,7 +10,6 @@
 #include <string.h>
 
 /* A higher status may come from a proxy, or from a fault that passes. */
-#define HTTP_NOT_ACCEPTABLE 406
 
 /* The longest wait between two calls of libcurl, which checks the timeouts. */
 #define POLL_MILLIS 1000

@@ -1,17 +1,12 @@
 #include "broker/read/cluster.h"
 
+#include "broker/http/codes.h"
 #include "broker/url.h"
 #include "core/base/bytes.h"
 #include "core/base/clock.h"
 #include "core/base/text.h"
 
 #include <string.h>
-
-#define HTTP_OK 200
-#define HTTP_BAD_REQUEST 400
-#define HTTP_NOT_FOUND 404
-#define HTTP_NOT_ACCEPTABLE 406
-#define HTTP_SERVER_ERROR 500
 
 /* A node waits seven seconds for each peer that it cannot reach. */
 #define WARNING_MILLIS 45000

@@ -1,12 +1,10 @@
 /* The requests that give evidence about a cluster's nodes. */
 #include "broker/read/partition.h"
 
+#include "broker/http/codes.h"
 #include "broker/url.h"
 #include "core/base/text.h"
 #include "core/json/parse.h"
-
-#define HTTP_OK 200
-#define HTTP_UNAVAILABLE 503
 
 /* Only without statistics is `running` certain to be current. */
 #define NODES_PATH "nodes?disable_stats=true&columns=name,running"

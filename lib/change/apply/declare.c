@@ -1,10 +1,9 @@
 #include "change/apply/job.h"
 
 #include "broker/amqp/barrier.h"
+#include "broker/amqp/library.h"
 #include "compare/findings/answer.h"
 #include "core/base/clock.h"
-
-#define NOT_FOUND 404
 
 bool lq_is_write(enum lq_result result)
 {
@@ -161,7 +160,7 @@ static enum lq_status declare_all(struct lq_job *job, enum lq_request_kind kind,
 {
     enum lq_status status = send(job, kind, routes);
     const struct lq_binding *const not_found =
-        find_binding(job, routes, NOT_FOUND);
+        find_binding(job, routes, AMQP_NOT_FOUND);
 
     /* A classic queue that the broker has placed on another node is declared
      * there, and this node may learn of it after declare-ok. */

@@ -2,6 +2,7 @@
 #include "change/apply/under_way.h"
 
 #include "broker/amqp/consumer.h"
+#include "broker/amqp/library.h"
 #include "broker/read/source.h"
 #include "change/apply/job.h"
 #include "core/base/text.h"
@@ -41,7 +42,7 @@ static bool exists(struct lock_search *search, const char *name)
     if (search->job->options->live) {
         return lq_live_queue(&search->queues, name);
     }
-    if (probe && probe->answer.code == LQ_RESOURCE_LOCKED) {
+    if (probe && probe->answer.code == AMQP_RESOURCE_LOCKED) {
         search->probes_left = SIZE_MAX;
         return true;
     }

@@ -1,5 +1,7 @@
 #include "change/migrate/preflight.h"
 
+#include "broker/amqp/barrier.h"
+#include "broker/amqp/library.h"
 #include "broker/read/status.h"
 #include "change/steps/demand.h"
 #include "change/steps/exchange.h"
@@ -17,8 +19,6 @@
 
 #include <string.h>
 
-#define ACCESS_REFUSED 403
-
 #define CONSUMER_MILLIS 3000 /* a consumer that has left is counted so long */
 
 /* So many are still read if the new queue might drop some. */
@@ -29,9 +29,6 @@
  * may count towards a limit that applications share.
  */
 #define PROBES_PER_CHANNEL 8
-
-/* No binding has this key, so unbinding it only checks permissions. */
-#define UNUSED_KEY "lilyq.permission-check"
 
 /* Its error may also quote an argument of the queue as it is now. */
 static bool can_compare(const struct lq_session *session,
@@ -60,7 +57,7 @@ static void add_unbind(struct lq_array *requests, const char *exchange,
     if (binding) {
         *binding = (struct lq_binding){.source = exchange,
                                        .destination = queue->name,
-                                       .routing_key = UNUSED_KEY,
+                                       .routing_key = LQ_UNUSED_KEY,
                                        .role = queue->role,
                                        .logical = queue->logical};
         lq_array_add(
@@ -125,10 +122,11 @@ static enum lq_status run_probes(struct lq_session *session,
                       : LQ_NOMEM;
 
     for (size_t i = 0; i < batch.count && status == LQ_OK; ++i) {
-        /* topic permissions come last, and need not allow UNUSED_KEY */
-        if (batch.answers[i].code == ACCESS_REFUSED &&
+        /* topic permissions come last, and need not allow LQ_UNUSED_KEY */
+        if (batch.answers[i].code == AMQP_ACCESS_REFUSED &&
             !(batch.answers[i].text &&
-              strstr(batch.answers[i].text, "access to topic '" UNUSED_KEY))) {
+              strstr(batch.answers[i].text,
+                     "access to topic '" LQ_UNUSED_KEY))) {
             (void)lq_session_refuse(
                 session, "%s",
                 lq_reason_text(&batch.requests[i], &batch.answers[i], arena));
@@ -142,7 +140,7 @@ enum lq_status lq_preflight_exchanges(struct lq_session *session,
                                       const struct lq_steps *steps)
 {
     /* the real key is for topic permissions; no binding has this argument */
-    static const struct lq_argument unused = {.key = UNUSED_KEY,
+    static const struct lq_argument unused = {.key = LQ_UNUSED_KEY,
                                               .type = LQ_BOOL};
     struct lq_arena *const arena = session->diags->arena;
     struct lq_binding *const bindings =
@@ -183,7 +181,7 @@ static enum lq_status check_readable(struct lq_session *session,
         return LQ_OK;
     }
     status = lq_consumer_start(session->consumer, queue->name, 1, &answer);
-    if (answer.code == ACCESS_REFUSED) {
+    if (answer.code == AMQP_ACCESS_REFUSED) {
         (void)lq_session_refuse(
             session, "queue '%s': the user" LQ_NEEDS_PERMISSION "read it",
             queue->name);

@@ -1,5 +1,6 @@
 #include "change/steps/hold.h"
 
+#include "broker/http/codes.h"
 #include "broker/read/cluster.h"
 #include "core/base/buffer.h"
 #include "core/base/clock.h"
@@ -17,7 +18,6 @@
 #define TIMEOUT_SECONDS 30 /* for the first line, and for the release */
 #define POLL_MILLIS 10
 #define ALARM_POLL_MILLIS 200
-#define HTTP_UNAVAILABLE 503
 #define SIGNAL_COUNT 65
 /* Descriptors are numbered from the lowest, and their limit may be 2^30. */
 #define DESCRIPTOR_COUNT 16384

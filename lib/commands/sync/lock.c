@@ -7,6 +7,7 @@
  */
 #include "commands/sync/run.h"
 
+#include "broker/amqp/library.h"
 #include "broker/busy_lock.h"
 #include "broker/read/status.h"
 #include "broker/url.h"
@@ -78,7 +79,7 @@ static enum lq_status try_deployment_lock(void *data)
         LQ_OK) {
         return LQ_REFUSED;
     }
-    if (answer.code == LQ_RESOURCE_LOCKED) {
+    if (answer.code == AMQP_RESOURCE_LOCKED) {
         lq_error(lock->diags, NULL, "another run holds the lock '%s'",
                  lock->name);
         return LQ_LOST;

@@ -1,12 +1,11 @@
 #include "compare/findings/answer.h"
 
+#include "broker/amqp/library.h"
 #include "core/base/text.h"
 #include "core/model/arguments.h"
 
 #include <inttypes.h>
 #include <string.h>
-
-enum { NOT_FOUND = 404, LOCKED = 405, PRECONDITION = 406 };
 
 /* Moves `*at` past a prefix, if it is there. */
 static bool skip(const char **at, const char *prefix)
@@ -156,12 +155,12 @@ bool lq_is_check(const struct lq_request *request)
 enum lq_reason lq_reason_of(const struct lq_request *request,
                             const struct lq_answer *answer)
 {
-    if (answer->code == NOT_FOUND && lq_is_check(request) && answer->text &&
-        lq_is_missing(answer->text)) {
+    if (answer->code == AMQP_NOT_FOUND && lq_is_check(request) &&
+        answer->text && lq_is_missing(answer->text)) {
         return LQ_REASON_MISSING;
     }
-    if (answer->code == LOCKED ||
-        (answer->code == PRECONDITION && answer->text &&
+    if (answer->code == AMQP_RESOURCE_LOCKED ||
+        (answer->code == AMQP_PRECONDITION_FAILED && answer->text &&
          strstr(answer->text, "inequivalent arg"))) {
         return LQ_REASON_CONFLICT;
     }
@@ -208,7 +207,7 @@ static bool met_barrier(const struct lq_answer *answer)
 {
     const char *at = answer->text;
 
-    if (answer->code != PRECONDITION || !at) {
+    if (answer->code != AMQP_PRECONDITION_FAILED || !at) {
         return false;
     }
     (void)skip(&at, "PRECONDITION_FAILED - ");
@@ -328,10 +327,10 @@ struct lq_meaning lq_meaning_of(const struct lq_request *request,
     } else if (met_barrier(answer) ||
                lq_reason_of(request, answer) == LQ_REASON_MISSING) {
         out.kind = LQ_MEANS_GONE;
-    } else if (answer->code == LOCKED) {
+    } else if (answer->code == AMQP_RESOURCE_LOCKED) {
         out = (struct lq_meaning){LQ_MEANS_DIFFERENT, "exclusive",
                                   lq_truth_value(false), lq_truth_value(true)};
-    } else if (answer->code == PRECONDITION && answer->text &&
+    } else if (answer->code == AMQP_PRECONDITION_FAILED && answer->text &&
                lq_difference_parse(answer->text, lq_about_request(request).name,
                                    arena, &difference) == LQ_OK) {
         out = meaning_of_difference(request, &difference, arena);

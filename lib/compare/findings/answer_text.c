@@ -1,3 +1,4 @@
+#include "broker/amqp/library.h"
 #include "compare/findings/advice.h"
 #include "compare/findings/answer.h"
 #include "compare/findings/finding.h"
@@ -5,8 +6,6 @@
 #include "core/model/arguments.h"
 
 #include <string.h>
-
-enum { FORBIDDEN = 403, LOCKED = 405, PRECONDITION = 406 };
 
 /* Types can only differ where both sides have a value. */
 static bool differs_in_type(const struct lq_difference *difference)
@@ -125,7 +124,7 @@ const char *lq_denied_difference(const struct lq_request *request,
 {
     struct lq_difference difference;
 
-    if (answer->code != PRECONDITION || !answer->text ||
+    if (answer->code != AMQP_PRECONDITION_FAILED || !answer->text ||
         lq_is_about_binding(request) ||
         lq_difference_parse(answer->text, lq_about_request(request).name, arena,
                             &difference) != LQ_OK) {
@@ -166,14 +165,14 @@ const char *lq_reason_text(const struct lq_request *request,
     if (lq_reason_of(request, answer) == LQ_REASON_MISSING) {
         return lq_format(arena, "%s: %s", what, lq_absence_text(request));
     }
-    if (answer->code == LOCKED) {
+    if (answer->code == AMQP_RESOURCE_LOCKED) {
         return lq_format(arena, "%s: is exclusive to another connection there",
                          what);
     }
     if (difference) {
         return lq_format(arena, "%s: %s; %s", what, difference, advice);
     }
-    if (answer->code == FORBIDDEN &&
+    if (answer->code == AMQP_ACCESS_REFUSED &&
         lq_refusal_parse(text, arena, &refusal) == LQ_OK) {
         /* to look, any permission is enough, though the broker names the first
          */

@@ -1,13 +1,12 @@
 #include "compare/vhosts/list_store.h"
 
+#include "broker/amqp/library.h"
+#include "broker/http/codes.h"
 #include "broker/url.h"
 #include "compare/records/listed.h"
 #include "core/base/text.h"
 #include "core/json/dump.h"
 #include "core/state/planned.h"
-
-#define HTTP_REDIRECTION 300
-#define ACCESS_REFUSED 403 /* a reply code of AMQP */
 
 bool lq_list_may_unbind(const struct lq_survey *survey, const char *owner)
 {
@@ -79,13 +78,13 @@ enum lq_status lq_list_probe(const struct lq_survey *survey, const char *owner,
             (struct lq_request){LQ_COMPARE_EXCHANGE, {.exchange = &exchange}},
             false, &answer);
     }
-    if (status == LQ_OK && answer.code != ACCESS_REFUSED) {
+    if (status == LQ_OK && answer.code != AMQP_ACCESS_REFUSED) {
         status = ask(
             client, (struct lq_request){LQ_UNBIND_QUEUE, {.binding = &missing}},
             false, &answer);
     }
     lq_lazy_close(&client->amqp);
-    if (answer.code == ACCESS_REFUSED) {
+    if (answer.code == AMQP_ACCESS_REFUSED) {
         return refuse(client, owner, &answer,
                       ", except for 'lilyq sync --preview'");
     }

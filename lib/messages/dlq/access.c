@@ -1,9 +1,8 @@
 #include "messages/dlq/access.h"
 
+#include "broker/amqp/library.h"
 #include "messages/transfer/inspect.h"
 #include "messages/transfer/rescue.h"
-
-#define ACCESS_REFUSED 403
 
 enum lq_status lq_access_request(struct lq_session *session,
                                  struct lq_request request,
@@ -36,12 +35,12 @@ enum lq_status lq_access_copy(struct lq_session *session,
         session, exchange,
         route ? route->routing_key : logical->dead_letter_routing_key, &event);
 
-    if (status == LQ_OK && event.code == ACCESS_REFUSED && *exchange) {
+    if (status == LQ_OK && event.code == AMQP_ACCESS_REFUSED && *exchange) {
         status = lq_probe_permission(session, "", logical->dead_letter_queue,
                                      &event);
     }
     *obstacle = NULL;
-    if (event.code == ACCESS_REFUSED) {
+    if (event.code == AMQP_ACCESS_REFUSED) {
         *obstacle = "this user may not publish copies";
     } else if (event.kind == LQ_BLOCKED) {
         *obstacle = "an alarm blocks publishing copies";
@@ -57,7 +56,7 @@ enum lq_status lq_access_publish(struct lq_session *session,
     const enum lq_status status =
         lq_probe_permission(session, exchange, key, &event);
 
-    *denial = event.code == ACCESS_REFUSED ? event.text : NULL;
+    *denial = event.code == AMQP_ACCESS_REFUSED ? event.text : NULL;
     return status;
 }
 
@@ -72,12 +71,12 @@ enum lq_status lq_access_declare(struct lq_session *session,
         (struct lq_request){LQ_COMPARE_EXCHANGE, {.exchange = &exchange}},
         &answer);
 
-    if (status == LQ_OK && answer.code != ACCESS_REFUSED) {
+    if (status == LQ_OK && answer.code != AMQP_ACCESS_REFUSED) {
         status = lq_access_request(
             session, (struct lq_request){LQ_BIND_QUEUE, {.binding = binding}},
             &answer);
     }
-    *denial = answer.code == ACCESS_REFUSED ? answer.text : NULL;
+    *denial = answer.code == AMQP_ACCESS_REFUSED ? answer.text : NULL;
     return status == LQ_OK && !*denial
                ? lq_access_publish(session, exchange.name, "", denial)
                : status;

@@ -1,5 +1,6 @@
 #include "messages/dlq/scan.h"
 
+#include "broker/amqp/library.h"
 #include "core/base/text.h"
 #include "messages/dlq/access.h"
 #include "messages/dlq/queue.h"
@@ -119,7 +120,7 @@ static enum lq_status scan_queue(struct lq_look *look, struct lq_stock *row,
         status = lq_access_check_queue(
             &look->session,
             lq_session_lock_name(&look->session, lq_stock_queue(row)), &answer);
-        scan->incomplete = answer.code == LQ_RESOURCE_LOCKED;
+        scan->incomplete = answer.code == AMQP_RESOURCE_LOCKED;
         if (!scan->incomplete && row->consumers.value > 0) {
             lq_warn_of_consumers(&look->session, lq_stock_queue(row));
         }

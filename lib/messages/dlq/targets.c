@@ -1,5 +1,6 @@
 #include "messages/dlq/targets.h"
 
+#include "broker/amqp/library.h"
 #include "core/base/buffer.h"
 #include "core/base/sha256.h"
 #include "core/base/text.h"
@@ -98,7 +99,7 @@ static enum lq_status examine(const struct lq_targets *targets,
 
     if (targets->source && lq_str_equal(queue, targets->source)) {
         target->obstacle = LQ_OBSTACLE_SOURCE;
-    } else if (answer.code == LQ_RESOURCE_LOCKED) {
+    } else if (answer.code == AMQP_RESOURCE_LOCKED) {
         target->obstacle = LQ_OBSTACLE_EXCLUSIVE;
     } else if (lq_is_missing_queue(&answer) ||
                lq_has_prefix(queue, DIRECT_REPLY_TO)) {

@@ -1,5 +1,6 @@
 #include "messages/transfer/browse.h"
 
+#include "broker/amqp/library.h"
 #include "core/base/clock.h"
 #include "core/base/hooks.h"
 #include "core/base/quantity.h"
@@ -12,7 +13,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define ACCESS_REFUSED 403
 #define FIRST_BATCH 1000  /* messages */
 #define BATCH_MILLIS 1000 /* that a later batch should take */
 /* A quorum queue loads a whole batch before it sends the first message. */
@@ -176,7 +176,8 @@ static enum lq_status subscribe(struct lq_browse *browse, size_t prefetch)
     const enum lq_status status = lq_consumer_start(
         browse->consumer, browse->queue->name, (unsigned)prefetch, &answer);
 
-    if (status == LQ_OK && browse->optional && answer.code == ACCESS_REFUSED) {
+    if (status == LQ_OK && browse->optional &&
+        answer.code == AMQP_ACCESS_REFUSED) {
         browse->denied = true;
         return LQ_REFUSED;
     }

@@ -1,5 +1,6 @@
 #include "messages/transfer/delete.h"
 
+#include "broker/amqp/library.h"
 #include "broker/url.h"
 #include "compare/findings/answer.h"
 #include "core/base/clock.h"
@@ -8,7 +9,6 @@
 #include "core/json/dump.h"
 #include "messages/transfer/members.h"
 
-#define INTERNAL_ERROR 541 /* a reply code of AMQP */
 /* Followers stop after delete-ok; a new member cannot start until they have. */
 #define FOLLOWER_STOP_MILLIS 100
 /*
@@ -89,7 +89,7 @@ static enum lq_status judge(struct lq_session *session,
     const char *const reason =
         lq_reason_text(&request, answer, session->diags->arena);
     /* the queue is in use or not empty, or a client has declared it first */
-    return lq_worse(status, answer->code == 406
+    return lq_worse(status, answer->code == AMQP_PRECONDITION_FAILED
                                 ? lq_session_busy(session, "%s", reason)
                                 : lq_session_refuse(session, "%s", reason));
 }
@@ -226,7 +226,7 @@ static enum lq_status delete_if_empty(struct lq_session *session,
     /* a broker that fails within the deletion may have done it all the same */
     deletion->is_missing |=
         deletion->deleted || answer.kind == LQ_UNKNOWN ||
-        (answer.kind == LQ_DENIED && answer.code == INTERNAL_ERROR);
+        (answer.kind == LQ_DENIED && answer.code == AMQP_INTERNAL_ERROR);
     return judge(session, request, &answer, status);
 }
 

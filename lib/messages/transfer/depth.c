@@ -1,5 +1,6 @@
 #include "messages/transfer/depth.h"
 
+#include "broker/amqp/library.h"
 #include "broker/url.h"
 #include "core/base/clock.h"
 #include "core/base/quantity.h"
@@ -11,7 +12,6 @@
 
 #include <inttypes.h>
 
-#define NOT_FOUND 404
 /* For messages that were routed just before, and for a new leader's totals. */
 #define SETTLE_MILLIS 1000
 /* Passive declares that share a channel. A slow leader delays those behind. */
@@ -29,7 +29,7 @@ static uint64_t excess(uint64_t a, uint64_t b)
 
 bool lq_is_missing_queue(const struct lq_answer *answer)
 {
-    return answer->code == NOT_FOUND && answer->text &&
+    return answer->code == AMQP_NOT_FOUND && answer->text &&
            strstr(answer->text, "- no queue ");
 }
 

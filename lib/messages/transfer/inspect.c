@@ -1,5 +1,6 @@
 #include "messages/transfer/inspect.h"
 
+#include "broker/amqp/library.h"
 #include "broker/redelivered.h"
 #include "core/base/clock.h"
 #include "core/base/quantity.h"
@@ -15,7 +16,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ACCESS_REFUSED 403
 #define SLICE_MILLIS 200
 #define SMALL_BYTES 4096 /* assumed within max_message_size */
 /* No client can declare a queue of this name. */
@@ -270,7 +270,7 @@ enum lq_status lq_probe_write(struct lq_session *session, const char *exchange)
     const enum lq_status status =
         lq_probe_permission(session, exchange, NO_QUEUE, &event);
 
-    return status == LQ_OK && event.code == ACCESS_REFUSED
+    return status == LQ_OK && event.code == AMQP_ACCESS_REFUSED
                ? lq_session_refuse(session,
                                    "exchange '%s': the user" LQ_NEEDS_PERMISSION
                                    "write to it",

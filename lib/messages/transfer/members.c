@@ -1,11 +1,11 @@
 #include "messages/transfer/members.h"
 
+#include "broker/http/codes.h"
 #include "broker/url.h"
 #include "core/base/text.h"
 #include "core/json/dump.h"
 #include "messages/transfer/poll.h"
 
-#define HTTP_REDIRECTION 300
 #define REPLACE_MEMBER                                                         \
     "replace that member with 'rabbitmq-queues delete_member' and "            \
     "'add_member'"

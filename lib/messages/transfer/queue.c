@@ -1,12 +1,12 @@
 #include "messages/transfer/queue.h"
 
+#include "broker/amqp/library.h"
 #include "broker/read/status.h"
 #include "compare/findings/answer.h"
 #include "core/base/text.h"
 
 #include <stdlib.h>
 
-#define ACCESS_REFUSED 403
 #define TYPE_ARGUMENT "x-queue-type"
 #define SINGLE_ACTIVE "x-single-active-consumer"
 #define ARGUMENTS_MOST 24 /* of a queue whose type is probed */
@@ -114,7 +114,7 @@ static enum lq_status compare(struct lq_session *session,
                   (struct lq_request){LQ_COMPARE_QUEUE, {.queue = queue}},
                   &answer);
     enum lq_status status = lq_stages_run(&session->stages, false);
-    *permitted |= answer.code != ACCESS_REFUSED;
+    *permitted |= answer.code != AMQP_ACCESS_REFUSED;
     if (status == LQ_OK && answer.text) {
         status = lq_difference_parse(answer.text, queue->name,
                                      session->diags->arena, out);

@@ -1,6 +1,7 @@
 #include "messages/transfer/session.h"
 
 #include "broker/amqp/barrier.h"
+#include "broker/amqp/library.h"
 #include "broker/identity.h"
 #include "broker/read/source.h"
 #include "core/base/clock.h"
@@ -350,7 +351,7 @@ enum lq_status lq_session_lock_all(struct lq_session *session,
                                 : LQ_OK;
     uint64_t until = lq_now_millis() + LOCK_MILLIS;
 
-    while (status == LQ_OK && answer.code == LQ_RESOURCE_LOCKED &&
+    while (status == LQ_OK && answer.code == AMQP_RESOURCE_LOCKED &&
            lq_now_millis() < until && !lq_session_is_cancelled(session)) {
         const size_t before = *taken;
 
@@ -363,12 +364,12 @@ enum lq_status lq_session_lock_all(struct lq_session *session,
     }
     const char *const queue = locks->queues[*taken];
 
-    return answer.code == LQ_RESOURCE_LOCKED
+    return answer.code == AMQP_RESOURCE_LOCKED
                ? lq_session_refuse_locked(session, queue)
                : lq_session_refuse(session, "cannot take the lock '%s': %s%s",
                                    lq_session_lock_name(session, queue),
                                    answer.shown ? answer.shown : "",
-                                   answer.code == 403
+                                   answer.code == AMQP_ACCESS_REFUSED
                                        ? "; the user" LQ_NEEDS_PERMISSION
                                          "configure it"
                                        : "");
@@ -392,7 +393,7 @@ enum lq_status lq_session_try_lock(struct lq_session *session,
     const enum lq_status status = take_locks(
         session, &(struct lq_locks){&queue, 1, holder}, &taken, &answer);
 
-    *busy = status == LQ_OK && answer.code == LQ_RESOURCE_LOCKED;
+    *busy = status == LQ_OK && answer.code == AMQP_RESOURCE_LOCKED;
     return status;
 }
 
