@@ -1,0 +1,77 @@
+"""A review warns of what its run does, and its advice works. Prints TAP."""
+
+from harness.fixture import entry, run_cases
+from harness.migrations import binding, definitions, queue
+
+from owner_cases import deploy, lilyq, queues
+from sync_cases import save
+
+POLICIES = "[broker]\npolicies = yes\n"
+DROPPED = "dead letters may be dropped"
+
+
+def review(test, document, *options):
+    """Return all that a dry run without an owner says, on one line."""
+    result = lilyq(test, document, "sync", "-n", *options, owner=None, status=3)
+    return " ".join((result.stdout + result.stderr).split())
+
+
+def says_that_a_policy_stays_only_if_it_does(test, keys):
+    deploy(test, POLICIES + "dlq_retention = 7d\n" + entry(), owner=None)
+    edited = POLICIES + entry(**keys)
+    if not keys:
+        assert "stays in force until" in review(test, edited)
+    said = review(test, edited, "--owns-vhost")
+    assert "delete policy" in said and "stays in force" not in said, said
+
+
+def blames_no_loss_of_retries_on_an_unbound_subscriber(test):
+    deploy(test, entry(retry_attempts=1), owner=None)
+    test.vhost.channel.queue_declare("audit", durable=True)
+    test.vhost.channel.queue_bind("audit", "shop", "jobs")
+    said = review(test, entry(retry_attempts=1), "--owns-vhost")
+    assert "unbind queue 'audit'" in said and DROPPED not in said, said
+
+
+def warns_if_only_a_bounded_dead_letter_queue_is_left(test):
+    def document(*targets):
+        return definitions(
+            queue("jobs", message_ttl=60000, dead_letter_exchange="shop",
+                  dead_letter_routing_key="dead"),
+            queue("jobs.dlq", max_length=5), queue("archive"),
+            bindings=[binding("shop", name, "dead") for name in targets])
+
+    deploy(test, document("jobs.dlq", "archive"), owner=None)
+    assert DROPPED in review(test, document("jobs.dlq"), "--owns-vhost")
+
+
+def advises_a_restart_only_once_the_new_buckets_exist(test, keys):
+    deploy(test, entry(retry_attempts=1) + entry("mail"), owner=None)
+    edited = entry(retry_attempts=1, retry_backoff_millis=700)
+    for form in "text", "json":
+        said = review(test, edited + entry("mail", **keys), "-o", form)
+        assert "first add the new buckets" in said and "restart them first" not in said, said
+    lilyq(test, edited, "apply", owner=None)
+    assert "restart them first" in review(test, edited + entry("mail", **keys))
+
+
+def advises_a_way_to_remove_an_entry_with_policies(test):
+    edited = POLICIES + entry(queue_type="quorum")
+    former = edited + entry("mail", queue_type="quorum")
+    deploy(test, former, owner=None)
+    save(test, "old.ini", former)
+    refused = deploy(test, edited, "--against", "old.ini", owner=None, status=4)
+    assert "'lilyq prune --against OLD NEW'" in refused.stderr, refused
+    lilyq(test, edited, "prune", "--yes", "--against", "old.ini", owner=None)
+    deploy(test, edited, owner=None)
+    assert "mail" not in queues(test)
+
+
+if __name__ == "__main__":
+    REPLACED = {"max_priority": 5}
+    raise SystemExit(run_cases([
+        *((says_that_a_policy_stays_only_if_it_does, keys) for keys in ({}, REPLACED)),
+        (blames_no_loss_of_retries_on_an_unbound_subscriber,),
+        (warns_if_only_a_bounded_dead_letter_queue_is_left,),
+        *((advises_a_restart_only_once_the_new_buckets_exist, keys) for keys in ({}, REPLACED)),
+        (advises_a_way_to_remove_an_entry_with_policies,)]))
