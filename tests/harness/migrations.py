@@ -4,6 +4,7 @@ import hashlib
 import json
 import signal
 import struct
+import threading
 
 import pika
 
@@ -82,16 +83,34 @@ def send(test, number, exchange, key="", **headers):
 
 
 class Signal(relay.Link):
-    """Signals lilyq once, as it sends a request; the broker still gets that."""
+    """Signals lilyq once, as it sends a request; the broker still carries that out."""
 
     def __init__(self, test, pending):
         self.test, self.pending = test, pending
+        self.answered = threading.Event()
 
     def forward(self, side, data):
-        if side == relay.CLIENT and self.pending and self.pending[0] in data:
-            self.test.lilyq.process.send_signal(self.pending.pop())
+        if side == relay.SERVER:
+            self.answered.set()
+        elif self.pending and self.pending[0] in data:
+            number = self.pending.pop()
             self.pending.clear()
+            if number == signal.SIGKILL:
+                self.kill_after(data)
+                return
+            self.test.lilyq.process.send_signal(number)
         super().forward(side, data)
+
+    def kill_after(self, request):
+        """A broker drops the last request of a closed connection, so lilyq is stopped first."""
+        process = self.test.lilyq.process
+        process.send_signal(signal.SIGSTOP)
+        try:
+            self.answered.clear()
+            super().forward(relay.CLIENT, request)
+            self.answered.wait(10)  # not every request has an answer
+        finally:
+            process.kill()
 
 
 def interrupt(test, document, number, request, *arguments):
