@@ -2,14 +2,66 @@
 
 #include "core/base/text.h"
 #include "core/json/write.h"
+#include "input.h"
 #include "output.h"
+
+void failure_print_input(struct invocation *invocation)
+{
+    static const char *const forms[] = {[LILYQ_LINT_SARIF] = "sarif",
+                                        [LILYQ_LINT_JUNIT] = "junit",
+                                        [LILYQ_LINT_GITHUB] = "github"};
+
+    for (unsigned i = LILYQ_LINT_SARIF; i < LQ_COUNT_OF(forms); ++i) {
+        if (lq_str_equal_or_null(option_named(invocation, "output"),
+                                 forms[i]) &&
+            lilyq_error_count(invocation->run) > 0) {
+            const enum lilyq_status status =
+                lilyq_render_lint(invocation->run, (enum lilyq_lint_format)i,
+                                  NULL, &invocation->sink);
+
+            invocation->rendered = true;
+            lq_arena_note(invocation->arena, (enum lq_status)status);
+            (void)output_finish(invocation);
+        }
+    }
+}
+
+/* Whether the run failed because of the file that an option names. */
+static bool is_at_fault(const struct invocation *invocation, const char *option,
+                        enum exit_code code)
+{
+    const char *const path = option_named(invocation, option);
+
+    for (size_t i = 0; path && i < lilyq_problem_count(invocation->run); ++i) {
+        const struct lilyq_problem *const problem =
+            lilyq_problem_at(invocation->run, i);
+        const char *const name = lq_str_equal(path, "-")
+                                     ? STDIN_NAME
+                                     : lq_shown(invocation->arena, path);
+
+        /* an unreadable file has no place; a directory is a prefix of places */
+        if (!problem->warning &&
+            (problem->file ? lq_has_prefix(problem->file, name)
+                           : code == EXIT_FAILED)) {
+            return true;
+        }
+    }
+    return false;
+}
 
 void failure_print(struct invocation *invocation, enum exit_code code)
 {
     struct lq_json json;
 
+    if (code == EXIT_DONE || invocation->rendered || !invocation->run ||
+        !invocation->command) {
+        return;
+    }
+    if (is_at_fault(invocation, "definitions", code) ||
+        is_at_fault(invocation, "against", code)) {
+        failure_print_input(invocation);
+    }
     if ((code != EXIT_CONFLICT && code != EXIT_FAILED) ||
-        invocation->rendered || !invocation->run || !invocation->command ||
         !command_verb(invocation->command, &cmd_dlq) ||
         !lq_str_equal_or_null(option_named(invocation, "output"), "json") ||
         !info_text(invocation, LILYQ_INFO_FIRST_ERROR)) {

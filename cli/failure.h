@@ -1,12 +1,19 @@
-/* The JSON document of a dlq command that failed before it had a result. */
+/* The document of a command that failed before it had a result. */
 #ifndef CLI_FAILURE_H
 #define CLI_FAILURE_H
 
 #include "command.h"
 
 /*
- * Prints the errors of the run if a dlq command with '-o json' was refused or
- * failed with `code`, and has printed nothing. Otherwise does nothing.
+ * For input that is invalid or unreadable: prints the errors of the run if '-o'
+ * is github, sarif or junit. Otherwise does nothing.
+ */
+void failure_print_input(struct invocation *invocation);
+
+/*
+ * Ends a command that has printed nothing. Prints the errors of the run if a
+ * dlq command with '-o json' was refused or failed with `code`. Calls
+ * failure_print_input() if the file of an option was at fault.
  */
 void failure_print(struct invocation *invocation, enum exit_code code);
 

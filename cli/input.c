@@ -8,6 +8,7 @@
 #include "core/base/map.h"
 #include "core/base/text.h"
 #include "definitions.h"
+#include "failure.h"
 #include "findings.h"
 #include "owner.h"
 #include "remedy.h"
@@ -660,6 +661,7 @@ static enum exit_code plan(struct invocation *invocation,
     if (!invocation->command->traits.checks_files) {
         remedy_report_owners(invocation);
     }
+    failure_print_input(invocation);
     return code;
 }
 

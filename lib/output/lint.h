@@ -46,6 +46,18 @@ enum lq_status lq_lint_suite(const struct lq_topology *topology,
                              struct lq_arena *arena,
                              struct lq_suite *out) LQ_CHECK;
 
+/* The code of an error of the input. No option or comment can ignore it. */
+#define LQ_INVALID_INPUT "invalid-input"
+
+/* The errors of a run, as a failed case for each place. LQ_OK or LQ_NOMEM. */
+enum lq_status lq_errors_suite(const struct lq_diags *diags,
+                               struct lq_suite *out) LQ_CHECK;
+
+/* The suite of lq_errors_suite() as a log in SARIF 2.1.0. */
+enum lq_status lq_errors_sarif_render(const struct lq_suite *errors,
+                                      struct lq_arena *arena,
+                                      const struct lilyq_sink *sink) LQ_CHECK;
+
 /*
  * "[queue:NAME] text. To fix it: advice."; if the version of the broker is
  * unknown, with the versions that the finding holds for.

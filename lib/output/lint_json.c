@@ -141,22 +141,44 @@ static void write_result(struct lq_json *json,
     lq_json_object_end(json);
 }
 
+/* Writes a log up to its first rule. */
+static void begin_log(struct lq_json *json, const struct lilyq_sink *sink)
+{
+    lq_json_begin(json, sink);
+    lq_json_text(json, "$schema", SCHEMA);
+    lq_json_text(json, "version", "2.1.0");
+    lq_json_array_begin(json, "runs");
+    lq_json_object_begin(json, NULL);
+    lq_json_object_begin(json, "tool");
+    lq_json_object_begin(json, "driver");
+    lq_json_text(json, "name", "lilyq");
+    lq_json_text(json, "version", LILYQ_VERSION);
+    lq_json_array_begin(json, "rules");
+}
+
+static void begin_results(struct lq_json *json)
+{
+    lq_json_array_end(json);
+    lq_json_object_end(json);
+    lq_json_object_end(json);
+    lq_json_array_begin(json, "results");
+}
+
+static enum lq_status end_log(struct lq_json *json)
+{
+    lq_json_array_end(json);
+    lq_json_object_end(json);
+    lq_json_array_end(json);
+    return lq_json_end(json);
+}
+
 enum lq_status lq_lint_sarif_render(const struct lq_lint_report *report,
                                     struct lq_arena *arena,
                                     const struct lilyq_sink *sink)
 {
     struct lq_json json;
 
-    lq_json_begin(&json, sink);
-    lq_json_text(&json, "$schema", SCHEMA);
-    lq_json_text(&json, "version", "2.1.0");
-    lq_json_array_begin(&json, "runs");
-    lq_json_object_begin(&json, NULL);
-    lq_json_object_begin(&json, "tool");
-    lq_json_object_begin(&json, "driver");
-    lq_json_text(&json, "name", "lilyq");
-    lq_json_text(&json, "version", LILYQ_VERSION);
-    lq_json_array_begin(&json, "rules");
+    begin_log(&json, sink);
     for (unsigned code = 0; code < LQ_LINT_CODE_COUNT; ++code) {
         const struct lq_lint_rule *const rule = lq_lint_rule(code);
 
@@ -167,15 +189,39 @@ enum lq_status lq_lint_sarif_render(const struct lq_lint_report *report,
                                 "defaultConfiguration", "level",
                                 lq_lint_severity_word(rule->severity)));
     }
-    lq_json_array_end(&json);
-    lq_json_object_end(&json);
-    lq_json_object_end(&json);
-    lq_json_array_begin(&json, "results");
+    begin_results(&json);
     for (size_t i = 0; i < report->findings.count; ++i) {
         write_result(&json, report, lq_lint_at(report, i), arena);
     }
-    lq_json_array_end(&json);
-    lq_json_object_end(&json);
-    lq_json_array_end(&json);
-    return lq_json_end(&json);
+    return end_log(&json);
+}
+
+enum lq_status lq_errors_sarif_render(const struct lq_suite *errors,
+                                      struct lq_arena *arena,
+                                      const struct lilyq_sink *sink)
+{
+    struct lq_json json;
+
+    begin_log(&json, sink);
+    lq_json_value(&json, NULL,
+                  json_pack("{ss s{ss}}", "id", LQ_INVALID_INPUT,
+                            "shortDescription", "text",
+                            "a file is invalid or cannot be read"));
+    begin_results(&json);
+    for (size_t i = 0; i < errors->count; ++i) {
+        const struct lq_case *const item = &errors->cases[i];
+        /* every result needs a place: see write_result() */
+        const struct lq_place place = {.file = item->file ? item->file : ".",
+                                       .line = item->line};
+
+        for (size_t row = 0; row < item->count; ++row) {
+            lq_json_value(
+                &json, NULL,
+                json_pack("{ss si ss s{so} so}", "ruleId", LQ_INVALID_INPUT,
+                          "ruleIndex", 0, "level", "error", "message", "text",
+                          lq_json_string(item->rows[row].text), "locations",
+                          pack_locations(NULL, &place, arena)));
+        }
+    }
+    return end_log(&json);
 }

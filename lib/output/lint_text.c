@@ -363,3 +363,37 @@ enum lq_status lq_lint_suite(const struct lq_topology *topology,
                              .count = builder.case_count};
     return lq_arena_status(arena, LQ_OK);
 }
+
+enum lq_status lq_errors_suite(const struct lq_diags *diags,
+                               struct lq_suite *out)
+{
+    struct lq_arena *const arena = diags->arena;
+    const size_t count = diags->items.count;
+    struct lq_row *row = lq_alloc_array(arena, count, sizeof(*row));
+    struct lq_case *const cases = lq_alloc_array(arena, count, sizeof(*cases));
+
+    *out = (struct lq_suite){"lilyq input", "lilyq.input", cases, 0};
+    for (size_t i = 0; i < count && !arena->failed; ++i) {
+        const struct lq_diag *const diag = lq_diags_at(diags, i);
+        const struct lq_place *const place = &diag->place;
+        const char *const name =
+            place->file ? lq_place_text(arena, place) : "the input";
+
+        if (diag->severity != LQ_ERROR) {
+            continue;
+        }
+        if (!out->count || !lq_str_equal(cases[out->count - 1].name, name)) {
+            cases[out->count++] =
+                (struct lq_case){name, place->file, place->line, row, 0};
+        }
+        ++cases[out->count - 1].count;
+        *row++ = (struct lq_row){
+            .level = LQ_ROW_ERROR,
+            .result = LQ_ROW_FAILS,
+            .code = LQ_INVALID_INPUT,
+            .title = LQ_INVALID_INPUT,
+            .text = lq_joined(arena, place->path ? place->path : "", ": ",
+                              lq_in_vhost(arena, diag->vhost, diag->text))};
+    }
+    return lq_arena_status(arena, LQ_OK);
+}

@@ -61,6 +61,28 @@ static enum lq_status render(struct lilyq *run, enum lilyq_lint_format format,
     return lq_session_no_format(run, "findings", format);
 }
 
+/* Without findings, the formats for CI report the errors of the run. */
+static enum lq_status render_errors(struct lilyq *run,
+                                    enum lilyq_lint_format format,
+                                    const struct lilyq_sink *sink)
+{
+    struct lq_suite suite;
+
+    if (run->diags.error_count == 0 ||
+        (format != LILYQ_LINT_SARIF && format != LILYQ_LINT_JUNIT &&
+         format != LILYQ_LINT_GITHUB)) {
+        return lq_session_misuse(run, "nothing was judged yet");
+    }
+    if (lq_errors_suite(&run->diags, &suite) != LQ_OK) {
+        return LQ_NOMEM;
+    }
+    if (format == LILYQ_LINT_SARIF) {
+        return lq_errors_sarif_render(&suite, &run->arena, sink);
+    }
+    return format == LILYQ_LINT_JUNIT ? lq_junit_render(&suite, sink)
+                                      : lq_github_render(&suite, sink);
+}
+
 #undef lilyq_render_lint
 enum lilyq_status lilyq_render_lint(struct lilyq *run,
                                     enum lilyq_lint_format format,
@@ -71,7 +93,7 @@ enum lilyq_status lilyq_render_lint(struct lilyq *run,
     const enum lq_status status =
         run->linted ? render(run, format, style ? style : &usual,
                              lq_session_sink(run, sink))
-                    : lq_session_misuse(run, "nothing was judged yet");
+                    : render_errors(run, format, lq_session_sink(run, sink));
 
     return lq_session_end(run, status);
 }

@@ -92,6 +92,26 @@ static void judges_no_plan_that_is_not_there(void **state)
     lilyq_free(run);
 }
 
+static void renders_errors_only_if_there_are_some(void **state)
+{
+    static struct page page;
+    const struct lilyq_sink sink = sink_of(&page);
+    struct lilyq *const valid = plan_orders();
+    struct lilyq *const run = lilyq_new();
+
+    (void)state;
+    assert_non_null(run);
+    assert_int_equal(lilyq_render_lint(valid, LILYQ_LINT_JUNIT, NULL, &sink),
+                     LILYQ_INVALID);
+    assert_string_equal(page.text, "");
+    assert_int_equal(load_ini(run, "a.ini", "\nwrong\n"), LILYQ_INVALID);
+    assert_int_equal(lilyq_render_lint(run, LILYQ_LINT_GITHUB, NULL, &sink),
+                     LILYQ_OK);
+    assert_non_null(strstr(page.text, "::error file=a.ini,line=2,"));
+    lilyq_free(valid);
+    lilyq_free(run);
+}
+
 static void refuses_what_is_no_version_or_form(void **state)
 {
     static const struct lilyq_lint_options options = {.broker_version = "\x1b"};
@@ -247,6 +267,7 @@ int main(void)
         cmocka_unit_test(renders_what_was_found_last),
         cmocka_unit_test(keeps_what_comments_ignore_apart),
         cmocka_unit_test(judges_no_plan_that_is_not_there),
+        cmocka_unit_test(renders_errors_only_if_there_are_some),
         cmocka_unit_test(refuses_what_is_no_version_or_form),
         cmocka_unit_test(judges_what_a_broker_does),
         cmocka_unit_test(wants_a_source_that_shows_a_broker_as_a_whole),
