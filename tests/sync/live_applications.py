@@ -547,16 +547,50 @@ def run_beside_messages_by_name(test, worker, name, *options, status):
         return run(test, document("quorum"), *LIVE, *PATIENT, *options, status=status).stderr
 
 
-def looks_behind_a_single_active_consumer(test, name, delay):
-    said = run_beside_messages_by_name(test, Worker(test, delay=delay), name,
-                                       status=5 if name == "jobs" else 0)
-    assert ("somebody publishes to queue 'jobs'" in said) == (name == "jobs"), said
+@contextlib.contextmanager
+def after_the_closing(test, worker, action):
+    """Call `action` once the worker is closed, and only then let lilyq have the API's answer."""
+    class Delaying(relay.Link):
+        closes = False
+
+        def forward(self, side, data):
+            if side == relay.CLIENT:
+                self.closes |= b"DELETE /api/connections/" in data
+            elif self.closes:
+                self.closes = False
+                broker.wait_until(lambda: worker.times_closed, "the worker is closed")
+                action()
+            super().forward(side, data)
+
+    with relay.Relay(broker.setting("API_PORT"), Delaying) as api:
+        test.lilyq.ports["API_PORT"] = api.port
+        yield
+
+
+def replaces_a_single_active_consumers_queue_beside_replies(test, delay):
+    said = run_beside_messages_by_name(test, Worker(test, delay=delay), "replies", status=0)
+    assert "somebody publishes" not in said, said
+
+
+def looks_behind_a_single_active_consumer(test, delay):
+    """Earlier messages by name could keep a slow worker busy, and lilyq would never close it."""
+    def send():
+        if delay < 1:
+            broker.wait_until(lambda: len(connections) > 1, "the worker is back")
+        test.vhost.channel.basic_publish("", "jobs", "by name")
+
+    connections = []
+    worker = Worker(test, connections.append, delay=delay)
+    with after_the_closing(test, worker, send):
+        said = run_beside_messages_by_name(test, worker, "replies", status=5)
+    assert "somebody publishes to queue 'jobs'" in said, said
 
 
 def cannot_look_behind_an_exclusive_consumer_that_is_back_at_once(test):
     worker = Worker(test, delay=0)
     worker.exclusive = True
-    said = run_beside_messages_by_name(test, worker, "jobs", status=5)
+    with after_the_closing(test, worker, lambda: await_a_consumer(test)):
+        said = run_beside_messages_by_name(test, worker, "replies", status=5)
     assert "returned too soon" in said, said
 
 
@@ -600,10 +634,10 @@ def closes_no_working_consumer_after_a_kill(test):
 CASES = [
     (spends_no_delivery_of_a_held_message,),
     (closes_no_working_consumer_after_a_kill,),
-    (looks_behind_a_single_active_consumer, "replies", 5),
-    (looks_behind_a_single_active_consumer, "replies", 0.1),
-    (looks_behind_a_single_active_consumer, "jobs", 5),
-    (looks_behind_a_single_active_consumer, "jobs", 0.1),
+    (replaces_a_single_active_consumers_queue_beside_replies, 5),
+    (replaces_a_single_active_consumers_queue_beside_replies, 0.1),
+    (looks_behind_a_single_active_consumer, 5),
+    (looks_behind_a_single_active_consumer, 0.1),
     (cannot_look_behind_an_exclusive_consumer_that_is_back_at_once,),
     (looks_behind_a_busy_consumer, "single active"),
     (looks_behind_a_busy_consumer, "exclusive"),
