@@ -45,6 +45,7 @@ struct invocation {
     const char *saved_owner; /* of the file of '--steps', or NULL */
     size_t shown;           /* how many of its problems the user has seen */
     bool rendered;          /* the library has written to standard output */
+    struct lq_array faults; /* of failure_note() */
 };
 
 /* What a command's operands are. */

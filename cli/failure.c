@@ -5,6 +5,41 @@
 #include "input.h"
 #include "output.h"
 
+struct fault {
+    const char *key;
+    const char *text;
+};
+
+void failure_note(struct invocation *invocation, const char *key,
+                  const char *text)
+{
+    invocation->faults.item_size = sizeof(struct fault);
+    lq_array_add(&invocation->faults, &(struct fault){key, text},
+                 invocation->arena);
+}
+
+enum exit_code failure_refuse_key(struct invocation *invocation,
+                                  const char *key, const char *place,
+                                  const char *cause)
+{
+    failure_note(invocation, key,
+                 lq_format(invocation->arena, "'%s' %s", key, cause));
+    return command_refuse(invocation, "%s %s", place, cause);
+}
+
+/* Gives the run the noted errors, and returns whether it has any error. */
+static bool collect_errors(struct invocation *invocation)
+{
+    for (size_t i = 0; i < invocation->faults.count; ++i) {
+        const struct fault *const fault = lq_array_at(&invocation->faults, i);
+
+        lq_arena_note(invocation->arena,
+                      (enum lq_status)lilyq_add_error(invocation->run,
+                                                      fault->key, fault->text));
+    }
+    return lilyq_error_count(invocation->run) > 0;
+}
+
 void failure_print_input(struct invocation *invocation)
 {
     static const char *const forms[] = {[LILYQ_LINT_SARIF] = "sarif",
@@ -14,7 +49,7 @@ void failure_print_input(struct invocation *invocation)
     for (unsigned i = LILYQ_LINT_SARIF; i < LQ_COUNT_OF(forms); ++i) {
         if (lq_str_equal_or_null(option_named(invocation, "output"),
                                  forms[i]) &&
-            lilyq_error_count(invocation->run) > 0) {
+            collect_errors(invocation)) {
             const enum lilyq_status status =
                 lilyq_render_lint(invocation->run, (enum lilyq_lint_format)i,
                                   NULL, &invocation->sink);
@@ -57,7 +92,8 @@ void failure_print(struct invocation *invocation, enum exit_code code)
         !invocation->command) {
         return;
     }
-    if (is_at_fault(invocation, "definitions", code) ||
+    if (invocation->faults.count > 0 ||
+        is_at_fault(invocation, "definitions", code) ||
         is_at_fault(invocation, "against", code)) {
         failure_print_input(invocation);
     }

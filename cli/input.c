@@ -127,7 +127,7 @@ struct loading {
     enum lilyq_status status; /* of the last file */
 };
 
-static void load_file(const struct invocation *invocation, const char *path,
+static void load_file(struct invocation *invocation, const char *path,
                       enum lilyq_input form, struct loading *loading)
 {
     struct lilyq *const run = invocation->run;
@@ -140,6 +140,7 @@ static void load_file(const struct invocation *invocation, const char *path,
         loading->status = LILYQ_NOMEM;
     } else if (input.fault) {
         report_error(invocation, "%s", input.fault);
+        failure_note(invocation, NULL, input.fault);
         ++loading->faults;
         loading->unreadable += !input.is_too_large;
     } else if (input.file.text) {
@@ -361,7 +362,7 @@ static bool framework_has_entries(const struct invocation *invocation)
  * A lilyq.ini without entries only adds to Lily's file. For a command that
  * needs none, that file may be about other things than RabbitMQ.
  */
-static void add_framework_file(const struct invocation *invocation,
+static void add_framework_file(struct invocation *invocation,
                                bool needs_entries, struct loading *loading)
 {
     if (loading->status != LILYQ_OK || !exists(DEFAULT_FILE) ||
@@ -440,7 +441,7 @@ static bool can_take_definitions(const struct invocation *invocation)
  * Without named files, definitions.json is the input unless the default file
  * has entries, or '--against' names a file whose entries have all been removed.
  */
-static void add_definitions_file(const struct invocation *invocation,
+static void add_definitions_file(struct invocation *invocation,
                                  struct loading *loading)
 {
     const char *const earlier = option_named(invocation, "against");
@@ -585,7 +586,7 @@ void input_tell_left_out(const struct invocation *invocation, const char *done)
 
 /* Loads the files that are named, or the default one, even if some are wrong.
  */
-static struct loading load_all(const struct invocation *invocation,
+static struct loading load_all(struct invocation *invocation,
                                bool needs_entries)
 {
     const struct options *const given = &invocation->options;

@@ -1,5 +1,6 @@
 #include "owner.h"
 
+#include "failure.h"
 #include "input.h"
 #include "remedy.h"
 #include "secret.h"
@@ -79,17 +80,19 @@ static enum exit_code find_in_files(struct invocation *invocation,
     }
     /* a reference may lead to a secret by mistake, so its value is not shown */
     if (!is_name(*out)) {
-        return command_refuse(invocation, "%s must refer to " LQ_OWNER_RULE,
-                              key.place);
+        return failure_refuse_key(invocation, "owner", key.place,
+                                  "must refer to " LQ_OWNER_RULE);
     }
     if (!member || lq_str_equal(member, *out)) {
         return EXIT_DONE;
     }
-    code = command_refuse(invocation,
-                          "%s is '%s', but the '" LQ_OWNER_MEMBER
-                          "' of another file is '%s': keep one of them, or "
-                          "use the files of one owner at a time",
-                          key.place, *out, member);
+    code = failure_refuse_key(
+        invocation, "owner", key.place,
+        lq_format(invocation->arena,
+                  "is '%s', but the '" LQ_OWNER_MEMBER
+                  "' of another file is '%s': keep one of them, or "
+                  "use the files of one owner at a time",
+                  *out, member));
     remedy_report_owners(invocation);
     return code;
 }

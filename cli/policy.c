@@ -3,6 +3,7 @@
 #include "core/base/quantity.h"
 #include "core/base/text.h"
 #include "core/base/version.h"
+#include "failure.h"
 #include "input.h"
 #include "secret.h"
 
@@ -187,8 +188,9 @@ static enum exit_code take_key(struct invocation *invocation,
         code = secret_resolve(invocation, &setting, &text);
     }
     wanted = text ? store_key(key->option, text, options) : NULL;
-    return wanted ? command_refuse(invocation, "%s must be %s", setting.place,
-                                   wanted)
+    return wanted ? failure_refuse_key(
+                        invocation, key->name, setting.place,
+                        lq_format(invocation->arena, "must be %s", wanted))
                   : code;
 }
 

@@ -490,6 +490,14 @@ LILYQ_API const struct lilyq_problem *lilyq_problem_at(const struct lilyq *run,
 LILYQ_API size_t lilyq_error_count(const struct lilyq *run);
 
 /*
+ * Adds an error that the caller has found in the input, and copies its text.
+ * The error gets the file and line of `key`, a key of [broker], which may be
+ * NULL. Returns LILYQ_INVALID, or LILYQ_NOMEM.
+ */
+LILYQ_API enum lilyq_status lilyq_add_error(struct lilyq *run, const char *key,
+                                            const char *text);
+
+/*
  * Chooses entries by name; the list ends with NULL. From now on,
  * lilyq_render(), lilyq_apply(), lilyq_diff(), lilyq_lint() and
  * lilyq_count_planned() are about these alone, with the exchanges that they
@@ -1182,7 +1190,10 @@ struct lilyq_lint_style {
     unsigned columns; /* text: wrap advice there; 0: do not */
 };
 
-/* Writes what the last lilyq_lint() found; `style` may be NULL. */
+/*
+ * Writes what the last lilyq_lint() found; `style` may be NULL. If the run has
+ * errors instead, SARIF, JUnit and GitHub's annotations report these errors.
+ */
 LILYQ_API enum lilyq_status
 lilyq_render_lint(struct lilyq *run, enum lilyq_lint_format format,
                   const struct lilyq_lint_style *style,

@@ -55,6 +55,12 @@ reports 'TOML, JSON entries and definitions' 2 'bad.toml:2 entries.json: defined
     bad.toml entries.json defined.json
 has "$out" 'invalid-input: queues[0]: must be an object' 'an error without a line has its path'
 reports 'an error of planning' 2 clash.ini:1 good.ini clash.ini
+printf '%s\n' '[broker]' 'policies = yes' 'broker_version = new' 'dlq_retention = 60d' \
+    '[broker:test]' 'dlq_retention = 7' >keys.ini
+reports 'values in [broker]' 2 'keys.ini:3 keys.ini:4' keys.ini good.ini
+reports 'and in an environment' 2 'keys.ini:3 keys.ini:6' --env test keys.ini good.ini
+run "$lilyq" lint -o github - <.
+like "$out" '^::error .*(stdin|standard input)' 'unreadable standard input'
 reports 'standard input' 2 '(<stdin>|%3Cstdin%3E):10 [^ ]+:11' -
 reports 'an unreadable file' 1 : missing.ini
 has "$out" missing.ini 'which the text names'

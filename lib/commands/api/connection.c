@@ -128,11 +128,33 @@ static enum lq_status report_other_value(struct lilyq *run,
     return LQ_OK;
 }
 
+/* The section whose value of a key counts. */
+static const struct lq_broker_settings *section_of(struct lilyq *run,
+                                                   const struct lq_key *key)
+{
+    return run->environment && written(run->environment, key, &run->arena)
+               ? run->environment
+               : &run->config.broker;
+}
+
+enum lilyq_status lilyq_add_error(struct lilyq *run, const char *key,
+                                  const char *text)
+{
+    const struct lq_key *const row =
+        key ? lq_key_find(LQ_SECTION_BROKER, key) : NULL;
+    struct lq_place place = {.file = NULL};
+
+    if (row) {
+        place.file = section_of(run, row)->place.file;
+        place.line = section_of(run, row)->lines[row - lq_keys];
+    }
+    return lq_session_end(run, lq_error(&run->diags, &place, "%s", text));
+}
+
 static enum lq_status find_setting(struct lilyq *run, const char *key,
                                    struct lilyq_setting *out)
 {
     const struct lq_key *const row = lq_key_find(LQ_SECTION_BROKER, key);
-    const struct lq_broker_settings *broker = run->environment;
     const char *value = NULL;
 
     if (!row) {
@@ -142,9 +164,7 @@ static enum lq_status find_setting(struct lilyq *run, const char *key,
     if (other) {
         return report_other_value(run, other, row);
     }
-    if (!broker || !written(broker, row, &run->arena)) {
-        broker = &run->config.broker;
-    }
+    const struct lq_broker_settings *const broker = section_of(run, row);
     value = written(broker, row, &run->arena);
     if (!value) {
         return LQ_OK;
