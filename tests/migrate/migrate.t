@@ -82,10 +82,12 @@ has "$err" "queue 'orders.dlq.v2' has 1 consumer: stop it until everything is do
 definitions after
 is "$(<after)" "$(<before)" 'nothing is changed'
 
-{ sleep 0.5 && kill $consumer; } &
-migrate --steps steps.json new.ini
+run_peer ../migrate/leaving.py "$BROKER_PORT" "$BROKER_API_PORT" \
+    "amqp://$BROKER_USER:$BROKER_PASSWORD@${url#*@}" orders.dlq.v2 "$consumer"
+read -r port api_port <<<"$peer_port"
+url=${url/:$BROKER_PORT/:$port} BROKER_API_PORT=$api_port migrate --steps steps.json new.ini
 exits 0 'the steps are taken, once a consumer that is just stopping is gone'
-like "$err" "migrated 127.0.0.1:$BROKER_PORT vhost '$vhost': [0-9]+ steps in [0-9]+ s, [0-9]+ messages moved" \
+like "$err" "migrated 127.0.0.1:$port vhost '$vhost': [0-9]+ steps in [0-9]+ s, [0-9]+ messages moved" \
     'and counted'
 in_sync new.ini
 is "$(numbers orders | tr ' ' '\n' | sort -n | paste -sd ' ')" \
