@@ -100,15 +100,17 @@ asks() {
     has "$shown" 'up to 3 of them may be delivered twice' 'and what may go wrong'
     untouched 'and no letter is touched'
     rm -f lilyq-replay-*
-    { wait_until 'the replay has a journal' compgen -G 'lilyq-replay-*' >/dev/null && fill 1 4; } &
-    local -r publisher=$!
-    types 3 --rate 2/s
-    ((status == 0)) || kill "$publisher" # no journal will come
-    wait "$publisher"
+    # A rate below 1/s is not shown, so a stall must not bring it that low.
+    fill 297 4
+    # The first replayed letter waits in the relay until another has died.
+    run_relay "$BROKER_PORT" gate x-lilyq-replay-count /usr/bin/python3 "$here/framework.py" \
+        "amqp://$BROKER_USER:$BROKER_PASSWORD@${url#*@}" fill plan.json orders 1 301
+    url=${url/:$BROKER_PORT/:$peer_port} types 300 --rate 200/s
     exits 0 "$type: the right one goes on"
-    like "$shown" '% of 3, [0-9]+/s' 'and shows how fast'
-    is "$(numbers orders)/$(numbers orders.dlq.v2)" '1 2 3/4' \
+    like "$shown" '% of 300, [0-9]+/s' 'and shows how fast'
+    is "$(numbers orders)/$(numbers orders.dlq.v2)" "$(seq -s ' ' 300)/301" \
         'a letter that died in the meantime stays'
+    rm lilyq-audit.jsonl
     api DELETE "queues/$vhost/orders/contents"
     api DELETE "queues/$vhost/orders.dlq.v2/contents"
     fill 3
@@ -160,8 +162,11 @@ guards() {
     types ''
     has "$shown" 'If the consumer still fails, 20 messages will have been replayed' \
         "$type: without a canary, it says how many go unproven"
+    types '' --canary 2
+    has "$shown" 'to orders in about 4 s' 'a canary gets the time that its retries take'
     consume badly 3 6
-    dlq replay -m --expect 20 --canary 2 --max-bounces 2 orders
+    # The second letter that comes back ends this wait.
+    dlq replay -m --expect 20 --canary 2 --canary-wait "${patience}s" --max-bounces 2 orders
     exits 5 "$type: letters that come back stop it"
     has "$err" '2 messages came back, so the consumer still fails' 'and it says so'
     is "$(consumed)" 'admitted 1 0
