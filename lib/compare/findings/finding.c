@@ -7,6 +7,8 @@
 #include "core/routing/worker.h"
 #include "core/state/planned.h"
 
+#include <assert.h>
+
 enum finding_class {
     TO_CREATE,
     AWAITED,
@@ -377,6 +379,9 @@ static const struct finding_row rows[] = {
                                 "add members with 'rabbitmq-queues "
                                 "add_member'"},
 };
+
+static_assert(LQ_COUNT_OF(rows) == LQ_FINDING_CODE_COUNT,
+              "LQ_FINDING_CODE_COUNT must name the last code that has a row");
 
 /* The advice that depends on the role of a resource: main, retry, DLQ. */
 static const char *const role_advice[LQ_FINDING_CODE_COUNT][3] = {
