@@ -42,6 +42,18 @@ static struct row rows[] = {
      {SHOP "entry:bill", .listed = "", .unlisted = "exchange:events.retry.v2"},
      "?exchange-orphaned events.retry.v2",
      ""},
+    {"a retry exchange is deleted with the retired neighbour that used it",
+     {"retire:mail entry:bill", .unlisted = "entry:mail>mail>1"},
+     "queue-orphaned mail, queue-orphaned mail.dlq.v2, "
+     "queue-orphaned mail.retry.v2.1000ms, ?exchange-orphaned events.retry.v2, "
+     "?binding-of-gone-entry events>mail>mail, "
+     "?binding-of-gone-entry events.dlx.v2>mail>mail.dlq.v2, "
+     "?binding-of-gone-entry "
+     "events.retry.v2>mail.retry.1000ms>mail.retry.v2.1000ms",
+     "binding events.retry.v2>mail.retry.1000ms>mail.retry.v2.1000ms, "
+     "queue mail, queue mail.retry.v2.1000ms, queue mail.dlq.v2, "
+     "binding events>mail>mail, binding events.dlx.v2>mail>mail.dlq.v2, "
+     "exchange events.retry.v2"},
     {"a list means nothing to a run without its owner",
      {BILL, .listed = MAIL},
      "?queue-undefined mail, ?binding-undefined events>m>mail",
@@ -255,6 +267,11 @@ static struct row rows[] = {
      {SHOP "retire:mail " BILL, .listed = "", .of_other = MAIL},
      "",
      ""},
+    {"nor if --owns-vhost deletes the queue",
+     {SHOP "retire:mail " BILL, .listed = "", .spent = "mail", .unlisted = MAIL,
+      .owns_vhost = true},
+     "queue-undefined mail, binding-undefined events>m>mail",
+     "binding events>m>mail, queue mail"},
 };
 
 /* Appends "WHAT NAME" or "WHAT EXCHANGE>KEY>QUEUE" to a text. */
