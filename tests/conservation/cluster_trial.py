@@ -1,4 +1,8 @@
-"""Plays one scenario on a cluster: see cluster.py."""
+"""Plays one scenario on a cluster: see cluster.py.
+
+lilyq connects directly or through a round-robin balancer. Once all nodes are back, the test
+consumes through each of them.
+"""
 
 import contextlib
 import re

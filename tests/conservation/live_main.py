@@ -1,6 +1,20 @@
 """Replaces queues with `--live` under running applications, side by side. Prints TAP.
 
 live_scenario.py draws a scenario. Start this program through live.t.
+
+Most seeds signal lilyq at one of its requests, and run the command again. Some add a worker that
+polls, or a publisher that binds at each request. Every confirmed message must be handled or still
+wait, unless lilyq warned of its expiry. No idle consumer may wait over 10 s outside a trial.
+Exit status 5 needs a cause.
+
+Two seeds in five add publishers by name, with and without confirms, and `--hold-publishers`.
+Most holds pause only the seed's own publishers. The others raise a disk alarm, so their seeds run
+last and alone. No hold may last over 20 s, or start in a dry run. Only a kill may end a hold while
+a queue is missing, and only what is then published by that queue's name may be lost.
+
+Most seeds whose trial fails have a hold too. Some give a queue a limit that its publishers would
+reach while its consumers are away. That hold may last through the trial, and 15 s more. The queue
+may drop messages only after an alarm, and only if lilyq says that it was full.
 """
 
 import collections

@@ -3,6 +3,15 @@
 A seed fixes all but the broker's timing. Seeds 1 to 12 draw each pair of kinds of file
 with classic queues, with quorum queues, and with both. What a provider and strangers do
 comes from a second random stream, which has no effect on the edits.
+
+The 20 commits add, remove, change, rename, revert and hand over subscribers, beside backlogs, a
+publisher, a hand-made queue and an application's binding. Some commits are skipped, killed,
+deployed in part, or deployed by two runs at once.
+
+A provider may have a catch-all policy or operator policy, which both files forget. Some
+subscribers are retired by a name that stays in the file. Once such a queue is deleted, a stranger
+declares, binds and fills a queue of that name. An `apply` of a file without the name may run
+before or after that.
 """
 
 import itertools

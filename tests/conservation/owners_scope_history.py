@@ -3,6 +3,18 @@
 The environments use the same names for their objects. Each commit is one of DRAWS, mostly with
 an ordinary edit. The model runs while the history is drawn, so each sync has its expected result.
 A provider's limits and the files that must be refused come from a second random stream.
+
+Two or three environments make 20 commits. Beside backlogs, edits and `--force-owner`:
+
+- `--whole-file` is added and dropped. Users and permissions come and go, some in several files.
+- Virtual hosts join and leave a file, pass to another environment, or are deleted by an operator.
+  A file may declare another environment's virtual host, or have a permission in it.
+- The export of a virtual host is imported into a new virtual host, or restored as a backup.
+- A provider sets `max-queues` or `max-connections` on a virtual host.
+- A whole file has a new virtual host in place of a listed one. Only this sync must be refused.
+- The owner changes its name, and later drops the former name.
+- Release 0.7.0 writes a list. It deploys a whole file only in the first commit, and its lists
+  are never copied.
 """
 
 import copy

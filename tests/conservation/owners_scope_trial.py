@@ -1,4 +1,10 @@
-"""Plays a history of owners_scope_history.py, and compares the broker with the model."""
+"""Plays a history of owners_scope_history.py, and compares the broker with the model.
+
+After each sync, the topology, message counts, limits, users and permissions of all environments
+must match, and the other environments' lists must be unchanged. A run must say that it adopts
+queues, and name the queues that another owner keeps. A dry run, a refused run and a second sync
+must change nothing.
+"""
 
 import collections
 import os

@@ -1,4 +1,15 @@
-"""Deploys the commits of a history, and checks the broker after each finished sync."""
+"""Deploys the commits of a history, and checks the broker after each finished sync.
+
+- The broker has the objects of both files, the retired queues that hold messages, what these
+  queues need, and no other object of either owner.
+- `diff` exits with 0, the other owner's diff is unchanged, and a second sync sends no write.
+- Each queue has at least its confirmed messages. Their ids are compared when the queue is
+  consumed, at the latest after the last commit.
+- A provider's policy is unchanged and on no list. A stranger's queue keeps its binding and its
+  messages.
+
+A refusal must change nothing, and have a cause that the test finds on the broker.
+"""
 
 import collections
 import contextlib

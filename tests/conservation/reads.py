@@ -1,4 +1,8 @@
-"""Draws series of reads on a dead-letter queue, and then replays it. See reads.t."""
+"""Draws series of reads on a dead-letter queue, and then replays it. See reads.t.
+
+A series has up to 40 reads. Afterwards each message must still be there, once, and the replay
+must send it where it would have gone before.
+"""
 
 import contextlib
 import json

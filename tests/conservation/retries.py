@@ -1,6 +1,14 @@
 """Draws an edit that sends the retries of a delay queue to a queue with a limit or a TTL.
 
 Nobody publishes to these queues during the run, so the number of messages is known.
+
+The edit changes a binding, a policy, an argument or a name. Arguments or a policy give the queue
+a length limit, an overflow mode or a TTL. In three seeds of five, these settings are harmless.
+In the others they lose messages, and the seed makes no other edit. Seeds 1 to 60 draw each
+harmful setting with each kind of edit.
+
+A queue keeps a retry if it has room for it beside its backlog, and no TTL under an hour. With a
+shorter TTL, the retry must expire to a queue that keeps it.
 """
 
 import itertools

@@ -2,6 +2,9 @@
 
 A risk has queues of its own. Its traffic never exceeds a limit or outlasts a TTL that the
 files give to those queues, so a missing message is lilyq's fault.
+
+The risks are a byte limit, a catch-all or ignored policy, a changed TTL, a returning consumer,
+a shovel and federation. Seeds 1 to 60 draw every variant.
 """
 
 import re

@@ -7,6 +7,10 @@ a warning of the dry run excuses the losses that follow from it.
 
 The queues of retries.py get no consumer until the retries have expired, so that limits and TTLs
 take effect. An edit that puts only later retries at risk must pass, with a warning.
+
+An edit is safe if the new file routes every waiting and every published key, and keeps every
+retry. For an unsafe edit, sync may also wait, or keep bindings and exit with 3. A key that moves
+may lead to both queues for three seconds, or for as many duplicates as the run reports.
 """
 
 import collections

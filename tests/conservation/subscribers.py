@@ -3,6 +3,15 @@
 The other one, the sibling, has a backlog and a publisher. Every message is meant for one
 queue, and a copy elsewhere does not count. An edit is safe if the new file returns each delayed
 message to its queue, and that has room for it. The run must then finish the edit.
+
+The edit removes the subscriber, changes its keys or limits its length. The seeds take turns at
+four kinds, and seeds 1 to 28 draw every variant:
+
+    wildcard        the delay queue is bound with # or *; only the sibling dead-letters into it
+    own expiration  the delay queue has a neutral name and no TTL; each message has an expiration
+    audit queue     a third queue gets a copy of every message
+    busy sibling    a removal, also with a dead-letter queue, a backlog or a shared policy; the
+                    delay queue is empty or has only the sibling's key
 """
 
 import collections

@@ -3,6 +3,9 @@
 Besides the edits and the risk of its seed, a scenario may rename a queue or change an
 exchange. The command is run again only after a kill, or once a consumer has left. A dry
 run changes nothing, and after status 0 `diff` finds nothing.
+
+The run is agreed to by `--yes`, or by the `--steps` of a dry run. Some scenarios have another
+team's bindings. These stay as drift, so status 3 for them alone counts as 0.
 """
 
 import random
