@@ -55,8 +55,8 @@ reports 'TOML, JSON entries and definitions' 2 'bad.toml:2 entries.json: defined
     bad.toml entries.json defined.json
 has "$out" 'invalid-input: queues[0]: must be an object' 'an error without a line has its path'
 reports 'an error of planning' 2 clash.ini:1 good.ini clash.ini
-printf '%s\n' '[broker]' 'policies = yes' 'broker_version = new' 'dlq_retention = 60d' \
-    '[broker:test]' 'dlq_retention = 7' >keys.ini
+printf '%s\n' '[broker]' 'policies = yes' 'dlq_retention = 60d' 'broker_version = new' \
+    '[broker:test]' 'broker_version = old' >keys.ini
 reports 'values in [broker]' 2 'keys.ini:3 keys.ini:4' keys.ini good.ini
 reports 'and in an environment' 2 'keys.ini:3 keys.ini:6' --env test keys.ini good.ini
 run "$lilyq" lint -o github - <.
