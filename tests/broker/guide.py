@@ -16,39 +16,41 @@ from harness.shop import run_cases
 import guide_recipes
 import guide_routes
 import guide_workflow
-from guide_reader import (ADMINISTRATOR, COUNT, DONE, ELSEWHERE, FOUND, IN_SYNC, SECTIONS, Reader,
-                          consuming, followed, write_definitions)
-
-ENTRY = SECTIONS["lilyq"].files[0]
+from guide_reader import (ADMINISTRATOR, COUNT, DONE, ELSEWHERE, ENTRY, FOUND, IN_SYNC, SECTIONS,
+                          Reader, consuming, followed, write_definitions)
 
 
 def the_readme_for_entries(shop):
-    reader = Reader(shop)
-    reader.write("lilyq.ini", ENTRY)
-    reader.follow("lilyq", DONE, DONE, DONE, part=slice(3))
+    reader, heading = Reader(shop), "A first topology"
+    reader.follow(heading, DONE, DONE, DONE, DONE, part=slice(4))
+    assert "orders.created.retry.v2.4000ms" in reader.queues()
+    reader.write("shown.ini", ENTRY)
+    reader.prepare("lilyq plan shown.ini > shown.json && lilyq plan | cmp - shown.json")
     reader.channel.queue_unbind("orders.created", "orders", "orders.created")
-    reader.follow("lilyq", FOUND, part=slice(3, None))
+    reader.follow(heading, FOUND, part=slice(4, None))
 
 
 def the_readme_for_definitions(shop):
-    reader, heading = Reader(shop), "Your own definitions.json"
-    topology = json.loads(SECTIONS[heading].files[0])
+    """Edit and remove a queue as the README says, and undo the removal as the guide says."""
+    reader = Reader(shop)
+    topology = {"lilyq_owner": "shop", "exchanges": [{"name": "shop", "type": "topic"}],
+                "queues": [{"name": "orders"}, {"name": "mail"}],
+                "bindings": [{"source": "shop", "destination": name, "routing_key": "order.*"}
+                             for name in ("orders", "mail")]}
 
-    def commit():
+    def deploy(script):
         reader.write("definitions.json", json.dumps(topology))
         reader.commit()
+        reader.prepare(f"{script} && lilyq diff")
 
-    commit()
-    reader.follow(heading, (0, "orders"), (0, "created"), IN_SYNC, part=slice(3))
+    deploy("lilyq plan --fail-on error && lilyq apply")
     reader.publish(5, "shop", "order.new")
     topology["queues"][0]["arguments"] = {"x-max-length": 1000}
-    commit()
-    reader.follow(heading, IN_SYNC, part=slice(3, 4))
+    deploy("lilyq sync")
     del topology["queues"][1], topology["bindings"][1]
-    commit()
-    reader.follow(heading, IN_SYNC, part=slice(4, 5))
+    deploy("lilyq sync")
     reader.publish(3, "shop", "order.new")
-    reader.follow(heading, DONE, IN_SYNC, part=slice(5, None))
+    reader.prepare("git revert --no-edit HEAD && lilyq sync")
     reader.publish(1, "shop", "order.new")
     assert reader.holds("orders") == [*range(5), *range(3), 0]
     assert reader.holds("mail") == [*range(5), 0]
@@ -66,16 +68,10 @@ def adopting_a_broker(shop):
                   IN_SYNC)
 
 
-def starting_with_entries(shop):
-    reader = Reader(shop)
-    reader.follow("Starting a file of entries", DONE, DONE, (0, "created"))
-    assert "orders.created.retry.v2.4000ms" in reader.queues()
-
-
 def applying_a_reviewed_plan(shop):
     reader = Reader(shop)
     write_definitions(reader, "shop")
-    reader.follow("Applying a reviewed plan", DONE, DONE)
+    reader.follow("Applying only what was reviewed", DONE, DONE)
     assert "orders" in reader.queues()
 
 
@@ -103,9 +99,9 @@ def new_delays(shop):
     reader.write("lilyq.ini", f"{ENTRY}[broker]\nowner = orders\n")
     reader.prepare("lilyq apply")
     reader.edit("lilyq.ini", "attempts = 3", "attempts = 5\nretry_backoff_millis = 3000")
-    reader.follow("New delays", DONE, part=slice(1))
+    reader.follow("Other retry delays", DONE, part=slice(1))
     assert "orders.created.retry.v2.1000ms" in reader.queues()
-    reader.follow("New delays", IN_SYNC, part=slice(1, None))
+    reader.follow("Other retry delays", IN_SYNC, part=slice(1, None))
     assert "orders.created.retry.v2.1000ms" not in reader.queues()
 
 
@@ -229,8 +225,7 @@ CASES = [*guide_workflow.CASES, an_incident_with_a_quorum_entry, an_incident_wit
          another_queue_type_under_a_consumer, quorum_queues, *guide_routes.CASES,
          *guide_recipes.CASES, new_bounds, the_readme_for_definitions, new_delays, a_new_name,
          environments, the_readme_for_entries, an_incident_with_classic_queues,
-         an_incident_with_quorum_queues, adopting_a_broker, starting_with_entries,
-         applying_a_reviewed_plan]
+         an_incident_with_quorum_queues, adopting_a_broker, applying_a_reviewed_plan]
 
 
 def main(names):

@@ -18,6 +18,7 @@ import guide_text
 COUNT = 12  # dead letters: more than the guide's canary
 MONITOR_PASSWORD = "m0nitor-secret"
 SECTIONS = guide_text.sections()
+ENTRY = SECTIONS["A first topology"].files[0]  # of the README
 SECRETS = {"secrets.RABBITMQ_PASSWORD": broker.setting("PASSWORD"),
            "secrets.MONITOR_PASSWORD": MONITOR_PASSWORD}
 DEPLOYER, ADMINISTRATOR = "deployer", "deployer (all changes)"  # rows of the guide's table
@@ -26,8 +27,7 @@ PROGRAMS = {"curl", "export", "git", "lilyq"}
 ELSEWHERE = {
     ".mk/packages make && make demo": "tests/build/demo.t",
     ".mk/packages make && make check": ".ci/run",
-    "sha256sum -c": "tests/dist/archive.t",
-    "mkdir -p ~/.local && tar": "tests/dist/archive.t",
+    ".mk/packages make && make deps && make && sudo make install": "tests/api/install.t",
     "docker build": "tests/packaging/image.t",
 }
 ANSWERS = {b"type yes; to cancel, press Enter: ": b"yes\n",

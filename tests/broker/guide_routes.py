@@ -4,9 +4,8 @@ import json
 
 from harness import broker
 
-from guide_reader import DONE, IN_SYNC, SECTIONS, Reader
+from guide_reader import DONE, ENTRY, IN_SYNC, SECTIONS, Reader
 
-ENTRY = SECTIONS["lilyq"].files[0]  # of the README
 LIMITS = ENTRY[ENTRY.index("retention."):]
 SAME_EVENT = "Two services get the same event"
 SUBSCRIBER, ROUTES = SECTIONS[SAME_EVENT].files

@@ -8,6 +8,8 @@ from dataclasses import dataclass, field
 import yaml
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+# The recipes of lilyq-apply(1) that are followed like those of the guide.
+APPLY_RECIPES = {"Applying only what was reviewed", "Other retry delays"}
 
 
 @dataclass(eq=False)
@@ -38,12 +40,12 @@ def readme_blocks():
             yield heading, text
 
 
-def guide_blocks():
-    """Yield (heading, text) for each display."""
+def page_blocks(page):
+    """Yield (heading, text) for each display of a manual page."""
     heading = ""
     for title, line, block in re.findall(
             r"^\.S[hs] ([^\n]*)$|^\.Dl ([^\n]*\n)|^\.Bd [^\n]*\n(.*?)^\.Ed$",
-            (ROOT / "man/lilyq-guide.7").read_text(), re.M | re.S):
+            (ROOT / "man" / page).read_text(), re.M | re.S):
         heading = title or heading
         if not title:
             text = (line or block).replace("\\&", "").replace("\\(dq", '"')
@@ -88,7 +90,8 @@ def shell_commands(text):
 def sections():
     """Return the Section of each heading that shows a command or a file."""
     found = {}
-    for heading, text in (*readme_blocks(), *guide_blocks()):
+    recipes = [block for block in page_blocks("lilyq-apply.1") if block[0] in APPLY_RECIPES]
+    for heading, text in (*readme_blocks(), *page_blocks("lilyq-guide.7"), *recipes):
         section = found.setdefault(heading, Section())
         if text.startswith(("[", "{", '"', "FROM ")):
             section.files.append(text)

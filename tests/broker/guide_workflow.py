@@ -10,7 +10,7 @@ import tempfile
 
 from harness import broker
 
-from guide_reader import (ADMINISTRATOR, DEPLOYER, SECRETS, SECTIONS, Reader, consuming,
+from guide_reader import (ADMINISTRATOR, DEPLOYER, ENTRY, SECRETS, SECTIONS, Reader, consuming,
                           mark_followed, write_definitions)
 
 FIRST_HEADING = "A pipeline for entries"
@@ -316,7 +316,7 @@ def a_manual_run_confirms_another_file(shop):
 
 
 def the_first_pipeline(shop):
-    repository, entry = Repository(shop, FIRST_HEADING), SECTIONS["lilyq"].files[0]
+    repository, entry = Repository(shop, FIRST_HEADING), ENTRY
     repository.write("lilyq.ini", entry)
     repository.commit()
     repository.run("pull_request", {"plan": 0})
@@ -345,7 +345,7 @@ def the_first_pipeline(shop):
 
 def the_second_pipeline_with_entries(shop):
     repository = Repository(shop)
-    repository.write("lilyq.ini", SECTIONS["lilyq"].files[0] + "[broker]\nowner = orders\n")
+    repository.write("lilyq.ini", ENTRY + "[broker]\nowner = orders\n")
     repository.commit()
     repository.deploy("orders.created.retry.v2.4000ms")
     repository.edit("lilyq.ini", "attempts = 3", "attempts = 2")
