@@ -95,7 +95,7 @@ def spares_a_later_queue_without_an_owner(test, kind):
     deploy(test, file(kind, "jobs", "mail", retries=0), owner=None)
     document = file(kind, "jobs", retries=0, retire=["mail"])
     for _ in range(2):
-        assert "take the name out" in deploy(test, document, owner=None).stderr
+        assert ", take the name out" in deploy(test, document, owner=None).stderr
     test.vhost.channel.queue_declare("mail", durable=True)
     test.vhost.channel.queue_bind("mail", "amq.topic", "theirs")
     assert "add '--retire mail'" in deploy(test, document, owner=None).stderr
@@ -111,7 +111,8 @@ def remembers_a_deleted_name(test, others):
                 "bindings": [binding("amq.topic", name, name) for name in (*others, *names)]}
 
     deploy(test, document("mail"))
-    assert "'mail' is gone" in deploy(test, document(retire=["mail"])).stderr
+    said = deploy(test, document(retire=["mail"])).stderr
+    assert "'mail' is gone" in said and "you may take the name out" in said, said
     test.vhost.channel.queue_declare("mail", durable=True)
     if others:
         test.vhost.channel.queue_bind("mail", "amq.topic", "theirs")

@@ -201,8 +201,9 @@ void lq_run_tell_spent_names(const struct lq_steps_run *run)
                 run->survey.client->hooks,
                 lq_format(run->diags->arena,
                           "queue '%s' is gone: once that holds on all your "
-                          "brokers, take the name out of %s%s",
+                          "brokers, %stake the name out of %s%s",
                           lq_shown(run->diags->arena, at->name),
+                          run->wanted.owner ? "you may " : "",
                           lq_removal_key(plan, LQ_RETIRE),
                           run->wanted.owner
                               ? ""
