@@ -3,7 +3,8 @@
 BENCH_PROGRAMS := $(addprefix $(BUILD)/bench/,time_process phases sync take)
 
 # The commit that the benchmarks and check-compare compare with, and where it is built.
-LAST_RELEASE := 6f1dad67
+LAST_RELEASE := $(if $(wildcard tests/release/list),$(shell \
+	root=. && . tests/release/list.sh && last_release commit))
 RELEASE_TREE := $(BUILD)/release-$(LAST_RELEASE)
 
 .PHONY: bench bench-instructions bench-plan bench-broker
@@ -38,6 +39,9 @@ bench-broker: ## measure the other commands, on BROKER_ROOT's RabbitMQ or Debian
 	@$(MAKE) bench BENCHMARKS='dlq apply migrate distant'
 
 $(RELEASE_TREE)/build/lilyq:
+	@git cat-file -e $(LAST_RELEASE) 2>/dev/null || { \
+		echo 'cannot build the last release: fetch $(LAST_RELEASE), or set RELEASED to its program' >&2; \
+		exit 1; }
 	mkdir -p $(RELEASE_TREE)
 	git archive $(LAST_RELEASE) | tar -x -C $(RELEASE_TREE)
 	$(MAKE) -C $(RELEASE_TREE) BUILD=build build/lilyq >/dev/null

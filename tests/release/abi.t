@@ -3,8 +3,10 @@
 # The shared library keeps the binary interface of every release since 44a0f29.
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+# shellcheck source=tests/release/list.sh
+. "$root/tests/release/list.sh"
 
-baseline=$root/tests/release/d3a3dc78/liblilyq.abi
+baseline=$releases/$(last_release folder)/liblilyq.abi
 
 [[ $(getconf LONG_BIT) == 64 ]] || skip_all 'the baseline is for 64 bits'
 (cd "$root" && tests/release/dump-abi "$build/liblilyq.so") >now.abi
@@ -22,8 +24,8 @@ detects() {
     is $((status & 5)) 4 "abidiff reports $2"
 }
 
-for name in 44a0f29 432fd86 59e909c8 cdc40787 2a377984 6de8acc0 2a933c37 d3a3dc78; do
-    compare "$root/tests/release/$name/liblilyq.abi"
+for name in $(release_folders 44a0f29); do
+    compare "$releases/$name/liblilyq.abi"
     exits 0 "$name: no function, structure or enum value has changed"
     ((status == 0)) || diag "$out"
 done

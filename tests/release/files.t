@@ -21,7 +21,7 @@ resume() {
     exits 0 "$2.jsonl is resumed"
 }
 
-for name in a433360 44a0f29 432fd86 59e909c8 cdc40787 2a377984 6de8acc0 2a933c37 d3a3dc78; do
+for name in $(release_folders); do
     stored=$releases/$name
     run "$lilyq" plan "$stored/init.ini"
     exits 0 "$name: the file from 'init' is planned"
@@ -166,7 +166,7 @@ check_selections() {
     is "$(events orders.dlq.v2)" '' 'with the remaining messages'
 }
 
-for name in 44a0f29 432fd86 59e909c8 cdc40787 2a377984 6de8acc0 2a933c37 d3a3dc78; do
+for name in $(release_folders 44a0f29); do
     diag "the files of $name"
     cp -r "$releases/$name" "$tmp" && cd "$tmp/$name" || exit
     unreplayed='3 4 5 5' # the events that the interrupted replays had not confirmed

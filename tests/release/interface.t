@@ -145,8 +145,9 @@ mcp tools/list '{}' >tools.json
 list tools tools.json >tools.txt
 list keys "$lilyq" >keys.txt
 list fields outputs/*.json >fields.txt
-# Whether this finding has counts depends on the age of the broker's statistics.
+# Whether these outputs have counts depends on the age of the broker's statistics.
 sed -Ei '/^owner-removed\.findings\[\]\.(consumers|messages)\b/d' fields.txt
+sed -i '/^list-all\.queues\[\]\.consumers number/d' fields.txt
 
 if [[ -n ${RECORD:-} ]]; then
     list flags "$lilyq" >flags.txt
@@ -160,8 +161,14 @@ if [[ -n ${RECORD:-} ]]; then
     skip_all "recorded $RECORD"
 fi
 
+is "$(release_rows | awk '{ print $1, $2 }' | sort)" \
+    "$(cd "$releases" && for name in [!_]*/; do
+        echo "$(header_version "$name/lilyq.h") ${name%/}"
+    done | sort)" 'tests/release/list has a row for each folder, with the version of its header'
+ok 'the oldest release comes first' sort -c -s -V -k 1,1 <(release_rows)
+
 list schemas "$root/man/schema" >schemas.txt
-for name in a433360 44a0f29 432fd86 59e909c8 cdc40787 2a377984 6de8acc0 2a933c37 d3a3dc78; do
+for name in $(release_folders); do
     is "$(refused 2>&1 <"$releases/$name/flags.txt")" '' \
         "$name: every command, flag and choice is accepted"
     for stored in "$releases/$name"/{keys,exits,fields,schemas}.txt; do
@@ -169,7 +176,7 @@ for name in a433360 44a0f29 432fd86 59e909c8 cdc40787 2a377984 6de8acc0 2a933c37
             "$name: everything in ${stored##*/} still holds"
     done
 done
-for name in 59e909c8 cdc40787 2a377984 6de8acc0 2a933c37 d3a3dc78; do
+for name in $(release_folders 59e909c8); do
     is "$(grep -vxFf tools.txt "$releases/$name/tools.txt" 2>&1)" '' \
         "$name: every MCP tool takes the arguments that it took"
 done

@@ -4,8 +4,8 @@
 # For the scripts that write and read the stored files of a release.
 
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
-
-releases=$root/tests/release
+# shellcheck source=tests/release/list.sh
+. "$root/tests/release/list.sh"
 
 # A command for --hold-publishers that holds nobody, and notes its start and end in $tmp/holds.
 printf -v hold 'echo held | tee -a %q; cat >/dev/null; echo released >>%q' "$tmp/holds"{,}
@@ -137,6 +137,11 @@ restore_state() {
     done
 }
 
+# Whether the locks of a killed run are gone.
+is_unlocked() {
+    [[ $(api GET "queues/$vhost") != *lilyq.lock* ]]
+}
+
 # fill QUEUE RELEASE: adds that release's six messages to a queue.
 fill() {
     must dlq restore --expect 6 --dlq "$1" --journal "$(mktemp -u -p "$tmp")" \
@@ -149,7 +154,9 @@ queue_types() {
         jq -r '[.queues[] | "\(.name):\(.arguments["x-queue-type"])"] | sort | join(" ")'
 }
 
-# Whether the queues of whole.json's first vhost have all become quorum queues.
+# are_switched [TYPE]: whether the queues of whole.json's first vhost all have that type, by
+# default quorum.
 are_switched() {
-    [[ $(queue_types) == *archive:quorum*billing.dead:quorum*billing:quorum* ]]
+    local -r type=${1:-quorum}
+    [[ $(queue_types) == *archive:$type*billing.dead:$type*billing:$type* ]]
 }

@@ -9,12 +9,12 @@ distinct_events() {
     events "$1" | tr ' ' '\n' | sort -u | xargs
 }
 
-# ends_as FILE TYPE
+# ends_as FILE TYPE [EVENTS]
 ends_as() {
     is "$(queue_types)" "archive:$2 billing.dead:$2 billing:$2" "only three $2 queues are left"
     run "$lilyq" diff --owns-vhost "$1"
     exits 0 "the broker is as $1 says"
-    is "$(distinct_events billing), $(distinct_events billing.dead)" '1 2 3 4 5, 1 2 3 4 5' \
+    is "$(distinct_events billing), $(distinct_events billing.dead)" "${3:-1 2 3 4 5}, 1 2 3 4 5" \
         'with all events and dead letters'
 }
 
@@ -104,6 +104,36 @@ check_polled() {
     ends_as new.json quorum
 }
 
+# The properties and bodies of events 6 to 8 in a file.
+late_messages() {
+    grep '"late ' "$1" | jq -c '.message | {properties, body}'
+}
+
+check_aside() {
+    local -r file=$(echo aside/lilyq-rescue-*)
+    local switch
+    restore_state aside
+    "$lilyq" sync -q --yes --live --attach-timeout "${patience}s" --hold-publishers "$hold" \
+        old.json >/dev/null 2>said &
+    switch=$!
+    at_exit "kill $switch 2>/dev/null"
+    wait_until 'the former queues exist' are_switched classic
+    consume billing billing archive
+    wait "$switch"
+    is $? 3 'a rollback that has set messages aside is finished, with drift'
+    stop_consumer
+    has "$(<said)" "dlq restore /var/lib/lilyq/${file##*/}" 'sync says how to restore them'
+    run "$lilyq" diff old.json
+    like "$status $out" "^3 .*${file##*/}" 'diff names their file, after the temporary queue has gone'
+
+    run "$lilyq" dlq restore --expect 3 "$file"
+    exits 0 'the file is restored'
+    must dlq export --dlq billing --output-file restored.jsonl
+    is "$(late_messages restored.jsonl)" "$(late_messages "$file")" \
+        'with every property, header and body'
+    ends_as old.json classic '1 2 3 4 5 6 7 8'
+}
+
 check_held_steps() {
     release_vhost
     must apply old.json
@@ -126,6 +156,7 @@ for stored in "$releases"/*/switched; do
         check_held_steps
     fi
     [[ ! -d polled ]] || check_polled
+    [[ ! -d aside ]] || check_aside
     if at_least 3.11; then
         check_default_type
     else

@@ -45,12 +45,23 @@ check_former_key() {
     api DELETE "queues/$vhost/bill/contents"
 }
 
+# check_killed_rename QUEUE: also fills that queue, which the sync is to delete.
+check_killed_rename() {
+    jq 'del((.queues, .bindings)[] | select(.name // .destination | IN("archive", "past")))' \
+        new.json >neither.json
+    run "$lilyq" sync --yes "${options[@]}" neither.json
+    like "$status $err" '^4 .*is unfinished' "$case: a file with neither name is refused"
+    fill "$1" "$name"
+}
+
 # What changes.txt cannot show needs messages before the sync, or a look after it.
 before_sync() {
     case $case in
     retired | anchor) check_retired archive ;;
     retired-policy) check_retired billing ;;
     renamed) fill past "$name" ;;
+    rename-finished) check_killed_rename archive ;;
+    rename-undone) check_killed_rename past ;;
     former-key) check_former_key ;;
     esac
 }
@@ -60,7 +71,10 @@ after_sync() {
     retired-policy)
         hasnt "$(api GET "policies/$vhost")" lilyq.retired. "the queue's own policy goes with it"
         ;;
-    renamed)
+    rename-finished)
+        is "$(events past)" '1 2 3 4 5 5' 'the messages move to the new name'
+        ;;
+    renamed | rename-undone)
         is "$(events archive)" '1 2 3 4 5 5' 'the messages return to the former name'
         ;;
     forgotten)

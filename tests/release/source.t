@@ -3,8 +3,9 @@
 # Source written for any release compiles without a warning, and works.
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+# shellcheck source=tests/release/list.sh
+. "$root/tests/release/list.sh"
 
-releases=$root/tests/release
 strict=(-Wall -Wextra -Wpedantic -Wconversion -Wcast-qual -Werror)
 compilers=('gcc -std=c99' 'clang -std=c11' 'g++ -x c++ -std=c++11'
     'clang -x c++ -std=c++17')
@@ -19,17 +20,17 @@ works() {
 detects() {
     sed "$1" "$root/lib/lilyq.h" >lilyq.h
     run gcc "${strict[@]}" -I. -fsyntax-only ./*.c
-    like "$err" '[0-9a-f]{7}\.c:[0-9:]+ error' "$2 is detected"
+    like "$err" '([0-9a-f]{7}|\.[0-9]+)\.c:[0-9:]+ error' "$2 is detected"
 }
 
 sed 's/^retry_attempts.*/queue_type = quorum/' "$releases/44a0f29/lilyq.ini" >lilyq.ini
 /usr/bin/python3 "$releases/uses.py" "$releases/a433360/lilyq.h" >a433360.c
-for name in 44a0f29 432fd86 59e909c8 cdc40787 2a377984 6de8acc0 2a933c37 d3a3dc78; do
-    /usr/bin/python3 "$releases/uses.py" "$releases/$name/lilyq.h" --values >$name.c
+for name in $(release_folders 44a0f29); do
+    /usr/bin/python3 "$releases/uses.py" "$releases/$name/lilyq.h" --values >"$name.c"
 done
 cp "$releases/59e909c8/definitions.json" "$releases/cdc40787/whole.json" .
 
-for name in a433360 44a0f29 432fd86 59e909c8 cdc40787 2a377984 6de8acc0 2a933c37 d3a3dc78; do
+for name in $(release_folders); do
     run gcc "${strict[@]}" -I"$releases/$name" -fsyntax-only \
         "$releases/$name/program.c" "$name.c"
     exits 0 "$name: the source is valid for that release"
@@ -39,7 +40,7 @@ for name in a433360 44a0f29 432fd86 59e909c8 cdc40787 2a377984 6de8acc0 2a933c37
     done
 done
 
-for name in 44a0f29 432fd86 59e909c8 cdc40787 2a377984 6de8acc0 2a933c37 d3a3dc78; do
+for name in $(release_folders 44a0f29); do
     run works gcc "$releases/$name" "$releases/$name/program.c" "$name.c"
     exits 0 "a binary built with the header of $name runs with this library"
 done
