@@ -1,16 +1,15 @@
-# Entries are judged together, so the hook reads lilyq.ini, lily.toml or else
-# definitions.json, or the files that `args` names, and not only those that a
-# commit changes. With the variable, it would check a broker instead.
+# Entries are judged together, so this hook finds the files itself, and does not
+# read only the files that a commit changes.
 - id: lilyq-lint
   name: lilyq lint
   description: finds queue entries that are wrong, lose messages or stall
-  entry: env -u LILYQ_MANAGEMENT_URL lilyq lint
-  language: system
+  entry: .packaging/hooks/lint entries
+  language: script
   files: (?i)\.(ini|json|toml)$
   pass_filenames: false
 - id: lilyq-lint-definitions
   name: lilyq lint of definitions
   description: checks RabbitMQ definitions files wherever they are, one by one
-  entry: sh -c 'for file; do lilyq lint -- "$file" || failed=1; done; exit ${failed:-0}' sh
-  language: system
+  entry: .packaging/hooks/lint definitions
+  language: script
   files: (?i)definitions\.json$

@@ -89,11 +89,13 @@ finds '0 LQ066:2 LQ066:3' 'a header with x- needs its own way to match' headers.
 
 echo '{"queues": [{"name": "q", "arguments": {"x-max-length": "many"}}]}' >definitions.json
 reserve_port
+git init -q
 
 # hook ID [FILE...]: runs its entry as pre-commit does.
 hook() {
     local -r entry=$(sed -n "/id: $1\$/,/entry:/s/^  entry: //p" "$root/.pre-commit-hooks.yaml")
-    PATH=${lilyq%/*}:$PATH LILYQ_MANAGEMENT_URL=http://$closed run sh -c "$entry \"\$@\"" sh "${@:2}"
+    PATH=${lilyq%/*}:$PATH LILYQ_MANAGEMENT_URL=http://$closed \
+        run "$root/${entry% *}" "${entry#* }" "${@:2}"
 }
 
 run "$lilyq" lint
