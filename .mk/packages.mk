@@ -34,5 +34,6 @@ FRAMEWORK_PACKAGES = $(DEMO_PACKAGES) jq python3-celery python3-aio-pika \
 	php-cli php-amqp php-symfony-amqp-messenger php-symfony-event-dispatcher \
 	php-amqplib python3-oslo.messaging golang-go golang-github-rabbitmq-amqp091-go-dev \
 	$(if $(shell command -v npm),,npm)
+HOOK_PACKAGES := $(BUILD_PACKAGES) git python3
 COVERAGE_PACKAGES := $(TEST_PACKAGES) gcovr
 VALGRIND_PACKAGES := $(TEST_PACKAGES) valgrind

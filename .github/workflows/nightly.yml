@@ -19,7 +19,14 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [check-slow, check-faults, check-hazards, check-frameworks, check-packaging, coverage]
+        target:
+          - check-slow
+          - check-faults
+          - check-hazards
+          - check-frameworks
+          - check-hooks
+          - check-packaging
+          - coverage
     uses: ./.github/workflows/ci.yml
     with:
       command: make ${{ matrix.target }}
