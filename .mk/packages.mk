@@ -34,6 +34,9 @@ FRAMEWORK_PACKAGES = $(DEMO_PACKAGES) jq python3-celery python3-aio-pika \
 	php-cli php-amqp php-symfony-amqp-messenger php-symfony-event-dispatcher \
 	php-amqplib python3-oslo.messaging golang-go golang-github-rabbitmq-amqp091-go-dev \
 	$(if $(shell command -v npm),,npm)
+ARM_PACKAGES := $(TEST_PACKAGES) g++-aarch64-linux-gnu qemu-user
+# Unpacked for arm64 in the build directory, and not installed.
+ARM_LIBRARIES := $(filter %-dev,$(BUILD_PACKAGES)) libcmocka-dev
 HOOK_PACKAGES := $(BUILD_PACKAGES) git python3
 COVERAGE_PACKAGES := $(TEST_PACKAGES) gcovr
 VALGRIND_PACKAGES := $(TEST_PACKAGES) valgrind
