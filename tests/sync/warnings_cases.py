@@ -61,8 +61,8 @@ def advises_a_way_to_remove_an_entry_with_policies(test):
     deploy(test, former, owner=None)
     save(test, "old.ini", former)
     refused = deploy(test, edited, "--against", "old.ini", owner=None, status=4)
-    assert "'lilyq prune --against OLD NEW'" in refused.stderr, refused
-    lilyq(test, edited, "prune", "--yes", "--against", "old.ini", owner=None)
+    assert "'lilyq sync --no-policies --against OLD NEW'" in refused.stderr, refused
+    lilyq(test, edited, "sync", "--yes", "--no-policies", "--against", "old.ini", owner=None)
     deploy(test, edited, owner=None)
     assert "mail" not in queues(test)
 

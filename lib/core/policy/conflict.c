@@ -131,7 +131,7 @@ static void tell(struct lq_judge *judge, const struct lq_meeting *met)
                       "also in force for %s, which the plan does not have; use "
                       "'--policy-name' if the queue belongs to another "
                       "topology, else delete the queue first with "
-                      "'lilyq prune --against OLD NEW'",
+                      "'lilyq sync --no-policies --against OLD NEW'",
                       queues));
     } else if (met->kind == LQ_POLICY_LEFTOVER) {
         lq_warning(

@@ -265,7 +265,7 @@ static void refuses_to_take_a_policy_from_another_topology(void **state)
         scene.steps[0].conflict,
         "also in force for queue 'theirs', which the plan does not have; use "
         "'--policy-name' if the queue belongs to another topology, else delete "
-        "the queue first with 'lilyq prune --against OLD NEW'");
+        "the queue first with 'lilyq sync --no-policies --against OLD NEW'");
     assert_null(scene.steps[1].conflict);
 }
 
