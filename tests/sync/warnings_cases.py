@@ -60,8 +60,8 @@ def advises_a_way_to_remove_an_entry_with_policies(test):
     former = edited + entry("mail", queue_type="quorum")
     deploy(test, former, owner=None)
     save(test, "old.ini", former)
-    refused = deploy(test, edited, "--against", "old.ini", owner=None, status=4)
-    assert "'lilyq sync --no-policies --against OLD NEW'" in refused.stderr, refused
+    refused = deploy(test, edited, "--policies", "--against", "old.ini", owner=None, status=4)
+    assert "'lilyq sync --no-policies --against FILE e.ini'" in refused.stderr, refused
     lilyq(test, edited, "sync", "--yes", "--no-policies", "--against", "old.ini", owner=None)
     deploy(test, edited, owner=None)
     assert "mail" not in queues(test)

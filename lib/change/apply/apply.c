@@ -403,6 +403,7 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
         (struct lq_policy_job){.topology = job->vhost->entries,
                                .diags = run->diags,
                                .client = client,
+                               .command_input = run->request->command_input,
                                .deletes_unplanned = run->request->owns_vhost,
                                .updates = run->request->survey != NULL};
     status = client->management

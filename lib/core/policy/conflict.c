@@ -104,7 +104,8 @@ static bool holds_dead_letters(const struct lq_live_policy *policy)
 }
 
 /* Reports a meeting, as a conflict or as a warning. */
-static void tell(struct lq_judge *judge, const struct lq_meeting *met)
+static void tell(struct lq_judge *judge, const struct lq_meeting *met,
+                 const char *command_input)
 {
     struct lq_arena *const arena = judge->diags->arena;
     const struct lq_policy *const own = &judge->own->list[met->own];
@@ -125,14 +126,19 @@ static void tell(struct lq_judge *judge, const struct lq_meeting *met)
                           : "use a higher '--priority', or exclude those "
                             "queues from the other policy's pattern"));
     } else if (met->kind == LQ_POLICY_STRANGER) {
+        static const char option[] = " --policies";
+        const char *input = command_input ? command_input : "";
+
+        /* a sync with policies would meet this same conflict */
+        input += lq_has_prefix(input, option) ? sizeof(option) - 1 : 0;
         add_conflict(
             judge, met->own,
             lq_format(arena,
                       "also in force for %s, which the plan does not have; use "
                       "'--policy-name' if the queue belongs to another "
                       "topology, else delete the queue first with "
-                      "'lilyq sync --no-policies --against OLD NEW'",
-                      queues));
+                      "'lilyq sync --no-policies --against FILE%s'",
+                      queues, input));
     } else if (met->kind == LQ_POLICY_LEFTOVER) {
         lq_warning(
             judge->diags, NULL,
@@ -323,7 +329,8 @@ enum lq_status lq_own_policies_judge(const struct lq_policy_case *about,
         return LQ_NOMEM;
     }
     for (size_t i = 0; i < judge.meetings.count; ++i) {
-        tell(&judge, (const struct lq_meeting *)judge.meetings.items + i);
+        tell(&judge, (const struct lq_meeting *)judge.meetings.items + i,
+             about->command_input);
     }
     for (size_t i = 0; i < policies->count && !about->deletes_unplanned; ++i) {
         const struct lq_live_policy *const policy =

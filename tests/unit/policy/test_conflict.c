@@ -54,7 +54,7 @@ static enum lq_status judge(struct scene *scene)
     struct fixture *const fixture = scene->fixture;
 
     const struct lq_policy_case about = {scene->plan, &scene->own, &scene->live,
-                                         false};
+                                         NULL, false};
 
     return lq_own_policies_judge(&about, &fixture->diags, scene->steps);
 }
@@ -265,7 +265,7 @@ static void refuses_to_take_a_policy_from_another_topology(void **state)
         scene.steps[0].conflict,
         "also in force for queue 'theirs', which the plan does not have; use "
         "'--policy-name' if the queue belongs to another topology, else delete "
-        "the queue first with 'lilyq sync --no-policies --against OLD NEW'");
+        "the queue first with 'lilyq sync --no-policies --against FILE'");
     assert_null(scene.steps[1].conflict);
 }
 
@@ -328,7 +328,7 @@ static void survives_any_failed_allocation(void **state)
     add_policy(&scene.live, "lilyq-dlq-9 ^(x)\\z", 5, "message-ttl=1");
     for (; status == LQ_NOMEM; ++limit) {
         const struct lq_policy_case about = {scene.plan, &scene.own,
-                                             &scene.live, false};
+                                             &scene.live, NULL, false};
 
         lq_arena_init(&arena);
         limit_memory(&arena, limit);
