@@ -66,7 +66,8 @@ def traffic(test, *workers, route=ROUTE):
     with listed(test, *workers):
         with live_apps.Publisher(test.vhost, ledger, {"jobs": route}, 0.05):
             yield
-        broker.wait_until(lambda: ledger.ids() <= {id_ for each in workers for id_ in each.handled},
+        # A loop over `handled` would fail if its worker added a message meanwhile.
+        broker.wait_until(lambda: not ledger.ids().difference(*(each.handled for each in workers)),
                           "every confirmed message is handled")
     assert ledger.ids()
     test.assert_in_service()
