@@ -50,9 +50,8 @@ void failure_print_input(struct invocation *invocation)
         if (lq_str_equal_or_null(option_named(invocation, "output"),
                                  forms[i]) &&
             collect_errors(invocation)) {
-            const enum lilyq_status status =
-                lilyq_render_lint(invocation->run, (enum lilyq_lint_format)i,
-                                  NULL, &invocation->sink);
+            const enum lilyq_status status = lilyq_render_errors(
+                invocation->run, (enum lilyq_lint_format)i, &invocation->sink);
 
             invocation->rendered = true;
             lq_arena_note(invocation->arena, (enum lq_status)status);

@@ -1191,9 +1191,15 @@ struct lilyq_lint_style {
 };
 
 /*
- * Writes what the last lilyq_lint() found; `style` may be NULL. If the run has
- * errors instead, SARIF, JUnit and GitHub's annotations report these errors.
+ * Writes the errors of the run, such as those of an invalid file, as SARIF,
+ * JUnit or GitHub's annotations. Another format, or a run without errors, gives
+ * LILYQ_INVALID.
  */
+LILYQ_API enum lilyq_status lilyq_render_errors(struct lilyq *run,
+                                                enum lilyq_lint_format format,
+                                                const struct lilyq_sink *sink);
+
+/* Writes what the last lilyq_lint() found; `style` may be NULL. */
 LILYQ_API enum lilyq_status
 lilyq_render_lint(struct lilyq *run, enum lilyq_lint_format format,
                   const struct lilyq_lint_style *style,

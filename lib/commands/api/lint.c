@@ -61,17 +61,18 @@ static enum lq_status render(struct lilyq *run, enum lilyq_lint_format format,
     return lq_session_no_format(run, "findings", format);
 }
 
-/* Without findings, the formats for CI report the errors of the run. */
 static enum lq_status render_errors(struct lilyq *run,
                                     enum lilyq_lint_format format,
                                     const struct lilyq_sink *sink)
 {
     struct lq_suite suite;
 
-    if (run->diags.error_count == 0 ||
-        (format != LILYQ_LINT_SARIF && format != LILYQ_LINT_JUNIT &&
-         format != LILYQ_LINT_GITHUB)) {
-        return lq_session_misuse(run, "nothing was judged yet");
+    if (run->diags.error_count == 0) {
+        return lq_session_misuse(run, "the run has no errors to report");
+    }
+    if (format != LILYQ_LINT_SARIF && format != LILYQ_LINT_JUNIT &&
+        format != LILYQ_LINT_GITHUB) {
+        return lq_session_no_format(run, "errors", format);
     }
     if (lq_errors_suite(&run->diags, &suite) != LQ_OK) {
         return LQ_NOMEM;
@@ -81,6 +82,14 @@ static enum lq_status render_errors(struct lilyq *run,
     }
     return format == LILYQ_LINT_JUNIT ? lq_junit_render(&suite, sink)
                                       : lq_github_render(&suite, sink);
+}
+
+enum lilyq_status lilyq_render_errors(struct lilyq *run,
+                                      enum lilyq_lint_format format,
+                                      const struct lilyq_sink *sink)
+{
+    return lq_session_end(
+        run, render_errors(run, format, lq_session_sink(run, sink)));
 }
 
 #undef lilyq_render_lint
@@ -93,7 +102,7 @@ enum lilyq_status lilyq_render_lint(struct lilyq *run,
     const enum lq_status status =
         run->linted ? render(run, format, style ? style : &usual,
                              lq_session_sink(run, sink))
-                    : render_errors(run, format, lq_session_sink(run, sink));
+                    : lq_session_misuse(run, "nothing was judged yet");
 
     return lq_session_end(run, status);
 }

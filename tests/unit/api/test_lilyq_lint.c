@@ -101,11 +101,17 @@ static void renders_errors_only_if_there_are_some(void **state)
 
     (void)state;
     assert_non_null(run);
-    assert_int_equal(lilyq_render_lint(valid, LILYQ_LINT_JUNIT, NULL, &sink),
+    assert_int_equal(lilyq_render_errors(valid, LILYQ_LINT_JUNIT, &sink),
                      LILYQ_INVALID);
     assert_string_equal(page.text, "");
     assert_int_equal(load_ini(run, "a.ini", "\nwrong\n"), LILYQ_INVALID);
+    /* programs take this status for the failure of the lint */
     assert_int_equal(lilyq_render_lint(run, LILYQ_LINT_GITHUB, NULL, &sink),
+                     LILYQ_INVALID);
+    assert_int_equal(lilyq_render_errors(run, LILYQ_LINT_JSON, &sink),
+                     LILYQ_INVALID);
+    assert_string_equal(page.text, "");
+    assert_int_equal(lilyq_render_errors(run, LILYQ_LINT_GITHUB, &sink),
                      LILYQ_OK);
     assert_non_null(strstr(page.text, "::error file=a.ini,line=2,"));
     lilyq_free(valid);
