@@ -9,8 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A higher status may come from a proxy, or from a fault that passes. */
-
 /* The longest wait between two calls of libcurl, which checks the timeouts. */
 #define POLL_MILLIS 1000
 
@@ -192,6 +190,7 @@ static struct early_request *find(struct lq_early *early, const char *url)
 static bool is_from_broker(const struct lq_management *handle,
                            const struct lq_response *response)
 {
+    /* a higher status may come from a proxy, or from a fault that passes */
     return response->status <= HTTP_NOT_ACCEPTABLE &&
            !lq_management_is_foreign(handle, response) &&
            (!lq_management_denies(response) ||
