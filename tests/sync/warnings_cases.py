@@ -55,9 +55,9 @@ def advises_a_restart_only_once_the_new_buckets_exist(test, keys):
     assert "restart them first" in review(test, edited + entry("mail", **keys))
 
 
-def advises_a_way_to_remove_an_entry_with_policies(test):
-    edited = POLICIES + entry(queue_type="quorum")
-    former = edited + entry("mail", queue_type="quorum")
+def advises_a_way_to_remove_an_entry_with_policies(test, keys):
+    former = POLICIES + entry(queue_type="quorum") + entry("mail", queue_type="quorum")
+    edited = POLICIES + entry(queue_type="quorum", **keys)
     deploy(test, former, owner=None)
     save(test, "old.ini", former)
     refused = deploy(test, edited, "--policies", "--against", "old.ini", owner=None, status=4)
@@ -74,4 +74,5 @@ if __name__ == "__main__":
         (blames_no_loss_of_retries_on_an_unbound_subscriber,),
         (warns_if_only_a_bounded_dead_letter_queue_is_left,),
         *((advises_a_restart_only_once_the_new_buckets_exist, keys) for keys in ({}, REPLACED)),
-        (advises_a_way_to_remove_an_entry_with_policies,)]))
+        *((advises_a_way_to_remove_an_entry_with_policies, keys)
+          for keys in ({}, {"limit": 2000}))]))
