@@ -58,21 +58,6 @@ const char *lq_neighbour_of_alternate(struct lq_neighbour_routes *routes,
     return first ? first->queue->name : NULL;
 }
 
-/* Whether all messages with such keys get from an exchange to a queue. */
-static bool always_reaches(struct lq_router *router, const char *exchange,
-                           struct lq_routing_key keys,
-                           const struct lq_live_queue *queue)
-{
-    const struct lq_routing routing = lq_router_route(router, exchange, keys);
-
-    for (size_t i = 0; i < routing.count; ++i) {
-        if (routing.items[i].queue == queue) {
-            return routing.items[i].certain;
-        }
-    }
-    return false;
-}
-
 const char *lq_neighbour_of_binding(struct lq_neighbour_routes *routes,
                                     const struct lq_live_binding *binding,
                                     struct lq_routing_key keys)
@@ -96,9 +81,9 @@ const char *lq_neighbour_of_binding(struct lq_neighbour_routes *routes,
 
             if (passes != LQ_MATCH_NO && *at->source &&
                 !lq_name_is_road(at->source) &&
-                !always_reaches(router, binding->source,
-                                passes == LQ_MATCH_YES ? taken : keys,
-                                end->queue)) {
+                !lq_router_always_reaches(router, binding->source,
+                                          passes == LQ_MATCH_YES ? taken : keys,
+                                          end->queue->name)) {
                 return end->queue->name;
             }
         }

@@ -59,17 +59,50 @@ static void add_queue(const struct route_check *check, const char *queue,
     }
 }
 
-/* The same for each queue that may be reached from `exchange`, if that is not
- * NULL. */
-static void add_reached(const struct route_check *check,
-                        struct lq_router *router, const char *exchange,
-                        struct lq_routing_key keys, struct lq_line_set *out)
+/* Whether the router's last route may pass an exchange. */
+static bool is_passed(const struct lq_router *router, const char *exchange)
 {
-    if (exchange) {
-        const struct lq_routing routing =
-            lq_router_route_fully(router, exchange, keys);
+    for (size_t i = 0; lq_router_passed(router, i); ++i) {
+        if (lq_str_equal(lq_router_passed(router, i), exchange)) {
+            return true;
+        }
+    }
+    return false;
+}
 
-        for (size_t i = 0; i < routing.count; ++i) {
+/*
+ * Whether `substitute` later brings a queue every key that the last route of
+ * `check->former` may bring it.
+ */
+static bool is_served(const struct route_check *check,
+                      const struct lq_destination *end, const char *substitute)
+{
+    for (const struct lq_live_binding *at =
+             lq_live_bindings_to(check->before, end->queue->name);
+         at; at = at->next) {
+        if (is_passed(check->former, at->source) &&
+            !lq_router_always_reaches(check->later, substitute,
+                                      lq_binding_keys(check->former, at),
+                                      end->queue->name)) {
+            return false;
+        }
+    }
+    return end->binding != NULL;
+}
+
+/*
+ * Adds each neighbour that such keys could reach from `exchange`, unless the
+ * exchange `substitute`, which may be NULL, serves the neighbour afterwards.
+ */
+static void add_reached(const struct route_check *check, const char *exchange,
+                        struct lq_routing_key keys, const char *substitute,
+                        struct lq_line_set *out)
+{
+    const struct lq_routing routing =
+        lq_router_route_fully(check->former, exchange, keys);
+
+    for (size_t i = 0; i < routing.count; ++i) {
+        if (!substitute || !is_served(check, &routing.items[i], substitute)) {
             add_queue(check, routing.items[i].queue->name, out);
         }
     }
@@ -114,8 +147,8 @@ static void add_bound(const struct route_check *check,
 
         /* prune judges a binding under the new type, and may miss this loss */
         if (at->to_exchange) {
-            add_reached(check, check->former, at->destination,
-                        lq_binding_keys(check->former, at), out);
+            add_reached(check, at->destination,
+                        lq_binding_keys(check->former, at), NULL, out);
         } else if (stays) {
             add_queue(check, at->destination, out);
         }
@@ -142,21 +175,12 @@ static struct lq_array find_losing(const struct route_check *check,
         (old->internal == LQ_LIVE_NO && next->internal == LQ_LIVE_YES &&
          !is_destination(check->after, old->name));
     struct lq_line_set losing = lq_line_set_new(check->after->arena);
-    struct lq_line_set served = losing;
 
     if (ends_all || !lq_str_equal(old->type, next->type)) {
         add_bound(check, old, next->type, ends_all, &losing);
     }
-    if (ends_all || !lq_str_equal_or_null(had, has)) {
-        struct lq_line_set unrouted = served;
-
-        add_reached(check, check->former, had, LQ_ANY_KEY, &unrouted);
-        add_reached(check, check->later, ends_all ? NULL : has, LQ_ANY_KEY,
-                    &served);
-        const struct lq_array lost = lq_lines_lacking(&unrouted, &served);
-        for (size_t i = 0; i < lost.count; ++i) {
-            lq_line_set_add(&losing, lq_array_pointer(&lost, i));
-        }
+    if (had && (ends_all || !lq_str_equal_or_null(had, has))) {
+        add_reached(check, had, LQ_ANY_KEY, ends_all ? NULL : has, &losing);
     }
     lq_array_sort(&losing.items, lq_compare_names);
     return losing.items;

@@ -105,6 +105,70 @@ static void refuses_a_type_under_which_a_neighbour_gets_less(void **state)
     }
 }
 
+/* A broker with these objects, whose exchange 'events' has that alternate. */
+static struct lq_live live_with_alternate(struct fixture *fixture,
+                                          const char *words,
+                                          const char *const types[2],
+                                          const char *alternate)
+{
+    json_t *const export = json_pack(
+        "{s[{sssss{ss}}{ssss}{ssss}]s[]}", "exchanges", "name", "events",
+        "type", "direct", "arguments", "alternate-exchange", alternate, "name",
+        "old", "type", types[0], "name", "new", "type", types[1], "policies");
+    struct lq_live live;
+
+    append(export, "queues", json_pack("{ss}", "name", "ledger"));
+    const struct lq_topology *const plan = plan_of(&fixture->arena, words);
+    for (size_t i = 0; i < plan->binding_count; ++i) {
+        export_binding(export, &plan->bindings[i]);
+    }
+    const char *const text = text_of(export, &fixture->arena);
+    const struct lilyq_definitions file = {"export.json", text, strlen(text),
+                                           "/"};
+
+    assert_int_equal(lq_live_from_definitions(&file, &fixture->diags, &live),
+                     LQ_OK);
+    return live;
+}
+
+static void refuses_an_alternate_that_brings_a_neighbour_less(void **state)
+{
+    static const struct {
+        const char *types[2]; /* of the exchanges 'old' and 'new' */
+        const char *bindings; /* beside the key 'a' of both exchanges */
+        bool is_refused;
+    } rows[] = {
+        {{"fanout", "direct"}, "", true},
+        {{"fanout", "fanout"}, "", false},
+        {{"fanout", "topic"}, "bind:new>#>ledger", false},
+        {{"direct", "fanout"}, "", false},
+        {{"direct", "direct"}, "", false},
+        {{"direct", "direct"}, "bind:events>b>ledger", false},
+        {{"direct", "direct"}, "bind:old>b>ledger", true},
+        {{"topic", "topic"}, "bind:old>b.*>ledger bind:new>b.*>ledger", false},
+        {{"topic", "topic"}, "bind:old>b.#>ledger bind:new>b.*>ledger", true},
+    };
+    struct fixture *const fixture = *state;
+    struct lq_arena *const arena = &fixture->arena;
+
+    for (size_t i = 0; i < COUNT(rows); ++i) {
+        const char *const words = lq_format(
+            arena, "queue:ledger bind:old>a>ledger bind:new>a>ledger %s",
+            rows[i].bindings);
+        const struct lq_live before =
+            live_with_alternate(fixture, words, rows[i].types, "old");
+        const struct lq_live after =
+            live_with_alternate(fixture, words, rows[i].types, "new");
+
+        if (lq_refuse_lost_routes(plan_of(arena, "queue:mail"), NULL, &before,
+                                  &after,
+                                  &fixture->diags) != rows[i].is_refused) {
+            fail_msg("row %zu", i);
+        }
+        lq_diags_init(&fixture->diags, arena);
+    }
+}
+
 /* The router's limit on its work must not hide a neighbour. */
 static void finds_a_neighbour_after_many_wide_routes(void **state)
 {
@@ -136,6 +200,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(finds_the_retries_that_two_teams_get),
         TEST(refuses_a_type_under_which_a_neighbour_gets_less),
+        TEST(refuses_an_alternate_that_brings_a_neighbour_less),
         TEST(finds_a_neighbour_after_many_wide_routes),
     };
 
