@@ -225,7 +225,10 @@ static bool add_arriving(struct loss_search *search,
             arrival.part.at_risk = arrival.part.is_new = true;
         } else if (arrival.part.is_new && !has_new_way) {
             has_new_way = !arrival.is_as_before;
-            loss->cause = arrival.cause;
+            /* a policy as the cause makes the count stricter, so it stays */
+            if (!loss->cause.policy) {
+                loss->cause = arrival.cause;
+            }
             loss->text = lq_format(
                 search->arena,
                 "queue '%s' would lead to queue '%s', which takes only %s",
