@@ -275,6 +275,49 @@ static void relies_on_no_tie_and_on_no_route_for_other_keys(void **state)
         lost_under("delivery-limit=1", "delivery-limit=1", false, arena), 5);
 }
 
+/* Two retry queues lose their copies: by a policy, and by an unbinding. */
+static void keeps_a_policy_as_the_cause_of_a_loss(void **state)
+{
+    static const char *const exchanges[] = {"old", "new", "unbound"};
+    struct fixture *const fixture = *state;
+    struct lq_arena *const arena = &fixture->arena;
+    struct lq_live before = empty_vhost(arena);
+    struct lq_live after = empty_vhost(arena);
+    size_t found = 0;
+
+    put_queue(&before, "a.retry", "classic", "x-message-ttl=9000");
+    put_queue(&before, "b.retry", "classic",
+              "x-message-ttl=9000 x-dead-letter-exchange=unbound");
+    put_queue(&before, "work", "classic", "x-max-length=5");
+    put_queue(&before, "audit", "classic", "");
+    for (size_t i = 0; i < before.queues.count; ++i) {
+        assert_int_equal(
+            lq_live_add_queue(&after, lq_array_pointer(&before.queues, i)),
+            LQ_OK);
+    }
+    for (size_t i = 0; i < 2 * COUNT(exchanges); ++i) {
+        struct lq_live *const live = i % 2 ? &after : &before;
+
+        assert_int_equal(lq_live_add_plain(live, exchanges[i / 2], "fanout"),
+                         LQ_OK);
+        put_binding(live, exchanges[i / 2], "work");
+    }
+    put_binding(&before, "old", "audit");
+    put_binding(&before, "unbound", "audit");
+    add_policy(&before, "retry ^a.retry", 0, "dead-letter-exchange=old");
+    add_policy(&after, "retry ^a.retry", 0, "dead-letter-exchange=new");
+    struct lq_vhost_change change = lq_vhost_change_of(&before, NULL, arena);
+
+    lq_vhost_change_add(&change, &after);
+    const struct lq_array losses = lq_losses_find(&change);
+    for (size_t i = 0; i < losses.count; ++i) {
+        const struct lq_message_loss *const loss = lq_array_at(&losses, i);
+
+        found += loss->kind == LQ_LOSS_LENGTH && loss->cause.policy;
+    }
+    assert_int_equal(found, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -284,6 +327,7 @@ int main(void)
         TEST(lets_running_consumers_take_what_would_expire),
         TEST(judges_a_state_that_does_not_last),
         TEST(lets_a_further_subscriber_miss_its_copies),
+        TEST(keeps_a_policy_as_the_cause_of_a_loss),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
