@@ -2,6 +2,7 @@
 #include "commands/sync/run.h"
 
 #include "broker/read/status.h"
+#include "change/loss/neighbours.h"
 #include "change/steps/deployed.h"
 #include "change/steps/routing.h"
 #include "compare/findings/neighbours.h"

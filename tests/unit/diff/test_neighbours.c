@@ -2,8 +2,8 @@
  * from it. */
 #include "compare/findings/neighbours.h"
 
+#include "change/loss/neighbours.h"
 #include "change/prune/neighbours.h"
-#include "change/steps/routing.h"
 
 #include "deployment.h"
 

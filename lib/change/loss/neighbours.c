@@ -1,0 +1,233 @@
+#include "change/loss/neighbours.h"
+
+#include "compare/findings/neighbours.h"
+#include "compare/findings/unfinished.h"
+#include "core/base/text.h"
+#include "core/model/names.h"
+#include "core/routing/router.h"
+#include "core/state/owners.h"
+#include "core/state/planned.h"
+
+/* Whether a binding matches under `type` whatever it matched under `former`. */
+static bool still_matches(const struct lq_live_binding *binding,
+                          const char *former, const char *type)
+{
+    if (lq_str_equal(type, former) || lq_str_equal(type, "fanout")) {
+        return true;
+    }
+    if (lq_str_equal(type, "topic")) {
+        return lq_str_equal(former, "direct") ||
+               lq_str_equal(binding->routing_key, "#");
+    }
+    if (lq_str_equal(type, "direct")) {
+        return lq_str_equal(former, "topic") &&
+               !lq_topic_keys(binding->routing_key).is_pattern;
+    }
+    return lq_str_equal(type, "headers") && binding->arguments.count == 0;
+}
+
+/* NULL when out of memory. */
+static struct lq_router *router_of(const struct lq_live *live)
+{
+    struct lq_policies *const policies =
+        lq_alloc(live->arena, sizeof(*policies));
+
+    return policies && lq_policies_init(policies, live, live->arena) == LQ_OK
+               ? lq_router_new(live, policies, live->arena)
+               : NULL;
+}
+
+/* One call of lq_refuse_lost_routes(). */
+struct route_check {
+    const struct lq_topology *plan;
+    const struct lq_topology *earlier;
+    const struct lq_live *before;
+    const struct lq_live *after;
+    struct lq_router *former; /* of `before` */
+    struct lq_router *later;  /* of `after` */
+    struct lq_map others;     /* of lq_neighbour_queues() */
+};
+
+/* Adds "queue 'NAME'", if the queue is another team's. */
+static void add_queue(const struct route_check *check, const char *queue,
+                      struct lq_line_set *out)
+{
+    if (lq_map_get(&check->others, queue) &&
+        !lq_managed_queue(check->earlier, queue)) {
+        lq_line_set_add(out,
+                        lq_format(check->after->arena, "queue '%s'", queue));
+    }
+}
+
+/* Whether the router's last route may pass an exchange. */
+static bool is_passed(const struct lq_router *router, const char *exchange)
+{
+    for (size_t i = 0; lq_router_passed(router, i); ++i) {
+        if (lq_str_equal(lq_router_passed(router, i), exchange)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * Whether `substitute` later brings a queue every key that the last route of
+ * `check->former` may bring it.
+ */
+static bool is_served(const struct route_check *check,
+                      const struct lq_destination *end, const char *substitute)
+{
+    for (const struct lq_live_binding *at =
+             lq_live_bindings_to(check->before, end->queue->name);
+         at; at = at->next) {
+        if (is_passed(check->former, at->source) &&
+            !lq_router_always_reaches(check->later, substitute,
+                                      lq_binding_keys(check->former, at),
+                                      end->queue->name)) {
+            return false;
+        }
+    }
+    return end->binding != NULL;
+}
+
+/*
+ * Adds each neighbour that such keys could reach from `exchange`, unless the
+ * exchange `substitute`, which may be NULL, serves the neighbour afterwards.
+ */
+static void add_reached(const struct route_check *check, const char *exchange,
+                        struct lq_routing_key keys, const char *substitute,
+                        struct lq_line_set *out)
+{
+    const struct lq_routing routing =
+        lq_router_route_fully(check->former, exchange, keys);
+
+    for (size_t i = 0; i < routing.count; ++i) {
+        if (!substitute || !is_served(check, &routing.items[i], substitute)) {
+            add_queue(check, routing.items[i].queue->name, out);
+        }
+    }
+}
+
+/* Whether a binding leads to an exchange. */
+static bool is_destination(const struct lq_live *live, const char *exchange)
+{
+    for (size_t i = 0; i < live->bindings.count; ++i) {
+        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
+
+        if (at->to_exchange && lq_str_equal(at->destination, exchange)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * Adds the neighbours behind each binding of an exchange that matches less
+ * under the new `type`. With `ends_all`, every binding counts.
+ */
+static void add_bound(const struct route_check *check,
+                      const struct lq_live_exchange *old, const char *type,
+                      bool ends_all, struct lq_line_set *out)
+{
+    struct lq_arena *const arena = check->after->arena;
+    struct lq_binding_index kept = {check->after, {.arena = arena}};
+
+    for (size_t i = 0; i < check->before->bindings.count; ++i) {
+        const struct lq_live_binding *const at =
+            lq_live_binding_at(check->before, i);
+
+        if (!lq_str_equal(at->source, old->name) ||
+            (!ends_all && still_matches(at, old->type, type))) {
+            continue;
+        }
+        const struct lq_binding *const binding =
+            lq_planned_binding_of(at, arena);
+        const bool stays =
+            binding && lq_binding_index_has(&kept, binding) != LQ_LIVE_NO;
+
+        /* prune judges a binding under the new type, and may miss this loss */
+        if (at->to_exchange) {
+            add_reached(check, at->destination,
+                        lq_binding_keys(check->former, at), NULL, out);
+        } else if (stays) {
+            add_queue(check, at->destination, out);
+        }
+        /* another team's subscribers may bind their queues later */
+        if (at->to_exchange && stays && !lq_name_is_road(at->destination) &&
+            !lq_managed_exchange(check->plan, at->destination)) {
+            lq_line_set_add(out,
+                            lq_format(arena, "exchange '%s'", at->destination));
+        }
+    }
+}
+
+/* The neighbours that get less from an exchange afterwards: const char *, in
+ * order. */
+static struct lq_array find_losing(const struct route_check *check,
+                                   const struct lq_live_exchange *old,
+                                   const struct lq_live_exchange *next)
+{
+    const char *const had = lq_router_alternate(check->former, old->name);
+    const char *const has = lq_router_alternate(check->later, old->name);
+    /* a transient exchange loses its bindings when the broker restarts */
+    const bool ends_all =
+        (old->durable == LQ_LIVE_YES && next->durable == LQ_LIVE_NO) ||
+        (old->internal == LQ_LIVE_NO && next->internal == LQ_LIVE_YES &&
+         !is_destination(check->after, old->name));
+    struct lq_line_set losing = lq_line_set_new(check->after->arena);
+
+    if (ends_all || !lq_str_equal(old->type, next->type)) {
+        add_bound(check, old, next->type, ends_all, &losing);
+    }
+    if (had && (ends_all || !lq_str_equal_or_null(had, has))) {
+        add_reached(check, had, LQ_ANY_KEY, ends_all ? NULL : has, &losing);
+    }
+    lq_array_sort(&losing.items, lq_compare_names);
+    return losing.items;
+}
+
+bool lq_refuse_lost_routes(const struct lq_topology *plan,
+                           const struct lq_topology *earlier,
+                           const struct lq_live *before,
+                           const struct lq_live *after, struct lq_diags *diags)
+{
+    const struct route_check check = {.plan = plan,
+                                      .earlier = earlier,
+                                      .before = before,
+                                      .after = after,
+                                      .former = router_of(before),
+                                      .later = router_of(after),
+                                      .others =
+                                          lq_neighbour_queues(plan, after)};
+    bool refuses = false;
+
+    for (size_t i = 0;
+         check.former && check.later && i < before->exchanges.count; ++i) {
+        const struct lq_live_exchange *const old =
+            lq_live_exchange_at(before, i);
+        const struct lq_live_exchange *const next =
+            lq_live_exchange(after, old->name);
+        const struct lq_array losing =
+            next && *old->name && !lq_name_is_road(old->name)
+                ? find_losing(&check, old, next)
+                : (struct lq_array){0};
+        struct lq_few names = {.count = 0};
+
+        for (size_t k = 0; k < losing.count; ++k) {
+            lq_few_add(&names, lq_array_pointer(&losing, k));
+        }
+        if (names.count == 0) {
+            continue;
+        }
+        const struct lq_exchange *const planned =
+            lq_managed_exchange(plan, old->name);
+        lq_error(diags, planned ? planned->place : NULL,
+                 "%s, which the files do not have, would stop getting "
+                 "messages from exchange '%s'; keep that exchange and its "
+                 "policy as they are, and bind an exchange of your own to it "
+                 "in a definitions file: " LQ_SEE_SAME_EVENT,
+                 lq_few_text(&names, diags->arena), old->name);
+        refuses = true;
+    }
+    return refuses;
+}

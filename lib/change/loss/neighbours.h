@@ -1,0 +1,20 @@
+/* The messages that another team's queue stops getting. Does no I/O. */
+#ifndef LQ_LOSS_NEIGHBOURS_H
+#define LQ_LOSS_NEIGHBOURS_H
+
+#include "core/base/diag.h"
+#include "core/model/topology.h"
+#include "core/state/live.h"
+
+/*
+ * Adds an error for each exchange that, replaced or under another policy, no
+ * longer brings a neighbour all that it did. `before` and `after` are the
+ * virtual host before and after the whole run. `earlier` is the plan of
+ * '--against', or NULL. Returns whether it has added an error.
+ */
+bool lq_refuse_lost_routes(const struct lq_topology *plan,
+                           const struct lq_topology *earlier,
+                           const struct lq_live *before,
+                           const struct lq_live *after, struct lq_diags *diags);
+
+#endif
