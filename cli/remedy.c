@@ -320,11 +320,11 @@ void remedy_report_commands(const struct invocation *invocation,
 enum exit_code remedy_pass_input(const struct invocation *invocation)
 {
     /* the options that change what the files mean; the library looks for
-       '--policies' in the first place */
+       '--policies' and the options that refine it at the start */
     static const char *const names[] = {
-        "policies",           "input",        "env",         "owner",
-        "from-vhost",         "no-policies",  "policy-name", "priority",
-        "dlq-delivery-limit", "dlq-retention"};
+        "policies",      "policy-name", "priority", "dlq-delivery-limit",
+        "dlq-retention", "input",       "env",      "owner",
+        "from-vhost",    "no-policies"};
     const struct options *const given = &invocation->options;
     struct command_line line = {.text.arena = invocation->arena, .unsaved = ""};
 

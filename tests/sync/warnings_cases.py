@@ -55,15 +55,16 @@ def advises_a_restart_only_once_the_new_buckets_exist(test, keys):
     assert "restart them first" in review(test, edited + entry("mail", **keys))
 
 
-def advises_a_way_to_remove_an_entry_with_policies(test, keys):
+def advises_a_way_to_remove_an_entry_with_policies(test, keys, *options):
     former = POLICIES + entry(queue_type="quorum") + entry("mail", queue_type="quorum")
     edited = POLICIES + entry(queue_type="quorum", **keys)
-    deploy(test, former, owner=None)
+    lilyq(test, former, "apply", *options, owner=None)
     save(test, "old.ini", former)
-    refused = deploy(test, edited, "--policies", "--against", "old.ini", owner=None, status=4)
+    refused = deploy(test, edited, *options, "--against", "old.ini", owner=None, status=4)
     assert "'lilyq sync --no-policies --against FILE e.ini'" in refused.stderr, refused
     lilyq(test, edited, "sync", "--yes", "--no-policies", "--against", "old.ini", owner=None)
-    deploy(test, edited, owner=None)
+    lilyq(test, edited, "sync", "--yes", *options, owner=None)
+    lilyq(test, edited, "diff", *options, owner=None)
     assert "mail" not in queues(test)
 
 
@@ -74,5 +75,7 @@ if __name__ == "__main__":
         (blames_no_loss_of_retries_on_an_unbound_subscriber,),
         (warns_if_only_a_bounded_dead_letter_queue_is_left,),
         *((advises_a_restart_only_once_the_new_buckets_exist, keys) for keys in ({}, REPLACED)),
-        *((advises_a_way_to_remove_an_entry_with_policies, keys)
-          for keys in ({}, {"limit": 2000}))]))
+        *((advises_a_way_to_remove_an_entry_with_policies, keys, "--policies")
+          for keys in ({}, {"limit": 2000})),
+        (advises_a_way_to_remove_an_entry_with_policies, {}, "--policy-name", "shop",
+         "--priority", "3", "--dlq-retention", "1d 2h")]))

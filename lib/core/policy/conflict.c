@@ -9,6 +9,7 @@
 #include "core/state/planned.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 enum lq_status lq_policy_future_init(struct lq_policy_future *future,
                                      const struct lq_live *live,
@@ -103,6 +104,26 @@ static bool holds_dead_letters(const struct lq_live_policy *policy)
            lq_live_argument(&policy->definition, "dead-letter-exchange");
 }
 
+/*
+ * The text of LILYQ_OPTION_COMMAND_INPUT, or NULL, after the leading options
+ * that '--no-policies' excludes. A value may be quoted, but has no quote.
+ */
+static const char *without_policy_options(const char *input)
+{
+    static const char *const options[] = {
+        " --policies", " --policy-name ", " --priority ",
+        " --dlq-delivery-limit ", " --dlq-retention "};
+
+    for (size_t i = 0; input && i < LQ_COUNT_OF(options); ++i) {
+        if (lq_has_prefix(input, options[i])) {
+            input += strlen(options[i]);
+            input += *input == '\'' ? strcspn(input + 1, "'") : 0;
+            input += strcspn(input, " ");
+        }
+    }
+    return input ? input : "";
+}
+
 /* Reports a meeting, as a conflict or as a warning. */
 static void tell(struct lq_judge *judge, const struct lq_meeting *met,
                  const char *command_input)
@@ -126,11 +147,7 @@ static void tell(struct lq_judge *judge, const struct lq_meeting *met,
                           : "use a higher '--priority', or exclude those "
                             "queues from the other policy's pattern"));
     } else if (met->kind == LQ_POLICY_STRANGER) {
-        static const char option[] = " --policies";
-        const char *input = command_input ? command_input : "";
-
         /* a sync with policies would meet this same conflict */
-        input += lq_has_prefix(input, option) ? sizeof(option) - 1 : 0;
         add_conflict(
             judge, met->own,
             lq_format(arena,
@@ -138,7 +155,7 @@ static void tell(struct lq_judge *judge, const struct lq_meeting *met,
                       "'--policy-name' if the queue belongs to another "
                       "topology, else delete the queue first with "
                       "'lilyq sync --no-policies --against FILE%s'",
-                      queues, input));
+                      queues, without_policy_options(command_input)));
     } else if (met->kind == LQ_POLICY_LEFTOVER) {
         lq_warning(
             judge->diags, NULL,
