@@ -4,6 +4,7 @@
 #include "compare/findings/unfinished.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
+#include "core/policy/settings.h"
 #include "core/routing/router.h"
 #include "core/state/owners.h"
 #include "core/state/planned.h"
@@ -26,13 +27,11 @@ static bool still_matches(const struct lq_live_binding *binding,
     return lq_str_equal(type, "headers") && binding->arguments.count == 0;
 }
 
-/* NULL when out of memory. */
-static struct lq_router *router_of(const struct lq_live *live)
+/* Fills in `policies`, which the router borrows. NULL when out of memory. */
+static struct lq_router *router_of(const struct lq_live *live,
+                                   struct lq_policies *policies)
 {
-    struct lq_policies *const policies =
-        lq_alloc(live->arena, sizeof(*policies));
-
-    return policies && lq_policies_init(policies, live, live->arena) == LQ_OK
+    return lq_policies_init(policies, live, live->arena) == LQ_OK
                ? lq_router_new(live, policies, live->arena)
                : NULL;
 }
@@ -43,6 +42,8 @@ struct route_check {
     const struct lq_topology *earlier;
     const struct lq_live *before;
     const struct lq_live *after;
+    const struct lq_policies *former_policies;
+    const struct lq_policies *later_policies;
     struct lq_router *former; /* of `before` */
     struct lq_router *later;  /* of `after` */
     struct lq_map others;     /* of lq_neighbour_queues() */
@@ -71,19 +72,24 @@ static bool is_passed(const struct lq_router *router, const char *exchange)
 }
 
 /*
- * Whether `substitute` later brings a queue every key that the last route of
- * `check->former` may bring it.
+ * Whether one of the `substitutes` later brings a queue each key that the last
+ * route of `check->former` may bring it.
  */
 static bool is_served(const struct route_check *check,
-                      const struct lq_destination *end, const char *substitute)
+                      const struct lq_destination *end,
+                      const char *const *substitutes)
 {
     for (const struct lq_live_binding *at =
              lq_live_bindings_to(check->before, end->queue->name);
          at; at = at->next) {
-        if (is_passed(check->former, at->source) &&
-            !lq_router_always_reaches(check->later, substitute,
-                                      lq_binding_keys(check->former, at),
-                                      end->queue->name)) {
+        bool is_lost = is_passed(check->former, at->source);
+
+        for (size_t i = 0; is_lost && substitutes[i]; ++i) {
+            is_lost = !lq_router_always_reaches(
+                check->later, substitutes[i],
+                lq_binding_keys(check->former, at), end->queue->name);
+        }
+        if (is_lost) {
             return false;
         }
     }
@@ -92,25 +98,49 @@ static bool is_served(const struct route_check *check,
 
 /*
  * Adds each neighbour that such keys could reach from `exchange`, unless the
- * exchange `substitute`, which may be NULL, serves the neighbour afterwards.
+ * `substitutes` serve the neighbour afterwards. NULL ends that list of
+ * exchanges.
  */
 static void add_reached(const struct route_check *check, const char *exchange,
-                        struct lq_routing_key keys, const char *substitute,
-                        struct lq_line_set *out)
+                        struct lq_routing_key keys,
+                        const char *const *substitutes, struct lq_line_set *out)
 {
     const struct lq_routing routing =
         lq_router_route_fully(check->former, exchange, keys);
 
     for (size_t i = 0; i < routing.count; ++i) {
-        if (!substitute || !is_served(check, &routing.items[i], substitute)) {
+        if (!is_served(check, &routing.items[i], substitutes)) {
             add_queue(check, routing.items[i].queue->name, out);
         }
     }
 }
 
-/* Whether a binding leads to an exchange. */
-static bool is_destination(const struct lq_live *live, const char *exchange)
+/*
+ * Whether the broker itself later sends messages to an exchange, which it also
+ * does if the exchange is internal.
+ */
+static bool is_fed(const struct route_check *check, const char *exchange)
 {
+    const struct lq_live *const live = check->after;
+
+    for (size_t i = 0; i < live->exchanges.count; ++i) {
+        const char *const source = lq_live_exchange_at(live, i)->name;
+
+        if (lq_str_equal_or_null(lq_router_alternate(check->later, source),
+                                 exchange)) {
+            return true;
+        }
+    }
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        const struct lq_queue_facts facts =
+            lq_facts_of_live(lq_live_queue_at(live, i), check->later_policies);
+
+        if (lq_str_equal_or_null(
+                lq_setting_of(&facts, "x-dead-letter-exchange").text,
+                exchange)) {
+            return true;
+        }
+    }
     for (size_t i = 0; i < live->bindings.count; ++i) {
         const struct lq_live_binding *const at = lq_live_binding_at(live, i);
 
@@ -131,6 +161,7 @@ static void add_bound(const struct route_check *check,
 {
     struct lq_arena *const arena = check->after->arena;
     struct lq_binding_index kept = {check->after, {.arena = arena}};
+    const char *const substitutes[] = {ends_all ? NULL : old->name, NULL};
 
     for (size_t i = 0; i < check->before->bindings.count; ++i) {
         const struct lq_live_binding *const at =
@@ -148,7 +179,7 @@ static void add_bound(const struct route_check *check,
         /* prune judges a binding under the new type, and may miss this loss */
         if (at->to_exchange) {
             add_reached(check, at->destination,
-                        lq_binding_keys(check->former, at), NULL, out);
+                        lq_binding_keys(check->former, at), substitutes, out);
         } else if (stays) {
             add_queue(check, at->destination, out);
         }
@@ -161,6 +192,23 @@ static void add_bound(const struct route_check *check,
     }
 }
 
+/* Whether a policy of equal priority may take an exchange's alternate away. */
+static bool has_tied_alternate(const struct lq_live_exchange *exchange,
+                               const struct lq_policies *policies)
+{
+    static const char key[] = "alternate-exchange";
+    struct lq_queue_facts facts = {
+        .arguments = &exchange->arguments,
+        .in_force =
+            lq_policies_find(policies, LQ_TARGET_EXCHANGE, exchange->name)};
+    struct lq_winner *const winner = &facts.in_force.policy;
+    const char *const alternate = lq_setting_of(&facts, key).text;
+
+    winner->policy = winner->rival;
+    return winner->rival &&
+           !lq_str_equal_or_null(lq_setting_of(&facts, key).text, alternate);
+}
+
 /* The neighbours that get less from an exchange afterwards: const char *, in
  * order. */
 static struct lq_array find_losing(const struct route_check *check,
@@ -168,19 +216,26 @@ static struct lq_array find_losing(const struct route_check *check,
                                    const struct lq_live_exchange *next)
 {
     const char *const had = lq_router_alternate(check->former, old->name);
-    const char *const has = lq_router_alternate(check->later, old->name);
+    const char *const has =
+        had && has_tied_alternate(next, check->later_policies) &&
+                !has_tied_alternate(old, check->former_policies)
+            ? NULL
+            : lq_router_alternate(check->later, old->name);
     /* a transient exchange loses its bindings when the broker restarts */
     const bool ends_all =
         (old->durable == LQ_LIVE_YES && next->durable == LQ_LIVE_NO) ||
         (old->internal == LQ_LIVE_NO && next->internal == LQ_LIVE_YES &&
-         !is_destination(check->after, old->name));
+         !is_fed(check, old->name));
     struct lq_line_set losing = lq_line_set_new(check->after->arena);
 
     if (ends_all || !lq_str_equal(old->type, next->type)) {
         add_bound(check, old, next->type, ends_all, &losing);
     }
     if (had && (ends_all || !lq_str_equal_or_null(had, has))) {
-        add_reached(check, had, LQ_ANY_KEY, ends_all ? NULL : has, &losing);
+        const char *const substitutes[] = {ends_all ? NULL : old->name, has,
+                                           NULL};
+
+        add_reached(check, had, LQ_ANY_KEY, substitutes, &losing);
     }
     lq_array_sort(&losing.items, lq_compare_names);
     return losing.items;
@@ -191,12 +246,16 @@ bool lq_refuse_lost_routes(const struct lq_topology *plan,
                            const struct lq_live *before,
                            const struct lq_live *after, struct lq_diags *diags)
 {
+    struct lq_policies former;
+    struct lq_policies later;
     const struct route_check check = {.plan = plan,
                                       .earlier = earlier,
                                       .before = before,
                                       .after = after,
-                                      .former = router_of(before),
-                                      .later = router_of(after),
+                                      .former_policies = &former,
+                                      .later_policies = &later,
+                                      .former = router_of(before, &former),
+                                      .later = router_of(after, &later),
                                       .others =
                                           lq_neighbour_queues(plan, after)};
     bool refuses = false;
