@@ -1,5 +1,6 @@
 #include "change/apply/policy_guard.h"
 
+#include "change/loss/neighbours.h"
 #include "core/base/text.h"
 #include "core/state/planned.h"
 
@@ -175,6 +176,10 @@ enum lq_status lq_policy_guard(struct lq_policy_job *job,
         if (loss->refusal) {
             mark_conflict(job, records, &operators, loss);
         }
+    }
+    if (status == LQ_OK) {
+        job->conflict |= lq_refuse_lost_routes(lq_whole(plan), NULL, live,
+                                               &after, job->diags);
     }
     if (!job->conflict) {
         lq_losses_warn(&losses, job->diags);

@@ -34,7 +34,8 @@ void lq_live_take_operator_policy(struct lq_live *live,
 /*
  * lq_change_guard() for the policies of a planned job, and for the operator
  * policies that `records` would write in its vhost. Makes a conflict of each
- * that is refused.
+ * that is refused. It is also a conflict if another team's queue would lose the
+ * messages of an alternate exchange.
  */
 enum lq_status lq_policy_guard(struct lq_policy_job *job,
                                struct lq_records_job *records,
