@@ -1,7 +1,6 @@
 #include "change/prune/neighbours.h"
 
 #include "compare/findings/neighbours.h"
-#include "core/routing/worker.h"
 
 /* The struct lq_destination of other teams that such keys may reach from an
  * exchange. */
@@ -21,7 +20,6 @@ static struct lq_array reached_from(struct lq_neighbour_routes *routes,
         const char *const name = routing.items[i].queue->name;
 
         if (lq_map_get(&routes->queues, name) &&
-            !lq_is_worker_queue(live, name) &&
             !lq_managed_queue(routes->about->before, name)) {
             lq_array_add(&found, &routing.items[i], live->arena);
         }
