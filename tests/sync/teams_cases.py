@@ -122,6 +122,95 @@ def refuses(test, edit):
     assert test.take("ledger") == [0]
 
 
+def applies_no_policy_that_displaces_the_alternate_exchange(test, priority):
+    def document(**keys):
+        cap = policy("cap", "^(shop|jobs)$", max_length=9, **keys)
+        return definitions(queue("jobs"),
+                           policies=[cap | {"apply-to": "all", "priority": priority}])
+
+    channel = test.vhost.channel
+    deploy(test, definitions(queue("jobs")))
+    channel.exchange_declare("relay", "fanout", durable=True)
+    channel.queue_declare("ledger", durable=True)
+    channel.queue_bind("ledger", "relay")
+    broker.api("PUT", f"policies/{test.vhost.name}/rest", ALTERNATE["policies"][0])
+    before = test.vhost.topology()
+    for command in ("apply", "--dry-run"), ("apply",), ("sync", "--yes"):
+        result = lilyq(test, document(), *command, status=4)
+        assert "stop getting messages from exchange 'shop'" in words(result.stderr), result
+    assert test.vhost.topology() == before
+    advice = lilyq(test, document(), "diff", status=3).stderr
+    assert not re.search(": lilyq (apply|sync .*--yes)", advice), advice
+    lilyq(test, document(alternate_exchange="relay"), "apply")
+    test.fill([0], "shop", "paid")
+    assert test.take("ledger") == [0]
+
+
+def with_relay(shop=None, relay=None, jobs=None, keys=()):
+    """Return files whose exchange 'shop' is bound to their exchange 'relay' with these keys."""
+    return definitions(
+        queue("jobs", **jobs or {}),
+        bindings=[binding("shop", "jobs", "jobs"),
+                  *(binding("shop", "relay", key, "exchange") for key in keys)],
+        exchanges=[{"name": "shop", "type": "topic"} | (shop or {}),
+                   {"name": "relay", "type": "direct"} | (relay or {})])
+
+
+TO_RELAY = {"arguments": {"alternate-exchange": "relay"}}
+EXPIRING = {"message_ttl": 0, "dead_letter_exchange": "relay",
+            "dead_letter_routing_key": "order.paid"}
+INTERNAL = {"internal": True}
+# The files before and after an edit, and the key with which 'shop' reaches the neighbour.
+HARMLESS = {
+    "an internal alternate exchange": (
+        with_relay(TO_RELAY), with_relay(TO_RELAY, INTERNAL), "order.paid"),
+    "an internal dead-letter exchange": (
+        with_relay(jobs=EXPIRING), with_relay(relay=INTERNAL, jobs=EXPIRING), "jobs"),
+    "a binding in place of the alternate exchange": (
+        with_relay(TO_RELAY), with_relay(keys=["order.paid"]), "order.paid"),
+    "an exact key in place of a wildcard": (
+        with_relay(keys=["order.*"]), with_relay({"type": "direct"}, keys=["order.paid"]),
+        "order.paid")}
+
+
+def accepts(test, edit):
+    old, new, key = HARMLESS[edit]
+    deploy(test, old)
+    test.vhost.channel.queue_declare("ledger", durable=True)
+    test.vhost.channel.queue_bind("ledger", "relay", "order.paid")
+    deploy(test, new, STOPPED)
+    test.fill([0], "shop", key)
+    broker.wait_until(lambda: test.vhost.ready("ledger"), "the neighbour gets the message")
+    assert test.take("ledger") == [0]
+
+
+def refuses_such_an_edit_if_it_misses_a_key(test, edit):
+    old, new, _ = HARMLESS[edit]
+    deploy(test, old)
+    test.vhost.channel.queue_declare("ledger", durable=True)
+    for key in "order.paid", "order.sent":
+        test.vhost.channel.queue_bind("ledger", "relay", key)
+    result = deploy(test, new, STOPPED, status=4)
+    assert "stop getting messages from exchange 'shop'" in words(result.stderr), result
+    test.fill([0], "shop", "order.sent")
+    assert test.take("ledger") == [0]
+
+
+def keeps_a_binding_while_it_feeds_an_exclusive_queue(test):
+    channel = test.vhost.channel
+    feed = binding("amq.topic", "shop", "#", "exchange")
+    deploy(test, definitions(queue("jobs"), bindings=[feed]))
+    channel.queue_declare("ledger", exclusive=True)
+    channel.queue_bind("ledger", "shop", "paid")
+    edited = definitions(queue("jobs"), bindings=[])
+    assert "feeds somebody else's queue 'ledger'" in words(deploy(test, edited).stderr)
+    test.fill([0], "amq.topic", "paid")
+    assert channel.basic_get("ledger", auto_ack=True)[2] == b"0"
+    channel.queue_delete("ledger")
+    deploy(test, edited)
+    assert not broker.api("GET", f"exchanges/{test.vhost.name}/amq.topic/bindings/source")
+
+
 def advises_no_option_that_unbinds_a_neighbour(test):
     save(test, "routes.json", {"bindings": [binding("amq.topic", "shop", "jobs", "exchange")]})
     lilyq(test, entry(), "apply", "routes.json")
@@ -185,6 +274,12 @@ if __name__ == "__main__":
         (deletes_a_binding_once_the_neighbour_has_another_route,),
         *((keeps_a_binding_for_each_key_of_the_neighbour, key) for key in ("paid", "sent")),
         *((refuses, edit) for edit in HARMFUL),
+        *((applies_no_policy_that_displaces_the_alternate_exchange, priority)
+          for priority in (1, 2)),
+        *((accepts, edit) for edit in HARMLESS),
+        *((refuses_such_an_edit_if_it_misses_a_key, edit)
+          for edit in HARMLESS if "in place of" in edit),
+        (keeps_a_binding_while_it_feeds_an_exclusive_queue,),
         (advises_no_option_that_unbinds_a_neighbour,),
         (lists_the_former_key_of_a_renamed_entry,),
         (lists_the_former_key_of_a_renamed_entry, "--only", "post"),
