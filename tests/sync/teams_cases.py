@@ -146,53 +146,66 @@ def applies_no_policy_that_displaces_the_alternate_exchange(test, priority):
     assert test.take("ledger") == [0]
 
 
-def with_relay(shop=None, relay=None, jobs=None, keys=()):
+def with_relay(shop=None, relay=None, keys=(), **more):
     """Return files whose exchange 'shop' is bound to their exchange 'relay' with these keys."""
     return definitions(
-        queue("jobs", **jobs or {}),
-        bindings=[binding("shop", "jobs", "jobs"),
-                  *(binding("shop", "relay", key, "exchange") for key in keys)],
+        queue("jobs"), bindings=[binding("shop", "relay", key, "exchange") for key in keys],
         exchanges=[{"name": "shop", "type": "topic"} | (shop or {}),
-                   {"name": "relay", "type": "direct"} | (relay or {})])
+                   {"name": "relay", "type": "direct"} | (relay or {})], **more)
 
 
+PAID = "order.paid"
 TO_RELAY = {"arguments": {"alternate-exchange": "relay"}}
-EXPIRING = {"message_ttl": 0, "dead_letter_exchange": "relay",
-            "dead_letter_routing_key": "order.paid"}
-INTERNAL = {"internal": True}
-# The files before and after an edit, and the key with which 'shop' reaches the neighbour.
+# The versions of files that can be deployed in turn, beside a neighbour with the key PAID.
 HARMLESS = {
     "an internal alternate exchange": (
-        with_relay(TO_RELAY), with_relay(TO_RELAY, INTERNAL), "order.paid"),
-    "an internal dead-letter exchange": (
-        with_relay(jobs=EXPIRING), with_relay(relay=INTERNAL, jobs=EXPIRING), "jobs"),
-    "a binding in place of the alternate exchange": (
-        with_relay(TO_RELAY), with_relay(keys=["order.paid"]), "order.paid"),
+        with_relay(TO_RELAY), with_relay(TO_RELAY, {"internal": True})),
+    "a binding in place of a policy": (with_relay(**ALTERNATE), with_relay(keys=[PAID])),
+    "a binding in place of an argument": (
+        with_relay(TO_RELAY), with_relay(TO_RELAY, keys=[PAID]), with_relay(keys=[PAID])),
     "an exact key in place of a wildcard": (
-        with_relay(keys=["order.*"]), with_relay({"type": "direct"}, keys=["order.paid"]),
-        "order.paid")}
+        with_relay(keys=["order.*"]), with_relay(keys=["order.*", PAID]),
+        with_relay({"type": "direct"}, keys=[PAID]))}
+
+
+def deploy_beside_ledger(test, document, *keys):
+    deploy(test, document)
+    test.vhost.channel.queue_declare("ledger", durable=True)
+    for key in keys:
+        test.vhost.channel.queue_bind("ledger", "relay", key)
+
+
+def assert_refused(test, document):
+    result = deploy(test, document, STOPPED, status=4)
+    assert "queue 'ledger', which the files do not have" in words(result.stderr), result
 
 
 def accepts(test, edit):
-    old, new, key = HARMLESS[edit]
-    deploy(test, old)
-    test.vhost.channel.queue_declare("ledger", durable=True)
-    test.vhost.channel.queue_bind("ledger", "relay", "order.paid")
-    deploy(test, new, STOPPED)
-    test.fill([0], "shop", key)
-    broker.wait_until(lambda: test.vhost.ready("ledger"), "the neighbour gets the message")
-    assert test.take("ledger") == [0]
+    first, *later = HARMLESS[edit]
+    deploy_beside_ledger(test, first, PAID)
+    if len(later) > 1:  # the replaced exchange would get messages before its new binding
+        assert_refused(test, later[-1])
+    for number, document in enumerate(later):
+        deploy(test, document, STOPPED)
+        test.fill([number], "shop", PAID)
+    assert test.take("ledger") == list(range(len(later)))
 
 
 def refuses_such_an_edit_if_it_misses_a_key(test, edit):
-    old, new, _ = HARMLESS[edit]
-    deploy(test, old)
-    test.vhost.channel.queue_declare("ledger", durable=True)
-    for key in "order.paid", "order.sent":
-        test.vhost.channel.queue_bind("ledger", "relay", key)
-    result = deploy(test, new, STOPPED, status=4)
-    assert "stop getting messages from exchange 'shop'" in words(result.stderr), result
+    first, *between, last = HARMLESS[edit]
+    deploy_beside_ledger(test, first, PAID, "order.sent")
+    for document in between:
+        deploy(test, document)
+    assert_refused(test, last)
     test.fill([0], "shop", "order.sent")
+    assert test.take("ledger") == [0]
+
+
+def refuses_an_internal_exchange_that_only_retries_would_reach(test):
+    retry = {"queues": [queue("jobs.retry", message_ttl=1000, dead_letter_exchange="relay")]}
+    deploy_beside_ledger(test, with_relay() | retry, PAID)
+    assert_refused(test, with_relay(relay={"internal": True}) | retry)
+    test.fill([0], "relay", PAID)
     assert test.take("ledger") == [0]
 
 
@@ -279,6 +292,7 @@ if __name__ == "__main__":
         *((accepts, edit) for edit in HARMLESS),
         *((refuses_such_an_edit_if_it_misses_a_key, edit)
           for edit in HARMLESS if "in place of" in edit),
+        (refuses_an_internal_exchange_that_only_retries_would_reach,),
         (keeps_a_binding_while_it_feeds_an_exclusive_queue,),
         (advises_no_option_that_unbinds_a_neighbour,),
         (lists_the_former_key_of_a_renamed_entry,),

@@ -46,7 +46,45 @@ struct route_check {
     const struct lq_policies *later_policies;
     struct lq_router *former; /* of `before` */
     struct lq_router *later;  /* of `after` */
+    struct lq_router *kept;   /* of kept_router(); NULL until needed */
     struct lq_map others;     /* of lq_neighbour_queues() */
+};
+
+/*
+ * Routes as after the run, but without the bindings that the run adds. NULL
+ * when out of memory.
+ */
+static struct lq_router *kept_router(const struct route_check *check)
+{
+    struct lq_arena *const arena = check->after->arena;
+    struct lq_live *const live = lq_clone(arena, check->after, sizeof(*live));
+    struct lq_map former = {.arena = arena}; /* set of binding ids */
+
+    if (!live) {
+        return NULL;
+    }
+    for (size_t i = 0; i < check->before->bindings.count; ++i) {
+        const struct lq_live_binding *const at =
+            lq_live_binding_at(check->before, i);
+
+        lq_map_keep(&former, lq_live_binding_id(at, arena), at);
+    }
+    lq_array_init(&live->bindings, live->bindings.item_size);
+    for (size_t i = 0; i < check->after->bindings.count; ++i) {
+        const struct lq_live_binding *const at =
+            lq_live_binding_at(check->after, i);
+
+        if (lq_map_get(&former, lq_live_binding_id(at, arena))) {
+            lq_array_add(&live->bindings, &at, arena);
+        }
+    }
+    return lq_router_new(live, check->later_policies, arena);
+}
+
+/* What may bring a neighbour its messages in place of a route that ends. */
+struct substitutes {
+    struct lq_router *router;
+    const char *exchanges[3]; /* NULL ends them */
 };
 
 /* Adds "queue 'NAME'", if the queue is another team's. */
@@ -77,16 +115,16 @@ static bool is_passed(const struct lq_router *router, const char *exchange)
  */
 static bool is_served(const struct route_check *check,
                       const struct lq_destination *end,
-                      const char *const *substitutes)
+                      const struct substitutes *substitutes)
 {
     for (const struct lq_live_binding *at =
              lq_live_bindings_to(check->before, end->queue->name);
          at; at = at->next) {
         bool is_lost = is_passed(check->former, at->source);
 
-        for (size_t i = 0; is_lost && substitutes[i]; ++i) {
+        for (size_t i = 0; is_lost && substitutes->exchanges[i]; ++i) {
             is_lost = !lq_router_always_reaches(
-                check->later, substitutes[i],
+                substitutes->router, substitutes->exchanges[i],
                 lq_binding_keys(check->former, at), end->queue->name);
         }
         if (is_lost) {
@@ -98,12 +136,12 @@ static bool is_served(const struct route_check *check,
 
 /*
  * Adds each neighbour that such keys could reach from `exchange`, unless the
- * `substitutes` serve the neighbour afterwards. NULL ends that list of
- * exchanges.
+ * `substitutes` serve the neighbour afterwards.
  */
 static void add_reached(const struct route_check *check, const char *exchange,
                         struct lq_routing_key keys,
-                        const char *const *substitutes, struct lq_line_set *out)
+                        const struct substitutes *substitutes,
+                        struct lq_line_set *out)
 {
     const struct lq_routing routing =
         lq_router_route_fully(check->former, exchange, keys);
@@ -116,8 +154,9 @@ static void add_reached(const struct route_check *check, const char *exchange,
 }
 
 /*
- * Whether the broker itself later sends messages to an exchange, which it also
- * does if the exchange is internal.
+ * Whether another exchange later sends messages to an exchange, which may then
+ * be internal. Dead letters do not count: retries return to an exchange that
+ * applications publish to.
  */
 static bool is_fed(const struct route_check *check, const char *exchange)
 {
@@ -128,16 +167,6 @@ static bool is_fed(const struct route_check *check, const char *exchange)
 
         if (lq_str_equal_or_null(lq_router_alternate(check->later, source),
                                  exchange)) {
-            return true;
-        }
-    }
-    for (size_t i = 0; i < live->queues.count; ++i) {
-        const struct lq_queue_facts facts =
-            lq_facts_of_live(lq_live_queue_at(live, i), check->later_policies);
-
-        if (lq_str_equal_or_null(
-                lq_setting_of(&facts, "x-dead-letter-exchange").text,
-                exchange)) {
             return true;
         }
     }
@@ -161,7 +190,8 @@ static void add_bound(const struct route_check *check,
 {
     struct lq_arena *const arena = check->after->arena;
     struct lq_binding_index kept = {check->after, {.arena = arena}};
-    const char *const substitutes[] = {ends_all ? NULL : old->name, NULL};
+    const struct substitutes substitutes = {check->kept,
+                                            {ends_all ? NULL : old->name}};
 
     for (size_t i = 0; i < check->before->bindings.count; ++i) {
         const struct lq_live_binding *const at =
@@ -179,7 +209,7 @@ static void add_bound(const struct route_check *check,
         /* prune judges a binding under the new type, and may miss this loss */
         if (at->to_exchange) {
             add_reached(check, at->destination,
-                        lq_binding_keys(check->former, at), substitutes, out);
+                        lq_binding_keys(check->former, at), &substitutes, out);
         } else if (stays) {
             add_queue(check, at->destination, out);
         }
@@ -211,7 +241,7 @@ static bool has_tied_alternate(const struct lq_live_exchange *exchange,
 
 /* The neighbours that get less from an exchange afterwards: const char *, in
  * order. */
-static struct lq_array find_losing(const struct route_check *check,
+static struct lq_array find_losing(struct route_check *check,
                                    const struct lq_live_exchange *old,
                                    const struct lq_live_exchange *next)
 {
@@ -228,14 +258,19 @@ static struct lq_array find_losing(const struct route_check *check,
          !is_fed(check, old->name));
     struct lq_line_set losing = lq_line_set_new(check->after->arena);
 
+    /* a replaced exchange is in service before it gets its new bindings */
+    if (old != next && !check->kept && !(check->kept = kept_router(check))) {
+        return losing.items;
+    }
     if (ends_all || !lq_str_equal(old->type, next->type)) {
         add_bound(check, old, next->type, ends_all, &losing);
     }
     if (had && (ends_all || !lq_str_equal_or_null(had, has))) {
-        const char *const substitutes[] = {ends_all ? NULL : old->name, has,
-                                           NULL};
+        const struct substitutes substitutes = {
+            old == next ? check->later : check->kept,
+            {ends_all ? NULL : old->name, has}};
 
-        add_reached(check, had, LQ_ANY_KEY, substitutes, &losing);
+        add_reached(check, had, LQ_ANY_KEY, &substitutes, &losing);
     }
     lq_array_sort(&losing.items, lq_compare_names);
     return losing.items;
@@ -248,16 +283,15 @@ bool lq_refuse_lost_routes(const struct lq_topology *plan,
 {
     struct lq_policies former;
     struct lq_policies later;
-    const struct route_check check = {.plan = plan,
-                                      .earlier = earlier,
-                                      .before = before,
-                                      .after = after,
-                                      .former_policies = &former,
-                                      .later_policies = &later,
-                                      .former = router_of(before, &former),
-                                      .later = router_of(after, &later),
-                                      .others =
-                                          lq_neighbour_queues(plan, after)};
+    struct route_check check = {.plan = plan,
+                                .earlier = earlier,
+                                .before = before,
+                                .after = after,
+                                .former_policies = &former,
+                                .later_policies = &later,
+                                .former = router_of(before, &former),
+                                .later = router_of(after, &later),
+                                .others = lq_neighbour_queues(plan, after)};
     bool refuses = false;
 
     for (size_t i = 0;
