@@ -514,12 +514,15 @@ def follows_an_entry_through_changes(test):
     test.fill([0])
     test.fill([1], "shop.retry.v2", "jobs.retry.2000ms")
     renamed = entry("work", retry_attempts=1, renamed_from="jobs", exchange_name="store")
-    deploy(test, renamed)
+    result = deploy(test, renamed)
     topology = test.vhost.topology()
     assert set(topology.queues) == {"work", "work.retry.v2.1000ms", "work.dlq.v2"}, topology
     assert not any(name.startswith("shop") for name in topology.exchanges), topology
     assert keys_of(test, "work") == {("store", "work")}, topology
-    assert sorted(take(test, "work")) == [0, 1]
+    found = sorted(take(test, "work"))
+    # The retry may return while the old and the new queue are both bound.
+    is_reported = "may be duplicated" in result.stderr
+    assert found == [0, 1] or (found == [0, 1, 1] and is_reported), (found, result)
 
 
 def orphans_nothing_after_a_kill(test, method):
