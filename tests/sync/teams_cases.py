@@ -8,6 +8,7 @@ from harness.fixture import entry, run_cases
 from harness.migrations import binding, definitions, policy, queue
 
 from drift_cases import offered
+from hold_cases import PAUSE, holds, publisher
 from owner_cases import deploy, keys_of, lilyq, queues, words
 from sync_cases import save
 
@@ -201,6 +202,20 @@ def refuses_such_an_edit_if_it_misses_a_key(test, edit):
     assert test.take("ledger") == [0]
 
 
+def replaces_an_exchange_under_a_hold(test):
+    first, between, last = HARMLESS["an exact key in place of a wildcard"]
+    deploy_beside_ledger(test, first, PAID)
+    with publisher(test, PAID, "shop") as confirmed:
+        deploy(test, last, "--hold-publishers", PAUSE, status=4)
+        assert holds(test) == 0
+        deploy(test, between)
+        deploy(test, last, "--hold-publishers", PAUSE)
+        assert holds(test) == 1
+        count = len(confirmed)
+        broker.wait_until(lambda: len(confirmed) > count + 1, "the publisher goes on")
+    assert test.take("ledger") == confirmed
+
+
 def refuses_an_internal_exchange_that_only_retries_would_reach(test):
     retry = {"queues": [queue("jobs.retry", message_ttl=1000, dead_letter_exchange="relay")]}
     deploy_beside_ledger(test, with_relay() | retry, PAID)
@@ -222,6 +237,22 @@ def keeps_a_binding_while_it_feeds_an_exclusive_queue(test):
     channel.queue_delete("ledger")
     deploy(test, edited)
     assert not broker.api("GET", f"exchanges/{test.vhost.name}/amq.topic/bindings/source")
+
+
+def keeps_an_exchange_while_its_alternate_feeds_an_exclusive_queue(test):
+    channel = test.vhost.channel
+    channel.exchange_declare("relay", "fanout", durable=True)
+    edited = definitions(queue("jobs"), bindings=[], exchanges=[])
+    deploy(test, edited | {"exchanges": [{"name": "shop", "type": "topic"} | TO_RELAY]})
+    channel.queue_declare("ledger", exclusive=True)
+    channel.queue_bind("ledger", "relay")
+    deploy(test, edited)
+    test.fill([0], "shop", "paid")
+    assert channel.basic_get("ledger", auto_ack=True)[2] == b"0"
+    channel.queue_delete("ledger")
+    deploy(test, edited)
+    assert "shop" not in {each["name"]
+                          for each in broker.api("GET", f"exchanges/{test.vhost.name}")}
 
 
 def advises_no_option_that_unbinds_a_neighbour(test):
@@ -292,8 +323,10 @@ if __name__ == "__main__":
         *((accepts, edit) for edit in HARMLESS),
         *((refuses_such_an_edit_if_it_misses_a_key, edit)
           for edit in HARMLESS if "in place of" in edit),
+        (replaces_an_exchange_under_a_hold,),
         (refuses_an_internal_exchange_that_only_retries_would_reach,),
         (keeps_a_binding_while_it_feeds_an_exclusive_queue,),
+        (keeps_an_exchange_while_its_alternate_feeds_an_exclusive_queue,),
         (advises_no_option_that_unbinds_a_neighbour,),
         (lists_the_former_key_of_a_renamed_entry,),
         (lists_the_former_key_of_a_renamed_entry, "--only", "post"),
