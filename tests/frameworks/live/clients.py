@@ -9,6 +9,7 @@ It connects to $APP_URL. Its first argument is "work" or "publish", and the othe
 A worker prints the id of each message that it has handled. If a file has the id as its name, the
 worker deletes the file and fails, and its client retries the message in its usual way.
 A publisher sends a message for each id that it reads, prints the id, and ends at an error.
+Symfony's publisher stands for a web server, so it prints the error instead, and goes on.
 Start this program through live.t.
 """
 
@@ -54,6 +55,8 @@ WORKERS = 2
 RECOVERY_PATIENCE = 90  # seconds
 FAILING = 10  # every so many messages, one fails once
 LATER = 60  # messages after the run; they take Symfony longer than its delay queue lasts unused
+# What a publisher gets if it declares and binds its queue while that queue is replaced.
+REFUSED_SETUP = re.compile("(inequivalent arg 'x-queue-type' for|NOT_FOUND - no) queue 'orders'")
 
 # When messages fail.
 ALWAYS, AFTERWARDS, NEVER = "with retries", "with retries after the run", "without retries"
@@ -125,7 +128,9 @@ class Application:
         self.directory = test.file.parent
         self.log = log
         self.fails = case.fails == ALWAYS
+        self.is_moving = False
         self.sent = []
+        self.refused = []
         self.handled = collections.Counter()
         self.retried = 0
         self.longest_pause = 0
@@ -180,9 +185,14 @@ class Application:
                 if self.fails and number % FAILING == 0:
                     self.retried += 1
                     (self.directory / order).touch()
+                may_be_refused = self.is_moving
                 print(order, file=process.stdin, flush=True)
-                assert process.stdout.readline().strip() == order, "the publisher has failed"
-                self.sent.append(order)
+                answer = process.stdout.readline().strip()
+                if may_be_refused and REFUSED_SETUP.search(answer):
+                    self.refused.append(order)
+                else:
+                    assert answer == order, f"the publisher has failed: {answer}"
+                    self.sent.append(order)
                 if stopping.wait(0.3 if self.case.client == "symfony" else 0.05):
                     return
 
@@ -222,6 +232,14 @@ def count_consumers(vhost):
                for each in broker.api("GET", f"consumers/{vhost.name}"))
 
 
+def shows_workers(case, vhost):
+    """Symfony's workers poll, so only the queue's statistics show them."""
+    if case.client != "symfony":
+        return count_consumers(vhost) == WORKERS
+    return any(each.get("message_stats", {}).get("get_empty", 0) > 1
+               for each in broker.api("GET", f"queues/{vhost.name}"))
+
+
 def move(case, test, hold, notes):
     """Run the commands that lilyq-live(7) gives, and return the last exit status."""
     exported = test.lilyq.run("export", "--to-quorum", *["--default-type"] * case.sets_default)
@@ -241,13 +259,15 @@ def play(case, test, app, hold, notes):
     """Raise an AssertionError unless the case ends as it should."""
     prepare(case, test.vhost.channel)
     app.start_workers()
-    broker.wait_until(lambda: case.client == "symfony" or count_consumers(test.vhost) == WORKERS,
-                      "the management API shows the consumers")
+    broker.wait_until(lambda: shows_workers(case, test.vhost),
+                      "the management API shows the workers")
     with app.publishing() as send:
         send(2 * FAILING)
         broker.wait_until(lambda: app.handled, "a worker has handled a message")
         app.longest_pause = 0
+        app.is_moving = True
         status = move(case, test, hold, notes)
+        app.is_moving = False
         app.fails = case.fails != NEVER
         send(LATER)
     recovered = not app.await_lost(RECOVERY_PATIENCE if case.recovers else 30)
@@ -256,11 +276,13 @@ def play(case, test, app, hold, notes):
         app.start_workers()
     lost = app.await_lost(RECOVERY_PATIENCE)
     holds = " and ".join(f"{each:.1f} s" for each in hold.lengths) or "none"
-    notes.append(f"exit {status}, {len(app.sent)} sent, {app.retried} retried, {len(lost)} lost, "
+    notes.append(f"exit {status}, {len(app.sent)} sent, {len(app.refused)} refused, "
+                 f"{app.retried} retried, {len(lost)} lost, "
                  f"{app.handled.total() - len(app.handled)} doubled, "
                  f"pause {app.longest_pause:.1f} s, hold {holds}, {app.restarts} restarts"
                  + ", and one by hand" * (not recovered))
     assert not lost, f"lost: {lost}"
+    assert not set(app.refused) & set(app.handled), "a refused request has published"
     assert status in case.statuses, "wrong exit status"
     assert not list(app.directory.glob("msg-*")), "a message did not fail"
     types = [arguments.get("x-queue-type", "classic")

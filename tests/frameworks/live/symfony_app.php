@@ -13,6 +13,7 @@ use Symfony\Component\EventDispatcher\EventDispatcher;
 use Symfony\Component\Messenger\Bridge\Amqp\Transport\AmqpTransportFactory;
 use Symfony\Component\Messenger\Envelope;
 use Symfony\Component\Messenger\EventListener\SendFailedMessageForRetryListener;
+use Symfony\Component\Messenger\Exception\TransportException;
 use Symfony\Component\Messenger\Handler\HandlersLocator;
 use Symfony\Component\Messenger\MessageBus;
 use Symfony\Component\Messenger\Middleware\HandleMessageMiddleware;
@@ -60,8 +61,12 @@ function handle(stdClass $order): void
 
 if (in_array('publish', $argv)) {
     while ($id = trim((string) fgets(STDIN))) {
-        transport()->send(new Envelope((object) ['id' => $id]));
-        echo "$id\n";
+        try {
+            transport()->send(new Envelope((object) ['id' => $id]));
+            echo "$id\n";
+        } catch (TransportException $error) {
+            echo $error->getMessage(), "\n";
+        }
     }
     exit;
 }
