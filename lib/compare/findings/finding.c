@@ -471,7 +471,7 @@ const struct lq_place *lq_finding_place(const struct lq_finding *finding)
 
 enum lq_finding_code lq_shared_code(enum lq_role role)
 {
-    return LQ_MAIN_KEY_SHARED + role;
+    return (enum lq_finding_code)(LQ_MAIN_KEY_SHARED + (int)role);
 }
 
 const char *lq_finding_code(enum lq_finding_code code)
