@@ -38,8 +38,10 @@ for name in q kept; do
     sends '5 acked, 0 nacked, 0 returned' "five retries of $name are confirmed" \
         "$retry" "$name.retry.40000ms" 5
 done
+is "$(ready {q,kept}.retry.v2.40000ms)" '5 5' 'they wait in their buckets'
 ok 'the broker starts again' restart
-is "$(ready q kept)" 'gone 0' 'the queue is gone'
+# A slow restart outlasts the delay, so the durable queue may have its retries already.
+like "$(ready q kept)" '^gone [0-5]$' 'the queue is gone, and the durable queue is not'
 isnt "$(messages await kept 5 120)" never 'the retries of the durable queue come'
 ok 'the others leave their bucket' empties q.retry.v2.40000ms
 apply -q lilyq.ini
