@@ -250,9 +250,9 @@ def keeps_an_exchange_while_its_alternate_feeds_an_exclusive_queue(test):
     test.fill([0], "shop", "paid")
     assert channel.basic_get("ledger", auto_ack=True)[2] == b"0"
     channel.queue_delete("ledger")
+    assert "shop" in test.vhost.topology().exchanges
     deploy(test, edited)
-    assert "shop" not in {each["name"]
-                          for each in broker.api("GET", f"exchanges/{test.vhost.name}")}
+    assert "shop" not in test.vhost.topology().exchanges
 
 
 def advises_no_option_that_unbinds_a_neighbour(test):
