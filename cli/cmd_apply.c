@@ -12,7 +12,6 @@
 #include "core/base/buffer.h"
 #include "core/base/text.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #define INDENT "  " /* of the continuation of a line */
@@ -337,74 +336,6 @@ static void report_limits(const struct invocation *invocation,
     report_detail(invocation, "%s", text);
 }
 
-static bool advises_migrate(const struct invocation *invocation)
-{
-    const struct lilyq_command *advised = NULL;
-
-    for (size_t at = 0; (advised = lilyq_command_at(invocation->run, at));
-         ++at) {
-        if (lq_str_equal(advised->name, "migrate")) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Names what the advised sync removes. False: out of memory. */
-static bool show_left_over(const struct invocation *invocation)
-{
-    const struct lilyq_diff_style style = {
-        .colour = invocation->reporter.colour,
-        .columns = invocation->reporter.columns};
-    struct lq_buffer text = {.arena = invocation->arena};
-    const struct lilyq_sink sink = {lq_buffer_write, &text};
-
-    if (lilyq_render_diff(invocation->run, LILYQ_DIFF_LEFT_OVER, &style,
-                          &sink) != LILYQ_OK) {
-        return false;
-    }
-    if (text.length > 0) {
-        report_note(invocation, "sync also removes what the files lack:");
-        (void)fputs(lq_buffer_text(&text), stderr);
-    }
-    return true;
-}
-
-/* Compares once more, without a write. Shows none of its problems. */
-static bool compare(struct invocation *invocation,
-                    struct lilyq_connection connection,
-                    const struct lilyq_policy_options *policies)
-{
-    const struct lilyq_source source = {.connection = &connection,
-                                        .policies = policies};
-    struct lilyq_drift drift;
-
-    /* the apply has checked that both URLs lead to one broker */
-    if (lilyq_set_broker_check(invocation->run, LILYQ_CHECK_NONE, false,
-                               &connection.read_management_url) != LILYQ_OK) {
-        return false;
-    }
-    const enum lilyq_status status =
-        lilyq_diff(invocation->run, &source, watch_begin(invocation), &drift);
-
-    watch_end(invocation);
-    return status == LILYQ_OK;
-}
-
-/*
- * Prints the commands that end the conflicts, or show the drift that remains.
- * Sync also deletes what is left over, so only a diff can find its options.
- */
-static void advise(struct invocation *invocation, const struct target *target,
-                   const struct lilyq_policy_options *policies)
-{
-    if (!advises_migrate(invocation) || invocation->reporter.quiet ||
-        (compare(invocation, target->connection, policies) &&
-         show_left_over(invocation))) {
-        remedy_report_commands(invocation, LILYQ_SOURCE_MANAGEMENT);
-    }
-}
-
 /* Shows how an apply ended, and returns the exit code. */
 static enum exit_code finish(struct invocation *invocation,
                              const struct lilyq_policy_options *policies,
@@ -425,7 +356,11 @@ static enum exit_code finish(struct invocation *invocation,
     code =
         conclude(invocation, report, mode, where(invocation, target, report));
     input_tell_left_out(invocation, "applied");
-    advise(invocation, target, policies);
+    if (report->ending == LILYQ_ENDED_CONFLICT) {
+        remedy_report_conflicts(invocation, report);
+    } else {
+        remedy_report_commands(invocation, false);
+    }
     /* what to know about the policies: if any are set, or a key has no effect
      */
     if (policies && !definitions_only(invocation) &&
@@ -608,9 +543,6 @@ static enum exit_code run_command(struct invocation *invocation)
     }
     if (code == EXIT_DONE) {
         code = check_saved_plan(invocation);
-    }
-    if (code == EXIT_DONE) {
-        code = remedy_pass_input(invocation);
     }
     /* the key says what is drift, as it does for diff */
     if (code == EXIT_DONE) {

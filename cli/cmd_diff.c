@@ -279,9 +279,6 @@ static enum exit_code run_command(struct invocation *invocation)
         code = option_set(invocation, LILYQ_OPTION_OWNS_VHOST, owns);
     }
     if (code == EXIT_DONE) {
-        code = remedy_pass_input(invocation);
-    }
-    if (code == EXIT_DONE) {
         code = compare(invocation, wanted, &drift);
     }
     if (code == EXIT_DONE) {
@@ -304,7 +301,8 @@ static enum exit_code run_command(struct invocation *invocation)
     /* a retired queue has commands too */
     if (has_drift || (!fails(&drift, DIFFERENCES) &&
                       info_text(invocation, LILYQ_INFO_OWNER))) {
-        remedy_report_commands(invocation, drift.kind);
+        remedy_report_retired(invocation, false);
+        remedy_report_commands(invocation, drift.kind == LILYQ_SOURCE_AMQP);
     }
     return has_drift ? EXIT_DRIFT : EXIT_DONE;
 }

@@ -8,6 +8,7 @@
 #include "core/base/text.h"
 #include "definitions.h"
 #include "input.h"
+#include "policy.h"
 #include "steps.h"
 
 #include <string.h>
@@ -239,9 +240,7 @@ static bool is_passed_on(const struct invocation *invocation,
                  lq_str_equal(advised->agreement[2], "0"));
     }
     if (strstr(row->name, "owns-vhost")) {
-        return option_find(command, row->name) &&
-               (definitions_file(invocation) ||
-                lq_has_prefix(row->name, "no-"));
+        return option_find(command, row->name);
     }
     /* '--yes' agreed to this command, not to another */
     return row != &option_yes && row != &option_quiet &&
@@ -257,89 +256,79 @@ static void add_words(struct command_line *line, const char *const *words)
     }
 }
 
-/* The options that agree to a command if nobody can be asked; or NULL. */
-static const char *const *agreement_to(const struct invocation *invocation,
-                                       const struct lilyq_command *advised)
-{
-    static const char *const yes[] = {"--yes", NULL};
-    struct lilyq_setting confirm;
-
-    if (report_can_ask(invocation)) {
-        return NULL;
-    }
-    return lq_str_equal(advised->name, "apply") &&
-                   lilyq_broker_setting(invocation->run, "confirm", &confirm) ==
-                       LILYQ_OK &&
-                   (input_is_yes(confirm.text) ||
-                    option_named(invocation, "confirm"))
-               ? yes
-               : advised->agreement;
-}
-
-void remedy_report_commands(const struct invocation *invocation,
-                            enum lilyq_source_kind source)
+/* Prints an advised command with the run's files and scope, and `consent`. */
+static void report_command(const struct invocation *invocation,
+                           const struct lilyq_command *advised,
+                           const char *const *consent, bool lacks_api)
 {
     const struct options *const given = &invocation->options;
+    struct command_line line = begin(invocation, advised->name);
+
+    for (size_t i = 0; i < given->count; ++i) {
+        if (is_passed_on(invocation, &given->values[i], advised)) {
+            add_option(&line, &given->values[i]);
+        }
+    }
+    add_words(&line, advised->arguments);
+    add_words(&line, consent);
+    line.lacks_api = lacks_api && !lq_str_equal(advised->name, "apply");
+    report_note(invocation, "%s",
+                finish(&line, given, "", advised->purpose,
+                       invocation->reporter.terminal));
+}
+
+void remedy_report_commands(const struct invocation *invocation, bool lacks_api)
+{
     const struct lilyq_command *advised = NULL;
 
-    for (size_t at = 0; (advised = lilyq_command_at(invocation->run, at));
-         ++at) {
-        const bool is_unchecked = source != LILYQ_SOURCE_MANAGEMENT &&
-                                  lq_str_equal(advised->name, "sync") &&
-                                  advised->agreement;
-        struct command_line line =
-            begin(invocation, is_unchecked ? "sync --dry-run" : advised->name);
-
-        /* the sync after it does the same, and a person gets one way */
-        if (lq_str_equal(advised->name, "prune")) {
-            continue;
+    for (size_t i = 0; (advised = lilyq_command_at(invocation->run, i)); ++i) {
+        /* the sync after a prune does the same, and a person gets one way */
+        if (!lq_str_equal(advised->name, "prune") &&
+            !lq_has_prefix(advised->name, "dlq ")) {
+            report_command(invocation, advised, NULL, lacks_api);
         }
-        /* a retired queue has nothing to do with the conflicts of an apply */
-        if (invocation->command->traits.only_adds &&
-            lq_has_prefix(advised->name, "dlq ")) {
-            continue;
-        }
-        for (size_t i = 0; i < given->count; ++i) {
-            if (is_passed_on(invocation, &given->values[i], advised)) {
-                add_option(&line, &given->values[i]);
-            }
-        }
-        add_words(&line, advised->arguments);
-        add_words(&line,
-                  is_unchecked ? NULL : agreement_to(invocation, advised));
-        line.lacks_api = source == LILYQ_SOURCE_AMQP &&
-                         !lq_str_equal(advised->name, "apply");
-        report_note(invocation, "%s",
-                    finish(&line, given, "",
-                           is_unchecked ? "to see what a sync would do"
-                                        : advised->purpose,
-                           invocation->reporter.terminal));
     }
 }
 
-enum exit_code remedy_pass_input(const struct invocation *invocation)
+void remedy_report_conflicts(const struct invocation *invocation,
+                             const struct lilyq_report *report)
 {
-    /* the options that change what the files mean; the library looks for
-       '--policies' and the options that refine it at the start */
-    static const char *const names[] = {
-        "policies",      "policy-name", "priority", "dlq-delivery-limit",
-        "dlq-retention", "input",       "env",      "owner",
-        "from-vhost",    "no-policies"};
-    const struct options *const given = &invocation->options;
-    struct command_line line = {.text.arena = invocation->arena, .unsaved = ""};
+    const char *arguments[] = {NULL, NULL};
+    struct lilyq_command sync = {"to review the changes", "sync", arguments,
+                                 NULL};
+    const struct lilyq_command *advised = NULL;
+    /* over AMQP, the library cannot tell whether a command ends a conflict */
+    bool syncs = !report->management &&
+                 report->exchanges.conflicts + report->queues.conflicts > 0;
 
-    for (size_t k = 0; k < LQ_COUNT_OF(names); ++k) {
-        for (size_t i = 0; i < given->count; ++i) {
-            if (lq_str_equal(given->values[i].row->name, names[k])) {
-                add_option(&line, &given->values[i]);
-            }
+    /* the library's commands delete nothing, but only sync shows a review */
+    for (size_t i = 0; (advised = lilyq_command_at(invocation->run, i)); ++i) {
+        syncs |= lq_str_equal(advised->name, "migrate") ||
+                 has_option(advised->arguments, &option_policies);
+        if (has_option(advised->arguments, &option_publishers_stopped)) {
+            sync.purpose = "to review the changes, once the publishers of what "
+                           "is replaced have stopped";
+            arguments[0] = "--publishers-stopped";
         }
     }
-    add_operands(&line, given, "");
-    return lilyq_set_option_text(invocation->run, LILYQ_OPTION_COMMAND_INPUT,
-                                 lq_buffer_text(&line.text)) == LILYQ_OK
-               ? EXIT_DONE
-               : command_out_of_memory(invocation);
+    if (syncs) {
+        report_command(invocation, &sync, NULL, !report->management);
+    } else {
+        remedy_report_commands(invocation, false);
+    }
+}
+
+void remedy_report_retired(const struct invocation *invocation, bool has_review)
+{
+    const bool agrees = has_review && !report_can_ask(invocation);
+    const struct lilyq_command *advised = NULL;
+
+    for (size_t i = 0; (advised = lilyq_command_at(invocation->run, i)); ++i) {
+        if (lq_has_prefix(advised->name, "dlq ")) {
+            report_command(invocation, advised,
+                           agrees ? advised->agreement : NULL, false);
+        }
+    }
 }
 
 void remedy_report_role(const struct invocation *invocation, const char *role,
@@ -451,8 +440,8 @@ void remedy_report_owners(const struct invocation *invocation)
         struct command_line line = begin(invocation, command->name);
 
         for (size_t k = 0; k < given->count; ++k) {
-            /* a command that may lack a file has to ask */
-            if (!*unowned || given->values[k].row != &option_yes) {
+            /* nobody has seen the review of this command */
+            if (given->values[k].row != &option_yes) {
                 add_option(&line, &given->values[k]);
             }
         }

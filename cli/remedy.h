@@ -23,15 +23,23 @@ void remedy_suggest(const struct invocation *invocation, const char *purpose,
 void remedy_report(const struct invocation *invocation, const char *queue);
 
 /*
- * Prints the commands that end what a run has found or left, with its files
- * and the options that matter. Unless the `source` of the findings is the
- * management API, a sync is advised as a dry run.
+ * Prints the commands for the drift that a run has found or left, with the
+ * run's files and scope, and without consent. `lacks_api`: the run had only
+ * AMQP.
  */
 void remedy_report_commands(const struct invocation *invocation,
-                            enum lilyq_source_kind source);
+                            bool lacks_api);
 
-/* Gives the user's files to the commands that the advice of findings names. */
-enum exit_code remedy_pass_input(const struct invocation *invocation);
+/* The same after an apply that has ended with conflicts. */
+void remedy_report_conflicts(const struct invocation *invocation,
+                             const struct lilyq_report *report);
+
+/*
+ * The same for the messages of retired queues. The commands have their consent
+ * only if the run `has_review`, and nobody can be asked.
+ */
+void remedy_report_retired(const struct invocation *invocation,
+                           bool has_review);
 
 /*
  * If a run on entries has lacked a permission, prints the command that gives

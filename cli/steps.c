@@ -220,7 +220,7 @@ static enum exit_code report_drift(struct invocation *invocation)
     (void)lilyq_get_info_number(invocation->run, LILYQ_INFO_DRIFT_COUNT,
                                 &drift);
     if (info_text(invocation, LILYQ_INFO_OWNER) && retiring == 0) {
-        remedy_report_commands(invocation, LILYQ_SOURCE_MANAGEMENT);
+        remedy_report_retired(invocation, true);
     }
     if (drift <= 0 && retiring == 0) {
         if (drift == 0) {
@@ -235,7 +235,7 @@ static enum exit_code report_drift(struct invocation *invocation)
         return command_out_of_memory(invocation);
     }
     if (retiring > 0) {
-        remedy_report_commands(invocation, LILYQ_SOURCE_MANAGEMENT);
+        remedy_report_retired(invocation, true);
         report_error(invocation,
                      "kept %s: run the command again when the messages "
                      "and consumers are gone; only a stream is deleted by hand",
@@ -557,9 +557,6 @@ enum exit_code steps_run(struct invocation *invocation,
     code = input_plan(invocation);
     if (code == EXIT_DONE) {
         code = saved_options_pass(invocation);
-    }
-    if (code == EXIT_DONE) {
-        code = remedy_pass_input(invocation);
     }
     if (code == EXIT_DONE) {
         code = option_set(invocation, LILYQ_OPTION_TRY_IDLE,

@@ -248,8 +248,9 @@ enum lilyq_option {
     /* 0 or 1: lilyq_lint() looks only for errors, and only in entries, which
      * takes a small part of the time of lilyq_plan() */
     LILYQ_OPTION_LINT_ENTRY_ERRORS,
-    /* text: words of a shell that name the input, each after a blank;
-     * lilyq_render_diff() appends them to the sync and apply that it advises */
+    /* text: words of a shell that name the input and its scope, each after a
+     * blank; lilyq_render_diff() then spells out the sync or apply that it
+     * advises, and appends the text as it is */
     LILYQ_OPTION_COMMAND_INPUT,
     /* 0 or 1: lilyq_lint() looks only for errors, in all files; it then also
      * takes definitions after lilyq_choose() */
@@ -400,7 +401,8 @@ struct lilyq_command {
     const char *name;    /* "sync", "apply", "dlq export", ... */
     /* Options to give beside the input and the broker, up to a NULL. */
     const char *const *arguments;
-    /* The same for those that agree in place of a question; or NULL. */
+    /* The same for those that agree in place of a question; or NULL. The
+     * command still makes its own checks, and may be refused. */
     const char *const *agreement;
 };
 

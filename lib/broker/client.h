@@ -21,9 +21,6 @@ struct lq_client {
     /* A plan is made as if no queue had consumers, and only streams messages.
      */
     bool assumes_idle;
-    /* A preview for advice: it takes the first counts for exact, ignores locks,
-       and assumes that the consumers of replaced queues will stop. */
-    bool is_forecast;
     /* The lock of another run that has refused this one last. */
     struct {
         const char *vhost;

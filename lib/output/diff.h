@@ -18,7 +18,8 @@ struct lq_diff_document {
     bool has_policies;       /* lilyq's own policies are part of it */
     bool lacks_policies;     /* they are not, which may matter */
     bool since_review;       /* LILYQ_OPTION_SINCE_REVIEW */
-    const char *records_command; /* as in a finding, if it covers the records */
+    /* As in a finding, if the command covers the records. */
+    const struct lq_advised *records_command;
     const char *command_input;   /* LILYQ_OPTION_COMMAND_INPUT */
     enum lilyq_source_kind kind;
     const char *source;  /* an address or a file, printable */

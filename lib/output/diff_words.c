@@ -1,6 +1,5 @@
 #include "output/diff.h"
 
-#include "compare/findings/advice.h"
 #include "core/base/text.h"
 #include "core/model/arguments.h"
 #include "core/model/names.h"
@@ -329,14 +328,22 @@ const char *lq_finding_detail(const struct lq_finding *finding,
     return finding->field ? field_detail(finding, arena) : "";
 }
 
+/* Only a caller's LILYQ_OPTION_COMMAND_INPUT can complete a command line. */
 static const char *with_command(const struct lq_diff_document *about,
-                                const char *remark, const char *command,
+                                const char *remark,
+                                const struct lq_advised *command,
                                 struct lq_arena *arena)
 {
-    return lq_joined(
-        arena, remark, "; ",
-        lq_format(arena, "run '%s'",
-                  lq_command_with_input(command, about->command_input, arena)));
+    const char *const way =
+        about->command_input
+            ? lq_format(arena, "run 'lilyq %s%s'",
+                        lq_joined(arena, command->name, " ", command->options),
+                        about->command_input)
+            : lq_format(arena,
+                        *command->options ? "use %s with '%s'" : "use %s%s",
+                        command->name, command->options);
+
+    return lq_joined(arena, remark, "; ", way);
 }
 
 const char *lq_finding_way(const struct lq_diff_document *about,
@@ -344,8 +351,7 @@ const char *lq_finding_way(const struct lq_diff_document *about,
                            struct lq_arena *arena)
 {
     if (!finding->command) {
-        return lq_advice_with_input(lq_finding_advice(finding),
-                                    about->command_input, arena);
+        return lq_finding_advice(finding);
     }
     return names_command
                ? with_command(about, finding->remark, finding->command, arena)
@@ -359,7 +365,11 @@ const char *lq_record_way(const struct lq_diff_document *about,
     const bool is_left = finding->kind == LILYQ_UNEXPECTED;
     const char *remark =
         is_left ? "add to the file what is to stay; the rest is deleted" : "";
-    const char *command = about->records_command;
+    const struct lq_advised *const command = about->records_command;
+    const struct lq_advised sync = {
+        "sync", lq_str_equal_or_null(finding->field, "password")
+                    ? "--whole-file --update-passwords"
+                    : "--whole-file"};
 
     if (lq_str_equal_or_null(finding->field, "default_queue_type") &&
         lq_is_listed("quorum, rabbit_quorum_queue",
@@ -384,10 +394,5 @@ const char *lq_record_way(const struct lq_diff_document *about,
     if (command && !names_command) {
         return remark;
     }
-    if (!command) {
-        command = lq_str_equal_or_null(finding->field, "password")
-                      ? "lilyq sync --whole-file --update-passwords"
-                      : "lilyq sync --whole-file";
-    }
-    return with_command(about, remark, command, arena);
+    return with_command(about, remark, command ? command : &sync, arena);
 }

@@ -393,7 +393,6 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
         .live = client->management ? &job->live : NULL,
         .max_in_flight = options->max_in_flight,
         .fail_when_blocked = options->fail_when_blocked,
-        .command_input = run->request->command_input,
         .await_durable = true,
         .has_policies = has_policies,
         .is_migrated = lq_migrated(run->request, job->vhost),
@@ -403,7 +402,6 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
         (struct lq_policy_job){.topology = job->vhost->entries,
                                .diags = run->diags,
                                .client = client,
-                               .command_input = run->request->command_input,
                                .deletes_unplanned = run->request->owns_vhost,
                                .updates = run->request->survey != NULL};
     status = client->management
@@ -665,7 +663,6 @@ static void begin_list(struct lq_apply_run *run, bool with_api)
             (struct lq_owner_job){.wanted = request->wanted,
                                   .survey = run->survey,
                                   .policies = request->options->policies,
-                                  .command_input = request->command_input,
                                   .creates = true,
                                   .forces = request->forces_owner};
     } else {

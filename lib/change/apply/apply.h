@@ -13,7 +13,6 @@ struct lq_apply_request {
     const struct lilyq_connection *connection;
     const struct lilyq_apply_options *options;
     const struct lilyq_hooks *hooks; /* may be NULL */
-    const char *command_input;       /* LILYQ_OPTION_COMMAND_INPUT */
     const char *expect_dropped;      /* see lq_drop_consent_read() */
     struct lq_records_job records;   /* only its options */
     bool forces_owner;               /* LILYQ_OPTION_FORCE_OWNER */

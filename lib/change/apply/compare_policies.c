@@ -138,7 +138,6 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
     if (status == LQ_OK && wants && lq_has_v2_part(plan)) {
         status = lq_own_policies_judge(
             &(struct lq_policy_case){job->topology, &own, &future,
-                                     job->command_input,
                                      job->deletes_unplanned},
             job->diags, job->steps + first);
     }

@@ -1,7 +1,6 @@
 /* Words the conflicts of a job. */
 #include "change/apply/job.h"
 
-#include "compare/findings/advice.h"
 #include "core/base/text.h"
 
 struct conflict {
@@ -26,8 +25,7 @@ void lq_job_add_conflict(struct lq_job *job, const struct lq_finding *about,
         .name = lq_format(arena, "'%s'", lq_shown(arena, about->name)),
         .group = about->logical ? about->logical->entry->name : about->name,
         .difference = difference,
-        .advice =
-            lq_advice_with_input(advice, job->options->command_input, arena)};
+        .advice = advice};
 
     job->conflicts.item_size = sizeof(conflict);
     lq_array_add(&job->conflicts, &conflict, arena);

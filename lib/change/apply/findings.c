@@ -346,10 +346,8 @@ static void warn_former_names(const struct lq_job *job)
             lq_warning(
                 job->stages.diags, queue->place,
                 "queue '%s' keeps its messages and bindings, as apply does not "
-                "rename it to '%s': use '%s'",
-                queue->renamed_from, queue->name,
-                lq_command_with_input("lilyq sync", job->options->command_input,
-                                      job->stages.diags->arena));
+                "rename it to '%s': use sync",
+                queue->renamed_from, queue->name);
         }
     }
 }

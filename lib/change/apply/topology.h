@@ -70,7 +70,6 @@ struct lq_apply_options {
      * of what is missing. NULL: the broker is asked.
      */
     const struct lq_live *live;
-    const char *command_input; /* LILYQ_OPTION_COMMAND_INPUT */
     size_t max_in_flight;      /* as in struct lq_batch */
     bool fail_when_blocked;    /* an alarm ends the run, instead of a wait */
     bool await_durable; /* wait until new quorum queues survive a crash */

@@ -225,12 +225,9 @@ static enum lq_status read_statistics(struct loss_count *count)
         return LQ_OK;
     }
     poll.keeps_memory = true; /* each round adds to `live` */
-    if (!session->is_forecast) {
-        status = lq_session_sleep(session, STATISTICS_MILLIS);
-    }
+    status = lq_session_sleep(session, STATISTICS_MILLIS);
     while (lq_poll_next(&poll, &status)) {
-        const bool is_last =
-            poll.rounds == STATISTICS_ATTEMPTS || session->is_forecast;
+        const bool is_last = poll.rounds == STATISTICS_ATTEMPTS;
         bool lacks = false;
 
         status = lq_live_count(session->management, session->diags, live);

@@ -47,7 +47,6 @@ enum lq_status lq_migrate_compare_policies(struct lq_migrate_job *job,
         (struct lq_policy_job){.topology = job->vhost->entries,
                                .deletes_unplanned = job->request->owns_vhost,
                                .updates = job->request->syncs,
-                               .command_input = job->request->command_input,
                                .diags = job->session->diags,
                                .client = job->session->client};
     return lq_policy_job_compare(&job->policies, plan, job->request->policies,

@@ -24,7 +24,6 @@ struct lq_migrate_request {
      */
     bool syncs;
     bool owns_vhost;           /* that sync has '--owns-vhost' */
-    const char *command_input; /* that sync's LILYQ_OPTION_COMMAND_INPUT */
     bool forces_default_type;  /* LILYQ_OPTION_FORCE_DEFAULT_TYPE */
     bool dry_run;
     /* Of lq_renames_read(); those that apply to the plan are carried out. */

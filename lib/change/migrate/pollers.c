@@ -138,7 +138,7 @@ enum lq_status lq_pollers_find(const struct lq_migrate_job *job)
             is_candidate(lq_array_pointer(&migration->replaced, i));
     }
     /* all handovers need their temporary queues at once */
-    if (!has_candidate || session->assumes_idle || session->is_forecast ||
+    if (!has_candidate || session->assumes_idle ||
         (job->input.limited &&
          migration->needed_queues + migration->replaced.count >
              job->input.free_queues)) {

@@ -450,11 +450,6 @@ static enum lq_status read_depths(struct lq_session *session,
                 lq_min(depths[i].consumers, all[i]->queue->shovels);
             depths[i].unacked.value = 0;
         }
-        if (session->is_forecast && all[i]->is_deleted) {
-            session->ignored_consumers |=
-                depths[i].consumers + depths[i].unacked.value > 0;
-            depths[i].consumers = depths[i].unacked.value = 0;
-        }
     }
     return status;
 }

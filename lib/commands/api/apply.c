@@ -3,7 +3,6 @@
 #include "change/apply/apply.h"
 #include "commands/diff/advise.h"
 #include "commands/diff/remains.h"
-#include "commands/sync/run.h"
 #include "output/apply.h"
 #include "output/plan.h"
 
@@ -46,7 +45,6 @@ struct lq_apply_request lq_session_apply_request(
         .connection = connection,
         .options = options,
         .hooks = hooks,
-        .command_input = lq_option_text(run, LILYQ_OPTION_COMMAND_INPUT),
         .expect_dropped = lq_option_text(run, LILYQ_OPTION_EXPECT_DROPPED),
         .forces_owner = lq_option_number(run, LILYQ_OPTION_FORCE_OWNER),
         .reads_messages = lq_option_number(run, LILYQ_OPTION_READ_MESSAGES),
@@ -101,15 +99,13 @@ enum lilyq_status lilyq_apply(struct lilyq *run,
                      part->policies ? part->policies->count : 0,
                      &out->policies);
             if (part->in_conflict) {
-                lq_advise_apply(
-                    &(struct lq_advice){
-                        .vhost = vhost,
-                        .live = part->in_conflict,
-                        .is_whole_file = report->records != NULL,
-                        .previewer = {lq_sync_forecast, &request},
-                        .arena = &run->arena,
-                        .commands = &run->commands},
-                    request.options->policies != NULL);
+                lq_advise_apply(&(struct lq_advice){.vhost = vhost,
+                                                    .live = part->in_conflict,
+                                                    .is_whole_file =
+                                                        report->records != NULL,
+                                                    .arena = &run->arena,
+                                                    .commands = &run->commands},
+                                request.options->policies != NULL);
             }
         }
     }

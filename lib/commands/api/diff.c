@@ -1,7 +1,7 @@
 #include "commands/api/session.h"
 
 #include "commands/api/skipped.h"
-#include "commands/sync/run.h"
+#include "commands/diff/diff.h"
 #include "compare/findings/defined.h"
 #include "core/base/text.h"
 
@@ -48,15 +48,11 @@ enum lilyq_status lilyq_diff(struct lilyq *run,
                              struct lilyq_drift *out)
 {
     struct lq_earlier earlier;
-    const struct lilyq_apply_options options = {.policies = source->policies};
-    const struct lq_apply_request deployment =
-        lq_session_apply_request(run, source->connection, &options, hooks);
     const struct lq_diff_request request = {
         .wanted = &run->wanted,
         .source = source,
         .earlier = source->earlier ? &earlier : NULL,
         .hooks = hooks,
-        .previewer = {lq_sync_forecast, &deployment},
         .owns_vhost = lq_option_number(run, LILYQ_OPTION_OWNS_VHOST),
         .partial_input = run->imports_part};
     enum lq_status status = LQ_OK;

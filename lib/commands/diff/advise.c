@@ -7,6 +7,7 @@
 #include "change/prune/retire.h"
 #include "change/prune/unwanted.h"
 #include "change/steps/temporary.h"
+#include "commands/diff/forecast.h"
 #include "commands/diff/renames.h"
 #include "compare/findings/advice.h"
 #include "compare/findings/compare.h"
@@ -30,6 +31,7 @@ struct adviser {
     struct lq_diff_document *drift; /* of a whole file; else NULL */
     const char *vhost;              /* that the command has to name, or NULL */
     struct lq_map left_out; /* set of names: what is busy, or in conflict */
+    bool is_blocked; /* each command would meet a conflict that it cannot end */
     struct lq_work work;
     struct lq_forecast forecast; /* of a sync with the options of `work` */
 };
@@ -178,49 +180,25 @@ static void add_option(struct lq_array *arguments, const char *option,
     }
 }
 
-/*
- * Gives each finding that a command ends that command, as a document words it:
- * with the options of the diff that it needs, but without files or a broker.
- */
+/* Gives a command to each finding that it ends. */
 static void tell_findings(const struct adviser *it, const char *name,
                           const struct lq_array *arguments)
 {
-    const struct lq_advice *const advice = it->advice;
     struct lq_arena *const arena = it->arena;
-    const bool syncs = lq_str_equal(name, "sync");
-    const char *command =
-        lq_format(arena, "lilyq %s%s%s%s%s%s", name,
-                  syncs && !advice->previewer.preview && it->forecast.passes
-                      ? " --dry-run"
-                      : "",
-                  it->drift ? " --whole-file" : "",
-                  syncs && advice->before
-                      ? lq_name_join(arena, " --against ", advice->earlier_file)
-                      : "",
-                  syncs && advice->owns_vhost && !it->work.options.claims &&
-                          advice->vhost->plan->entries
-                      ? " --owns-vhost"
-                      : "",
-                  syncs && advice->policies ? " --policies" : "");
+    const char *options = it->drift ? "--whole-file" : "";
 
     for (size_t i = 0; i < arguments->count; ++i) {
-        command = lq_format(
-            arena, "%s %s", command,
-            lq_shown(arena,
-                     lq_shell_quoted(arena, lq_array_pointer(arguments, i))));
+        options =
+            lq_joined(arena, options, " ",
+                      lq_shell_quoted(arena, lq_array_pointer(arguments, i)));
     }
+    const struct lq_advised *const command =
+        lq_clone(arena, &(struct lq_advised){name, lq_shown(arena, options)},
+                 sizeof(*command));
     for (size_t i = 0; i < it->diff->findings.count; ++i) {
         struct lq_finding *const at = lq_array_at(&it->diff->findings, i);
 
-        if (at->remark &&
-            (it->work.options.only || advice->vhost->plan->whole) &&
-            is_chosen_by_name(at)) {
-            at->command = lq_format(
-                arena, "%s --only %s", command,
-                lq_shown(arena, lq_shell_quoted(arena, chosen_as(at, arena))));
-        } else if (at->remark) {
-            at->command = command;
-        }
+        at->command = at->remark ? command : NULL;
     }
     if (it->drift) {
         it->drift->records_command = command;
@@ -229,23 +207,16 @@ static void tell_findings(const struct adviser *it, const char *name,
 
 /*
  * Adds a command with the options for the work. Only a command that deletes
- * has an agreement, and a sync without it is a dry run.
+ * has an agreement.
  */
 static void add_command(const struct adviser *it, const char *name,
                         const char *purpose, struct lq_array agreement)
 {
     const struct lq_rename *const renames = it->work.options.renames.items;
     struct lq_arena *const arena = it->arena;
-    const bool is_dry = lq_str_equal(name, "sync") && agreement.count == 0;
-    const bool deletes = is_dry || agreement.count > 0;
-    const char *const clients =
-        lq_joined(arena, it->forecast.has_consumers ? "consumers" : "", " and ",
-                  it->work.options.by_name ? "publishers" : "");
+    const bool deletes = agreement.count > 0;
     struct lq_array arguments = {0};
 
-    if (is_dry) {
-        add_option(&arguments, "--dry-run", NULL, arena);
-    }
     if (it->work.options.live) {
         add_option(&arguments, "--live", NULL, arena);
     }
@@ -290,25 +261,11 @@ static void add_command(const struct adviser *it, const char *name,
                 it->work.options.passwords ? ", passwords too" : "",
                 suggests_rename(it) ? ", taking new queues for renamed ones"
                                     : "",
-                *clients && !is_dry
-                    ? lq_format(
-                          arena,
-                          ", once the %s of what is replaced have stopped",
-                          clients)
+                it->work.options.by_name
+                    ? ", once the publishers of what is replaced have stopped"
                     : ""),
             name, arguments.items, agreement.items},
         arena);
-}
-
-/* Adds the dry run of a sync about which nothing can be promised. */
-static void add_dry_run(const struct adviser *it)
-{
-    const bool is_refused = !it->forecast.passes;
-
-    add_command(it, "sync",
-                is_refused ? "to see why a sync may be refused"
-                           : "to see what a sync would do",
-                (struct lq_array){0});
 }
 
 /* Adds the migrate or apply that does the work, but deletes no leftover. */
@@ -340,15 +297,11 @@ static void add_remedy(const struct adviser *it)
     struct lq_arena *const arena = it->arena;
     struct lq_array agreement = {0};
 
-    if (!work->menders && work->steps == 0 && !work->retires) {
+    if (!work->menders && work->steps == 0 && !work->retires &&
+        it->forecast.passes) {
         return;
     }
-    if (!it->forecast.passes ||
-        (it->advice->previewer.preview && !it->forecast.is_previewed)) {
-        add_dry_run(it);
-        return;
-    }
-    if (!work->needs_sync && work->steps == 0 && !it->forecast.leaves_drift) {
+    if (!work->needs_sync && work->steps == 0) {
         add_deploy(it);
         return;
     }
@@ -364,14 +317,12 @@ static void add_remedy(const struct adviser *it)
     add_option(&agreement, "--max-deletions",
                lq_format(arena, "%zu", work->deletions), arena);
     add_command(it, "sync",
-                it->work.options.only ? "to sync the part that nothing blocks"
-                : work->is_partial || it->forecast.leaves_drift
-                    ? "to end part of the drift"
-                    : "to bring the broker in sync",
+                work->options.only ? "to review part of the changes"
+                                   : "to review the changes",
                 agreement);
 }
 
-/* Asks sync's planners about a sync of `part` with these options. */
+/* Asks the pure planners about a sync of `part` with these options. */
 static struct lq_forecast ask_sync(const struct adviser *it,
                                    const struct lq_topology *part,
                                    const struct lq_live *live,
@@ -385,12 +336,10 @@ static struct lq_forecast ask_sync(const struct adviser *it,
     if (has_names && !options.only) {
         options.only = lq_entry_names(part, it->arena);
     }
-    /* a whole file is previewed once, after all its virtual hosts */
-    if (advice->previewer.preview && !advice->is_whole_file) {
-        return advice->previewer.preview(advice->previewer.request, &options,
-                                         it->arena);
-    }
-    if (!migrates && it->diff->counts[LILYQ_UNEXPECTED] == 0) {
+    /* a replaced queue may have been the last to need a policy */
+    if (!migrates && it->diff->counts[LILYQ_UNEXPECTED] == 0 &&
+        !(advice->policies && (it->work.menders & LILYQ_MENDS_MIGRATE)) &&
+        !lq_advice_has_prune(it->diff, false)) {
         return (struct lq_forecast){.passes = true};
     }
     for (size_t i = 0; i < it->diff->findings.count; ++i) {
@@ -410,7 +359,7 @@ static struct lq_forecast ask_sync(const struct adviser *it,
         part, migrates ? &options.renames : NULL);
 }
 
-/* After a refusal, leaves out the deletions that are its likely cause. */
+/* After a planner's refusal, leaves out the leftover queues that are in use. */
 static void leave_out_busy(struct adviser *it, const struct lq_live *live)
 {
     for (size_t i = 0; i < it->forecast.steps.items.count; ++i) {
@@ -420,8 +369,7 @@ static void leave_out_busy(struct adviser *it, const struct lq_live *live)
                 ? lq_live_queue(live, step->name)
                 : NULL;
 
-        if (queue ? queue->consumers + queue->messages > 0
-                  : step->kind == LQ_STEP_DELETE_POLICY) {
+        if (queue && queue->consumers + queue->messages > 0) {
             lq_map_keep(&it->left_out, step->name, it);
         }
     }
@@ -435,7 +383,7 @@ static const char *deletion_id(struct lq_step step, struct lq_arena *arena)
                                   : step.name);
 }
 
-/* Why an object that definitions left over is not deleted now. */
+/* The advice on a leftover that the command is not known to delete. */
 static const char *advice_on_kept(const struct lq_advice *advice,
                                   const struct lq_finding *finding,
                                   bool is_busy)
@@ -454,14 +402,55 @@ static const char *advice_on_kept(const struct lq_advice *advice,
     }
     if (finding->is_listed && finding->resource == LQ_QUEUE) {
         return lq_format(advice->arena,
-                         "'lilyq sync --dry-run' says why the queue stays; its "
+                         "the review of sync says whether the queue stays; its "
                          "name in %s also removes bindings that others made, "
                          "and in %s it leaves the queue to whatever needs it",
                          lq_removal_key(plan, LQ_RETIRE),
                          lq_removal_key(plan, LQ_FORGET));
     }
-    return "it is not safe to delete now, and 'lilyq sync --dry-run' says why: "
-           "add it to the file, or remove that cause";
+    return "add to the file what is to stay; the review of sync says what "
+           "becomes of the rest";
+}
+
+/* The `remark` on a queue or exchange that the command replaces. */
+static const char *remark_on_replaced(const struct lq_finding *finding)
+{
+    if (finding->resource != LQ_QUEUE) {
+        return "an exchange cannot be changed in place, so it has to be "
+               "replaced, with its bindings: stop its publishers first";
+    }
+    if (finding->role == LQ_ROLE_RETRY) {
+        return "a bucket cannot be changed in place, so it has to be replaced, "
+               "once its retries have returned";
+    }
+    return finding->role == LQ_ROLE_MAIN
+               ? "a queue cannot be changed in place, so it has to be "
+                 "replaced, and its messages moved: stop its consumers first"
+               : "a dead-letter queue cannot be changed in place, so it has to "
+                 "be replaced, and its messages moved";
+}
+
+/* The `remark` on a queue that the command deletes or retires. */
+static const char *remark_on_left_queue(const struct adviser *it,
+                                        const struct lq_finding *finding)
+{
+    if (finding->role == LQ_ROLE_RETRY) {
+        return "messages in a bucket still return when their delay is over; "
+               "sync once no application retries with that delay";
+    }
+    if (finding->is_listed) {
+        return "add to the file what is to stay; the rest is deleted, but a "
+               "queue with messages is retired: unbound, and kept";
+    }
+    if (lq_is_unwanted(finding)) {
+        return "add to the file what is to stay; the rest is deleted, a queue "
+               "only if it is empty";
+    }
+    return it->work.options.claims && lq_finding_is_of_gone(finding)
+               ? "add the file that has it, or else stop the publishers and "
+                 "consumers; a queue is deleted only if it is empty"
+               : "first stop the publishers and consumers of the old plan; a "
+                 "queue is deleted only if it is empty";
 }
 
 /* The `remark` of a finding that the command ends. */
@@ -477,38 +466,25 @@ static const char *remark_on(const struct adviser *it,
                "is still running, finish it now";
     }
     if (mender == LILYQ_MENDS_MIGRATE && finding->field && !finding->policy) {
-        return finding->resource == LQ_QUEUE
-                   ? "a queue cannot be changed in place, so it is replaced, "
-                     "and keeps its messages: stop its consumers first"
-                   : "an exchange cannot be changed in place, so it is "
-                     "replaced, and keeps its bindings: stop its publishers "
-                     "first";
+        return remark_on_replaced(finding);
     }
-    if (finding->is_listed && finding->role != LQ_ROLE_RETRY) {
-        return "add to the file what is to stay; the rest is deleted, but a "
-               "queue with messages is retired: unbound, and kept";
+    /* the remark on a queue stands for the queue's bindings */
+    if ((mender != LILYQ_MENDS_PRUNE && !lq_finding_is_foreign(finding)) ||
+        finding->code == LQ_BINDING_ORPHANED ||
+        finding->code == LQ_BINDING_OF_GONE_ENTRY) {
+        return "";
     }
-    if (lq_is_unwanted(finding) || lq_finding_is_foreign(finding)) {
-        return "add to the file what is to stay; the rest is deleted, a queue "
-               "only if it is empty";
+    if (finding->resource == LQ_QUEUE) {
+        return remark_on_left_queue(it, finding);
     }
-    if (it->work.options.claims && mender == LILYQ_MENDS_PRUNE &&
-        (lq_finding_is_of_gone(finding) || finding->resource == LQ_EXCHANGE)) {
-        return "add the file that has it, or else stop the publishers and "
-               "consumers; a queue is deleted only if it is empty";
-    }
-    if (finding->code == LQ_BINDING_LEFT) {
+    if (finding->code == LQ_BINDING_LEFT && !finding->to_exchange) {
         return "messages with this routing key reach the queue until it is "
                "unbound";
     }
-    if (mender != LILYQ_MENDS_PRUNE || finding->binding) {
-        return "";
-    }
-    return finding->role == LQ_ROLE_RETRY
-               ? "messages in a bucket still return when their delay is over; "
-                 "sync once no consumer of the old plan runs"
-               : "first stop the publishers and consumers of the old plan; a "
-                 "queue is deleted only if it is empty";
+    return finding->resource == LQ_EXCHANGE
+               ? "add to the file what is to stay; the rest is deleted, so "
+                 "nothing may publish to it any more"
+               : "add to the file what is to stay; the rest is deleted";
 }
 
 /* Whether a binding goes with a queue or exchange of the set `deleted`. */
@@ -543,15 +519,9 @@ static bool ends_too(const struct adviser *it, const struct lq_finding *finding,
 }
 
 /* Completes a finding that has its `remark` if the command ends it. */
-static void complete_advice(struct adviser *it, struct lq_finding *finding)
+static void complete_advice(const struct adviser *it,
+                            struct lq_finding *finding)
 {
-    const enum lilyq_finding kind = lq_finding_kind(finding->code);
-    /* the preview has compared the state after the steps */
-    const bool may_end =
-        it->advice->previewer.preview && lq_depends_on_steps(finding);
-
-    it->work.is_partial |=
-        !finding->remark && kind < LILYQ_UNVERIFIED && !may_end;
     /* advice on a rename or on publishers still holds */
     if (finding->remark && finding->advice &&
         (finding->suggests_rename || finding->by_name)) {
@@ -563,8 +533,8 @@ static void complete_advice(struct adviser *it, struct lq_finding *finding)
     if (finding->remark ||
         (lq_finding_mender(finding) & ~(unsigned)LILYQ_MENDS_PRUNE)) {
         /* for the case that no command covers it after all */
-        finding->advice = "sync is refused for another reason: resolve that "
-                          "first, then compare again";
+        finding->advice =
+            "first resolve the other findings and warnings, then compare again";
     } else if (lq_is_unwanted(finding)) {
         finding->advice = advice_on_kept(
             it->advice, finding, lq_map_get(&it->left_out, finding->name));
@@ -586,7 +556,6 @@ static struct lq_map deletion_ids(const struct lq_steps *steps,
 static void count_steps(const struct lq_steps *steps, struct lq_work *work)
 {
     work->steps = steps->items.count;
-    work->queues = work->deletions = 0;
     for (size_t i = 0; i < steps->items.count; ++i) {
         work->queues += lq_step_at(steps, i)->kind == LQ_STEP_DELETE_QUEUE;
         work->deletions += lq_deletion_is_counted(lq_step_at(steps, i));
@@ -613,8 +582,7 @@ static const char *present_name(const struct adviser *it,
 /*
  * Makes drift of each object that the command deletes although no verdict says
  * so, such as a binding that somebody has added to a retired queue. These
- * findings get no entry: the forecast may have its own copies of the entries,
- * and a neighbour's finding may have an entry that is not chosen.
+ * findings get no entry, since their entry may not be chosen.
  */
 static void list_deletions(const struct adviser *it, const struct lq_live *live,
                            struct lq_diff *neighbours)
@@ -693,12 +661,14 @@ static void account(struct adviser *it)
             lq_map_get(&renamed, lq_name_entry(at->name, it->arena));
         const bool retires = at->is_listed && lq_map_get(&retained, id);
         const bool ends =
-            is_deployed(it, at) || lq_map_get(&deleted, id) || retires;
+            is_deployed(it, at) ||
+            (it->forecast.passes && (lq_map_get(&deleted, id) || retires));
 
         it->work.retires |= retires;
         if (ends && !is_renamed) {
             at->remark = remark_on(it, at);
-        } else if (is_renamed || ends_too(it, at, &deleted)) {
+        } else if (is_renamed ||
+                   (it->forecast.passes && ends_too(it, at, &deleted))) {
             at->remark = "";
         }
         complete_advice(it, at);
@@ -770,10 +740,11 @@ static void advise_on_strays(const struct adviser *it,
          ++i) {
         struct lq_finding *const at = lq_array_at(&it->diff->findings, i);
 
-        /* the verdict's advice has the same command */
+        /* the verdict's advice names '--owns-vhost --only' */
         if (at->verdict == LQ_VERDICT_KEEP &&
             (at->evidence & LQ_HAS_OTHER_SOURCE) &&
-            (at->to_exchange || lq_map_get(&sharing, at->name))) {
+            (at->to_exchange || it->advice->is_whole_file ||
+             lq_map_get(&sharing, at->name))) {
             at->advice =
                 "an application or another team may need the binding, so sync "
                 "keeps it: add it to the file, or unbind it by hand";
@@ -801,7 +772,7 @@ static void advise_on_strays(const struct adviser *it,
             lq_map_get(&deleted,
                        deletion_id(lq_deletion_of(at, NULL), arena))) {
             at->advice = lq_format(
-                arena, "%s; 'lilyq sync --owns-vhost --only %s' deletes it",
+                arena, "%s; sync deletes it with '--owns-vhost --only %s'",
                 at->code == LQ_BINDING_LEFT
                     ? "messages with this routing key reach the queue, and an "
                       "application may have made the binding"
@@ -828,8 +799,8 @@ bool lq_advice_has_prune(const struct lq_diff *diff, bool owns_vhost)
 }
 
 /*
- * Chooses what the command covers: everything, or else what nothing blocks. If
- * sync would refuse even that, the forecast has no steps.
+ * Chooses what the command covers: everything, or else the part without
+ * conflicts and busy leftovers, if the planners pass that part.
  */
 static void choose_part(struct adviser *it, const struct lq_live *live)
 {
@@ -837,21 +808,23 @@ static void choose_part(struct adviser *it, const struct lq_live *live)
     const bool has_conflict = it->left_out.count > 0;
 
     it->forecast = ask_sync(it, it->advice->vhost->plan, live, *options);
-    if (it->forecast.passes && !has_conflict) {
-        return;
-    }
     if (!it->forecast.passes) {
         leave_out_busy(it, live);
     }
+    if (it->left_out.count == 0) {
+        return;
+    }
     const struct lq_topology *const part = narrow(it);
-    if (part) {
-        it->forecast = ask_sync(it, part, live, *options);
+    const struct lq_forecast narrowed =
+        part ? ask_sync(it, part, live, *options) : (struct lq_forecast){0};
+
+    if (narrowed.passes) {
+        it->forecast = narrowed;
+        return;
     }
-    if (!part || !it->forecast.passes) {
-        it->forecast = (struct lq_forecast){.passes = false};
-        options->only = NULL;
-        it->work.menders = has_conflict && !part ? 0 : it->work.menders;
-    }
+    options->only = NULL;
+    it->forecast.passes = false;
+    it->is_blocked = has_conflict && !part;
 }
 
 void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
@@ -877,7 +850,7 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
     if (advice->is_of_sync) {
         advise_on_remains(advice, &drift->diff);
     }
-    /* notes need no command, and so no preview */
+    /* notes need no command */
     if (lq_diff_drift(&drift->diff) == 0) {
         return;
     }
@@ -897,7 +870,8 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
     }
     it.work.options.renames = lq_suggest_renames(drift, live, it.arena);
     choose_part(&it, live);
-    if (advice->live && it.forecast.steps.items.count > 0) {
+    if (advice->live && it.forecast.passes &&
+        it.forecast.steps.items.count > 0) {
         list_deletions(&it, live, &drift->neighbours);
     }
     account(&it);
@@ -908,19 +882,13 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
     total->options.live |= it.work.options.live;
     total->options.claims |= it.work.options.claims;
     total->retires |= it.work.retires;
-    total->is_partial |= it.work.is_partial;
     total->steps += it.work.steps;
     total->deletions += it.work.deletions;
     total->queues += it.work.queues;
     /* for a whole file, a rename would also apply to other vhosts */
     advice->is_split |=
         !it.forecast.passes || it.work.options.only || suggests_rename(&it);
-    if (advice->is_missing || is_emptied) {
-        return;
-    }
-    if (!it.forecast.passes && it.left_out.count == 0) {
-        add_dry_run(&it);
-    } else {
+    if (!advice->is_missing && !is_emptied && !it.is_blocked) {
         add_remedy(&it);
     }
 }
@@ -948,18 +916,10 @@ void lq_advise_whole_file(struct lq_advice *advice,
         it.work.options.passwords |=
             at->kind == LILYQ_DIFFERENT &&
             lq_str_equal_or_null(at->field, "password");
-        it.work.is_partial |= at->kind == LILYQ_UNEXPECTED && !is_deleted;
         it.work.needs_sync |=
             at->kind == LILYQ_DIFFERENT || at->kind == LILYQ_UNEXPECTED;
         it.work.steps += is_deleted;
         it.work.deletions += is_deleted;
-    }
-    if (advice->previewer.preview && lq_diff_drift(it.diff) > 0) {
-        it.forecast = advice->previewer.preview(advice->previewer.request,
-                                                &it.work.options, it.arena);
-    }
-    if (it.forecast.is_previewed && it.forecast.passes) {
-        count_steps(&it.forecast.steps, &it.work);
     }
     advice->commands->count = 0;
     add_remedy(&it);
@@ -993,20 +953,12 @@ void lq_advise_apply(struct lq_advice *advice, bool updates_policies)
     if (it.left_out.count > 0 && !narrow(&it)) {
         return;
     }
-    if (it.work.menders & LILYQ_MENDS_MIGRATE) {
-        add_deploy(&it);
-        return;
-    }
+    const bool needs_option =
+        it.work.options.only ||
+        ((it.work.menders & LILYQ_MENDS_POLICIES) && !updates_policies);
     /* any other command would be the one that was just refused */
-    if (advice->is_whole_file ||
-        !(it.work.options.only ||
-          ((it.work.menders & LILYQ_MENDS_POLICIES) && !updates_policies))) {
-        return;
-    }
-    it.forecast = ask_sync(&it, plan, live, it.work.options);
-    if (it.forecast.passes) {
+    if ((it.work.menders & LILYQ_MENDS_MIGRATE) ||
+        (needs_option && !advice->is_whole_file)) {
         add_deploy(&it);
-    } else {
-        add_dry_run(&it);
     }
 }

@@ -1,10 +1,19 @@
-/* Finds the command that ends the drift, as sync's planners confirm. */
+/* Chooses the command for the drift of one reading. Does no I/O. */
 #ifndef LQ_DIFF_ADVISE_H
 #define LQ_DIFF_ADVISE_H
 
-#include "commands/diff/forecast.h"
 #include "compare/vhosts/wanted.h"
 #include "output/diff.h"
+
+/* The options of a sync, beside the options of the diff. */
+struct lq_sync_options {
+    const char *const *only; /* names, up to a NULL; NULL: everything */
+    struct lq_array renames; /* struct lq_rename */
+    bool by_name;            /* the publishers of what is replaced must stop */
+    bool live;               /* it finishes a run with '--live' */
+    bool passwords;          /* it changes some */
+    bool claims; /* it needs '--owns-vhost' for leftovers of entries */
+};
 
 /* What a command has to do, in one virtual host or in several. */
 struct lq_work {
@@ -12,7 +21,6 @@ struct lq_work {
     struct lq_sync_options options;
     bool needs_sync;  /* some drift is not a missing object */
     bool retires;     /* a queue that has left the files, even without a step */
-    bool is_partial;  /* it does not end all drift */
     size_t steps;     /* of prune */
     size_t deletions; /* the steps that delete or unbind */
     size_t queues;    /* the steps that delete a queue */
@@ -28,8 +36,6 @@ struct lq_advice {
     bool owns_vhost;
     bool is_of_sync; /* the comparison is part of a sync */
     bool is_whole_file;
-    const char *earlier_file; /* of `before`, as a printable word of a shell */
-    struct lq_previewer previewer;
     const struct lilyq_policy_options *policies; /* of entries; or NULL */
     struct lq_map accepting;   /* see lq_accepting_entries() */
     struct lq_arena *arena;    /* notes a lack of memory */
@@ -47,7 +53,7 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift);
 
 /*
  * After all virtual hosts of a whole file, replaces their commands by one for
- * the file, with its records, unless that would be refused.
+ * the file, with its records, unless a virtual host needs its own options.
  */
 void lq_advise_whole_file(struct lq_advice *advice,
                           struct lq_diff_document *drift);

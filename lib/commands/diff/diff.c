@@ -15,8 +15,6 @@
 #include "compare/findings/unfinished.h"
 #include "compare/lint/lint.h"
 #include "compare/vhosts/owner.h"
-#include "core/base/shell.h"
-#include "core/base/stream.h"
 #include "core/base/text.h"
 #include "core/model/removal.h"
 #include "core/policy/options.h"
@@ -24,8 +22,6 @@
 #include "core/state/reverts.h"
 #include "core/state/shovel.h"
 #include "messages/transfer/depth.h"
-
-#include <unistd.h>
 
 /* The comparison of one virtual host. */
 struct vhost_diff {
@@ -575,32 +571,6 @@ static void add_records(const struct lq_diff_request *request,
     }
 }
 
-/* What the advice on all virtual hosts of a request depends on. */
-static struct lq_advice advice_for(const struct lq_diff_request *request,
-                                   struct lq_array *commands,
-                                   struct lq_arena *arena)
-{
-    const struct lilyq_source *const source = request->source;
-    const char *const earlier = source->earlier ? source->earlier->name : NULL;
-    struct lq_advice advice = {
-        .is_of_sync = request->survey != NULL,
-        .is_whole_file = request->wanted->records != NULL,
-        .earlier_file = "FILE",
-        .policies = source->policies,
-        .accepting = lq_accepting_entries(request->wanted, arena),
-        .arena = arena,
-        .commands = commands};
-
-    /* another command cannot read a pipe again */
-    if (earlier && access(earlier, F_OK) == 0 && !lq_is_stream(earlier)) {
-        advice.earlier_file = lq_shown(arena, lq_shell_quoted(arena, earlier));
-    }
-    if (source->connection && lq_has_management(source->connection)) {
-        advice.previewer = request->previewer;
-    }
-    return advice;
-}
-
 enum lq_status lq_find_drift(const struct lq_diff_request *request,
                              struct lq_diags *diags,
                              struct lq_diff_document *out,
@@ -610,7 +580,13 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
     const struct lilyq_source *const source = request->source;
     struct lq_survey survey = {
         .records = {.diags = diags, .owns_vhosts = request->owns_vhost}};
-    struct lq_advice advice = advice_for(request, commands, diags->arena);
+    struct lq_advice advice = {.is_whole_file = wanted->records != NULL,
+                               .is_of_sync = request->survey != NULL,
+                               .policies = source->policies,
+                               .accepting =
+                                   lq_accepting_entries(wanted, diags->arena),
+                               .arena = diags->arena,
+                               .commands = commands};
     struct lq_records synced = {0};
     struct lq_buffer owners = {.arena = diags->arena};
     enum lq_status status = lq_arena_status(diags->arena, LQ_OK);

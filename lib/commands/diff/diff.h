@@ -2,7 +2,6 @@
 #ifndef LQ_DIFF_DIFF_H
 #define LQ_DIFF_DIFF_H
 
-#include "commands/diff/forecast.h"
 #include "compare/vhosts/earlier.h"
 #include "compare/vhosts/survey.h"
 #include "output/diff.h"
@@ -16,7 +15,6 @@ struct lq_diff_request {
     /* Of the source's connection, if the caller has opened it; or NULL. */
     const struct lq_survey *survey;
     const struct lilyq_hooks *hooks; /* may be NULL */
-    struct lq_previewer previewer;   /* for the source's connection */
     bool owns_vhost;
     bool partial_input; /* it lacks entries, so none is reported as gone */
 };

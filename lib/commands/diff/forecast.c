@@ -2,23 +2,37 @@
 
 #include "change/migrate/rename.h"
 #include "change/steps/deployed.h"
-#include "compare/findings/verdict.h"
+#include "core/routing/graph.h"
 
-bool lq_depends_on_steps(const struct lq_finding *finding)
+/*
+ * Gives `deployed` its own queues, with the consumers and former names of
+ * `migrated`. Sync will count a queue that has no count here, and may find it
+ * empty, so the limit of an agreement has to allow for its deletion.
+ */
+static void assume_counted(const struct lq_live *migrated,
+                           struct lq_live *deployed)
 {
-    /* without a list or a claim, only other leftovers tell whose it is */
-    if (finding->code == LQ_EXCHANGE_ORPHANED) {
-        return finding->verdict != LQ_VERDICT_NEIGHBOUR &&
-               !(finding->evidence & (LQ_HAS_OWNER | LQ_OWNS_VHOST));
+    struct lq_arena *const arena = deployed->arena;
+    const struct lq_live shared = *deployed;
+
+    lq_array_init(&deployed->queues, sizeof(void *));
+    lq_map_init(&deployed->queue_index, arena);
+    for (size_t i = 0; i < shared.queues.count; ++i) {
+        struct lq_live_queue *const queue =
+            lq_clone(arena, lq_live_queue_at(&shared, i), sizeof(*queue));
+
+        if (!queue) {
+            return;
+        }
+        const struct lq_live_queue *const now =
+            lq_live_queue(migrated, queue->name);
+        if (now) {
+            queue->consumers = now->consumers;
+            queue->old_name = now->old_name;
+        }
+        queue->counted = true;
+        lq_arena_note(arena, lq_live_add_queue(deployed, queue));
     }
-    if (lq_finding_is_foreign(finding)) {
-        return !finding->is_listed && !finding->accepted;
-    }
-    return finding->code == LQ_QUEUE_SHADOWED ||
-           finding->code == LQ_EXCHANGE_SHADOWED ||
-           finding->code == LQ_POLICY_SHADOWED ||
-           (!finding->is_listed && (finding->code == LQ_BINDING_LEFT ||
-                                    finding->code == LQ_BINDING_EXTRA));
 }
 
 struct lq_forecast lq_forecast_offline(struct lq_prune_case about,
@@ -32,6 +46,7 @@ struct lq_forecast lq_forecast_offline(struct lq_prune_case about,
     struct lq_migration migration;
     struct lq_live migrated = *about.live;
     struct lq_live deployed;
+    struct lq_queue_graph former;
     struct lq_diags unheard;
     enum lq_status status = LQ_OK;
 
@@ -46,11 +61,18 @@ struct lq_forecast lq_forecast_offline(struct lq_prune_case about,
     if (status == LQ_OK) {
         status = lq_live_deployed(part, &migrated, &deployed);
     }
+    about.predicts = !lq_live_has(about.live, LQ_LIVE_HAS_FIGURES);
+    if (status == LQ_OK && !about.predicts) {
+        assume_counted(&migrated, &deployed);
+    }
+    if (status == LQ_OK) {
+        status = lq_queue_graph_build(about.live, arena, &former);
+    }
+    about.former = &former;
     about.original = about.live;
     about.live = &deployed;
     about.renames = input.renames;
     about.retained = &out.retained;
-    about.predicts = true;
     if (status == LQ_OK) {
         status = lq_prune(&about, &unheard, &out.steps);
     }

@@ -56,8 +56,8 @@ static void add_unverified(struct lq_diff_document *drift, const char *reason,
                     .resource = LQ_VHOST,
                     .name = drift->plan->vhost ? drift->plan->vhost : "/",
                     .reason = reason,
-                    .advice = "the files alone do not show the effect: run "
-                              "'lilyq sync --dry-run'"},
+                    .advice = "the files alone do not show the effect: see "
+                              "the review of sync"},
                 arena);
 }
 
@@ -217,7 +217,7 @@ enum lq_status lq_diff_settings(const struct lq_earlier *earlier,
                         .name = old->list[i].name,
                         .advice =
                             "the policy stays on the broker: delete it "
-                            "by hand, unless 'lilyq sync --dry-run' lists it"},
+                            "by hand, unless the review of sync lists it"},
                     arena);
     }
     drift->lacks_policies = unheard.findings.count > 0;

@@ -71,7 +71,6 @@ static void list_differences(struct lq_steps_run *run,
         const struct lq_finding *const at = lq_diff_at(&diff, i);
         const char *const detail = lq_finding_detail(at, arena);
 
-        run->leaves_drift |= lq_depends_on_steps(at);
         /* the queue or exchange of a neighbour stands for its bindings */
         if (lq_finding_kind(at->code) < LILYQ_UNVERIFIED &&
             at->resource != LQ_VHOST && at->code != LQ_BINDING_UNDEFINED &&

@@ -153,7 +153,7 @@ enum lq_status lq_run_check_locks(const struct lq_steps_run *run,
     const bool waits = lq_route_wait_left(&session->client->route) > 0;
     enum lq_status status = LQ_OK;
 
-    if (!lq_run_holder(run) || session->assumes_idle || session->is_forecast ||
+    if (!lq_run_holder(run) || session->assumes_idle ||
         (run->options->dry_run && !waits)) {
         return LQ_OK;
     }

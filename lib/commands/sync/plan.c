@@ -35,7 +35,6 @@ void lq_sync_init(struct lq_sync *sync)
         .mode = run->options->dry_run ? LILYQ_DRY_RUN : LILYQ_PREFLIGHT,
         .policies = sync->prune.policies};
     sync->migrate.syncs = true;
-    sync->migrate.command_input = apply->command_input;
     sync->migrate.owns_vhost = apply->owns_vhost = sync->prune.owns_vhost;
     run->migrate = &sync->migrate;
     run->prune = &sync->prune;

@@ -84,7 +84,7 @@ static enum lq_status check_vhost(struct lq_steps_run *run,
         run->refused |= lq_refuse_lost_routes(vhost->all, pair->before, before,
                                               &after, run->diags);
     }
-    if (run->migrate && !run->survey.is_forecast) {
+    if (run->migrate) {
         lq_warn_shared_keys(vhost->plan, &after, accepting, run->diags);
     }
     return deletions ? check_unbinds(run, deletions, &after) : LQ_OK;

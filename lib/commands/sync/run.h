@@ -76,7 +76,6 @@ struct lq_steps_run {
     size_t apply_steps; /* how many of the plan's steps are of `applying` */
     struct lq_records after; /* the records as all steps leave them */
     bool refused;            /* a planner has found something in the way */
-    bool leaves_drift;       /* as in struct lq_forecast */
 };
 
 #define LQ_ATTACH_MILLIS 30000 /* the default of '--attach-timeout' */
@@ -100,14 +99,6 @@ void lq_sync_init(struct lq_sync *sync);
 /* plan.c: gives a run that has its `diags` an empty plan. */
 void lq_run_init_plan(struct lq_steps_run *run, const char *command,
                       bool is_preview);
-
-/*
- * forecast.c: previews a sync of the files of `request` on its broker, without
- * waiting and without a word. A lack of memory is noted in the arena.
- */
-struct lq_forecast lq_sync_forecast(const struct lq_apply_request *request,
-                                    const struct lq_sync_options *options,
-                                    struct lq_arena *arena);
 
 /*
  * plan.c: connects, reads, plans and checks, and compares with the saved steps.

@@ -11,41 +11,6 @@
 #include "core/routing/topic.h"
 #include "core/state/planned.h"
 
-#include <string.h>
-
-const char *lq_command_with_input(const char *command, const char *input,
-                                  struct lq_arena *arena)
-{
-    static const char policies[] = " --policies";
-
-    if (!input) {
-        return command;
-    }
-    if (lq_has_prefix(input, policies) && strstr(command, policies)) {
-        input += strlen(policies);
-    }
-    return lq_name_join(arena, command, input);
-}
-
-const char *lq_advice_with_input(const char *advice, const char *input,
-                                 struct lq_arena *arena)
-{
-    const char *const sync = strstr(advice, "'lilyq sync");
-    const char *const command = sync ? sync : strstr(advice, "'lilyq apply");
-    const char *end = command ? strchr(command + 1, '\'') : NULL;
-
-    if (!end) {
-        return advice;
-    }
-    /* the last argument has quotes of its own; no advice has any after that */
-    if (end[-1] == ' ') {
-        end = strrchr(end, '\'');
-    }
-    const char *const start = lq_strndup(arena, advice, (size_t)(end - advice));
-
-    return lq_name_join(arena, lq_command_with_input(start, input, arena), end);
-}
-
 const char *lq_lost_bindings_text(const struct lq_topology *plan,
                                   const struct lq_live *live,
                                   const struct lq_finding *about,

@@ -33,16 +33,4 @@ const char *lq_advice_on_type(const struct lq_finding *finding,
                               const struct lq_live *live,
                               struct lq_arena *arena);
 
-/*
- * Appends `input`, the text of LILYQ_OPTION_COMMAND_INPUT or NULL, to a
- * command. Its first word is left out if that would repeat '--policies'.
- */
-const char *lq_command_with_input(const char *command, const char *input,
-                                  struct lq_arena *arena);
-
-/* The same for the 'lilyq sync' or 'lilyq apply' that `advice` has in quotes.
- */
-const char *lq_advice_with_input(const char *advice, const char *input,
-                                 struct lq_arena *arena);
-
 #endif

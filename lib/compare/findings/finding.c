@@ -53,15 +53,13 @@ struct finding_row {
     const char *advice; /* NULL: see lq_finding_advice() */
 };
 
-#define SYNC "run 'lilyq sync'"
+#define SYNC "run sync"
 
 /* Only that file tells such an entry from one of another file. */
-#define SYNC_GONE                                                             \
-    "run 'lilyq sync --against FILE' with the file that had the entry"
+#define SYNC_GONE "sync with '--against' and the file that had the entry"
 
 #define V1_LEFT "once no release that uses topology v1 runs, "
-#define V1_MOVE                                                                \
-    V1_LEFT "run 'lilyq sync --move-letters', which keeps the messages"
+#define V1_MOVE V1_LEFT "sync with '--move-letters', which keeps the messages"
 
 /* What shows more than AMQP and exported definitions. */
 #define API "the management API ('--management-url')"
@@ -73,7 +71,7 @@ struct finding_row {
 
 #define UNSEEN "to verify, use " API
 
-#define DECLARE "declare with 'lilyq apply'"
+#define DECLARE "declare with apply"
 
 #define OUTRANK                                                                \
     "use a higher '--priority', or exclude those queues from the other "       \
@@ -98,7 +96,7 @@ static const char *advise_on_unseen_policy(const struct lq_finding *finding)
     "apply no longer checks the external resource; its owner decides whether " \
     "to delete it"
 
-#define REPLACE "'lilyq sync', which keeps its messages"
+#define REPLACE "sync, which keeps its messages"
 
 #define DIFFERENT                                                              \
     "a queue cannot be changed in place: change the file to match, or "        \
@@ -109,15 +107,15 @@ static const char *advise_on_unseen_policy(const struct lq_finding *finding)
     "old value, or replace the queue with " REPLACE
 
 #define UNDEFINED                                                              \
-    "add to the definitions file, or delete with 'lilyq sync --owns-vhost'"
+    "add to the definitions file, or delete with sync and '--owns-vhost'"
 #define UNBIND                                                                 \
     "messages still take this route: add the binding to the file, or delete "  \
-    "it with 'lilyq sync'"
-#define UPDATE "update with 'lilyq apply --policies'"
+    "it with sync"
+#define UPDATE "update with apply and '--policies'"
 #define REPLACE_EXCHANGE                                                       \
     "an exchange cannot be changed in place: change the file to match, or "    \
-    "stop its publishers and replace it with 'lilyq sync "                     \
-    "--publishers-stopped', which keeps its bindings"
+    "stop its publishers and replace it with sync and "                        \
+    "'--publishers-stopped', which keeps its bindings"
 #define BOUND                                                                  \
     "a binding needs it: add it to the file, or have its owner declare it"
 #define UNPLANNED                                                              \
@@ -128,7 +126,7 @@ static const char *advise_on_unseen_policy(const struct lq_finding *finding)
     "and stops routing there when either is deleted: stop the publishers, "    \
     "delete every binding between the two, then sync"
 #define LEFT                                                                   \
-    "once it is no longer in use, run 'lilyq sync --against FILE' with the "   \
+    "once it is no longer in use, sync with '--against' and the "              \
     "file that had it"
 
 #define NOT_AS_DEFINED                                                         \
@@ -146,8 +144,7 @@ static const char *const defined_advice[LQ_FINDING_CODE_COUNT] = {
     [LQ_QUEUE_SHADOWED] = NOT_AS_DEFINED,
     [LQ_EXCHANGE_ORPHANED] = LEFT,
     [LQ_QUEUE_ORPHANED] = LEFT,
-    [LQ_QUEUE_STAND_IN] =
-        "it may hold messages: finish the run with 'lilyq sync'",
+    [LQ_QUEUE_STAND_IN] = "it may hold messages: finish the run with sync",
 };
 
 static const struct finding_row rows[] = {
@@ -212,8 +209,8 @@ static const struct finding_row rows[] = {
                              "the binding is deleted with its queue"},
     [LQ_BINDING_LEFT] =
         {"binding-left", TO_PRUNE,
-         "messages with this routing key still reach the queue; to unbind, run "
-         "'lilyq sync --against FILE' with the file that had the binding"},
+         "messages with this routing key still reach the queue; to unbind, "
+         "sync with '--against' and the file that had the binding"},
     [LQ_EXTERNAL_EXCHANGE_DROPPED] = {"external-exchange-dropped", EXTRA,
                                       DROPPED},
     [LQ_EXTERNAL_QUEUE_DROPPED] = {"external-queue-dropped", EXTRA, DROPPED},
@@ -227,12 +224,12 @@ static const struct finding_row rows[] = {
     [LQ_EXCHANGE_UNFINISHED] =
         {"exchange-unfinished", MAY_BE_REPLACED,
          "it may lack bindings, other teams' too: unless "
-         "lilyq is still running, finish with 'lilyq sync'"},
+         "lilyq is still running, finish with sync"},
     [LQ_QUEUE_LACKS_MESSAGES] = {"queue-lacks-messages", TOLERATED,
                                  "give the rescue file to 'lilyq dlq restore'"},
     [LQ_QUEUE_STAND_IN] = {"queue-stand-in", TEMPORARY,
                            "unless lilyq is still running, resume the "
-                           "migration with 'lilyq sync'"},
+                           "migration with sync"},
     [LQ_MAIN_KEY_SHARED] =
         {"main-key-shared", EXTRA,
          "the destination gets every message of the main queue, and a "
@@ -284,9 +281,9 @@ static const struct finding_row rows[] = {
          "lilyq does not know what this key of the policy does: make sure that "
          "it is meant for what the plan has"},
     [LQ_OWN_POLICY_MISSING] = {"own-policy-missing", TO_CREATE,
-                               "set with 'lilyq apply --policies'"},
+                               "set with apply and '--policies'"},
     [LQ_OWN_POLICY_DIFFERENT] = {"own-policy-different", TO_UPDATE,
-                                 "update with 'lilyq apply --policies'"},
+                                 "update with apply and '--policies'"},
     [LQ_OWN_POLICY_SHARED] =
         {"own-policy-shared", CONFLICT,
          "the policy may belong to another topology, so apply does not change "
@@ -294,8 +291,8 @@ static const struct finding_row rows[] = {
     [LQ_OWN_POLICY_ORPHANED] =
         {"own-policy-orphaned", EXTRA,
          "the policy stays in force: pass the options that it was set with, or "
-         "if no other topology shares the vhost, delete it with 'lilyq sync "
-         "--policies --owns-vhost'"},
+         "if no other topology shares the vhost, sync deletes it with "
+         "'--policies --owns-vhost'"},
     [LQ_OWN_POLICY_SHADOWED] =
         {"own-policy-shadowed", SHADOWED,
          "only one policy is in force for a queue: " OUTRANK},
@@ -305,10 +302,10 @@ static const struct finding_row rows[] = {
          "by one and lower it again, so that the queue applies it"},
     [LQ_OWN_POLICY_NOT_SEEN] = {"own-policy-unverified", UNVERIFIED, NULL},
     [LQ_OWN_POLICY_CREATED] = {"own-policy-created", TO_CREATE,
-                               "set with 'lilyq apply --policies'"},
+                               "set with apply and '--policies'"},
     [LQ_OWN_POLICY_CHANGED] =
         {"own-policy-changed", TO_UPDATE,
-         "update with 'lilyq apply --policies', which keeps former retry "
+         "update with apply and '--policies', which keeps former retry "
          "buckets in the policy until sync deletes them"},
     [LQ_EXCHANGE_PROPERTY_CHANGED] = {"exchange-property-changed", TO_REPLACE,
                                       REPLACE_EXCHANGE},
@@ -360,7 +357,7 @@ static const struct finding_row rows[] = {
     [LQ_QUEUE_RETURNED] =
         {"queue-returned", NOTE,
          "the files retire this name, but sync leaves the queue, since it may "
-         "be somebody else's: delete it with 'lilyq sync --retire NAME', or "
+         "be somebody else's: delete it with sync and '--retire NAME', or "
          "take the name out of the file"},
     [LQ_FORGOTTEN_POLICY_IN_FORCE] =
         {"forgotten-policy-in-force", NOTE,
@@ -368,13 +365,13 @@ static const struct finding_row rows[] = {
          "whoever has set it if the value does not suit"},
     [LQ_DEFINED_POLICY_DELETES] =
         {"defined-policy-deletes", NOTE,
-         "the files have this policy, so it is not drift; 'lilyq lint' lists "
+         "the files have this policy, so it is not drift; lint lists "
          "what it affects"},
     [LQ_ALTERNATE_UNUSED] =
         {"alternate-exchange-unused", SHADOWED,
          "its messages are dropped: bind a queue to it, or turn off its "
          "'auto_delete' in the file, stop its publishers and replace it with "
-         "'lilyq sync --publishers-stopped'"},
+         "sync and '--publishers-stopped'"},
     [LQ_QUEUE_LACKS_MEMBERS] = {"queue-lacks-members", NOTE,
                                 "add members with 'rabbitmq-queues "
                                 "add_member'"},
@@ -569,8 +566,8 @@ const char *lq_finding_advice(const struct lq_finding *finding)
         return REWEIGHT;
     }
     if (finding->is_listed && !finding->reason) {
-        return "add to the file what is to stay; 'lilyq sync --dry-run' says "
-               "why the rest is not deleted";
+        return "add to the file what is to stay; the review of sync says "
+               "what becomes of the rest";
     }
     if (defined_advice[finding->code] && lq_finding_is_outside_v2(finding)) {
         return defined_advice[finding->code];

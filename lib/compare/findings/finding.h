@@ -146,6 +146,12 @@ struct lq_side_value {
                          NULL when `text` is */
 };
 
+/* An advised command, as far as the advice of a finding names it. */
+struct lq_advised {
+    const char *name;    /* "sync" or "apply" */
+    const char *options; /* that the findings call for, printable; or "" */
+};
+
 struct lq_finding {
     enum lq_finding_code code;
     enum lq_resource resource;
@@ -197,7 +203,7 @@ struct lq_finding {
     const char *advice; /* NULL: that of the code */
     /* What is left to say, or "", if the advised command ends it; else NULL. */
     const char *remark;
-    const char *command; /* that command, "lilyq sync --live"; or NULL */
+    const struct lq_advised *command; /* that command; or NULL */
     /* Of findings/retirement.h: the queue, or "" if it is gone; else NULL. */
     const char *retired;
     const struct lq_place *place; /* of what is planned, or NULL */

@@ -21,7 +21,7 @@ void lq_warn_temporary(const char *queue, struct lq_diags *diags)
         diags, NULL,
         "a migration is unfinished: temporary queue '%s" LQ_TEMPORARY_SUFFIX
         "' may hold messages that no consumer gets; unless lilyq "
-        "is still running, run 'lilyq sync' with the file that has queue "
+        "is still running, run sync with the file that has queue "
         "'%s' to move them back",
         queue, queue);
 }
@@ -182,7 +182,7 @@ static void warn_temporaries(const struct lq_topology *plan,
             lq_warning(diags, NULL,
                        "the replacement of exchange '%s' is unfinished, so it "
                        "may lack bindings; unless lilyq is still running, run "
-                       "'lilyq sync' with the file that has the exchange",
+                       "sync with the file that has the exchange",
                        name);
         }
     }

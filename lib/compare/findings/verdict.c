@@ -78,7 +78,7 @@ static void say_returned(const struct lq_unplanned *object)
               "the file retires this name, but the queue stays",
               lq_format(object->arena,
                         "the queue may be somebody else's: delete it with "
-                        "'lilyq sync --retire %s', or take the name out of the "
+                        "sync and '--retire %s', or take the name out of the "
                         "file",
                         lq_shown(object->arena,
                                  lq_shell_quoted(object->arena,
@@ -96,7 +96,7 @@ static void say_other_source(const struct lq_unplanned *object)
         object->arena,
         "an application or another team may need the binding, so sync keeps "
         "it: add it to the file, give its queue 'foreign_bindings', or delete "
-        "it with 'lilyq sync --owns-vhost --only %s'",
+        "it with sync and '--owns-vhost --only %s'",
         lq_shell_quoted(object->arena, object->finding->name));
 }
 

@@ -245,8 +245,7 @@ void lq_owner_warn_spared(const struct lq_owner_job *job)
 
 /* For apply, which declares the former name beside the later one. */
 static void warn_of_reverts(const struct lq_topology *plan,
-                            const struct lq_live *live,
-                            const char *command_input, struct lq_diags *diags)
+                            const struct lq_live *live, struct lq_diags *diags)
 {
     const struct lq_map reverts = lq_find_reverts(lq_whole(plan), live);
 
@@ -255,10 +254,9 @@ static void warn_of_reverts(const struct lq_topology *plan,
 
         if (later) {
             lq_warning(diags, NULL,
-                       "queue '%s' keeps its messages: use 'lilyq sync%s' to "
+                       "queue '%s' keeps its messages: use sync to "
                        "rename it back to '%s'",
-                       later, command_input ? command_input : "",
-                       plan->queues[i].name);
+                       later, plan->queues[i].name);
         }
     }
 }
@@ -284,7 +282,7 @@ enum lq_status lq_owner_check(const struct lq_owner_job *job,
                 status, lq_owner_check_list(live, pair->now.all->owner, diags));
         }
         if (live && !renames) {
-            warn_of_reverts(pair->now.plan, live, job->command_input, diags);
+            warn_of_reverts(pair->now.plan, live, diags);
         }
         diags->vhost = NULL;
     }

@@ -28,7 +28,6 @@ struct lq_owner_job {
     /* Open, with the `readings` of the wanted vhosts. */
     struct lq_survey *survey;
     const struct lilyq_policy_options *policies; /* of entries; or NULL */
-    const char *command_input; /* LILYQ_OPTION_COMMAND_INPUT; or NULL */
     bool creates;              /* false for a prune, which adopts nothing */
     bool forces;               /* LILYQ_OPTION_FORCE_OWNER */
     bool wrote;                /* result: a list has changed */

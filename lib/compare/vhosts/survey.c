@@ -47,7 +47,6 @@ enum lq_status lq_survey_open(struct lq_survey *survey,
     survey->wanted = wanted;
     survey->client->reads_messages = survey->reads_messages;
     survey->client->assumes_idle = survey->assumes_idle;
-    survey->client->is_forecast = survey->is_forecast;
     survey->home = survey->client->vhost;
     survey->records.diags = diags;
     lq_map_init(&survey->readings, diags->arena);

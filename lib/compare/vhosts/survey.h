@@ -19,10 +19,9 @@ struct lq_survey {
     struct lq_map readings;
     /* By vhost, the first struct lq_live that lq_owner_record() has fetched. */
     struct lq_map read_for_lists;
-    /* Set by the caller; the first three are for the client. */
+    /* Set by the caller; the first two are for the client. */
     bool reads_messages;
     bool assumes_idle;
-    bool is_forecast;
     bool creates_vhosts;
     /* With `creates_vhosts`, until lq_survey_create_vhosts(). */
     struct lq_records new_vhosts; /* with the user's permissions in them */

@@ -104,29 +104,8 @@ static bool holds_dead_letters(const struct lq_live_policy *policy)
            lq_live_argument(&policy->definition, "dead-letter-exchange");
 }
 
-/*
- * The text of LILYQ_OPTION_COMMAND_INPUT, or NULL, after the leading options
- * that '--no-policies' excludes. A value may be quoted, but has no quote.
- */
-static const char *without_policy_options(const char *input)
-{
-    static const char *const options[] = {
-        " --policies", " --policy-name ", " --priority ",
-        " --dlq-delivery-limit ", " --dlq-retention "};
-
-    for (size_t i = 0; input && i < LQ_COUNT_OF(options); ++i) {
-        if (lq_has_prefix(input, options[i])) {
-            input += strlen(options[i]);
-            input += *input == '\'' ? strcspn(input + 1, "'") : 0;
-            input += strcspn(input, " ");
-        }
-    }
-    return input ? input : "";
-}
-
 /* Reports a meeting, as a conflict or as a warning. */
-static void tell(struct lq_judge *judge, const struct lq_meeting *met,
-                 const char *command_input)
+static void tell(struct lq_judge *judge, const struct lq_meeting *met)
 {
     struct lq_arena *const arena = judge->diags->arena;
     const struct lq_policy *const own = &judge->own->list[met->own];
@@ -150,12 +129,13 @@ static void tell(struct lq_judge *judge, const struct lq_meeting *met,
         /* a sync with policies would meet this same conflict */
         add_conflict(
             judge, met->own,
-            lq_format(arena,
-                      "also in force for %s, which the plan does not have; use "
-                      "'--policy-name' if the queue belongs to another "
-                      "topology, else delete the queue first with "
-                      "'lilyq sync --no-policies --against FILE%s'",
-                      queues, without_policy_options(command_input)));
+            lq_format(
+                arena,
+                "also in force for %s, which the plan does not have; use "
+                "'--policy-name' if the queue belongs to another "
+                "topology, else first delete the queue by a sync with "
+                "'--no-policies --against FILE' and no other policy option",
+                queues));
     } else if (met->kind == LQ_POLICY_LEFTOVER) {
         lq_warning(
             judge->diags, NULL,
@@ -346,8 +326,7 @@ enum lq_status lq_own_policies_judge(const struct lq_policy_case *about,
         return LQ_NOMEM;
     }
     for (size_t i = 0; i < judge.meetings.count; ++i) {
-        tell(&judge, (const struct lq_meeting *)judge.meetings.items + i,
-             about->command_input);
+        tell(&judge, (const struct lq_meeting *)judge.meetings.items + i);
     }
     for (size_t i = 0; i < policies->count && !about->deletes_unplanned; ++i) {
         const struct lq_live_policy *const policy =

@@ -61,7 +61,6 @@ struct lq_policy_case {
     const struct lq_topology *plan;
     const struct lq_own_policies *own;
     const struct lq_live *live; /* must show policies */
-    const char *command_input;  /* LILYQ_OPTION_COMMAND_INPUT; or NULL */
     bool deletes_unplanned;     /* the run is a sync with '--owns-vhost' */
 };
 

@@ -12,7 +12,7 @@
 
 /* The advice where a policy that migrate has set is in force. */
 #define LQ_FINISH_MIGRATION                                                    \
-    "a migration is unfinished: 'lilyq sync' with this file deletes its "      \
+    "a migration is unfinished: a sync with this file deletes its "            \
     "policy once no queue needs it"
 
 /* Whether a migration has set the policy, which may be NULL. */

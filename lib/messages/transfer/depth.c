@@ -366,10 +366,6 @@ enum lq_status lq_depth_read(struct lq_session *session,
         if (status == LQ_OK) {
             lq_depth_update(&depths[i], &totals, &stats, began);
         }
-        if (session->is_forecast && depths[i].total.known) {
-            depths[i].fresh = true;
-            depths[i].empty = depths[i].total.value == 0;
-        }
         if (stats.ready > 0) {
             depths[i].active_at = lq_now_millis(); /* the API may be slow */
         }

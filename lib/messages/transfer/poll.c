@@ -71,7 +71,7 @@ bool lq_poll_next(struct lq_poll *poll, enum lq_status *status)
         return false;
     }
     if (poll->rounds > 0) {
-        if (lq_now_millis() >= poll->until || poll->session->is_forecast) {
+        if (lq_now_millis() >= poll->until) {
             return false;
         }
         *status = lq_session_sleep(poll->session, poll->pause_millis);

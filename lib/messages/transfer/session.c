@@ -165,7 +165,6 @@ void lq_session_use(struct lq_session *session, struct lq_client *client)
     session->diags = client->diags;
     session->management = client->management;
     session->assumes_idle = client->assumes_idle;
-    session->is_forecast = client->is_forecast;
 }
 
 void lq_session_use_hooks(struct lq_session *session,

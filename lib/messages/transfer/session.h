@@ -33,7 +33,6 @@ struct lq_session {
     struct lq_diags *diags;
     struct lq_management *management; /* NULL: there is no management API */
     bool assumes_idle;
-    bool is_forecast;
     /* Set by the caller, who zeroes the rest. */
     const char *rescue_directory; /* NULL: the working directory */
     struct lq_private_copy *copy; /* of the messages that steps move; or NULL */
@@ -70,7 +69,6 @@ struct lq_session {
     /* Whether a message's exchange and key lead to that queue alone. */
     bool (*reaches_only)(const struct lq_queue_graph *graph,
                          const struct lq_message *message, const char *queue);
-    bool ignored_consumers; /* a forecast has met some on a replaced queue */
 };
 
 /* Makes it a session on a client, which the caller closes after the session. */
