@@ -178,12 +178,16 @@ static void ask_for_unlisted(struct api *api)
             queue->consumers = known->consumers;
             queue->bytes = known->bytes;
         }
+        if (queue) {
+            queue->consumed = known->consumed;
+        }
     }
     live->queues = lists.queues;
     live->queue_index = lists.queue_index;
     live->bindings = lists.bindings;
     live->binding_index = lists.binding_index;
     live->has_unlisted = false;
+    live->knows_unlisted = true;
     api->live = live;
 }
 
@@ -230,6 +234,7 @@ static void count_queues(struct api *api)
                      &unheard) != LQ_OK) {
         ask(api, &page);
     }
+    api->live->knows_unlisted = api->status == LQ_OK;
 }
 
 /* Finds out whether definitions leave out an exclusive queue that matters. */
@@ -316,6 +321,7 @@ static void ask_all(struct api *api, const struct lq_live_wants *wants)
         count_queues_early(api);
     }
     whole = !wants->lists && ask_definitions(api);
+    api->live->knows_unlisted = !whole;
     if (!whole) {
         ask(api, &queues);
         ask(api, &bindings);
@@ -369,6 +375,21 @@ enum lq_status lq_live_count(struct lq_management *management,
     struct api api = {.management = management, .diags = diags, .live = live};
 
     try(&api, &figures);
+    if (live->has_unlisted) {
+        ask_for_unlisted(&api);
+    }
+    return api.status;
+}
+
+enum lq_status lq_live_ask_unlisted(struct lq_management *management,
+                                    struct lq_diags *diags,
+                                    struct lq_live *live)
+{
+    struct api api = {.management = management, .diags = diags, .live = live};
+
+    if (!live->knows_unlisted) {
+        count_queues(&api);
+    }
     if (live->has_unlisted) {
         ask_for_unlisted(&api);
     }

@@ -45,6 +45,11 @@ enum lq_status lq_live_count(struct lq_management *management,
                              struct lq_diags *diags,
                              struct lq_live *live) LQ_CHECK;
 
+/* Adds only the queues that `live` lacks, which are exclusive. As above. */
+enum lq_status lq_live_ask_unlisted(struct lq_management *management,
+                                    struct lq_diags *diags,
+                                    struct lq_live *live) LQ_CHECK;
+
 /*
  * Reads only the exchanges, the queues or the bindings of the client's virtual
  * host. As lq_live_ask().

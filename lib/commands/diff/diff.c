@@ -4,6 +4,7 @@
 #include "change/prune/renamed.h"
 #include "change/steps/deployed.h"
 #include "commands/diff/advise.h"
+#include "commands/diff/counts.h"
 #include "commands/diff/renames.h"
 #include "commands/diff/retired.h"
 #include "commands/diff/settings.h"
@@ -155,6 +156,31 @@ static void ignore_leaving_shovels(struct vhost_diff *job,
     job->live.shovels_by_queue = staying.shovels_by_queue;
 }
 
+/* Gives `live` the counts that the findings need, and a forecast that `prunes`.
+ */
+static enum lq_status count_queues(struct vhost_diff *job,
+                                   struct lq_client *client, bool prunes)
+{
+    struct lq_live *const live = &job->live;
+    enum lq_status status = LQ_OK;
+
+    if (lq_diff_needs_figures(job->whole, live, &job->drift.diff) ||
+        (prunes && !lq_live_has(live, LQ_LIVE_HAS_FIGURES))) {
+        /* a sync shares its reading with planners that need every count */
+        if (!job->request->survey) {
+            status =
+                lq_diff_count_few(client, job->whole, &job->drift.diff, live);
+        }
+        if (status != LQ_OK || lq_live_has(live, LQ_LIVE_HAS_FIGURES)) {
+            return status;
+        }
+        status = lq_live_fetch_counts(client, live);
+    }
+    return status == LQ_OK && lq_live_has(live, LQ_LIVE_HAS_FIGURES)
+               ? lq_totals_update_live(client->management, job->diags, live)
+               : status;
+}
+
 /* Compares once more with the counts of the queues, if the findings need them.
  */
 static enum lq_status compare_with_api(struct vhost_diff *job,
@@ -178,10 +204,7 @@ static enum lq_status compare_with_api(struct vhost_diff *job,
         return status;
     }
     const bool prunes = lq_advice_has_prune(diff, job->owns_vhost);
-    if (lq_diff_needs_figures(job->whole, live, diff) ||
-        (prunes && !lq_live_has(live, LQ_LIVE_HAS_FIGURES))) {
-        status = lq_live_fetch_counts(client, live);
-    }
+    status = count_queues(job, client, prunes);
     if (status == LQ_OK && prunes) {
         status = lq_live_ask_shovels(client->management, live);
     }
@@ -190,8 +213,7 @@ static enum lq_status compare_with_api(struct vhost_diff *job,
         lq_live_take_shovels(live, job->synced);
     }
     if (status == LQ_OK && lq_live_has(live, LQ_LIVE_HAS_FIGURES)) {
-        status = lq_totals_update_live(client->management, job->diags, live);
-        status = status == LQ_OK ? compare_live(job) : status;
+        status = compare_live(job);
         mark_lagging_counts(live, diff);
     }
     return status == LQ_OK && job->request->source->policies

@@ -115,8 +115,7 @@ static void name_objects(const struct lq_diff *diff, const char *vhost,
                 continue;
             }
             const char *const subject =
-                at->code == LQ_QUEUE_PROPERTY_DIFFERENT &&
-                        lq_str_equal(at->field, "name")
+                lq_finding_is_rename(at)
                     ? lq_format(arena, "queue '%s' (not yet renamed)",
                                 lq_shown(arena, at->actual.text))
                     : lq_finding_subject(at, arena);

@@ -121,7 +121,7 @@ enum lq_status lq_diff_complete(const struct lq_topology *plan,
 {
     const struct lq_topology *const entries = lq_v2_part(plan);
     const bool exact = is_all_planned(plan, live, diff);
-    const struct lq_policy_case about = {entries, own, live, NULL, false};
+    const struct lq_policy_case about = {entries, own, live, false};
     const struct lq_finding unseen = {
         .code = LQ_EXTRAS_NOT_SEEN, .resource = LQ_VHOST, .name = live->vhost};
     enum lq_status status = LQ_OK;

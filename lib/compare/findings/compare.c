@@ -301,9 +301,8 @@ static bool is_near(uint64_t messages, int64_t bound)
            hundredths * NEAR_PERCENT + (rest * NEAR_PERCENT + 99) / 100;
 }
 
-/* Whether a queue may deserve a note, as far as is known. */
-static bool may_be_noted(const struct lq_queue *planned,
-                         const struct lq_live *live)
+bool lq_queue_may_be_noted(const struct lq_queue *planned,
+                           const struct lq_live *live)
 {
     const struct lq_live_queue *const actual =
         lq_live_queue(live, planned->name);
@@ -311,7 +310,8 @@ static bool may_be_noted(const struct lq_queue *planned,
 
     return actual && planned->ownership != LQ_EXTERNAL &&
            ((planned->role == LQ_ROLE_RETRY && actual->consumed) ||
-            (bound > 0 && is_near(live->messages, bound)));
+            (bound > 0 && (!lq_live_has(live, LQ_LIVE_HAS_SUMS) ||
+                           is_near(live->messages, bound))));
 }
 
 bool lq_diff_needs_sums(const struct lq_topology *plan)
@@ -341,12 +341,12 @@ bool lq_diff_needs_figures(const struct lq_topology *plan,
         if (finding->resource == LQ_QUEUE &&
             finding->code != LQ_QUEUE_UNDEFINED &&
             (kind == LILYQ_MISSING || kind == LILYQ_UNEXPECTED ||
-             finding->reason)) {
+             finding->reason || lq_finding_is_rename(finding))) {
             return true;
         }
     }
     for (size_t i = 0; i < plan->queue_count; ++i) {
-        if (may_be_noted(&plan->queues[i], live)) {
+        if (lq_queue_may_be_noted(&plan->queues[i], live)) {
             return true;
         }
     }

@@ -73,6 +73,11 @@ void lq_diff_excuse_rounding(struct lq_diff *diff);
 void lq_diff_notes(const struct lq_topology *plan, const struct lq_live *live,
                    struct lq_arena *arena, struct lq_diff *diff);
 
+/* Whether a queue may deserve such a note, as far as the sums of `live` tell.
+ */
+bool lq_queue_may_be_noted(const struct lq_queue *planned,
+                           const struct lq_live *live);
+
 /* Whether the notes on a plan depend on LQ_LIVE_HAS_SUMS. */
 bool lq_diff_needs_sums(const struct lq_topology *plan);
 

@@ -528,6 +528,12 @@ bool lq_finding_is_of_gone(const struct lq_finding *finding)
            finding->code == LQ_BINDING_OF_GONE_ENTRY || !finding->logical;
 }
 
+bool lq_finding_is_rename(const struct lq_finding *finding)
+{
+    return finding->code == LQ_QUEUE_PROPERTY_DIFFERENT &&
+           lq_str_equal(finding->field, "name");
+}
+
 bool lq_finding_is_foreign(const struct lq_finding *finding)
 {
     return finding->code >= LQ_MAIN_KEY_SHARED &&

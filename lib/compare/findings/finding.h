@@ -237,6 +237,9 @@ unsigned lq_finding_mender(const struct lq_finding *finding);
 /* Whether it is about what a whole entry left, or another plan has. */
 bool lq_finding_is_of_gone(const struct lq_finding *finding);
 
+/* Whether its queue still has a former name, which is its `actual` value. */
+bool lq_finding_is_rename(const struct lq_finding *finding);
+
 /* Whether it is a binding of others, which takes or brings messages. */
 bool lq_finding_is_foreign(const struct lq_finding *finding);
 

@@ -275,7 +275,7 @@ static enum lq_status add_own_policies(const struct lint_input *input,
     }
     if (!input->request->only_errors && before.policies.count > 0) {
         warn_conflicts(
-            &(struct lq_policy_case){vhost->entries, own, &before, NULL, false},
+            &(struct lq_policy_case){vhost->entries, own, &before, false},
             input->diags);
     }
     return lq_policy_future_live(&before, own, input->arena, live);

@@ -158,6 +158,7 @@ struct lq_live {
     unsigned parts;                 /* enum lq_live_part */
     uint64_t messages;              /* LQ_LIVE_HAS_SUMS: in all queues */
     bool has_unlisted;              /* there are other queues */
+    bool knows_unlisted;            /* the broker was asked about that */
     bool has_max_queues;            /* the virtual host has the next limit */
     uint64_t max_queues;
     bool has_max_connections; /* the same; only lq_live_ask_limits() reads it */

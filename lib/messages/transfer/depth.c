@@ -18,10 +18,6 @@
 #define COUNTS_PER_CHANNEL 16
 #define DEPTHS_PER_CHANNEL 2
 
-#define TOTALS_QUERY                                                           \
-    "?disable_stats=true&enable_queue_totals=true&columns=name,type,state,"    \
-    "messages,messages_ready,messages_unacknowledged"
-
 static uint64_t excess(uint64_t a, uint64_t b)
 {
     return a > b ? a - b : 0;
@@ -156,7 +152,7 @@ uint64_t lq_message_total(const json_t *object, const char *counter)
 }
 
 /* A queue that is not available reports zeros, or its last counts. */
-static struct lq_queue_totals totals_in(const json_t *queue)
+struct lq_queue_totals lq_totals_in(const json_t *queue)
 {
     const char *const state = lq_json_get_text(queue, "state", "");
     struct lq_queue_totals totals = {
@@ -179,7 +175,7 @@ void lq_totals_add(struct lq_map *totals, const json_t *queues)
             lq_alloc(totals->arena, sizeof(*item));
 
         if (item) {
-            *item = totals_in(queue);
+            *item = lq_totals_in(queue);
             lq_map_keep(totals, lq_json_get_text(queue, "name", ""), item);
         }
     }
@@ -190,8 +186,8 @@ enum lq_status lq_totals_read(struct lq_management *management,
                               struct lq_map *out)
 {
     struct lq_arena *const arena = diags->arena;
-    const char *const path =
-        lq_format(arena, "queues/%s" TOTALS_QUERY, lq_url_encode(arena, vhost));
+    const char *const path = lq_format(arena, "queues/%s" LQ_TOTALS_QUERY,
+                                       lq_url_encode(arena, vhost));
     json_t *list = NULL;
     enum lq_status status =
         lq_management_json(management, path, LQ_JSON_REQUIRED, &list);

@@ -77,6 +77,14 @@ enum lq_status lq_totals_read(struct lq_management *management,
                               const char *vhost, struct lq_diags *diags,
                               struct lq_map *out) LQ_CHECK;
 
+/* Asks the management API for the totals of a queue, or of a list of queues. */
+#define LQ_TOTALS_QUERY                                                        \
+    "?disable_stats=true&enable_queue_totals=true&columns=name,type,state,"    \
+    "messages,messages_ready,messages_unacknowledged"
+
+/* The totals in the JSON object of one queue. */
+struct lq_queue_totals lq_totals_in(const json_t *queue);
+
 /* Adds the totals of a JSON array of queues that the caller has read. */
 void lq_totals_add(struct lq_map *totals, const json_t *queues);
 

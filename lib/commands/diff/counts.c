@@ -1,0 +1,190 @@
+#include "commands/diff/counts.h"
+
+#include "broker/read/source.h"
+#include "broker/url.h"
+#include "compare/findings/compare.h"
+#include "compare/findings/verdict.h"
+#include "core/base/quantity.h"
+#include "core/base/text.h"
+#include "core/routing/graph.h"
+#include "messages/transfer/depth.h"
+
+/* A request for one queue takes a broker as long as this many rows of a list.
+ */
+#define ROWS_PER_REQUEST 10
+/* Limits the round trips to a distant broker. */
+#define MOST_QUEUES 64
+/* How long the answers to requests that were sent together are awaited. */
+#define EARLY_MILLIS 5000
+
+/* The queues to count. */
+struct counting {
+    struct lq_client *client;
+    struct lq_live *live;
+    struct lq_array names; /* const char *, of queues that `live` has */
+    struct lq_map listed;  /* the same as a set */
+};
+
+static void add_queue(struct counting *job, const char *name)
+{
+    if (lq_live_queue(job->live, name) && !lq_map_get(&job->listed, name)) {
+        lq_map_keep(&job->listed, name, job);
+        lq_array_add(&job->names, &name, job->live->arena);
+    }
+}
+
+/*
+ * Adds each queue whose dead letters may need a binding that is left over: they
+ * reach a listed queue, keep their own keys, or may pass `exchange_bindings`.
+ */
+static void add_dead_letter_sources(struct counting *job,
+                                    bool exchange_bindings)
+{
+    struct lq_queue_graph graph;
+
+    if (lq_queue_graph_build(job->live, job->live->arena, &graph) != LQ_OK) {
+        lq_arena_note(job->live->arena, LQ_NOMEM);
+        return;
+    }
+    for (size_t i = 0; i < graph.count; ++i) {
+        const struct lq_queue_node *const node = &graph.nodes[i];
+
+        if (node->exchange && (exchange_bindings || !node->key)) {
+            add_queue(job, node->queue->name);
+        }
+    }
+    for (size_t i = 0; i < job->names.count; ++i) {
+        for (const struct lq_queue_edge *at =
+                 lq_graph_node(&graph, lq_array_pointer(&job->names, i))->in;
+             at; at = at->next_in) {
+            add_queue(job, at->from->queue->name);
+        }
+    }
+}
+
+/* Lists the queues on whose counts findings, notes and deletions depend. */
+static void choose(struct counting *job, const struct lq_topology *plan,
+                   const struct lq_diff *diff)
+{
+    bool exchange_bindings = false;
+
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(diff, i);
+
+        if ((at->evidence & LQ_IS_UNDEFINED) &&
+            at->verdict == LQ_VERDICT_NEIGHBOUR) {
+            continue;
+        }
+        exchange_bindings |= at->binding && at->to_exchange;
+        if (at->resource == LQ_QUEUE || at->binding) {
+            add_queue(job,
+                      lq_finding_is_rename(at) ? at->actual.text : at->name);
+        }
+    }
+    if (diff->counts[LILYQ_UNEXPECTED] > 0) {
+        add_dead_letter_sources(job, exchange_bindings);
+    }
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        if (lq_queue_may_be_noted(&plan->queues[i], job->live)) {
+            add_queue(job, plan->queues[i].name);
+        }
+    }
+}
+
+static const char *path_of(const struct lq_live *live, const char *queue,
+                           const char *query)
+{
+    return lq_format(live->arena, "queues/%s/%s%s",
+                     lq_url_encode(live->arena, live->vhost),
+                     lq_url_encode(live->arena, queue), query);
+}
+
+/* Counts one queue. `path` asks for its totals, and may have been sent early.
+ */
+static enum lq_status count_queue(const struct counting *job, const char *name,
+                                  const char *path)
+{
+    struct lq_management *const management = job->client->management;
+    struct lq_live_queue *const queue = lq_live_queue(job->live, name);
+    struct lq_count consumers = {.known = true};
+    struct lq_response early;
+    json_t *answer = NULL;
+    enum lq_status status = LQ_OK;
+
+    if (lq_management_receive(management, path, &early) &&
+        early.status == 200) {
+        answer = lq_response_try(&early, job->live->arena);
+    } else {
+        status =
+            lq_management_json(management, path, LQ_JSON_REQUIRED, &answer);
+    }
+    if (status != LQ_OK || !queue) {
+        return status;
+    }
+    const struct lq_count messages = lq_totals_in(answer).messages;
+    /* the sums have shown which queues have no consumer */
+    if (queue->consumed || !lq_live_has(job->live, LQ_LIVE_HAS_SUMS)) {
+        status = lq_management_json(
+            management, path_of(job->live, name, "?columns=consumers"),
+            LQ_JSON_REQUIRED, &answer);
+        consumers = lq_count_in(answer, "consumers");
+    }
+    queue->messages = messages.value;
+    queue->consumers = consumers.value;
+    queue->counted = messages.known && consumers.known;
+    return status;
+}
+
+static enum lq_status count_chosen(void *data)
+{
+    const struct counting *const job = data;
+    const struct lq_client *const client = job->client;
+    const char *const *const names = job->names.items;
+    enum lq_status status =
+        lq_live_ask_unlisted(client->management, client->diags, job->live);
+
+    for (size_t first = 0; status == LQ_OK && first < job->names.count;
+         first += LQ_EARLY_REQUESTS) {
+        const size_t count =
+            (size_t)lq_min(job->names.count - first, LQ_EARLY_REQUESTS);
+        const char *paths[LQ_EARLY_REQUESTS] = {NULL};
+
+        for (size_t i = 0; i < count; ++i) {
+            paths[i] = path_of(job->live, names[first + i], LQ_TOTALS_QUERY);
+        }
+        lq_management_send(client->management, paths, count, EARLY_MILLIS);
+        for (size_t i = 0; status == LQ_OK && i < count; ++i) {
+            status = count_queue(job, names[first + i], paths[i]);
+        }
+    }
+    return status;
+}
+
+enum lq_status lq_diff_count_few(struct lq_client *client,
+                                 const struct lq_topology *plan,
+                                 const struct lq_diff *diff,
+                                 struct lq_live *live)
+{
+    struct counting job = {client,
+                           live,
+                           {.item_size = sizeof(const char *)},
+                           {.arena = live->arena}};
+    const struct lq_diags before = *client->diags;
+
+    choose(&job, plan, diff);
+    if (live->arena->failed ||
+        job.names.count >
+            lq_min(MOST_QUEUES, live->queues.count / ROWS_PER_REQUEST)) {
+        return lq_arena_status(live->arena, LQ_OK);
+    }
+    const enum lq_status status = lq_persist(&client->route, client->hooks,
+                                             client->diags, count_chosen, &job);
+    if (status == LQ_OK) {
+        live->parts |= LQ_LIVE_HAS_FIGURES;
+    } else if (status == LQ_REFUSED) {
+        /* a proxy may pass only the lists, or a queue has just been deleted */
+        lq_diags_rewind(client->diags, &before);
+        return LQ_OK;
+    }
+    return status;
+}
