@@ -2,7 +2,6 @@
 
 #include "change/migrate/lapses.h"
 #include "change/migrate/rename.h"
-#include "change/steps/exchange.h"
 #include "change/steps/temporary.h"
 #include "compare/findings/advice.h"
 #include "compare/findings/answer.h"
@@ -85,28 +84,15 @@ static void check_bindings(const struct checker *checker)
     }
 }
 
-/*
- * Whether an earlier run of a rename may have moved the bindings. It would have
- * moved the backlog before, through a transfer exchange.
- */
-static bool may_have_switched(const struct checker *checker,
-                              const struct lq_replaced *item)
-{
-    return lq_old_queue(item)->messages == 0 ||
-           lq_live_exchange(
-               checker->about->live,
-               lq_transfer_exchange_name(item->planned[LQ_ORIGINAL]->name,
-                                         checker->diags->arena));
-}
-
 static void check_obstacles(const struct checker *checker,
                             const struct lq_replaced *item)
 {
     const struct lq_queue *const planned = item->planned[LQ_ORIGINAL];
     const struct lq_queue *const queue =
         item->renames ? item->planned[LQ_TEMPORARY] : planned;
-    const struct lq_array found = lq_rename_obstacles(
-        checker->query, planned, queue->name, may_have_switched(checker, item));
+    const struct lq_array found =
+        lq_rename_obstacles(checker->query, planned, queue->name,
+                            lq_old_queue(item)->messages == 0);
     const struct lq_obstacle *const items = found.items;
     const struct lq_finding about = lq_about_queue(queue);
 

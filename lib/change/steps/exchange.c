@@ -1,19 +1,8 @@
 #include "change/steps/exchange.h"
 
 #include "change/steps/demand.h"
-#include "core/base/sha256.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
-
-const char *lq_transfer_exchange_name(const char *queue, struct lq_arena *arena)
-{
-    const struct lq_bytes name = lq_bytes_of(queue);
-    char digest[LQ_SHA256_TEXT];
-
-    /* with the queue's name itself, it could be too long for a consumer */
-    lq_sha256(&name, 1, digest);
-    return lq_format(arena, LQ_ROAD_PREFIX "%.16s", digest);
-}
 
 /* Whether an exchange leads elsewhere than to a queue, as federation makes it.
  */

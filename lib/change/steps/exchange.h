@@ -22,9 +22,6 @@ struct lq_transfer_exchange {
     struct lq_map keys; /* that were bound through this struct */
 };
 
-const char *lq_transfer_exchange_name(const char *queue,
-                                      struct lq_arena *arena);
-
 /* Sends nothing. The queue's name is borrowed. */
 void lq_transfer_exchange_init(struct lq_transfer_exchange *exchange,
                                struct lq_session *session, const char *queue);

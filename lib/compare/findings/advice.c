@@ -60,12 +60,16 @@ static void advise_on_queue(const struct lq_topology *plan,
             ? finding->declared
             : lq_managed_queue(plan, lq_finding_planned_name(finding, arena));
     /* the live queue of a rename has another name */
-    const char *const old_name = lq_str_equal_or_null(finding->field, "name") &&
-                                         queue && queue->renamed_from
-                                     ? queue->renamed_from
+    const bool renames = lq_finding_is_rename(finding);
+    const char *const old_name = renames
+                                     ? finding->actual.text
                                      : lq_finding_planned_name(finding, arena);
+    const struct lq_live_queue *const old =
+        lq_live_queue(query->live, old_name);
+    const bool is_empty = old && old->messages == 0 &&
+                          lq_live_has(query->live, LQ_LIVE_HAS_FIGURES);
     const struct lq_array found =
-        queue ? lq_rename_obstacles(query, queue, old_name, false)
+        queue ? lq_rename_obstacles(query, queue, old_name, is_empty)
               : (struct lq_array){0};
     const struct lq_obstacle *const obstacles = found.items;
 
@@ -75,7 +79,10 @@ static void advise_on_queue(const struct lq_topology *plan,
         if (at->kind == LQ_OBSTACLE_BY_NAME) {
             finding->by_name = true;
             finding->advice =
-                lq_format(arena, "the queue can be replaced, but it %s: %s",
+                lq_format(arena, "%s %s: %s",
+                          renames ? lq_format(arena, "the former queue '%s'",
+                                              lq_shown(arena, old_name))
+                                  : "the queue has to be replaced, but it",
                           at->reason, at->advice);
         } else if (at->refuses) {
             finding->irreplaceable = true;

@@ -312,6 +312,16 @@ const char *lq_name_entry(const char *queue, struct lq_arena *arena)
                : queue;
 }
 
+const char *lq_transfer_exchange_name(const char *queue, struct lq_arena *arena)
+{
+    const struct lq_bytes name = lq_bytes_of(queue);
+    char digest[LQ_SHA256_TEXT];
+
+    /* with the queue's name itself, it could be too long for a consumer */
+    lq_sha256(&name, 1, digest);
+    return lq_format(arena, LQ_ROAD_PREFIX "%.16s", digest);
+}
+
 bool lq_is_temporary(const char *queue)
 {
     size_t length = 0;

@@ -111,6 +111,10 @@ const char *lq_name_bucket_key(struct lq_arena *arena, const char *name,
 /* Whether a name is that of an exchange by which messages move. */
 bool lq_name_is_road(const char *exchange);
 
+/* The name of the transfer exchange through which messages move to a queue. */
+const char *lq_transfer_exchange_name(const char *queue,
+                                      struct lq_arena *arena);
+
 /* The name of the backup exchange of an exchange; its length is fixed. */
 const char *lq_backup_name(const char *exchange, struct lq_arena *arena);
 

@@ -587,12 +587,17 @@ bool lq_temporary_needs_policy(struct lq_replace_query *query,
  */
 struct lq_array lq_rename_obstacles(struct lq_replace_query *query,
                                     const struct lq_queue *planned,
-                                    const char *old_name,
-                                    bool may_have_switched)
+                                    const char *old_name, bool is_empty)
 {
     struct replacement it = replacement_of(query, planned, old_name);
 
     if (!lq_str_equal(old_name, planned->name)) {
+        /* an earlier run moves the backlog before it moves the bindings */
+        bool may_have_switched =
+            is_empty || lq_live_exchange(
+                            query->live,
+                            lq_transfer_exchange_name(planned->name, it.arena));
+
         /* the queue that a killed rename has made may have no binding yet */
         for (size_t i = 0; planned->is_reverted && i < query->live->lists.count;
              ++i) {

@@ -56,15 +56,13 @@ struct lq_replace_query {
 /*
  * Returns what is in the way of replacing the live queue `old_name` by
  * `planned`, as struct lq_obstacle; nothing if there is no such queue. If the
- * names differ, `may_have_switched` says that the bindings of `planned` may
- * have been the old queue's; so they may if an unfinished rename is
- * reverted. A lack of
- * memory is noted in the arena.
+ * names differ, the bindings of `planned` count as the old queue's if that
+ * `is_empty`, or if a rename is unfinished. A lack of memory is noted in the
+ * arena.
  */
 struct lq_array lq_rename_obstacles(struct lq_replace_query *query,
                                     const struct lq_queue *planned,
-                                    const char *old_name,
-                                    bool may_have_switched);
+                                    const char *old_name, bool is_empty);
 
 /*
  * Whether the policy that matches the temporary queue of `planned` could drop
