@@ -75,9 +75,11 @@ bool report_can_ask(const struct invocation *invocation)
 static void print_wrapped(const struct reporter *reporter, size_t taken,
                           const char *indent, const char *text)
 {
-    const size_t columns = strchr(text, '\n') ? 0 : reporter->columns;
+    const size_t columns = reporter->columns;
     /* half a command would run too, so a command keeps a line to itself */
     const char *const command = strstr(text, ": rabbitmqctl ");
+    /* the caller has laid out what follows a line break */
+    const char *const end = text + strcspn(text, "\n");
 
     while (columns > 0 && (!command || text <= command)) {
         size_t length =
@@ -88,7 +90,7 @@ static void print_wrapped(const struct reporter *reporter, size_t taken,
             length = (size_t)(command + 1 - text);
         }
         next = text + length + strspn(text + length, " ");
-        if (!*next) {
+        if (next >= end) {
             break;
         }
         (void)fprintf(stderr, "%.*s\n%s", (int)length, text, indent);

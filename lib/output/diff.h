@@ -67,6 +67,13 @@ enum lq_status lq_diff_suite_render(
     enum lq_status (*write)(const struct lq_suite *,
                             const struct lilyq_sink *)) LQ_CHECK;
 
+/*
+ * The findings, with a single one in place of those about an entry that is
+ * wholly missing or removed. A lack of memory is noted in the arena.
+ */
+struct lq_diff lq_diff_by_entry(const struct lq_diff *diff,
+                                struct lq_arena *arena);
+
 /* Findings in words; all texts are printable. */
 
 /*
@@ -85,6 +92,10 @@ const char *lq_record_way(const struct lq_diff_document *about,
 
 /* "exchange", "queue", "binding", "policy", "virtual host" */
 const char *lq_resource_word(enum lq_resource resource);
+
+/* "2 queues, 1 binding", from the counts of the first `kinds` of resources. */
+const char *lq_resources_text(const size_t *counts, size_t kinds,
+                              struct lq_arena *arena);
 
 /* "queue 'a'", "binding from exchange 'x' to queue 'a' with key 'k'" */
 const char *lq_finding_subject(const struct lq_finding *finding,

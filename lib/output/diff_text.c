@@ -7,6 +7,7 @@
 #include "core/model/names.h"
 #include "output/diff.h"
 #include "output/plan.h"
+#include "output/summary.h"
 #include "output/text.h"
 
 #include <string.h>
@@ -29,6 +30,7 @@ struct line {
     const struct lq_finding *last;
     size_t count;
     size_t resources[LQ_VHOST + 1]; /* that have the advice, of each kind */
+    struct lq_array delays; /* uint64_t: of those that are about a bucket */
 };
 
 /* Findings grouped by a key. Begin with the arena of `index`, and all else
@@ -72,10 +74,23 @@ static bool is_same_resource(const struct lq_finding *a,
            (a->resource == LQ_VHOST || lq_str_equal(a->name, b->name));
 }
 
+/* If a command ends a finding about its entry's bucket: the delay; else 0. */
+static uint64_t bucket_delay(const struct lq_finding *finding)
+{
+    size_t length = 0;
+    uint64_t delay = 0;
+
+    return !lq_finding_is_of_gone(finding) && lq_finding_mender(finding) &&
+                   lq_name_is_bucket(finding->name, &length, &delay)
+               ? delay
+               : 0;
+}
+
 /* Adds a finding to the line of a key, which may be new. */
 static void lines_add(struct lines *lines, const char *key,
                       const struct lq_finding *finding)
 {
+    const uint64_t delay = bucket_delay(finding);
     struct line *line = lq_map_get(&lines->index, key);
 
     if (!line && (line = lq_alloc(lines->index.arena, sizeof(*line)))) {
@@ -88,6 +103,10 @@ static void lines_add(struct lines *lines, const char *key,
     }
     if (line->count < ALONE_MOST) {
         line->named[line->count] = finding;
+    }
+    if (delay > 0) {
+        line->delays.item_size = sizeof(delay);
+        lq_array_add(&line->delays, &delay, lines->index.arena);
     }
     ++line->count;
     line->resources[finding->resource] +=
@@ -151,15 +170,8 @@ static void write_advice(struct diff_printer *printer)
     }
     for (size_t i = 0; i < lines.list.count; ++i) {
         const struct line *const line = lq_array_pointer(&lines.list, i);
-        const char *text = "";
+        const char *text = lq_resources_text(line->resources, LQ_VHOST, arena);
 
-        for (enum lq_resource kind = 0; kind < LQ_VHOST; ++kind) {
-            if (line->resources[kind] > 0) {
-                text = lq_joined(arena, text, ", ",
-                                 lq_counted(arena, line->resources[kind],
-                                            lq_resource_word(kind)));
-            }
-        }
         /* among several items, "1 queue" leaves open which one is meant */
         if (lines.list.count > 1 && lq_str_equal(text, "1 queue") &&
             line->last->resource == LQ_QUEUE) {
@@ -184,7 +196,8 @@ static const char *likeness(const struct lq_finding *finding,
     if (finding->code == LQ_QUEUE_STAND_IN ||
         (kind < LILYQ_SHADOWED &&
          (!lq_finding_mender(finding) || lq_finding_is_of_gone(finding))) ||
-        (kind != LILYQ_UNVERIFIED && lq_finding_is_outside_v2(finding))) {
+        (kind != LILYQ_UNVERIFIED && lq_finding_is_outside_v2(finding) &&
+         bucket_delay(finding) == 0)) {
         return lq_format(arena, "%s %s", lq_finding_subject(finding, arena),
                          detail);
     }
@@ -231,16 +244,42 @@ static void write_alone(struct diff_printer *printer,
                       : lq_finding_subject(finding, printer->arena));
 }
 
+/* Many findings share a row, and so do the buckets of an entry. */
+static void write_line(struct diff_printer *printer, const struct line *line)
+{
+    struct lq_arena *const arena = printer->arena;
+    const struct lq_finding *const first = line->named[0];
+    const size_t buckets = line->delays.count;
+
+    if (buckets > 1 && buckets == line->count) {
+        write_finding(printer, first,
+                      lq_format(arena, "%s%zu buckets (%s)",
+                                first->binding ? "bindings to " : "", buckets,
+                                lq_delays_text(&line->delays, arena)));
+    } else if (buckets > 1 || line->count > ALONE_MOST) {
+        write_finding(printer, first,
+                      lq_format(arena, "%s%s '%s', '%s' and %zu more",
+                                lq_counted(arena, line->count,
+                                           lq_resource_word(first->resource)),
+                                first->binding ? " to" : "",
+                                lq_shown(arena, first->name),
+                                lq_shown(arena, line->named[1]->name),
+                                line->count - MOST_NAMED));
+    } else {
+        for (size_t i = 0; i < line->count; ++i) {
+            write_alone(printer, line->named[i]);
+        }
+    }
+}
+
 /* Writes the lines of at least so many findings under a heading, if any. */
 static void write_lines(struct diff_printer *printer, const char *heading,
                         const struct lines *lines, size_t least)
 {
-    struct lq_arena *const arena = printer->arena;
     bool begun = false;
 
     for (size_t i = 0; i < lines->list.count; ++i) {
         const struct line *const line = lq_array_pointer(&lines->list, i);
-        const struct lq_finding *const first = line->named[0];
 
         if (line->count < least) {
             continue;
@@ -249,20 +288,7 @@ static void write_lines(struct diff_printer *printer, const char *heading,
             write_heading(printer, heading);
             begun = true;
         }
-        if (line->count > ALONE_MOST) {
-            write_finding(
-                printer, first,
-                lq_format(arena, "%s%s '%s', '%s' and %zu more",
-                          lq_counted(arena, line->count,
-                                     lq_resource_word(first->resource)),
-                          first->binding ? " to" : "",
-                          lq_shown(arena, first->name),
-                          lq_shown(arena, line->named[1]->name),
-                          line->count - MOST_NAMED));
-        }
-        for (size_t j = 0; j < line->count && line->count <= ALONE_MOST; ++j) {
-            write_alone(printer, line->named[j]);
-        }
+        write_line(printer, line);
     }
     lq_write_text(&printer->writer, begun ? "\n" : "");
 }
@@ -320,9 +346,12 @@ static void write_group(struct diff_printer *printer,
 
 static void write_groups(struct diff_printer *printer)
 {
-    const struct lq_finding *const findings =
-        printer->about->diff.findings.items;
-    const size_t count = printer->about->diff.findings.count;
+    const struct lq_diff diff =
+        printer->style->whole
+            ? printer->about->diff
+            : lq_diff_by_entry(&printer->about->diff, printer->arena);
+    const struct lq_finding *const findings = diff.findings.items;
+    const size_t count = diff.findings.count;
     struct lines unseen = {.index.arena = printer->arena};
     size_t end = 0;
 

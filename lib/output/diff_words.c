@@ -24,6 +24,21 @@ const char *lq_resource_word(enum lq_resource resource)
     return words[resource];
 }
 
+const char *lq_resources_text(const size_t *counts, size_t kinds,
+                              struct lq_arena *arena)
+{
+    const char *text = "";
+
+    for (enum lq_resource kind = 0; kind < kinds; ++kind) {
+        if (counts[kind] > 0) {
+            text = lq_joined(
+                arena, text, ", ",
+                lq_counted(arena, counts[kind], lq_resource_word(kind)));
+        }
+    }
+    return text;
+}
+
 const char *lq_finding_subject(const struct lq_finding *finding,
                                struct lq_arena *arena)
 {
@@ -31,6 +46,10 @@ const char *lq_finding_subject(const struct lq_finding *finding,
     const char *const name = lq_shown(arena, finding->name);
     const char *arguments = NULL;
 
+    if (finding->entry_objects) {
+        return lq_format(arena, "entry '%s' (%s)", name,
+                         finding->entry_objects);
+    }
     if (!binding) {
         return lq_format(arena, "%s '%s'", lq_resource_word(finding->resource),
                          name);
@@ -256,18 +275,21 @@ static const char *unexpected_detail(const struct lq_finding *finding,
 {
     const bool fills = finding->code == LQ_QUEUE_OF_GONE_ENTRY &&
                        finding->role == LQ_ROLE_MAIN && finding->is_bound;
-    const char *const outcome = fills ? "belongs to no entry, and still fills"
-                                : finding->is_listed ? "has left the file"
-                                      : outcomes[finding->code];
+    const char *outcome =
+        finding->is_listed ? "has left the file" : outcomes[finding->code];
     const char *const counts = figures(finding, arena);
     const char *const field =
         finding->field ? lq_shown(arena, finding->field) : "";
     const char *const value =
         finding->actual.text ? lq_shown(arena, finding->actual.text) : "";
 
-    return lq_format(arena, "%s%s%s%s%s%s%s", outcome ? outcome : "",
-                     *counts ? "; " : "", counts, *field ? "; with " : "",
-                     field, *field ? " " : "", value);
+    if (finding->entry_objects && finding->code == LQ_QUEUE_OF_GONE_ENTRY) {
+        outcome = "not in the file";
+    }
+    return lq_format(arena, "%s%s%s%s%s%s%s%s", outcome ? outcome : "",
+                     fills ? ", and still fills" : "", *counts ? "; " : "",
+                     counts, *field ? "; with " : "", field, *field ? " " : "",
+                     value);
 }
 
 /* "x-max-length was 1, becomes 2" */

@@ -119,9 +119,8 @@ static int compare_delays(const void *left, const void *right)
     return (a > b) - (a < b);
 }
 
-/* "1 s, 2 s, 4 s" or "1 s to 5 s", of at least one delay. */
-static const char *delays_text(const struct lq_array *delays,
-                               struct lq_arena *arena)
+const char *lq_delays_text(const struct lq_array *delays,
+                           struct lq_arena *arena)
 {
     const uint64_t *const millis = delays->items;
     const char *text = "";
@@ -348,7 +347,8 @@ static void summarize_entry(struct summary *summary,
     const char *const parts[] = {
         queue_text(entry->main, arena),
         whole->delays.count > 0
-            ? lq_name_join(arena, "delays ", delays_text(&whole->delays, arena))
+            ? lq_name_join(arena, "delays ",
+                           lq_delays_text(&whole->delays, arena))
             : "no buckets",
         options_text(entry, arena),
         whole->messages > 0
@@ -452,12 +452,12 @@ static const char *buckets_text(const struct entry_changes *entry,
     const char *const subject =
         buckets->delays.count == 1
             ? any->text
-            : lq_text_in_vhost(lq_format(arena, "%s %zu buckets of '%s' (%s)",
-                                         bucket_verb(any),
-                                         buckets->delays.count,
-                                         lq_shown(arena, entry->name),
-                                         delays_text(&buckets->delays, arena)),
-                               any->vhost, arena);
+            : lq_text_in_vhost(
+                  lq_format(arena, "%s %zu buckets of '%s' (%s)",
+                            bucket_verb(any), buckets->delays.count,
+                            lq_shown(arena, entry->name),
+                            lq_delays_text(&buckets->delays, arena)),
+                  any->vhost, arena);
     const char *const text =
         lq_joined(arena, lq_name_join(arena, lq_change_sign(any), subject),
                   ": ", bucket_detail(any, arena));

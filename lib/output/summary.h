@@ -18,4 +18,8 @@ struct lq_summary_item {
 struct lq_map lq_summarize(const struct lq_change_plan *plan,
                            struct lq_arena *arena);
 
+/* "1 s, 2 s, 4 s" or "1 s to 5 s". Sorts `delays`, uint64_t of milliseconds. */
+const char *lq_delays_text(const struct lq_array *delays,
+                           struct lq_arena *arena);
+
 #endif

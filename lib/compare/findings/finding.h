@@ -204,6 +204,8 @@ struct lq_finding {
     /* What is left to say, or "", if the advised command ends it; else NULL. */
     const char *remark;
     const struct lq_advised *command; /* that command; or NULL */
+    /* If it stands for a whole entry: "5 queues, 5 bindings"; else NULL. */
+    const char *entry_objects;
     /* Of findings/retirement.h: the queue, or "" if it is gone; else NULL. */
     const char *retired;
     const struct lq_place *place; /* of what is planned, or NULL */
