@@ -137,18 +137,16 @@ static bool is_listed_own_policy(const struct lq_prune_case *about,
                            lq_line_of(LQ_LINE_POLICY, name, live->arena));
 }
 
-/*
- * Deletes a policy of a migration, or of the owner's entries, after its last
- * queue, if the user may. So it does for a retired queue that is gone already.
- */
-static enum lq_status add_ended_policies(struct lq_session *session,
-                                         const struct lq_prune_case *about,
-                                         struct lq_steps *steps)
+enum lq_status lq_prune_ended_policies(const struct lq_prune_case *about,
+                                       struct lq_steps *steps)
 {
-    const struct lq_live *const live = &session->live;
+    const struct lq_live *const live = about->live;
+
+    if (live->policies.count == 0) {
+        return LQ_OK;
+    }
     struct lq_live after = *live;
-    const char *lack = NULL;
-    enum lq_status status = lq_live_take_steps(&after, steps);
+    const enum lq_status status = lq_live_take_steps(&after, steps);
     const struct lq_map remaining = lq_policy_index(&after, live->arena);
 
     for (size_t i = 0; i < live->policies.count && status == LQ_OK; ++i) {
@@ -161,15 +159,31 @@ static enum lq_status add_ended_policies(struct lq_session *session,
              matches_queue(policy, live));
 
         if (follows_queues && lq_map_get(&remaining, policy->name) &&
-            !matches_queue(policy, &after) &&
-            (status = lq_management_find_tag(session->management, "policymaker",
-                                             &lack)) == LQ_OK &&
-            !lack) {
+            !matches_queue(policy, &after)) {
             lq_steps_add(steps,
                          &(struct lq_step){.kind = LQ_STEP_DELETE_POLICY,
                                            .name = policy->name},
                          live->arena);
         }
+    }
+    return status;
+}
+
+/* Adds the steps of lq_prune_ended_policies(), if the user may take them. */
+static enum lq_status add_ended_policies(struct lq_session *session,
+                                         const struct lq_prune_case *about,
+                                         struct lq_steps *steps)
+{
+    const size_t count = steps->items.count;
+    const char *lack = NULL;
+    enum lq_status status = lq_prune_ended_policies(about, steps);
+
+    if (status == LQ_OK && steps->items.count > count) {
+        status =
+            lq_management_find_tag(session->management, "policymaker", &lack);
+    }
+    if (status != LQ_OK || lack) {
+        steps->items.count = count;
     }
     return status;
 }

@@ -42,4 +42,11 @@ enum lq_status lq_prune_finish(const struct lq_execution *execution,
                                enum lq_status status,
                                struct lq_change_plan *plan) LQ_CHECK;
 
+/*
+ * Appends the deletion of each policy of a migration, a retired queue or the
+ * owner's entries that has no queue after `steps`. No I/O; LQ_OK or LQ_NOMEM.
+ */
+enum lq_status lq_prune_ended_policies(const struct lq_prune_case *about,
+                                       struct lq_steps *steps) LQ_CHECK;
+
 #endif

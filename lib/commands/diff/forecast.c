@@ -1,6 +1,7 @@
 #include "commands/diff/forecast.h"
 
 #include "change/migrate/rename.h"
+#include "change/prune/vhost.h"
 #include "change/steps/deployed.h"
 #include "core/routing/graph.h"
 
@@ -75,6 +76,9 @@ struct lq_forecast lq_forecast_offline(struct lq_prune_case about,
     about.retained = &out.retained;
     if (status == LQ_OK) {
         status = lq_prune(&about, &unheard, &out.steps);
+    }
+    if (status == LQ_OK) {
+        status = lq_prune_ended_policies(&about, &out.steps);
     }
     lq_arena_note(arena, status);
     out.passes = status == LQ_OK;
