@@ -18,8 +18,7 @@ struct lq_diff_document {
     bool has_policies;       /* lilyq's own policies are part of it */
     bool lacks_policies;     /* they are not, which may matter */
     bool since_review;       /* LILYQ_OPTION_SINCE_REVIEW */
-    /* As in a finding, if the command covers the records. */
-    const struct lq_advised *records_command;
+    bool covers_records;     /* the advised command does */
     const char *command_input;   /* LILYQ_OPTION_COMMAND_INPUT */
     enum lilyq_source_kind kind;
     const char *source;  /* an address or a file, printable */
@@ -78,24 +77,22 @@ struct lq_diff lq_diff_by_entry(const struct lq_diff *diff,
 
 /*
  * The one way to end a finding, for every format: a sentence without a full
- * stop. Unless `names_command`, it leaves out the advised command, which the
- * reader gets elsewhere, and may be "".
+ * stop. It ends with a command line only if there is a `command_input`.
  */
 const char *lq_finding_way(const struct lq_diff_document *about,
-                           const struct lq_finding *finding, bool names_command,
+                           const struct lq_finding *finding,
                            struct lq_arena *arena);
 
 /* The same for a record. */
 const char *lq_record_way(const struct lq_diff_document *about,
                           const struct lq_record_finding *finding,
-                          bool names_command, struct lq_arena *arena);
+                          struct lq_arena *arena);
 
 /* "exchange", "queue", "binding", "policy", "virtual host" */
 const char *lq_resource_word(enum lq_resource resource);
 
-/* "2 queues, 1 binding", from the counts of the first `kinds` of resources. */
-const char *lq_resources_text(const size_t *counts, size_t kinds,
-                              struct lq_arena *arena);
+/* "2 queues, 1 binding", from a count for each resource below LQ_VHOST. */
+const char *lq_resources_text(const size_t *counts, struct lq_arena *arena);
 
 /* "queue 'a'", "binding from exchange 'x' to queue 'a' with key 'k'" */
 const char *lq_finding_subject(const struct lq_finding *finding,

@@ -5,25 +5,19 @@
 #include "core/base/text.h"
 #include "core/model/names.h"
 
-/* The findings about the queues of one entry that come or go. */
+/* The findings about the objects of one entry that come or go. */
 struct entry_findings {
     const struct lq_finding *main;
     bool has_dlq;
-    size_t objects[LQ_BINDING + 1]; /* that its line stands for, by kind */
     bool lacks_count;               /* of some queue */
     uint64_t messages;              /* in all its queues */
     uint64_t consumers;             /* the same */
-};
-
-/* The finding about one of these queues. */
-struct queue_findings {
-    struct entry_findings *entry;
-    size_t bindings; /* how many findings are about bindings to the queue */
+    size_t objects[LQ_VHOST];       /* that its line stands for, by kind */
 };
 
 /*
  * Tells a name apart by its vhost, and by whether the finding's object comes or
- * goes. NULL if the finding says something else.
+ * goes. "" if the finding says something else.
  */
 static const char *key_of(const struct lq_finding *finding, const char *name,
                           struct lq_arena *arena)
@@ -34,58 +28,31 @@ static const char *key_of(const struct lq_finding *finding, const char *name,
                       finding->code == LQ_OBJECT_NEEDED ||
                       finding->code == LQ_QUEUE_RETIRED;
 
-    return (comes || goes) && finding->resource <= LQ_BINDING &&
-                   !finding->to_exchange
+    return (comes || goes) && !finding->to_exchange
                ? lq_format(arena, "%d%s\n%s", comes,
                            finding->vhost ? finding->vhost : "", name)
-               : NULL;
+               : "";
 }
 
-/* Adds a queue to its entry, and returns that entry; NULL when out of memory.
- */
-static struct entry_findings *add_queue(struct lq_map *entries,
+/* Adds the finding about a queue to the struct entry_findings of its entry. */
+static struct entry_findings *add_queue(struct lq_map *entries, const char *key,
                                         const struct lq_finding *queue)
 {
     struct lq_arena *const arena = entries->arena;
-    const char *const name = lq_name_entry(queue->name, arena);
-    struct entry_findings *const entry = lq_map_keep(
-        entries, key_of(queue, name, arena), lq_alloc(arena, sizeof(*entry)));
+    struct entry_findings *const entry =
+        lq_map_keep(entries, key, lq_alloc(arena, sizeof(*entry)));
 
     if (entry) {
-        entry->main = lq_str_equal(name, queue->name) ? queue : entry->main;
+        if (lq_str_equal(lq_name_entry(queue->name, arena), queue->name)) {
+            entry->main = queue;
+        }
         entry->has_dlq |=
             lq_ascii_has_suffix(queue->name, LQ_DEAD_LETTER_QUEUE_SUFFIX);
         entry->lacks_count |= !queue->counted;
         entry->messages += queue->messages;
         entry->consumers += queue->consumers;
-        ++entry->objects[LQ_QUEUE];
     }
     return entry;
-}
-
-/* Returns a struct queue_findings for the key_of() each such queue. */
-static struct lq_map find_queues(const struct lq_diff *diff,
-                                 struct lq_arena *arena)
-{
-    struct lq_map queues = {.arena = arena};
-    struct lq_map entries = queues;
-
-    for (size_t i = 0; i < diff->findings.count; ++i) {
-        const struct lq_finding *const at = lq_diff_at(diff, i);
-        const char *const key = key_of(at, at->name, arena);
-
-        if (!key || at->resource == LQ_EXCHANGE) {
-            continue;
-        }
-        struct queue_findings *const queue =
-            lq_map_keep(&queues, key, lq_alloc(arena, sizeof(*queue)));
-        if (queue && at->binding) {
-            ++queue->bindings;
-        } else if (queue) {
-            queue->entry = add_queue(&entries, at);
-        }
-    }
-    return queues;
 }
 
 static bool is_whole(const struct entry_findings *entry)
@@ -101,65 +68,62 @@ static bool is_whole(const struct entry_findings *entry)
 }
 
 /*
- * Sets, for each finding, the whole entry that stands for it. An entry gives a
- * queue one binding, so a queue with several keeps a line for each.
+ * Returns the entry of a finding, or NULL. `sources` gets the entry of each
+ * exchange that leads to a whole entry.
  */
-static void assign(const struct lq_diff *diff, struct lq_arena *arena,
-                   struct entry_findings **out)
+static struct entry_findings *entry_of(const struct lq_finding *finding,
+                                       struct lq_map *entries,
+                                       struct lq_map *sources)
 {
-    const struct lq_map queues = find_queues(diff, arena);
-    struct lq_map sources = {.arena = arena}; /* an entry by each exchange */
+    struct lq_arena *const arena = entries->arena;
+    const char *const key =
+        key_of(finding, lq_name_entry(finding->name, arena), arena);
+    struct entry_findings *const entry = lq_map_get(entries, key);
 
-    for (size_t i = 0; i < diff->findings.count; ++i) {
-        const struct lq_finding *const at = lq_diff_at(diff, i);
-        const char *const key = key_of(at, at->name, arena);
-        const struct queue_findings *const queue =
-            key && at->resource != LQ_EXCHANGE ? lq_map_get(&queues, key)
-                                               : NULL;
-
-        if (!queue || !is_whole(queue->entry) ||
-            (at->binding && queue->bindings > 1)) {
-            continue;
-        }
-        out[i] = queue->entry;
-        if (at->binding) {
-            ++out[i]->objects[LQ_BINDING];
-            lq_map_keep(&sources, key_of(at, at->binding->source, arena),
-                        out[i]);
-        }
+    if (finding->resource == LQ_EXCHANGE) {
+        return lq_map_get(sources, key);
     }
-    for (size_t i = 0; i < diff->findings.count; ++i) {
-        const struct lq_finding *const at = lq_diff_at(diff, i);
-        const char *const key =
-            at->resource == LQ_EXCHANGE ? key_of(at, at->name, arena) : NULL;
-
-        if (key && (out[i] = lq_map_get(&sources, key))) {
-            ++out[i]->objects[LQ_EXCHANGE];
-        }
+    if (finding->resource == LQ_QUEUE) {
+        return *key ? add_queue(entries, key, finding) : NULL;
     }
+    /* without evidence, a binding to a removed queue is somebody else's */
+    if (!is_whole(entry) || (entry->main->evidence && !finding->evidence)) {
+        return NULL;
+    }
+    lq_map_keep(sources, key_of(finding, finding->binding->source, arena),
+                entry);
+    return entry;
 }
 
 struct lq_diff lq_diff_by_entry(const struct lq_diff *diff,
                                 struct lq_arena *arena)
 {
-    struct entry_findings **const entries =
-        lq_alloc_array(arena, diff->findings.count, sizeof(void *));
-    struct lq_diff out = {.counts = {0}};
+    static const enum lq_resource order[] = {LQ_QUEUE, LQ_BINDING, LQ_EXCHANGE};
+    const struct lq_finding *const findings = diff->findings.items;
+    const size_t count = diff->findings.count;
+    struct entry_findings **const found =
+        lq_alloc_array(arena, count, sizeof(void *));
+    struct lq_map entries = {.arena = arena};
+    struct lq_map sources = entries;
+    struct lq_diff out = {0};
 
-    if (!entries) {
-        return *diff;
-    }
-    assign(diff, arena, entries);
-    for (size_t i = 0; i < diff->findings.count; ++i) {
-        const struct entry_findings *const entry = entries[i];
-        struct lq_finding shown = *lq_diff_at(diff, i);
-
-        if (entry && entry->main != lq_diff_at(diff, i)) {
-            continue;
+    for (size_t k = 0; found && k < LQ_COUNT_OF(order); ++k) {
+        for (size_t i = 0; i < count; ++i) {
+            if (findings[i].resource == order[k] &&
+                (found[i] = entry_of(&findings[i], &entries, &sources))) {
+                ++found[i]->objects[order[k]];
+            }
         }
-        if (entry) {
-            shown.entry_objects = lq_resources_text(
-                entry->objects, LQ_COUNT_OF(entry->objects), arena);
+    }
+    for (size_t i = 0; found && i < count; ++i) {
+        const struct entry_findings *const entry = found[i];
+        struct lq_finding shown = findings[i];
+
+        if (is_whole(entry)) {
+            if (entry->main != &findings[i]) {
+                continue;
+            }
+            shown.entry_objects = lq_resources_text(entry->objects, arena);
             shown.counted = !entry->lacks_count;
             shown.messages = entry->messages;
             shown.consumers = entry->consumers;

@@ -69,11 +69,11 @@ static const char *text_of(const struct lq_diff_document *about,
 {
     const char *const text = lq_joined(arena, subject_of(finding, arena), ": ",
                                        lq_finding_detail(finding, arena));
-    const char *const advice = lq_finding_way(about, finding, true, arena);
+    const char *const advice = lq_finding_way(about, finding, arena);
     const bool advised =
         !next || next->code != finding->code ||
         lq_finding_place(next) != lq_finding_place(finding) ||
-        !lq_str_equal(lq_finding_way(about, next, true, arena), advice);
+        !lq_str_equal(lq_finding_way(about, next, arena), advice);
 
     return advised ? lq_format(arena, "%s\n%s", text, advice) : text;
 }
@@ -142,7 +142,7 @@ static void add_records(struct diff_cases *builder)
         *row = row_of(builder, findings[i].kind, findings[i].code,
                       lq_format(builder->arena, "%s\n%s", findings[i].text,
                                 lq_record_way(builder->about, &findings[i],
-                                              true, builder->arena)));
+                                              builder->arena)));
     }
 }
 

@@ -133,19 +133,18 @@ static void write_to_do(struct diff_printer *printer, enum lilyq_finding kind,
     write_item(printer, kind, text);
 }
 
-/* Where a kind counts as drift, the advised command follows the text. */
-static bool names_command(const struct diff_printer *printer,
-                          enum lilyq_finding kind)
+/*
+ * Whether the advice says only what the advised command does, which follows the
+ * text where the finding counts as drift.
+ */
+static bool goes_without_saying(const struct diff_printer *printer,
+                                const struct lq_finding *finding)
 {
-    return !(printer->style->fail_on & 1U << kind);
-}
-
-static const char *advice_of(const struct diff_printer *printer,
-                             const struct lq_finding *finding)
-{
-    return lq_finding_way(
-        printer->about, finding,
-        names_command(printer, lq_finding_kind(finding->code)), printer->arena);
+    return finding->is_covered && !finding->suggests_rename &&
+           (printer->style->fail_on & 1U << lq_finding_kind(finding->code)) &&
+           (lq_finding_remedy(finding->code) == LQ_REMEDY_APPLY ||
+            finding->code == LQ_BINDING_ORPHANED ||
+            finding->code == LQ_BINDING_OF_GONE_ENTRY);
 }
 
 /* Writes each advice once: "2 queues, 1 binding: ask the owner ..." */
@@ -157,9 +156,9 @@ static void write_advice(struct diff_printer *printer)
 
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(diff, i);
-        const char *const advice = advice_of(printer, at);
+        const char *const advice = lq_finding_advice(at);
 
-        if (*advice) {
+        if (!goes_without_saying(printer, at)) {
             lines_add(
                 &lines,
                 lq_name_join(arena,
@@ -170,7 +169,7 @@ static void write_advice(struct diff_printer *printer)
     }
     for (size_t i = 0; i < lines.list.count; ++i) {
         const struct line *const line = lq_array_pointer(&lines.list, i);
-        const char *text = lq_resources_text(line->resources, LQ_VHOST, arena);
+        const char *text = lq_resources_text(line->resources, arena);
 
         /* among several items, "1 queue" leaves open which one is meant */
         if (lines.list.count > 1 && lq_str_equal(text, "1 queue") &&
@@ -180,7 +179,8 @@ static void write_advice(struct diff_printer *printer)
         }
         write_to_do(
             printer, lq_finding_kind(line->last->code),
-            lq_joined(arena, text, ": ", advice_of(printer, line->last)));
+            lq_joined(arena, text, ": ",
+                      lq_finding_way(printer->about, line->last, arena)));
     }
 }
 
@@ -387,12 +387,11 @@ static void write_records(struct diff_printer *printer, bool advises)
     for (size_t i = 0; i < list->count; ++i) {
         const struct lq_record_finding *const at = lq_array_at(list, i);
         const char *const way =
-            lq_record_way(printer->about, at, names_command(printer, at->kind),
-                          printer->arena);
+            lq_record_way(printer->about, at, printer->arena);
 
         if (!advises) {
             write_item(printer, at->kind, at->text);
-        } else if (*way && lq_map_keep(&said, way, at) == at) {
+        } else if (lq_map_keep(&said, way, at) == at) {
             write_to_do(printer, at->kind,
                         lq_format(printer->arena, "records: %s", way));
         }
@@ -448,12 +447,11 @@ enum lq_status lq_diff_left_over_render(const struct lq_diff_document *about,
     for (size_t i = 0; i < about->diff.findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(&about->diff, i);
 
-        if (lq_finding_kind(at->code) == LILYQ_UNEXPECTED && at->command) {
+        if (lq_finding_kind(at->code) == LILYQ_UNEXPECTED && at->is_covered) {
             lq_diff_add(&shown.diff, at, arena);
         }
     }
-    for (size_t i = 0; about->records_command && i < about->records.count;
-         ++i) {
+    for (size_t i = 0; about->covers_records && i < about->records.count; ++i) {
         const struct lq_record_finding *const at =
             lq_array_at(&about->records, i);
 

@@ -24,12 +24,11 @@ const char *lq_resource_word(enum lq_resource resource)
     return words[resource];
 }
 
-const char *lq_resources_text(const size_t *counts, size_t kinds,
-                              struct lq_arena *arena)
+const char *lq_resources_text(const size_t *counts, struct lq_arena *arena)
 {
     const char *text = "";
 
-    for (enum lq_resource kind = 0; kind < kinds; ++kind) {
+    for (enum lq_resource kind = 0; kind < LQ_VHOST; ++kind) {
         if (counts[kind] > 0) {
             text = lq_joined(
                 arena, text, ", ",
@@ -352,52 +351,45 @@ const char *lq_finding_detail(const struct lq_finding *finding,
 
 /* Only a caller's LILYQ_OPTION_COMMAND_INPUT can complete a command line. */
 static const char *with_command(const struct lq_diff_document *about,
-                                const char *remark,
-                                const struct lq_advised *command,
+                                const char *advice, const char *command,
                                 struct lq_arena *arena)
 {
-    const char *const way =
-        about->command_input
-            ? lq_format(arena, "run 'lilyq %s%s'",
-                        lq_joined(arena, command->name, " ", command->options),
-                        about->command_input)
-            : lq_format(arena,
-                        *command->options ? "use %s with '%s'" : "use %s%s",
-                        command->name, command->options);
-
-    return lq_joined(arena, remark, "; ", way);
+    return about->command_input
+               ? lq_format(arena, "%s; run 'lilyq %s%s'", advice, command,
+                           about->command_input)
+               : advice;
 }
 
 const char *lq_finding_way(const struct lq_diff_document *about,
-                           const struct lq_finding *finding, bool names_command,
+                           const struct lq_finding *finding,
                            struct lq_arena *arena)
 {
-    if (!finding->command) {
-        return lq_finding_advice(finding);
-    }
-    return names_command
-               ? with_command(about, finding->remark, finding->command, arena)
-               : finding->remark;
+    const char *const advice = lq_finding_advice(finding);
+    const bool applies = lq_finding_mender(finding) == LILYQ_MENDS_APPLY;
+
+    return finding->is_covered
+               ? with_command(about, advice, applies ? "apply" : "sync", arena)
+               : advice;
 }
 
 const char *lq_record_way(const struct lq_diff_document *about,
                           const struct lq_record_finding *finding,
-                          bool names_command, struct lq_arena *arena)
+                          struct lq_arena *arena)
 {
     const bool is_left = finding->kind == LILYQ_UNEXPECTED;
-    const char *remark =
-        is_left ? "add to the file what is to stay; the rest is deleted" : "";
-    const struct lq_advised *const command = about->records_command;
-    const struct lq_advised sync = {
-        "sync", lq_str_equal_or_null(finding->field, "password")
-                    ? "--whole-file --update-passwords"
-                    : "--whole-file"};
+    const char *advice = is_left ? "add to the file what is to stay; sync with "
+                                   "'--whole-file' deletes the rest"
+                                 : "set with sync and '--whole-file'";
 
+    if (lq_str_equal_or_null(finding->field, "password")) {
+        advice = "set with sync and '--whole-file --update-passwords'";
+    }
     if (lq_str_equal_or_null(finding->field, "default_queue_type") &&
         lq_is_listed("quorum, rabbit_quorum_queue",
                      lq_json_get_text(finding->record->fields, finding->field,
                                       "classic"))) {
-        remark = LQ_DEFAULT_TYPE_HAZARD;
+        advice =
+            "set with sync and '--whole-file', but " LQ_DEFAULT_TYPE_HAZARD;
     }
     if (finding->advice) {
         return finding->advice;
@@ -413,8 +405,5 @@ const char *lq_record_way(const struct lq_diff_document *about,
         return "lilyq deletes no vhost: add it to the file, or delete it by "
                "hand";
     }
-    if (command && !names_command) {
-        return remark;
-    }
-    return with_command(about, remark, command ? command : &sync, arena);
+    return with_command(about, advice, "sync --whole-file", arena);
 }

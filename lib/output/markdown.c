@@ -253,11 +253,11 @@ enum lq_status lq_diff_markdown_render(const struct lq_diff_document *about,
         const struct lq_finding *const at = lq_diff_at(diff, i);
 
         add_way(&page, words[lq_finding_kind(at->code)],
-                lq_finding_way(about, at, true, arena), &said);
+                lq_finding_way(about, at, arena), &said);
     }
     for (size_t i = 0; i < about->records.count; ++i) {
         add_way(&page, words[records[i].kind],
-                lq_record_way(about, &records[i], true, arena), &said);
+                lq_record_way(about, &records[i], arena), &said);
     }
     add_notes(&page, SKIPPED_HEADING, about->skipped);
     page.heading = "Findings";

@@ -87,7 +87,10 @@ static enum lq_status render(struct lilyq *run, enum lilyq_diff_format format,
             lq_option_number(run, LILYQ_OPTION_SINCE_REVIEW) != 0;
         return lq_diff_text_render(&run->drift, style, &run->arena, sink);
     case LILYQ_DIFF_LEFT_OVER:
-        return lq_diff_left_over_render(&run->drift, style, &run->arena, sink);
+        return run->commands.count > 0
+                   ? lq_diff_left_over_render(&run->drift, style, &run->arena,
+                                              sink)
+                   : LQ_OK;
     case LILYQ_DIFF_JSON:
         return lq_diff_json_render(&run->drift, style, &run->arena, sink);
     case LILYQ_DIFF_MARKDOWN:

@@ -11,6 +11,8 @@
 
 #include <string.h>
 
+#define ATTACH_MILLIS 30000 /* the default of '--attach-timeout' */
+
 enum lilyq_status
 lilyq_set_migrate_policies(struct lilyq *run,
                            const struct lilyq_policy_options *options)
@@ -82,8 +84,7 @@ static enum lq_status read_request(struct lilyq *run, struct lq_steps_run *job,
         const int64_t millis =
             lq_option_number(run, LILYQ_OPTION_ATTACH_MILLIS);
 
-        job->migrate->attach_millis =
-            millis ? (uint64_t)millis : LQ_ATTACH_MILLIS;
+        job->migrate->attach_millis = millis ? (uint64_t)millis : ATTACH_MILLIS;
         job->migrate->closes_busy =
             lq_option_number(run, LILYQ_OPTION_CLOSE_BUSY);
     }
@@ -335,7 +336,11 @@ static enum lilyq_status run_steps(struct lilyq *run, const char *command,
                               ? &run->migrate_policy_options
                               : NULL;
     job->is_reviewed = job->options->steps || run->agree;
-    lq_run_init_plan(job, command, plan->is_preview);
+    plan->command = command;
+    plan->steps.items.item_size = sizeof(struct lq_step);
+    plan->report.ending = LILYQ_STEPS_UNTOUCHED;
+    plan->deleted.arena = &run->arena;
+    lq_changes_init(&plan->changes, &run->arena);
     plan->options =
         options ? lq_json_try(options, strlen(options), 0, &run->arena) : NULL;
     status = read_request(run, job, &saved);
@@ -442,22 +447,45 @@ enum lilyq_status lilyq_sync(struct lilyq *run,
         options ? *options : (struct lilyq_steps_options){0};
 
     settled.dry_run |= is_preview;
-    struct lq_sync sync = {
-        .run = {.wanted = run->wanted,
-                .connection = connection,
-                .options = &settled,
-                .plan.is_preview = is_preview,
-                .hooks = hooks,
-                .drift = &run->drift},
-        .apply = lq_session_apply_request(run, connection, NULL, hooks),
-        .prune = prune_case(run, options, true)};
-
-    sync.prune.policies =
+    struct lq_prune_case prune = prune_case(run, options, true);
+    prune.policies =
         run->migrate_policies ? &run->migrate_policy_options : NULL;
-    lq_sync_init(&sync);
-    sync.diff.partial_input = run->imports_part;
-    const enum lilyq_status status = run_steps(run, "sync", &sync.run, out);
-    run->compared = sync.run.plan.compared;
+    const struct lilyq_source source = {.connection = connection,
+                                        .policies = prune.policies};
+    const struct lilyq_apply_options applied = {
+        .mode = settled.dry_run ? LILYQ_DRY_RUN : LILYQ_PREFLIGHT,
+        .policies = prune.policies};
+    struct lq_apply_request apply =
+        lq_session_apply_request(run, connection, &applied, hooks);
+    struct lq_migrate_request migrate = {.syncs = true,
+                                         .owns_vhost = prune.owns_vhost};
+    struct lq_steps_run job = {
+        .wanted = run->wanted,
+        .connection = connection,
+        .options = &settled,
+        .plan.is_preview = is_preview,
+        .hooks = hooks,
+        .migrate = &migrate,
+        .prune = &prune,
+        .apply = &apply,
+        .drift = &run->drift,
+        .survey = {.records = apply.records,
+                   .creates_vhosts = apply.creates_vhosts}};
+
+    job.diff = &(struct lq_diff_request){.wanted = &job.wanted,
+                                         .source = &source,
+                                         .survey = &job.survey,
+                                         .owns_vhost = prune.owns_vhost,
+                                         .partial_input = run->imports_part};
+    job.survey.records.update = true;
+    apply.owns_vhost = prune.owns_vhost;
+    apply.wanted = &job.early;
+    apply.survey = &job.survey;
+    apply.owner = &job.owner;
+    apply.consent = &job.consent;
+    apply.migrated = &job.migrated;
+    const enum lilyq_status status = run_steps(run, "sync", &job, out);
+    run->compared = job.plan.compared;
     return status;
 }
 

@@ -23,15 +23,18 @@
 
 #include <string.h>
 
+#define FINISH_LIVE                                                            \
+    "a run with '--live' is unfinished, and messages may wait in its "         \
+    "temporary queues, where no consumer gets them: unless it is still "       \
+    "running, finish it now with sync and '--live'"
+
 /* The command for one virtual host, or for a whole file, while it is found. */
 struct adviser {
     const struct lq_advice *advice;
     struct lq_arena *arena;
     struct lq_diff *diff;
-    struct lq_diff_document *drift; /* of a whole file; else NULL */
     const char *vhost;              /* that the command has to name, or NULL */
     struct lq_map left_out; /* set of names: what is busy, or in conflict */
-    bool is_blocked; /* each command would meet a conflict that it cannot end */
     struct lq_work work;
     struct lq_forecast forecast; /* of a sync with the options of `work` */
 };
@@ -180,31 +183,6 @@ static void add_option(struct lq_array *arguments, const char *option,
     }
 }
 
-/* Gives a command to each finding that it ends. */
-static void tell_findings(const struct adviser *it, const char *name,
-                          const struct lq_array *arguments)
-{
-    struct lq_arena *const arena = it->arena;
-    const char *options = it->drift ? "--whole-file" : "";
-
-    for (size_t i = 0; i < arguments->count; ++i) {
-        options =
-            lq_joined(arena, options, " ",
-                      lq_shell_quoted(arena, lq_array_pointer(arguments, i)));
-    }
-    const struct lq_advised *const command =
-        lq_clone(arena, &(struct lq_advised){name, lq_shown(arena, options)},
-                 sizeof(*command));
-    for (size_t i = 0; i < it->diff->findings.count; ++i) {
-        struct lq_finding *const at = lq_array_at(&it->diff->findings, i);
-
-        at->command = at->remark ? command : NULL;
-    }
-    if (it->drift) {
-        it->drift->records_command = command;
-    }
-}
-
 /*
  * Adds a command with the options for the work. Only a command that deletes
  * has an agreement.
@@ -244,7 +222,6 @@ static void add_command(const struct adviser *it, const char *name,
     if (it->vhost) {
         add_option(&arguments, "--vhost", it->vhost, arena);
     }
-    tell_findings(it, name, &arguments);
     for (const char *const *only = it->work.options.only; only && *only;
          ++only) {
         add_option(&arguments, "--only", *only, arena);
@@ -274,8 +251,7 @@ static void add_deploy(const struct adviser *it)
     const unsigned menders = it->work.menders;
     const struct lq_array none = {0};
 
-    if ((menders & LILYQ_MENDS_MIGRATE) ||
-        (menders && it->work.options.renames.count > 0)) {
+    if (menders & LILYQ_MENDS_MIGRATE) {
         add_command(it, "migrate", "to replace what differs", none);
     } else if (menders) {
         add_command(it, "apply",
@@ -375,14 +351,6 @@ static void leave_out_busy(struct adviser *it, const struct lq_live *live)
     }
 }
 
-/* Tells apart the objects that steps of one kind delete. */
-static const char *deletion_id(struct lq_step step, struct lq_arena *arena)
-{
-    return lq_format(arena, "%d %s", (int)step.kind,
-                     step.binding ? lq_planned_binding_id(step.binding, arena)
-                                  : step.name);
-}
-
 /* The advice on a leftover that the command is not known to delete. */
 static const char *advice_on_kept(const struct lq_advice *advice,
                                   const struct lq_finding *finding,
@@ -408,158 +376,69 @@ static const char *advice_on_kept(const struct lq_advice *advice,
                          lq_removal_key(plan, LQ_RETIRE),
                          lq_removal_key(plan, LQ_FORGET));
     }
-    return "add to the file what is to stay; the review of sync says what "
-           "becomes of the rest";
+    return LQ_SEE_REVIEW;
 }
 
-/* The `remark` on a queue or exchange that the command replaces. */
-static const char *remark_on_replaced(const struct lq_finding *finding)
+/* The advice on a leftover that the command is to delete or retire. */
+static const char *advice_on_deleted(const struct lq_finding *finding)
 {
+    if (finding->binding) {
+        return "messages take this route until sync unbinds it: add to the "
+               "file what is to stay";
+    }
     if (finding->resource != LQ_QUEUE) {
-        return "an exchange cannot be changed in place, so it has to be "
-               "replaced, with its bindings: stop its publishers first";
+        return "add to the file what is to stay; sync deletes the rest";
     }
-    if (finding->role == LQ_ROLE_RETRY) {
-        return "a bucket cannot be changed in place, so it has to be replaced, "
-               "once its retries have returned";
-    }
-    return finding->role == LQ_ROLE_MAIN
-               ? "a queue cannot be changed in place, so it has to be "
-                 "replaced, and its messages moved: stop its consumers first"
-               : "a dead-letter queue cannot be changed in place, so it has to "
-                 "be replaced, and its messages moved";
-}
-
-/* The `remark` on a queue that the command deletes or retires. */
-static const char *remark_on_left_queue(const struct adviser *it,
-                                        const struct lq_finding *finding)
-{
     if (finding->role == LQ_ROLE_RETRY) {
         return "messages in a bucket still return when their delay is over; "
                "sync once no application retries with that delay";
     }
-    if (finding->is_listed) {
-        return "add to the file what is to stay; the rest is deleted, but a "
-               "queue with messages is retired: unbound, and kept";
-    }
-    if (lq_is_unwanted(finding)) {
-        return "add to the file what is to stay; the rest is deleted, a queue "
-               "only if it is empty";
-    }
-    return it->work.options.claims && lq_finding_is_of_gone(finding)
-               ? "add the file that has it, or else stop the publishers and "
-                 "consumers; a queue is deleted only if it is empty"
-               : "first stop the publishers and consumers of the old plan; a "
-                 "queue is deleted only if it is empty";
+    return finding->is_listed
+               ? "add to the file what is to stay; sync deletes the rest, but "
+                 "a queue with messages is retired: unbound, and kept"
+               : "add to the file what is to stay, or else stop the publishers "
+                 "and consumers; sync deletes a queue only if it is empty";
 }
 
-/* The `remark` of a finding that the command ends. */
-static const char *remark_on(const struct adviser *it,
-                             const struct lq_finding *finding)
-{
-    const unsigned mender = lq_finding_mender(finding);
-
-    if (it->work.options.live && mender == LILYQ_MENDS_MIGRATE &&
-        finding->resource == LQ_QUEUE) {
-        return "a run with '--live' is unfinished, and messages may wait in "
-               "its temporary queues, where no consumer gets them: unless it "
-               "is still running, finish it now";
-    }
-    if (mender == LILYQ_MENDS_MIGRATE && finding->field && !finding->policy) {
-        return remark_on_replaced(finding);
-    }
-    /* the remark on a queue stands for the queue's bindings */
-    if ((mender != LILYQ_MENDS_PRUNE && !lq_finding_is_foreign(finding)) ||
-        finding->code == LQ_BINDING_ORPHANED ||
-        finding->code == LQ_BINDING_OF_GONE_ENTRY) {
-        return "";
-    }
-    if (finding->resource == LQ_QUEUE) {
-        return remark_on_left_queue(it, finding);
-    }
-    if (finding->code == LQ_BINDING_LEFT && !finding->to_exchange) {
-        return "messages with this routing key reach the queue until it is "
-               "unbound";
-    }
-    return finding->resource == LQ_EXCHANGE
-               ? "add to the file what is to stay; the rest is deleted, so "
-                 "nothing may publish to it any more"
-               : "add to the file what is to stay; the rest is deleted";
-}
-
-/* Whether a binding goes with a queue or exchange of the set `deleted`. */
-static bool goes_with_an_end(const struct adviser *it,
-                             const struct lq_binding *binding,
-                             const struct lq_map *deleted)
-{
-    const struct lq_step source = {.kind = LQ_STEP_DELETE_EXCHANGE,
-                                   .name = binding->source};
-    const struct lq_step destination = {.kind = binding->to_exchange
-                                                    ? LQ_STEP_DELETE_EXCHANGE
-                                                    : LQ_STEP_DELETE_QUEUE,
-                                        .name = binding->destination};
-
-    return lq_map_get(deleted, deletion_id(source, it->arena)) ||
-           lq_map_get(deleted, deletion_id(destination, it->arena));
-}
-
-/* Whether the command ends a finding as a consequence of its other work. */
-static bool ends_too(const struct adviser *it, const struct lq_finding *finding,
-                     const struct lq_map *deleted)
-{
-    const struct lq_step policy = {
-        .kind = LQ_STEP_DELETE_POLICY,
-        .name = finding->policy ? finding->policy->name : ""};
-
-    if (lq_finding_kind(finding->code) == LILYQ_SHADOWED) {
-        return !finding->by_operator &&
-               lq_map_get(deleted, deletion_id(policy, it->arena));
-    }
-    return finding->binding && goes_with_an_end(it, finding->binding, deleted);
-}
-
-/* Completes a finding that has its `remark` if the command ends it. */
-static void complete_advice(const struct adviser *it,
-                            struct lq_finding *finding)
-{
-    /* advice on a rename or on publishers still holds */
-    if (finding->remark && finding->advice &&
-        (finding->suggests_rename || finding->by_name)) {
-        finding->remark = finding->advice;
-    }
-    if (finding->advice || finding->reweights) {
-        return;
-    }
-    if (finding->remark ||
-        (lq_finding_mender(finding) & ~(unsigned)LILYQ_MENDS_PRUNE)) {
-        /* for the case that no command covers it after all */
-        finding->advice =
-            "first resolve the other findings and warnings, then compare again";
-    } else if (lq_is_unwanted(finding)) {
-        finding->advice = advice_on_kept(
-            it->advice, finding, lq_map_get(&it->left_out, finding->name));
-    }
-}
-
-/* The set of the deletion_id() of all steps. */
-static struct lq_map deletion_ids(const struct lq_steps *steps,
-                                  struct lq_arena *arena)
+/* The set of the lq_step_id() of the steps that delete. */
+static struct lq_map step_ids(const struct lq_steps *steps,
+                              struct lq_arena *arena)
 {
     struct lq_map ids = {.arena = arena};
 
     for (size_t i = 0; i < steps->items.count; ++i) {
-        lq_map_keep(&ids, deletion_id(*lq_step_at(steps, i), arena), steps);
+        const struct lq_step *const step = lq_step_at(steps, i);
+
+        if (lq_step_deletes(step->kind)) {
+            lq_map_keep(&ids, lq_step_id(step, arena), step);
+        }
     }
     return ids;
 }
 
-static void count_steps(const struct lq_steps *steps, struct lq_work *work)
+static bool has_step(const struct lq_map *ids, struct lq_step step)
 {
-    work->steps = steps->items.count;
-    for (size_t i = 0; i < steps->items.count; ++i) {
-        work->queues += lq_step_at(steps, i)->kind == LQ_STEP_DELETE_QUEUE;
-        work->deletions += lq_deletion_is_counted(lq_step_at(steps, i));
+    return ids->count > 0 && lq_map_get(ids, lq_step_id(&step, ids->arena));
+}
+
+/* Whether a finding ends with another object of the set `deleted`. */
+static bool ends_too(const struct lq_finding *finding,
+                     const struct lq_map *deleted)
+{
+    if (finding->policy && !finding->by_operator) {
+        return has_step(deleted,
+                        (struct lq_step){.kind = LQ_STEP_DELETE_POLICY,
+                                         .name = finding->policy->name});
     }
+    const enum lq_step_kind kind =
+        finding->to_exchange ? LQ_STEP_DELETE_EXCHANGE : LQ_STEP_DELETE_QUEUE;
+
+    return finding->binding &&
+           (has_step(deleted,
+                     (struct lq_step){.kind = kind, .name = finding->name}) ||
+            has_step(deleted,
+                     (struct lq_step){.kind = LQ_STEP_DELETE_EXCHANGE,
+                                      .name = finding->binding->source}));
 }
 
 /* The name that a queue has before the command renames it or its entry. */
@@ -589,15 +468,14 @@ static void list_deletions(const struct adviser *it, const struct lq_live *live,
 {
     const struct lq_steps *const steps = &it->forecast.steps;
     struct lq_arena *const arena = it->arena;
-    const struct lq_map deleted = deletion_ids(steps, arena);
+    const struct lq_map deleted = step_ids(steps, arena);
     const size_t count = it->diff->findings.count;
     struct lq_map listed = {.arena = arena};
 
     for (size_t i = 0; i < neighbours->findings.count; ++i) {
         struct lq_finding *const at = lq_array_at(&neighbours->findings, i);
 
-        if (lq_map_get(&deleted,
-                       deletion_id(lq_deletion_of(at, NULL), arena))) {
+        if (has_step(&deleted, lq_deletion_of(at, NULL))) {
             at->verdict = LQ_VERDICT_DELETE;
             at->logical = NULL;
         }
@@ -635,98 +513,88 @@ static void list_deletions(const struct adviser *it, const struct lq_live *live,
     }
 }
 
-/* Counts the steps, and tells each finding whether the command ends it. */
-static void account(struct adviser *it)
+/* Marks the findings that the command is to end, and fits their advice to it.
+ */
+static void cover_findings(struct adviser *it)
 {
     const struct lq_rename *const renames = it->work.options.renames.items;
-    struct lq_finding *const findings = it->diff->findings.items;
-    const struct lq_map deleted = deletion_ids(&it->forecast.steps, it->arena);
-    const struct lq_map retained =
-        deletion_ids(&it->forecast.retained, it->arena);
+    const struct lq_map deleted = step_ids(&it->forecast.steps, it->arena);
+    const struct lq_map retained = step_ids(&it->forecast.retained, it->arena);
     struct lq_map renamed = {.arena = it->arena}; /* set of old names */
 
-    count_steps(&it->forecast.steps, &it->work);
     for (size_t i = 0; i < it->work.options.renames.count; ++i) {
         lq_map_keep(&renamed, renames[i].old_name, it);
     }
     for (size_t i = 0; i < it->diff->findings.count; ++i) {
-        struct lq_finding *const at = &findings[i];
+        struct lq_finding *const at = lq_array_at(&it->diff->findings, i);
 
         if (at->resource == LQ_VHOST || (at->reason && !at->suggests_rename)) {
             continue;
         }
-        const char *const id = deletion_id(lq_deletion_of(at, NULL), it->arena);
+        const struct lq_step deletion = lq_deletion_of(at, NULL);
         const bool is_renamed =
             lq_map_get(&renamed, at->name) ||
             lq_map_get(&renamed, lq_name_entry(at->name, it->arena));
-        const bool retires = at->is_listed && lq_map_get(&retained, id);
-        const bool ends =
-            is_deployed(it, at) ||
-            (it->forecast.passes && (lq_map_get(&deleted, id) || retires));
+        const bool retires = at->is_listed && has_step(&retained, deletion);
+        const char *advice = at->advice;
 
         it->work.retires |= retires;
-        if (ends && !is_renamed) {
-            at->remark = remark_on(it, at);
-        } else if (is_renamed ||
-                   (it->forecast.passes && ends_too(it, at, &deleted))) {
-            at->remark = "";
+        at->is_covered = true;
+        if (is_deployed(it, at)) {
+            advice = it->work.options.live && at->resource == LQ_QUEUE &&
+                             lq_finding_mender(at) == LILYQ_MENDS_MIGRATE
+                         ? FINISH_LIVE
+                         : advice;
+        } else if (!is_renamed && (retires || has_step(&deleted, deletion))) {
+            advice = advice_on_deleted(at);
+        } else if (is_renamed || ends_too(at, &deleted)) {
+            advice = "sync ends this together with its other changes";
+        } else {
+            at->is_covered = false;
         }
-        complete_advice(it, at);
+        /* advice on a rename or on publishers still holds */
+        at->advice = at->suggests_rename || at->by_name ? at->advice : advice;
     }
 }
 
-/* Reading leaves a stream full, so no sync deletes it, with any option. */
-static void advise_on_streams(const struct lq_advice *advice,
-                              const struct lq_live *live, struct lq_diff *diff)
-{
-    for (size_t i = 0; i < diff->findings.count; ++i) {
-        struct lq_finding *const at = lq_array_at(&diff->findings, i);
-
-        if ((lq_is_unwanted(at) || at->code == LQ_QUEUE_RETIRED ||
-             at->code == LQ_OBJECT_NEEDED) &&
-            at->resource == LQ_QUEUE &&
-            lq_live_is_stream(lq_live_queue(live, at->name))) {
-            at->advice = lq_format(
-                advice->arena,
-                "a stream cannot be proven empty, so it stays: delete it by "
-                "hand, or to keep it, add its name to %s",
-                lq_removal_key(advice->vhost->all, LQ_FORGET));
-        }
-    }
-}
-
-/* Says why what is left over has stayed, for the comparison after a sync. */
-static void advise_on_remains(const struct lq_advice *advice,
-                              struct lq_diff *diff)
-{
-    for (size_t i = 0; i < diff->findings.count; ++i) {
-        struct lq_finding *const at = lq_array_at(&diff->findings, i);
-
-        if (!at->advice && lq_is_unwanted(at)) {
-            at->advice = advice_on_kept(advice, at, false);
-        }
-    }
-}
-
-/* Whether only '--owns-vhost' could delete a binding at an entry. */
-static bool is_unadvised_stray(const struct lq_finding *finding)
-{
-    return finding->binding && lq_needs_claim(finding) &&
-           !lq_finding_is_of_gone(finding) && !finding->advice &&
-           !finding->remark;
-}
-
-/*
- * Says how to delete such bindings, as far as that sync would delete them, and
- * would unbind no neighbour from the entry's key.
- */
-static void advise_on_strays(const struct adviser *it,
-                             const struct lq_live *live)
+/* Says how to delete a binding that only '--owns-vhost' deletes. */
+static void advise_on_stray(const struct adviser *it,
+                            const struct lq_map *sharing, struct lq_finding *at)
 {
     struct lq_arena *const arena = it->arena;
-    struct lq_array entries = {.item_size = sizeof(const char *)};
-    const struct lq_topology *part = NULL;
-    struct lq_map sharing = {.arena = arena}; /* set of the names of entries */
+
+    /* the verdict's advice names '--owns-vhost --only' too */
+    if (at->verdict == LQ_VERDICT_KEEP &&
+        (at->evidence & LQ_HAS_OTHER_SOURCE) &&
+        (at->to_exchange || it->advice->is_whole_file ||
+         lq_map_get(sharing, at->name))) {
+        at->advice =
+            "an application or another team may need the binding, so sync "
+            "keeps it: add it to the file, or unbind it by hand";
+    }
+    if (at->advice || !lq_needs_claim(at) || lq_finding_is_of_gone(at) ||
+        (at->evidence & LQ_IS_OF_OTHER)) {
+        return;
+    }
+    const char *const only[] = {at->logical->entry->name, NULL};
+    if (!lq_map_get(sharing, *only)) {
+        at->advice = lq_format(
+            arena, "%s; sync deletes it only with '--owns-vhost --only %s'",
+            at->code == LQ_BINDING_LEFT
+                ? "messages with this routing key reach the queue, and an "
+                  "application may have made the binding"
+                : lq_finding_advice(at),
+            lq_shown(arena, lq_shell_quoted(arena, *only)));
+    }
+}
+
+/* Completes the advice on the leftovers that no advised command covers. */
+static void advise_on_uncovered(const struct adviser *it,
+                                const struct lq_live *live)
+{
+    /* the set of the entries from whose key '--owns-vhost' unbinds a neighbour
+     */
+    struct lq_map sharing = {.arena = it->arena};
 
     for (size_t i = 0; i < it->diff->findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(it->diff, i);
@@ -736,49 +604,27 @@ static void advise_on_strays(const struct adviser *it,
             lq_map_keep(&sharing, at->logical->entry->name, at);
         }
     }
-    for (size_t i = 0; !it->advice->before && i < it->diff->findings.count;
-         ++i) {
-        struct lq_finding *const at = lq_array_at(&it->diff->findings, i);
-
-        /* the verdict's advice names '--owns-vhost --only' */
-        if (at->verdict == LQ_VERDICT_KEEP &&
-            (at->evidence & LQ_HAS_OTHER_SOURCE) &&
-            (at->to_exchange || it->advice->is_whole_file ||
-             lq_map_get(&sharing, at->name))) {
-            at->advice =
-                "an application or another team may need the binding, so sync "
-                "keeps it: add it to the file, or unbind it by hand";
-        }
-        if (is_unadvised_stray(at) &&
-            !lq_map_get(&sharing, at->logical->entry->name)) {
-            lq_array_add(&entries, &at->logical->entry->name, arena);
-        }
-    }
-    if (entries.count > 0 && lq_array_push(&entries, arena)) {
-        part = lq_part_of(it->advice->vhost->all, entries.items, arena);
-    }
-    if (!part) {
-        return;
-    }
-    const struct lq_forecast forecast = ask_sync(
-        it, part, live,
-        (struct lq_sync_options){.only = entries.items, .claims = true});
-    const struct lq_map deleted = deletion_ids(&forecast.steps, arena);
-
     for (size_t i = 0; i < it->diff->findings.count; ++i) {
         struct lq_finding *const at = lq_array_at(&it->diff->findings, i);
 
-        if (forecast.passes && is_unadvised_stray(at) &&
-            lq_map_get(&deleted,
-                       deletion_id(lq_deletion_of(at, NULL), arena))) {
+        if (at->is_covered) {
+            continue;
+        }
+        /* reading leaves a stream full, so no sync deletes it */
+        if ((lq_is_unwanted(at) || at->code == LQ_QUEUE_RETIRED ||
+             at->code == LQ_OBJECT_NEEDED) &&
+            at->resource == LQ_QUEUE &&
+            lq_live_is_stream(lq_live_queue(live, at->name))) {
             at->advice = lq_format(
-                arena, "%s; sync deletes it with '--owns-vhost --only %s'",
-                at->code == LQ_BINDING_LEFT
-                    ? "messages with this routing key reach the queue, and an "
-                      "application may have made the binding"
-                    : lq_finding_advice(at),
-                lq_shown(arena,
-                         lq_shell_quoted(arena, at->logical->entry->name)));
+                it->arena,
+                "a stream cannot be proven empty, so it stays: delete it by "
+                "hand, or to keep it, add its name to %s",
+                lq_removal_key(it->advice->vhost->all, LQ_FORGET));
+        } else if (!at->advice && lq_is_unwanted(at)) {
+            at->advice = advice_on_kept(it->advice, at,
+                                        lq_map_get(&it->left_out, at->name));
+        } else if (at->binding && !it->advice->before) {
+            advise_on_stray(it, &sharing, at);
         }
     }
 }
@@ -800,9 +646,10 @@ bool lq_advice_has_prune(const struct lq_diff *diff, bool owns_vhost)
 
 /*
  * Chooses what the command covers: everything, or else the part without
- * conflicts and busy leftovers, if the planners pass that part.
+ * conflicts and busy leftovers, if the planners pass that part. False if each
+ * command would meet a conflict that it cannot end.
  */
-static void choose_part(struct adviser *it, const struct lq_live *live)
+static bool choose_part(struct adviser *it, const struct lq_live *live)
 {
     struct lq_sync_options *const options = &it->work.options;
     const bool has_conflict = it->left_out.count > 0;
@@ -812,7 +659,7 @@ static void choose_part(struct adviser *it, const struct lq_live *live)
         leave_out_busy(it, live);
     }
     if (it->left_out.count == 0) {
-        return;
+        return true;
     }
     const struct lq_topology *const part = narrow(it);
     const struct lq_forecast narrowed =
@@ -820,11 +667,38 @@ static void choose_part(struct adviser *it, const struct lq_live *live)
 
     if (narrowed.passes) {
         it->forecast = narrowed;
-        return;
+    } else {
+        options->only = NULL;
+        it->forecast.passes = false;
     }
-    options->only = NULL;
-    it->forecast.passes = false;
-    it->is_blocked = has_conflict && !part;
+    return part || !has_conflict;
+}
+
+/* Finds the work in one virtual host. False as choose_part(). */
+static bool find_work(struct adviser *it, const struct lq_live *live,
+                      struct lq_diff_document *drift)
+{
+    struct lq_work *const work = &it->work;
+    const struct lq_steps *const steps = &it->forecast.steps;
+
+    work->options.renames = lq_suggest_renames(drift, live, it->arena);
+    if (!choose_part(it, live)) {
+        return false;
+    }
+    for (; work->steps < steps->items.count; ++work->steps) {
+        const struct lq_step *const step = lq_step_at(steps, work->steps);
+
+        work->queues += step->kind == LQ_STEP_DELETE_QUEUE;
+        work->deletions += lq_deletion_is_counted(step);
+    }
+    /* refused steps give the agreement its limit, but no finding its advice */
+    if (!it->forecast.passes) {
+        it->forecast = (struct lq_forecast){0};
+    } else if (it->advice->live) {
+        list_deletions(it, live, &drift->neighbours);
+    }
+    cover_findings(it);
+    return true;
 }
 
 void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
@@ -846,21 +720,12 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
         }
     }
     lq_diff_advise(plan, live, advice->arena, &drift->diff);
-    advise_on_streams(advice, live, &drift->diff);
-    if (advice->is_of_sync) {
-        advise_on_remains(advice, &drift->diff);
-    }
-    /* notes need no command */
-    if (lq_diff_drift(&drift->diff) == 0) {
-        return;
-    }
     struct adviser it = begin(advice, &drift->diff);
-    if (!advice->commands) {
-        advise_on_strays(&it, live);
-    }
     /* only the whole file, with an earlier file or an owner, empties a vhost */
-    if (!advice->commands || (is_emptied && !advice->before &&
-                              !lq_owner_list_of(live, plan->owner))) {
+    if (!advice->commands || lq_diff_drift(&drift->diff) == 0 ||
+        (is_emptied && !advice->before &&
+         !lq_owner_list_of(live, plan->owner))) {
+        advise_on_uncovered(&it, live);
         return;
     }
     /* an export or an earlier file may be all that names the vhost */
@@ -868,14 +733,10 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
         !lq_str_equal_or_null(live->vhost, "/")) {
         it.vhost = live->vhost;
     }
-    it.work.options.renames = lq_suggest_renames(drift, live, it.arena);
-    choose_part(&it, live);
-    if (advice->live && it.forecast.passes &&
-        it.forecast.steps.items.count > 0) {
-        list_deletions(&it, live, &drift->neighbours);
+    if (find_work(&it, live, drift) && !advice->is_missing && !is_emptied) {
+        add_remedy(&it);
     }
-    account(&it);
-    advise_on_strays(&it, live);
+    advise_on_uncovered(&it, live);
     total->needs_sync |= it.work.needs_sync;
     total->menders |= it.work.menders;
     total->options.by_name |= it.work.options.by_name;
@@ -888,9 +749,6 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
     /* for a whole file, a rename would also apply to other vhosts */
     advice->is_split |=
         !it.forecast.passes || it.work.options.only || suggests_rename(&it);
-    if (!advice->is_missing && !is_emptied && !it.is_blocked) {
-        add_remedy(&it);
-    }
 }
 
 void lq_advise_whole_file(struct lq_advice *advice,
@@ -899,8 +757,6 @@ void lq_advise_whole_file(struct lq_advice *advice,
     const struct lq_record_finding *const records = drift->records.items;
     struct adviser it = {.advice = advice,
                          .arena = advice->arena,
-                         .diff = &drift->diff,
-                         .drift = drift,
                          .work = advice->total,
                          .forecast.passes = true};
 
@@ -921,21 +777,9 @@ void lq_advise_whole_file(struct lq_advice *advice,
         it.work.steps += is_deleted;
         it.work.deletions += is_deleted;
     }
+    drift->covers_records = true;
     advice->commands->count = 0;
     add_remedy(&it);
-}
-
-void lq_advice_withdraw(const struct lq_array *commands,
-                        struct lq_diff_document *drift)
-{
-    const struct lilyq_command *const first = commands->items;
-
-    if (commands->count > 0 && !lq_has_prefix(first->name, "dlq ")) {
-        return;
-    }
-    for (size_t i = 0; i < drift->diff.findings.count; ++i) {
-        ((struct lq_finding *)drift->diff.findings.items)[i].command = NULL;
-    }
 }
 
 void lq_advise_apply(struct lq_advice *advice, bool updates_policies)

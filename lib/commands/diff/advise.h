@@ -34,7 +34,6 @@ struct lq_advice {
     const struct lq_topology *before; /* an earlier plan, or NULL */
     bool is_missing;                  /* the broker lacks the virtual host */
     bool owns_vhost;
-    bool is_of_sync; /* the comparison is part of a sync */
     bool is_whole_file;
     const struct lilyq_policy_options *policies; /* of entries; or NULL */
     struct lq_map accepting;   /* see lq_accepting_entries() */
@@ -57,10 +56,6 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift);
  */
 void lq_advise_whole_file(struct lq_advice *advice,
                           struct lq_diff_document *drift);
-
-/* Takes the advised command from the findings, once `commands` has lost it. */
-void lq_advice_withdraw(const struct lq_array *commands,
-                        struct lq_diff_document *drift);
 
 /*
  * Adds a command that deletes nothing after an apply, with or without policies,

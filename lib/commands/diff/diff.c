@@ -603,7 +603,6 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
     struct lq_survey survey = {
         .records = {.diags = diags, .owns_vhosts = request->owns_vhost}};
     struct lq_advice advice = {.is_whole_file = wanted->records != NULL,
-                               .is_of_sync = request->survey != NULL,
                                .policies = source->policies,
                                .accepting =
                                    lq_accepting_entries(wanted, diags->arena),
@@ -677,7 +676,6 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
         lq_advise_owner(
             &(struct lq_owner_job){.wanted = wanted, .survey = &known}, out,
             commands);
-        lq_advice_withdraw(commands, out);
     }
     lq_client_close(request->survey ? NULL : survey.client);
     return status;

@@ -5,34 +5,17 @@
 #include "change/steps/deployed.h"
 #include "core/routing/graph.h"
 
-/*
- * Gives `deployed` its own queues, with the consumers and former names of
- * `migrated`. Sync will count a queue that has no count here, and may find it
- * empty, so the limit of an agreement has to allow for its deletion.
+/* Gives the queues of `deployed` what lq_live_deployed() does not carry over.
  */
-static void assume_counted(const struct lq_live *migrated,
-                           struct lq_live *deployed)
+static void keep_consumers(const struct lq_live *migrated,
+                           const struct lq_live *deployed)
 {
-    struct lq_arena *const arena = deployed->arena;
-    const struct lq_live shared = *deployed;
+    for (size_t i = 0; i < migrated->queues.count; ++i) {
+        const struct lq_live_queue *const now = lq_live_queue_at(migrated, i);
+        struct lq_live_queue *const then = lq_live_queue(deployed, now->name);
 
-    lq_array_init(&deployed->queues, sizeof(void *));
-    lq_map_init(&deployed->queue_index, arena);
-    for (size_t i = 0; i < shared.queues.count; ++i) {
-        struct lq_live_queue *const queue =
-            lq_clone(arena, lq_live_queue_at(&shared, i), sizeof(*queue));
-
-        if (!queue) {
-            return;
-        }
-        const struct lq_live_queue *const now =
-            lq_live_queue(migrated, queue->name);
-        if (now) {
-            queue->consumers = now->consumers;
-            queue->old_name = now->old_name;
-        }
-        queue->counted = true;
-        lq_arena_note(arena, lq_live_add_queue(deployed, queue));
+        then->consumers = now->consumers;
+        then->old_name = now->old_name;
     }
 }
 
@@ -62,11 +45,10 @@ struct lq_forecast lq_forecast_offline(struct lq_prune_case about,
     if (status == LQ_OK) {
         status = lq_live_deployed(part, &migrated, &deployed);
     }
-    about.predicts = !lq_live_has(about.live, LQ_LIVE_HAS_FIGURES);
-    if (status == LQ_OK && !about.predicts) {
-        assume_counted(&migrated, &deployed);
-    }
+    about.trusts_counts = lq_live_has(about.live, LQ_LIVE_HAS_FIGURES);
+    about.predicts = !about.trusts_counts;
     if (status == LQ_OK) {
+        keep_consumers(&migrated, &deployed);
         status = lq_queue_graph_build(about.live, arena, &former);
     }
     about.former = &former;

@@ -20,50 +20,6 @@
 
 #include <string.h>
 
-void lq_sync_init(struct lq_sync *sync)
-{
-    struct lq_steps_run *const run = &sync->run;
-    struct lq_apply_request *const apply = &sync->apply;
-
-    sync->source = (struct lilyq_source){.connection = run->connection,
-                                         .policies = sync->prune.policies};
-    sync->diff = (struct lq_diff_request){.wanted = &run->wanted,
-                                          .source = &sync->source,
-                                          .survey = &run->survey,
-                                          .owns_vhost = sync->prune.owns_vhost};
-    sync->apply_options = (struct lilyq_apply_options){
-        .mode = run->options->dry_run ? LILYQ_DRY_RUN : LILYQ_PREFLIGHT,
-        .policies = sync->prune.policies};
-    sync->migrate.syncs = true;
-    sync->migrate.owns_vhost = apply->owns_vhost = sync->prune.owns_vhost;
-    run->migrate = &sync->migrate;
-    run->prune = &sync->prune;
-    run->apply = apply;
-    run->diff = &sync->diff;
-    run->survey.records = apply->records;
-    run->survey.records.update = true;
-    run->survey.creates_vhosts = apply->creates_vhosts;
-    apply->options = &sync->apply_options;
-    apply->hooks = run->hooks;
-    apply->wanted = &run->early;
-    apply->survey = &run->survey;
-    apply->owner = &run->owner;
-    apply->consent = &run->consent;
-    apply->migrated = &run->migrated;
-}
-
-void lq_run_init_plan(struct lq_steps_run *run, const char *command,
-                      bool is_preview)
-{
-    run->plan =
-        (struct lq_change_plan){.command = command,
-                                .is_preview = is_preview,
-                                .steps.items.item_size = sizeof(struct lq_step),
-                                .report.ending = LILYQ_STEPS_UNTOUCHED,
-                                .deleted.arena = run->diags->arena};
-    lq_changes_init(&run->plan.changes, run->diags->arena);
-}
-
 /* Narrows the plan of a single vhost to the names that the caller has chosen.
  */
 static enum lq_status choose(struct lq_steps_run *run)

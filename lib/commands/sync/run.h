@@ -56,7 +56,7 @@ struct lq_steps_run {
     struct lq_diff_request *diff;
     struct lq_diff_document *drift;
     struct lq_owner_job owner; /* the caller sets `policies` and `forces` */
-    /* After lq_run_init_plan(), the caller sets `options` and `against`. */
+    /* The caller begins it, and sets its `options` and `against`. */
     struct lq_change_plan plan;
     struct lq_drop_consent consent; /* the caller reads it */
     /* Private to this folder. */
@@ -77,28 +77,6 @@ struct lq_steps_run {
     struct lq_records after; /* the records as all steps leave them */
     bool refused;            /* a planner has found something in the way */
 };
-
-#define LQ_ATTACH_MILLIS 30000 /* the default of '--attach-timeout' */
-
-/* The run of a sync, with the requests for its planners. */
-struct lq_sync {
-    struct lq_steps_run run;
-    struct lq_apply_request apply;
-    struct lq_migrate_request migrate;
-    struct lq_prune_case prune; /* its `policies` are those of the sync */
-    /* Set by lq_sync_init(). */
-    struct lq_diff_request diff;
-    struct lilyq_source source;
-    struct lilyq_apply_options apply_options;
-};
-
-/* plan.c: links the run and the requests, so `sync` must not move afterwards.
- */
-void lq_sync_init(struct lq_sync *sync);
-
-/* plan.c: gives a run that has its `diags` an empty plan. */
-void lq_run_init_plan(struct lq_steps_run *run, const char *command,
-                      bool is_preview);
 
 /*
  * plan.c: connects, reads, plans and checks, and compares with the saved steps.

@@ -331,9 +331,6 @@ bool lq_diff_needs_figures(const struct lq_topology *plan,
     if (lq_live_has(live, LQ_LIVE_HAS_FIGURES)) {
         return false;
     }
-    if (!lq_live_has(live, LQ_LIVE_HAS_SUMS) && lq_diff_needs_sums(plan)) {
-        return true;
-    }
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const finding = lq_diff_at(diff, i);
         const enum lilyq_finding kind = lq_finding_kind(finding->code);

@@ -132,6 +132,11 @@ enum lq_finding_code {
 
 #define LQ_FINDING_CODE_COUNT (LQ_DEFINED_POLICY_DELETES + 1)
 
+/* The advice on an object that has left the files, if sync may keep it. */
+#define LQ_SEE_REVIEW                                                          \
+    "add to the file what is to stay; the review of sync says what becomes "   \
+    "of the rest"
+
 /* What `apply` can do about a finding. */
 enum lq_remedy {
     LQ_REMEDY_APPLY, /* declares it */
@@ -144,12 +149,6 @@ struct lq_side_value {
     const char *text; /* NULL: not set, or, where unverified, unknown */
     const char *type; /* "string", "integer", "number", "boolean", "list", ...;
                          NULL when `text` is */
-};
-
-/* An advised command, as far as the advice of a finding names it. */
-struct lq_advised {
-    const char *name;    /* "sync" or "apply" */
-    const char *options; /* that the findings call for, printable; or "" */
 };
 
 struct lq_finding {
@@ -201,9 +200,7 @@ struct lq_finding {
     bool irreplaceable; /* migrate would refuse the object */
     bool by_name;       /* it would unless the publishers have stopped */
     const char *advice; /* NULL: that of the code */
-    /* What is left to say, or "", if the advised command ends it; else NULL. */
-    const char *remark;
-    const struct lq_advised *command; /* that command; or NULL */
+    bool is_covered;    /* the advised command is to end it */
     /* If it stands for a whole entry: "5 queues, 5 bindings"; else NULL. */
     const char *entry_objects;
     /* Of findings/retirement.h: the queue, or "" if it is gone; else NULL. */
@@ -252,8 +249,8 @@ bool lq_finding_is_foreign(const struct lq_finding *finding);
 bool lq_finding_in_place(enum lq_finding_code code);
 
 /*
- * What to do about it unless an advised command ends it, in one sentence
- * without a full stop; printable.
+ * What to do about it, in one printable sentence without a full stop. It may
+ * name a command of lilyq and an option, but no line of sync or apply to paste.
  */
 const char *lq_finding_advice(const struct lq_finding *finding);
 
