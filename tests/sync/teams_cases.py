@@ -9,6 +9,7 @@ from harness.migrations import binding, definitions, policy, queue
 
 from drift_cases import offered
 from hold_cases import PAUSE, holds, publisher
+from only_cases import CASES as ONLY_CASES
 from owner_cases import deploy, keys_of, lilyq, queues, words
 from sync_cases import save
 
@@ -310,6 +311,7 @@ def refuses_a_near_miss_in_forget(test, name, backlog=0):
 
 if __name__ == "__main__":
     raise SystemExit(run_cases([
+        *ONLY_CASES,
         *((reports_a_shared_key, code) for code in SHARED),
         (takes_no_former_entry_for_a_neighbour, "shop", {}),
         (takes_no_former_entry_for_a_neighbour, None, {"renamed_from": "ledger"}),

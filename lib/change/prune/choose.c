@@ -56,8 +56,13 @@ enum lq_status lq_prune_choose(const struct lq_topology *all,
                 lq_worse(status, lq_find_entry(all, *name, diags, &logical));
         }
     }
-    if (status == LQ_OK && all->entries && about->only) {
-        about->plan = lq_part_of(all, about->only, diags->arena);
+    const struct lq_topology *const part =
+        status == LQ_OK && about->only
+            ? lq_part_of(all, about->only, diags->arena)
+            : NULL;
+    if (part) {
+        /* unlike `all`, `whole` gives a shared exchange to a chosen entry */
+        about->plan = all->entries ? part : part->whole;
     }
     return lq_arena_status(diags->arena, status);
 }

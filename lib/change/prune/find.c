@@ -8,7 +8,6 @@
 #include "compare/findings/compare.h"
 #include "compare/findings/listed.h"
 #include "compare/findings/retirement.h"
-#include "core/base/text.h"
 #include "core/policy/options.h"
 #include "core/state/planned.h"
 #include "core/state/system.h"
@@ -21,22 +20,6 @@ bool lq_needs_claim(const struct lq_finding *finding)
              (finding->evidence & LQ_MAY_BE_ANYBODYS)) ||
             (finding->code == LQ_BINDING_LEFT && finding->logical &&
              finding->role == LQ_ROLE_MAIN));
-}
-
-/* Whether `only` names the entry of a finding, which the plan may lack. */
-static bool is_of_named_entry(const char *const *only,
-                              const struct lq_finding *finding,
-                              struct lq_arena *arena)
-{
-    for (; *only; ++only) {
-        if (lq_is_queue_of(finding->retired ? finding->retired : finding->name,
-                           *only, arena) ||
-            (!lq_finding_is_of_gone(finding) &&
-             lq_str_equal(finding->logical->entry->name, *only))) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* Whether an entry's former bucket has stayed, since it still gets retries. */
@@ -172,8 +155,6 @@ enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
                                 struct lq_arena *arena, struct lq_diff *files,
                                 struct lq_diff *entries)
 {
-    /* without definitions, the plan is whole, and `only` chooses entries */
-    const char *const *const only = about->plan->whole ? NULL : about->only;
     struct lq_diff all = {.counts = {0}};
     const enum lq_status status = find_all(about, arena, &all);
 
@@ -201,12 +182,11 @@ enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
         if (!(at->evidence & LQ_IS_STRAY) && !lq_is_unwanted(at) &&
             !is_retired_bucket(about, at)) {
             lq_diff_add(entries, at, arena);
-        } else if (!only || is_of_named_entry(only, at, arena)) {
+        } else if (!about->only ||
+                   lq_only_deletes(about->only, about->plan, &about->renames,
+                                   at, arena)) {
             lq_diff_add(files, at, arena);
         }
-    }
-    if (about->plan->whole) {
-        lq_diff_keep_part(about->plan, about->only, arena, files);
     }
     const struct lq_map retired = find_retired(about, files);
     if (retired.count > 0) {

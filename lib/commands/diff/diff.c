@@ -376,19 +376,6 @@ struct lq_map lq_accepting_entries(const struct lq_wanted *wanted,
 }
 
 /*
- * A gone entry may share an exchange with a chosen entry, but sync leaves it.
- * Only its binding with the same key concerns the chosen entry.
- */
-static bool is_of_unchosen_entry(const struct vhost_diff *job,
-                                 const struct lq_finding *finding)
-{
-    return job->vhost->plan->whole && !finding->is_listed &&
-           (finding->code == LQ_QUEUE_OF_GONE_ENTRY ||
-            (finding->code == LQ_BINDING_OF_GONE_ENTRY &&
-             !lq_plan_has_key(job->vhost->plan, finding->binding)));
-}
-
-/*
  * Drops the findings about what is not chosen, and sets apart the bindings of
  * others that comments in the input accept, as in lint.
  */
@@ -400,7 +387,7 @@ static void sift(struct vhost_diff *job)
     size_t kept = 0;
 
     if (job->vhost->plan->whole) {
-        lq_diff_keep_part(job->vhost->plan, NULL, arena, diff);
+        lq_diff_keep_part(job->vhost->plan, arena, diff);
     }
     lq_array_init(&job->drift.accepted, sizeof(*findings));
     for (size_t i = 0; findings && i < diff->findings.count; ++i) {
@@ -410,8 +397,7 @@ static void sift(struct vhost_diff *job)
             lq_array_add(&job->drift.accepted, at, arena);
         }
         if (at->accepted ||
-            (job->request->partial_input && lq_finding_is_of_gone(at)) ||
-            is_of_unchosen_entry(job, at)) {
+            (job->request->partial_input && lq_finding_is_of_gone(at))) {
             --diff->counts[lq_finding_kind(at->code)];
         } else {
             findings[kept++] = *at;

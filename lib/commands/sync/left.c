@@ -65,7 +65,7 @@ static void list_differences(struct lq_steps_run *run,
                                     .accepting = run->prune->accepting},
         &diff);
     if (vhost->plan->whole) {
-        lq_diff_keep_part(vhost->plan, NULL, arena, &diff);
+        lq_diff_keep_part(vhost->plan, arena, &diff);
     }
     for (size_t i = 0; i < diff.findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(&diff, i);

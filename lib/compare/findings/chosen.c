@@ -3,8 +3,104 @@
 #include "compare/findings/advice.h"
 #include "compare/findings/defined.h"
 #include "compare/findings/index.h"
+#include "compare/findings/listed.h"
+#include "compare/findings/unplanned.h"
+#include "core/base/text.h"
+#include "core/model/names.h"
 
-/* `names` has a set for each enum lq_resource; for bindings, of sources. */
+static bool has_name(const char *const *only, const char *name)
+{
+    while (*only && !lq_str_equal(*only, name)) {
+        ++only;
+    }
+    return *only != NULL;
+}
+
+/* Whether a plan has an exchange, be it external. */
+static bool has_exchange(const struct lq_topology *plan, const char *name)
+{
+    for (size_t i = 0; i < plan->exchange_count; ++i) {
+        if (lq_str_equal(plan->exchanges[i].name, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether a queue is named, or is a bucket or DLQ of a named entry. */
+static bool names_queue(const char *const *only, const struct lq_topology *plan,
+                        const struct lq_map *renames, const char *queue,
+                        struct lq_arena *arena)
+{
+    const char *const entry = lq_name_entry(queue, arena);
+
+    /* a rename leaves the buckets of the former name */
+    for (const char *const *name = only; entry != queue && *name; ++name) {
+        const struct lq_queue *const named = lq_queue_named(plan, *name);
+
+        if (named &&
+            lq_str_equal_or_null(lq_former_name(named, renames), entry)) {
+            return true;
+        }
+    }
+    return has_name(only, queue) || has_name(only, entry);
+}
+
+bool lq_only_deletes(const char *const *only, const struct lq_topology *plan,
+                     const struct lq_map *renames,
+                     const struct lq_finding *finding, struct lq_arena *arena)
+{
+    const struct lq_binding *const binding = finding->binding;
+
+    /* a queue that returns to service must lose the policy of its retirement */
+    if (finding->retired) {
+        return plan->whole
+                   ? lq_queue_named(plan, finding->retired) != NULL
+                   : names_queue(only, plan, renames, finding->retired, arena);
+    }
+    /* `logical` may only share an exchange: with another entry, or with a queue
+       that is bound by another key */
+    if (finding->logical && !lq_finding_is_of_gone(finding) &&
+        has_name(only, finding->logical->entry->name) &&
+        (!lq_finding_is_foreign(finding) || finding->code == LQ_RETRY_FED ||
+         finding->code == LQ_DEAD_LETTERS_FED ||
+         lq_plan_has_key(plan, binding))) {
+        return true;
+    }
+    /* a removed exchange cannot go without the bindings from it */
+    if (binding && plan->entries && has_name(only, binding->source) &&
+        !has_exchange(plan, binding->source)) {
+        return true;
+    }
+    if (finding->resource == LQ_QUEUE || (binding && !finding->to_exchange)) {
+        return names_queue(only, plan, renames, finding->name, arena);
+    }
+    if (!has_name(only, finding->name)) {
+        return false;
+    }
+    /* an entry often has the name of an exchange that others use too */
+    return !lq_finding_is_undefined(finding) ||
+           !lq_queue_named(lq_v2_part(plan), finding->name);
+}
+
+/* Whether a finding is about an unplanned object that the part leaves alone. */
+static bool is_left_alone(const struct lq_topology *part,
+                          const struct lq_finding *finding,
+                          struct lq_arena *arena)
+{
+    /* another entry with the same key stays too, but gets the part's messages
+     */
+    if (finding->code == LQ_BINDING_OF_GONE_ENTRY &&
+        lq_plan_has_key(part, finding->binding)) {
+        return false;
+    }
+    return (lq_finding_mender(finding) == LILYQ_MENDS_PRUNE ||
+            lq_finding_is_stray(finding)) &&
+           !lq_only_deletes(part->only, part, &(struct lq_map){0}, finding,
+                            arena);
+}
+
+/* `names` has a set for each enum lq_resource. */
 static bool is_in_part(const struct lq_topology *part,
                        const struct lq_map *names,
                        const struct lq_finding *finding)
@@ -20,9 +116,6 @@ static bool is_in_part(const struct lq_topology *part,
         return part->logical_count > 0;
     }
     if (resource == LQ_BINDING) {
-        if (lq_map_get(&names[LQ_BINDING], finding->binding->source)) {
-            return true;
-        }
         resource = finding->to_exchange ? LQ_EXCHANGE : LQ_QUEUE;
     }
     return resource == LQ_VHOST ||
@@ -30,23 +123,18 @@ static bool is_in_part(const struct lq_topology *part,
                       lq_finding_planned_name(finding, names->arena));
 }
 
-void lq_diff_keep_part(const struct lq_topology *part,
-                       const char *const *others, struct lq_arena *arena,
+void lq_diff_keep_part(const struct lq_topology *part, struct lq_arena *arena,
                        struct lq_diff *diff)
 {
     struct lq_finding *const findings = diff->findings.items;
-    struct lq_plan_index index = lq_plan_index_of(part, arena);
-    struct lq_map *const names = index.maps;
+    const struct lq_plan_index index = lq_plan_index_of(part, arena);
+    struct lq_map in_use = {.arena = arena}; /* sources of bindings that stay */
     size_t kept = 0;
 
-    lq_map_init(&names[LQ_BINDING], arena);
-    for (; others && *others; ++others) {
-        if (!lq_map_get(&names[LQ_EXCHANGE], *others)) {
-            lq_map_keep(&names[LQ_BINDING], *others, names);
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        if (findings[i].binding && is_left_alone(part, &findings[i], arena)) {
+            lq_map_keep(&in_use, findings[i].binding->source, part);
         }
-        lq_map_keep(&names[LQ_EXCHANGE], *others, names);
-        lq_map_keep(&names[LQ_QUEUE], *others, names);
-        lq_map_keep(&names[LQ_POLICY], *others, names);
     }
     for (size_t i = 0; i < diff->findings.count; ++i) {
         struct lq_finding finding = findings[i];
@@ -54,7 +142,10 @@ void lq_diff_keep_part(const struct lq_topology *part,
             finding.logical &&
             finding.logical < part->logicals + part->logical_count;
 
-        if (!of_chosen_entry && !is_in_part(part, names, &finding)) {
+        if ((!of_chosen_entry && !is_in_part(part, index.maps, &finding)) ||
+            is_left_alone(part, &finding, arena) ||
+            (finding.code == LQ_EXCHANGE_ORPHANED &&
+             lq_map_get(&in_use, finding.name))) {
             --diff->counts[lq_finding_kind(finding.code)];
             continue;
         }

@@ -5,12 +5,21 @@
 #include "compare/findings/finding.h"
 
 /*
- * Of the findings about `part->whole`, keeps those about the objects of the
- * part, the bindings to them, its entries and the virtual host. `others` may
- * name objects that are left over, up to a NULL, to keep with their bindings.
+ * Whether a run with the names `only`, which end with NULL, may delete the
+ * unplanned object of a finding: a named object, a binding to it, or a leftover
+ * of a named entry. What these merely need is not named. `renames` is as for
+ * lq_former_name().
  */
-void lq_diff_keep_part(const struct lq_topology *part,
-                       const char *const *others, struct lq_arena *arena,
+bool lq_only_deletes(const char *const *only, const struct lq_topology *plan,
+                     const struct lq_map *renames,
+                     const struct lq_finding *finding, struct lq_arena *arena);
+
+/*
+ * Of the findings about `part->whole`, keeps those about the objects of the
+ * part, the bindings to them, its entries and the virtual host. Leaves out the
+ * unplanned objects that a sync of the part does not cover.
+ */
+void lq_diff_keep_part(const struct lq_topology *part, struct lq_arena *arena,
                        struct lq_diff *diff);
 
 #endif

@@ -253,13 +253,20 @@ const struct lq_topology *lq_part_of(const struct lq_topology *all,
         .bindings.item_size = sizeof(struct lq_binding),
         .arena = arena};
     struct lq_array policies = {.item_size = sizeof(struct lq_policy)};
+    struct lq_array only = {.item_size = sizeof(const char *)};
     struct lq_topology *whole = NULL;
 
     if (all->entries) {
         lq_arena_note(arena, lq_part_find(all, names, arena, &copy.set));
     }
-    for (; !all->entries && *names; ++names) {
-        lq_map_keep(&copy.set.queues, *names, &copy);
+    for (; *names; ++names) {
+        /* the part may outlive the caller's names */
+        const char *const name = lq_strdup(arena, *names);
+
+        lq_array_add(&only, &name, arena);
+        if (!all->entries) {
+            lq_map_keep(&copy.set.queues, *names, &copy);
+        }
     }
     copy_logicals(&copy, all, true);
     const size_t entry_count = copy.logicals.count;
@@ -270,7 +277,11 @@ const struct lq_topology *lq_part_of(const struct lq_topology *all,
         lq_map_keep(&copy.entries, at->entry->name, at);
     }
     struct lq_topology *const part = cut(copy, all, entry_count, &whole);
-    if (part && all->entries) {
+    if (!part || !lq_array_push(&only, arena)) {
+        return NULL;
+    }
+    part->only = only.items;
+    if (all->entries) {
         struct lq_topology *whole_entries = NULL;
 
         for (size_t i = 0; i < all->policy_count; ++i) {

@@ -218,6 +218,7 @@ struct lq_topology {
     bool follows_url; /* then: it has the objects that name no vhost */
     const struct lq_topology *next;
     const struct lq_topology *whole; /* if '--only' chose this part of it */
+    const char *const *only;         /* then: its names, up to a NULL */
 };
 
 /* All that the files want, chosen or not. */

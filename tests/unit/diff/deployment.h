@@ -5,6 +5,7 @@
  *   entry:NAME[>KEY[>RETRIES]]  an entry on the exchange 'events'
  *   exchange:NAME, queue:NAME, policy:NAME, bind:EXCHANGE>KEY>QUEUE
  *                               objects of a definitions file
+ *   feed:EXCHANGE>KEY>EXCHANGE  a binding between exchanges
  *   exclusive:NAME              an exclusive queue, for a broker
  *   owner:NAME, retire:NAME, forget:NAME
  */
@@ -12,9 +13,10 @@
 #define DEPLOYMENT_H
 
 #include "broker/read/source.h"
-#include "change/prune/plan.h"
+#include "change/prune/choose.h"
 #include "change/prune/renamed.h"
 #include "commands/diff/diff.h"
+#include "compare/vhosts/choose.h"
 #include "core/base/text.h"
 #include "core/json/value.h"
 #include "core/model/names.h"
@@ -34,6 +36,7 @@ struct deployment {
     const char *skipped;  /* a file that is not read; "!": it has errors */
     const char *agreed;   /* a queue that saved steps delete */
     const char *accepts;  /* an entry whose comment accepts others' bindings */
+    const char *only;     /* the name of '--only'; or NULL */
     bool owns_vhost;
 };
 
@@ -88,10 +91,11 @@ static inline void add_word(struct texts *texts, const char *word,
         append(texts->definitions, "policies",
                json_pack("{sssss{si}}", "name", name, "pattern", "^none$",
                          "definition", "max-length", 1));
-    } else if (lq_str_equal(kind, "bind")) {
+    } else if (lq_str_equal(kind, "bind") || lq_str_equal(kind, "feed")) {
         append(texts->definitions, "bindings",
-               json_pack("{ssssss}", "source", name, "routing_key", key,
-                         "destination", word));
+               json_pack("{ssssssss}", "source", name, "routing_key", key,
+                         "destination", word, "destination_type",
+                         lq_str_equal(kind, "feed") ? "exchange" : "queue"));
     } else {
         texts->broker =
             lq_format(arena, "%s%s = %s\n", texts->broker, kind, name);
@@ -292,11 +296,17 @@ static inline const struct lq_wanted *input_of(const struct deployment *it,
         it->skipped && *it->skipped != '!' ? plan_of(arena, it->skipped) : NULL,
         NULL};
 
-    return wanted_of(
+    struct lq_wanted *const wanted = wanted_of(
         arena,
         lq_format(arena, "%s %s", it->files, it->missing ? it->missing : ""),
         it->accepts,
         it->skipped ? lq_clone(arena, &skipped, sizeof(skipped)) : NULL);
+
+    if (wanted && it->only) {
+        wanted->first.plan = lq_part_of(
+            wanted->first.all, (const char *[]){it->only, NULL}, arena);
+    }
+    return wanted;
 }
 
 static inline struct lq_diff_document drift_of(const struct deployment *it,
@@ -346,20 +356,24 @@ static inline struct pruned pruned_of(const struct deployment *it,
                                                      .kind = "queue",
                                                      .name = it->agreed});
     }
-    out.status = lq_prune(
-        &(struct lq_prune_case){
-            .plan = wanted->first.all,
-            .live = &live,
-            .before = it->earlier ? plan_of(arena, it->earlier) : NULL,
-            .reviewed = it->agreed ? &reviewed : NULL,
-            .kept = &out.kept,
-            .retained = &out.retained,
-            .moved =
-                lq_moved_routes(wanted->first.all, &live, &drift.diff, NULL),
-            .prunes_entries = it->owns_vhost,
-            .accepting = lq_accepting_entries(wanted, arena),
-            .owns_vhost = it->owns_vhost},
-        diags, &out.steps);
+    struct lq_prune_case about = {
+        .only = wanted->first.plan->only,
+        .plan = wanted->first.all,
+        .live = &live,
+        .before = it->earlier ? plan_of(arena, it->earlier) : NULL,
+        .reviewed = it->agreed ? &reviewed : NULL,
+        .kept = &out.kept,
+        .retained = &out.retained,
+        .moved = lq_moved_routes(wanted->first.all, &live, &drift.diff, NULL),
+        .prunes_entries = it->owns_vhost,
+        .accepting = lq_accepting_entries(wanted, arena),
+        .owns_vhost = it->owns_vhost};
+
+    if (it->only) {
+        assert_int_equal(
+            lq_prune_choose(wanted->first.all, NULL, diags, &about), LQ_OK);
+    }
+    out.status = lq_prune(&about, diags, &out.steps);
     return out;
 }
 

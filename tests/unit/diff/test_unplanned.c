@@ -3,6 +3,7 @@
 
 #define BILL "exchange:events queue:bill bind:events>b>bill"
 #define MAIL "queue:mail bind:events>m>mail"
+#define FEED "exchange:bank feed:bank>k>events"
 #define SHOP "owner:shop "
 
 struct row {
@@ -272,6 +273,49 @@ static struct row rows[] = {
       .owns_vhost = true},
      "queue-undefined mail, binding-undefined events>m>mail",
      "binding events>m>mail, queue mail"},
+    {"--only leaves another entry on the same exchange",
+     {"entry:bill", .unlisted = "entry:mail>mail>1 bind:events>old>bill",
+      .only = "bill", .owns_vhost = true},
+     "binding-left events>old>bill",
+     "binding events>old>bill"},
+    {"--only does so beside definitions, and leaves what feeds the exchange",
+     {"entry:bill policy:cap",
+      .unlisted = "entry:mail>mail>1 bind:events>old>bill " FEED,
+      .only = "bill", .owns_vhost = true},
+     "binding-left events>old>bill",
+     "binding events>old>bill"},
+    {"--only does so with definitions alone",
+     {BILL, .unlisted = MAIL " bind:events>old>bill policy:old " FEED,
+      .only = "bill", .owns_vhost = true},
+     "binding-extra events>old>bill",
+     "binding events>old>bill"},
+    {"--only leaves a listed binding to an exchange that it needs",
+     {SHOP BILL, .listed = FEED, .only = "bill"},
+     "",
+     ""},
+    {"--only leaves such a binding of the earlier file",
+     {BILL, .earlier = BILL " " FEED, .only = "bill"},
+     "?exchange-undefined bank, ?binding-undefined bank>k>events",
+     ""},
+    {"--only deletes the bindings to a named exchange, and none from it",
+     {BILL, .unlisted = MAIL " " FEED, .only = "events", .owns_vhost = true},
+     "binding-undefined bank>k>events",
+     "binding bank>k>events"},
+    {"--only takes an entry's name for no exchange",
+     {"entry:events policy:cap", .unlisted = FEED, .only = "events",
+      .owns_vhost = true},
+     "",
+     ""},
+    {"--only leaves another key of a shared dead-letter exchange",
+     {"entry:bill", .unlisted = "queue:tap bind:events.dlx.v2>k>tap",
+      .only = "bill", .owns_vhost = true},
+     "",
+     ""},
+    {"--only gives an unused exchange to any entry of its name",
+     {"entry:bill entry:mail", .unlisted = "exchange:events.retry.v2",
+      .only = "mail"},
+     "exchange-orphaned events.retry.v2",
+     "exchange events.retry.v2"},
 };
 
 /* Appends "WHAT NAME" or "WHAT EXCHANGE>KEY>QUEUE" to a text. */
