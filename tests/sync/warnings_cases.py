@@ -3,7 +3,7 @@
 from harness.fixture import entry, run_cases
 from harness.migrations import binding, definitions, queue
 
-from owner_cases import deploy, lilyq, queues
+from owner_cases import deploy, lilyq, queues, take
 from sync_cases import save
 
 POLICIES = "[broker]\npolicies = yes\n"
@@ -68,9 +68,73 @@ def advises_a_way_to_remove_an_entry_with_policies(test, keys, *options):
     assert "mail" not in queues(test)
 
 
+def subscriptions(*routes, name="jobs", **keys):
+    """Return a file in which 'audit' gets all of 'shop'; a route is "SOURCE KEY DESTINATION"."""
+    return definitions(
+        {**queue(name), **keys}, queue("audit"),
+        exchanges=[{"name": exchange, "type": "topic"} for exchange in ("shop", "inner")],
+        bindings=[binding(source, to, key, "exchange" if to == "inner" else "queue")
+                  for source, key, to in map(str.split, ("shop # audit", *routes))])
+
+
+INNER = "inner a.paid jobs"
+# The routes before and after, and the key that 'jobs' loses.
+ROUTES = {
+    "a binding": (["shop a.paid jobs", "shop b jobs"], ["shop b jobs"], "a.paid"),
+    "a narrower pattern": (["shop a.# jobs"], ["shop a.* jobs"], "a.#"),
+    "a wider pattern": (["shop a.paid jobs"], ["shop a.* jobs"], None),
+    "a way through an exchange": (["shop a.paid jobs"], ["shop # inner", INNER], None),
+    "an exchange": (["shop a.paid inner", INNER], [INNER], "a.paid"),
+    "an exchange's pattern": (["shop # inner", INNER, "shop b jobs"], [INNER, "shop b jobs"],
+                              "a.paid"),
+    "an exchange's unused keys": (["shop # inner", INNER], ["shop a.* inner", INNER], None),
+    "a direct way": (["shop # inner", INNER], ["shop a.paid jobs", INNER], None)}
+
+
+def warns_if_a_queue_loses_a_route(test, edit):
+    before, after, key = ROUTES[edit]
+    deploy(test, subscriptions(*before), owner=None)
+    renamed = subscriptions(*(route.replace("jobs", "work") for route in after), name="work",
+                            renamed_from="jobs")
+    for name, document in ("jobs", subscriptions(*after)), ("work", renamed):
+        for form in "text", "markdown", "json":
+            said = review(test, document, "--owns-vhost", "-o", form)
+            said = said.replace("`", "'").replace("\\", "")
+            assert said.count("no longer reach") == bool(key), said
+            assert not key or f"'{key}' will no longer reach queue '{name}'" in said, said
+            assert ("both keys" in said) == (edit == "a narrower pattern"), said
+
+
+def warns_of_no_route_of_a_queue_that_leaves(test, backlog):
+    deploy(test, subscriptions("shop jobs jobs"))
+    test.fill(range(backlog))
+    said = review(test, subscriptions(name="other"), "--owner", "shop", "--retire", "jobs")
+    assert "queue 'jobs'" in said and "no longer reach" not in said, said
+
+
+def advises_migrate_for_a_changed_key(test, kind):
+    def document(key):
+        if kind == "definitions":
+            return subscriptions(f"shop {key} jobs")
+        return entry(routing_key=key, retry_attempts=1)
+
+    deploy(test, document("old"))
+    for form in "text", "markdown", "json":
+        said = review(test, document("new"), "--owner", "shop", "-o", form)
+        assert said.count("run migrate instead, which keeps both keys") == 1, said
+    lilyq(test, document("new"), "migrate")
+    test.fill([0], key="old")
+    test.fill([1], key="new")
+    assert take(test, "jobs") == [0, 1]
+    deploy(test, document("new"))
+
+
 if __name__ == "__main__":
     REPLACED = {"max_priority": 5}
     raise SystemExit(run_cases([
+        *((advises_migrate_for_a_changed_key, kind) for kind in ("entries", "definitions")),
+        *((warns_if_a_queue_loses_a_route, edit) for edit in ROUTES),
+        *((warns_of_no_route_of_a_queue_that_leaves, backlog) for backlog in (0, 2)),
         *((says_that_a_policy_stays_only_if_it_does, keys) for keys in ({}, REPLACED)),
         (blames_no_loss_of_retries_on_an_unbound_subscriber,),
         (warns_if_only_a_bounded_dead_letter_queue_is_left,),

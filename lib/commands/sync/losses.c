@@ -4,7 +4,9 @@
 #include "change/apply/policy_guard.h"
 #include "change/prune/retire.h"
 #include "change/steps/deployed.h"
+#include "change/steps/replaced.h"
 #include "core/base/text.h"
+#include "core/state/planned.h"
 
 #include <string.h>
 
@@ -25,6 +27,7 @@ struct vhost_check {
     struct lq_steps steps;
     struct lq_run_part *migration; /* that these steps have; or NULL */
     struct lq_vhost_change change;
+    struct lq_map new_names; /* of renamed queues, by their old names */
 };
 
 static enum step_phase phase_of(const struct lq_step *step)
@@ -202,67 +205,261 @@ static bool is_left_to_others(struct lq_routing will, const char *queue,
     return will.count > 0;
 }
 
-static struct lq_review_brief unbound_brief(const struct lq_live_binding *ends,
-                                            struct lq_routing_key keys,
-                                            enum lq_match will,
-                                            struct lq_arena *arena)
+/* A binding that the run deletes, and the routes before and after the run. */
+struct unbinding {
+    const struct lq_binding *binding;
+    const struct lq_queue_graph *before;
+    const struct lq_queue_graph *after;
+};
+
+/* Whether another key from the same exchange takes the place of a binding. */
+static bool changes_key(const struct vhost_check *check,
+                        const struct lq_binding *old,
+                        const struct lq_live *before)
+{
+    const struct lq_entry *const entry =
+        old->logical ? old->logical->entry : NULL;
+
+    /* an entry has one key, which an earlier run may have bound */
+    if (entry && lq_str_equal(entry->name, old->destination) &&
+        lq_str_equal(entry->exchange_name, old->source) &&
+        !lq_str_equal(entry->routing_key, old->routing_key)) {
+        return true;
+    }
+    for (size_t i = 0; i < check->steps.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&check->steps, i);
+
+        if (step->kind != LQ_STEP_BIND ||
+            !lq_str_equal(step->name, old->destination) ||
+            !lq_str_equal(step->binding->source, old->source) ||
+            lq_str_equal(step->binding->routing_key, old->routing_key)) {
+            continue;
+        }
+        /* a replacement or rename also binds the keys that its queue has had */
+        struct lq_binding former = *step->binding;
+        if (lq_step_renames(step)) {
+            former.destination = step->partner;
+        }
+        if (lq_live_is_bound(before, &former) == LQ_LIVE_NO) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Words the `outcome` for some keys; `will`: whether they may still arrive. */
+static struct lq_review_brief
+unbound_brief(const struct unbinding *it, struct lq_routing_key keys,
+              const char *outcome, enum lq_match will, struct lq_arena *arena)
 {
     return (struct lq_review_brief){
         LQ_HARM_LOSS,
         lq_format(arena, "what is published to exchange '%s' with %s ",
-                  ends->source, keys.is_pattern ? "a key like" : "key"),
-        will == LQ_MATCH_NO
-            ? " will reach no queue"
-            : " will reach no queue, unless another binding matches",
+                  it->binding->source, keys.is_pattern ? "a key like" : "key"),
+        lq_format(arena, " will %s%s", outcome,
+                  will == LQ_MATCH_NO ? ""
+                                      : ", unless another binding matches"),
         .object = lq_format(arena, "'%s'", keys.text)};
 }
 
-/* Adds a risk for each key of a publisher that is less sure to reach any queue.
+/*
+ * Adds a risk if keys are less sure to reach any queue. Returns whether the
+ * review shows that risk to people.
  */
-static void list_unbound_keys(const struct vhost_check *check)
+static bool warn_if_dropped(const struct vhost_check *check,
+                            const struct unbinding *it,
+                            struct lq_routing_key keys)
+{
+    struct lq_arena *const arena = check->change.arena;
+    const struct lq_binding *const binding = it->binding;
+    const enum lq_match was =
+        lq_router_route(it->before->router, binding->source, keys).routed;
+    const struct lq_routing will =
+        lq_router_route(it->after->router, binding->source, keys);
+
+    if (was == will.routed || was == LQ_MATCH_NO ||
+        will.routed == LQ_MATCH_YES) {
+        return false;
+    }
+    struct lq_review_brief brief =
+        unbound_brief(it, keys, "reach no queue", will.routed, arena);
+    if (keys.is_pattern &&
+        is_left_to_others(will, binding->destination, it->before->live)) {
+        brief.before = NULL;
+    }
+    add_risk(check, "unbound",
+             lq_format(arena,
+                       "what is still published with key '%s' is dropped, "
+                       "since no queue gets it from exchange '%s'",
+                       binding->routing_key, binding->source),
+             brief);
+    return brief.before != NULL;
+}
+
+/* Adds a risk that has the same words for people and for programs. */
+static void add_unbound_risk(const struct vhost_check *check,
+                             struct lq_review_brief brief)
+{
+    add_risk(check, "unbound",
+             lq_format(check->change.arena, "%s%s%s", brief.before,
+                       brief.object, brief.after),
+             brief);
+}
+
+/* Whether messages with some keys get from an exchange to a queue. */
+static enum lq_match reaches(const struct lq_queue_graph *state,
+                             const char *exchange, struct lq_routing_key keys,
+                             const char *queue)
+{
+    const struct lq_routing routing =
+        lq_router_route_fully(state->router, exchange, keys);
+
+    for (size_t i = 0; i < routing.count; ++i) {
+        if (lq_str_equal(routing.items[i].queue->name, queue)) {
+            return routing.items[i].certain ? LQ_MATCH_YES : LQ_MATCH_UNKNOWN;
+        }
+    }
+    return LQ_MATCH_NO;
+}
+
+/*
+ * Adds a risk if a queue that stays in service is less sure to get some keys
+ * than it `was`. Returns whether it has added one.
+ */
+static bool warn_if_unsubscribed(const struct vhost_check *check,
+                                 const struct unbinding *it, const char *queue,
+                                 struct lq_routing_key keys, enum lq_match was)
+{
+    struct lq_arena *const arena = check->change.arena;
+    const struct lq_waiting *const waiting =
+        lq_waiting_in(&check->change, queue);
+    const char *const new_name = lq_map_get(&check->new_names, queue);
+
+    queue = new_name ? new_name : queue;
+    if (was == LQ_MATCH_NO || !lq_live_queue(it->after->live, queue) ||
+        (waiting && waiting->way == LQ_STAY_RETIRED)) {
+        return false;
+    }
+    const enum lq_match will =
+        reaches(it->after, it->binding->source, keys, queue);
+    if (will == was || will == LQ_MATCH_YES) {
+        return false;
+    }
+    add_unbound_risk(
+        check,
+        unbound_brief(it, keys,
+                      lq_format(arena, "no longer reach queue '%s'", queue),
+                      will, arena));
+    return true;
+}
+
+/* Checks each queue that a binding between exchanges has led to. */
+static void warn_of_subscribers(const struct vhost_check *check,
+                                const struct unbinding *it,
+                                struct lq_routing_key keys)
+{
+    struct lq_router *const router = it->before->router;
+    const struct lq_routing routing =
+        lq_router_route_fully(router, it->binding->destination, keys);
+    struct lq_array queues = {.item_size = sizeof(const char *)};
+
+    /* the next route overwrites `routing` */
+    for (size_t i = 0; i < routing.count; ++i) {
+        lq_array_add(&queues, &routing.items[i].queue->name,
+                     check->change.arena);
+    }
+    for (size_t i = 0; i < queues.count; ++i) {
+        const char *const queue = lq_array_pointer(&queues, i);
+
+        for (const struct lq_live_binding *at =
+                 lq_live_bindings_to(it->before->live, queue);
+             at; at = at->next) {
+            /* of a pattern, the queue may get only the keys of this binding */
+            const struct lq_routing_key own = lq_binding_keys(router, at);
+            const struct lq_routing_key got =
+                keys.is_pattern &&
+                        lq_topic_match(keys.text, own) == LQ_MATCH_YES
+                    ? own
+                    : keys;
+
+            /* any further binding would repeat a warning about all `keys` */
+            if (warn_if_unsubscribed(
+                    check, it, queue, got,
+                    reaches(it->before, it->binding->source, got, queue)) &&
+                lq_str_equal(got.text, keys.text)) {
+                break;
+            }
+        }
+    }
+}
+
+/* Adds the risks of one unbinding. Unless it `prunes`, it is a migration's. */
+static void warn_of_unbinding(const struct vhost_check *check,
+                              const struct unbinding *it, bool prunes)
+{
+    struct lq_arena *const arena = check->change.arena;
+    const struct lq_binding *const binding = it->binding;
+    const char *const name = binding->destination;
+    const struct lq_routing_key keys = lq_binding_keys(
+        it->before->router,
+        &(struct lq_live_binding){binding->source,
+                                  .routing_key = binding->routing_key});
+    const size_t risks = check->run->plan.risks.count;
+    /* nobody publishes to the DLQ of an entry */
+    const bool is_dlq = !lq_str_equal(lq_name_entry(name, arena), name);
+
+    if (is_dlq && check->run->wanted.owner) {
+        return;
+    }
+    const bool is_dropped = warn_if_dropped(check, it, keys);
+    if (is_dlq || !prunes) {
+        return;
+    }
+    if (!is_dropped && binding->to_exchange) {
+        warn_of_subscribers(check, it, keys);
+    } else if (!is_dropped) {
+        /* a key or headers select messages, unlike a weight for hashing */
+        const bool selects = binding->argument_count > 0 ||
+                             lq_str_equal(keys.text, binding->routing_key);
+
+        warn_if_unsubscribed(check, it, name, keys,
+                             selects ? LQ_MATCH_YES : LQ_MATCH_UNKNOWN);
+    }
+    if (check->run->plan.risks.count > risks &&
+        changes_key(check, binding, it->before->live)) {
+        add_unbound_risk(
+            check,
+            (struct lq_review_brief){
+                LQ_HARM_LOSS, "while publishers still use key ",
+                ", run migrate instead, which keeps both keys",
+                .object = lq_format(arena, "'%s'", binding->routing_key)});
+    }
+}
+
+/* Adds the risks for the keys of publishers that lose a route. */
+static void list_unbound_keys(struct vhost_check *check)
 {
     struct lq_arena *const arena = check->change.arena;
     const struct lq_queue_graph *const before = check->change.states.items;
     const struct lq_queue_graph *const after =
         before + check->change.states.count - 1;
 
+    lq_map_init(&check->new_names, arena);
     for (size_t i = 0; i < check->steps.items.count; ++i) {
         const struct lq_step *const step = lq_step_at(&check->steps, i);
+        const struct lq_binding *const binding = step->binding;
 
-        /* the deletion of an exchange, or of a bucket, has a risk of its own;
-           and nobody publishes to the DLQ of a removed entry */
+        /* renames come before the deletions that need their names */
+        if (step->kind == LQ_STEP_DELETE_QUEUE && lq_step_renames(step)) {
+            lq_map_keep(&check->new_names, step->name, step->planned->name);
+        }
+        /* the deletion of an exchange, or of a bucket, has a risk of its own */
         if (step->kind != LQ_STEP_UNBIND || step->role == LQ_ROLE_RETRY ||
-            !lq_live_exchange(after->live, step->binding->source) ||
-            (check->run->wanted.owner &&
-             !lq_str_equal(lq_name_entry(step->name, arena), step->name))) {
+            !lq_live_exchange(after->live, binding->source)) {
             continue;
         }
-        const struct lq_live_binding ends = {
-            step->binding->source, .routing_key = step->binding->routing_key};
-        const struct lq_routing_key keys =
-            lq_binding_keys(before->router, &ends);
-        const enum lq_match was =
-            lq_router_route(before->router, ends.source, keys).routed;
-        const struct lq_routing will =
-            lq_router_route(after->router, ends.source, keys);
-
-        if (was != will.routed && was != LQ_MATCH_NO &&
-            will.routed != LQ_MATCH_YES) {
-            struct lq_review_brief brief =
-                unbound_brief(&ends, keys, will.routed, arena);
-
-            if (keys.is_pattern &&
-                is_left_to_others(will, step->name, before->live)) {
-                brief.before = NULL;
-            }
-            add_risk(
-                check, "unbound",
-                lq_format(arena,
-                          "what is still published with key '%s' is dropped, "
-                          "since no queue gets it from exchange '%s'",
-                          ends.routing_key, ends.source),
-                brief);
-        }
+        warn_of_unbinding(check, &(struct unbinding){binding, before, after},
+                          step->prunes);
     }
 }
 
