@@ -210,11 +210,13 @@ static bool selects_broker(const struct option_row *row)
 
 static bool has_option(const char *const *words, const struct option_row *row)
 {
-    while (*words && !(lq_has_prefix(*words, "--") &&
-                       lq_str_equal(*words + 2, row->name))) {
-        ++words;
+    for (; words && *words; ++words) {
+        if (lq_has_prefix(*words, "--") &&
+            lq_str_equal(*words + 2, row->name)) {
+            return true;
+        }
     }
-    return *words != NULL;
+    return false;
 }
 
 /* Whether an option of the user matters to a command that is advised. */
@@ -239,14 +241,14 @@ static bool is_passed_on(const struct invocation *invocation,
                !(is_piped(given->text) && advised->agreement &&
                  lq_str_equal(advised->agreement[2], "0"));
     }
-    if (strstr(row->name, "owns-vhost")) {
+    /* each command has its own row for these */
+    if (row == &option_only || lq_str_equal(row->name, "owns-vhost")) {
         return option_find(command, row->name);
     }
     /* '--yes' agreed to this command, not to another */
     return row != &option_yes && row != &option_quiet &&
            row != &option_verbose && row != &option_color &&
-           row != &option_no_color &&
-           (option_applies(command, row) || row == &option_only);
+           row != &option_no_color && option_applies(command, row);
 }
 
 static void add_words(struct command_line *line, const char *const *words)
@@ -256,10 +258,9 @@ static void add_words(struct command_line *line, const char *const *words)
     }
 }
 
-/* Prints an advised command with the run's files and scope, and `consent`. */
-static void report_command(const struct invocation *invocation,
-                           const struct lilyq_command *advised,
-                           const char *const *consent, bool lacks_api)
+/* Writes another command, with the options of the run that it needs. */
+static struct command_line begin_advised(const struct invocation *invocation,
+                                         const struct lilyq_command *advised)
 {
     const struct options *const given = &invocation->options;
     struct command_line line = begin(invocation, advised->name);
@@ -270,10 +271,20 @@ static void report_command(const struct invocation *invocation,
         }
     }
     add_words(&line, advised->arguments);
+    return line;
+}
+
+/* Prints an advised command with the run's files and scope, and `consent`. */
+static void report_command(const struct invocation *invocation,
+                           const struct lilyq_command *advised,
+                           const char *const *consent, bool lacks_api)
+{
+    struct command_line line = begin_advised(invocation, advised);
+
     add_words(&line, consent);
     line.lacks_api = lacks_api && !lq_str_equal(advised->name, "apply");
     report_note(invocation, "%s",
-                finish(&line, given, "", advised->purpose,
+                finish(&line, &invocation->options, "", advised->purpose,
                        invocation->reporter.terminal));
 }
 
@@ -347,15 +358,11 @@ void remedy_report_role(const struct invocation *invocation, const char *role,
         lilyq_resolve(invocation->run, connection, &target) != LILYQ_OK) {
         return;
     }
-    struct command_line line = begin(invocation, "permissions");
-    add_words(&line,
-              (const char *[]){"--role", role, "--vhost", target.vhost, NULL});
-    for (size_t i = 0; i < given->count; ++i) {
-        if (option_applies(command_find(invocation, NULL, "permissions"),
-                           given->values[i].row)) {
-            add_option(&line, &given->values[i]);
-        }
-    }
+    const char *const arguments[] = {"--role", role, "--vhost", target.vhost,
+                                     NULL};
+    struct command_line line = begin_advised(
+        invocation,
+        &(struct lilyq_command){.name = "permissions", .arguments = arguments});
     report_error(invocation, "%s",
                  finish(&line, given, "",
                         "to print the permissions for these entries",
@@ -478,16 +485,11 @@ void remedy_report(const struct invocation *invocation, const char *queue)
     }
     if (file) {
         const struct options *const given = &invocation->options;
-        struct command_line line =
-            begin(invocation,
-                  lq_format(invocation->arena, "dlq restore --expect %zu",
-                            info_count(invocation, LILYQ_INFO_RESCUE_COUNT)));
+        const struct lilyq_command restore = {
+            .name = lq_format(invocation->arena, "dlq restore --expect %zu",
+                              info_count(invocation, LILYQ_INFO_RESCUE_COUNT))};
+        struct command_line line = begin_advised(invocation, &restore);
 
-        for (size_t i = 0; i < given->count; ++i) {
-            if (selects_broker(given->values[i].row)) {
-                add_option(&line, &given->values[i]);
-            }
-        }
         if (*operand && input_is_given(invocation)) {
             add_word(&line, "--queue");
             add_word(&line, operand);

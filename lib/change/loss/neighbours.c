@@ -123,9 +123,11 @@ static bool is_served(const struct route_check *check,
         bool is_lost = is_passed(check->former, at->source);
 
         for (size_t i = 0; is_lost && substitutes->exchanges[i]; ++i) {
-            is_lost = !lq_router_always_reaches(
-                substitutes->router, substitutes->exchanges[i],
-                lq_binding_keys(check->former, at), end->queue->name);
+            is_lost = lq_routing_reaches(
+                          lq_router_route(substitutes->router,
+                                          substitutes->exchanges[i],
+                                          lq_binding_keys(check->former, at)),
+                          end->queue->name) != LQ_MATCH_YES;
         }
         if (is_lost) {
             return false;

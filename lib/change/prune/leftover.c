@@ -2,6 +2,7 @@
 
 #include "change/prune/feed.h"
 #include "change/prune/neighbours.h"
+#include "compare/findings/chosen.h"
 #include "compare/findings/verdict.h"
 #include "core/base/text.h"
 #include "core/model/arguments.h"
@@ -70,13 +71,8 @@ static void take_queue(struct lq_leftovers *left,
 bool lq_left_is_chosen(const struct lq_leftovers *left,
                        const struct lq_logical *logical)
 {
-    for (const char *const *name = left->about->only; logical && name && *name;
-         ++name) {
-        if (lq_str_equal(*name, logical->entry->name)) {
-            return true;
-        }
-    }
-    return !left->about->only;
+    return logical ? lq_only_has(left->about->only, logical->entry->name)
+                   : !left->about->only;
 }
 
 static bool binding_stays(const struct lq_leftovers *left,

@@ -79,9 +79,10 @@ const char *lq_neighbour_of_binding(struct lq_neighbour_routes *routes,
 
             if (passes != LQ_MATCH_NO && *at->source &&
                 !lq_name_is_road(at->source) &&
-                !lq_router_always_reaches(router, binding->source,
-                                          passes == LQ_MATCH_YES ? taken : keys,
-                                          end->queue->name)) {
+                lq_routing_reaches(
+                    lq_router_route(router, binding->source,
+                                    passes == LQ_MATCH_YES ? taken : keys),
+                    end->queue->name) != LQ_MATCH_YES) {
                 return end->queue->name;
             }
         }

@@ -1,5 +1,6 @@
 #include "change/prune/retire.h"
 
+#include "compare/findings/chosen.h"
 #include "compare/findings/unfinished.h"
 #include "core/base/text.h"
 #include "core/model/removal.h"
@@ -16,12 +17,8 @@ bool lq_is_queue_of(const char *queue, const char *name, struct lq_arena *arena)
 bool lq_prune_chooses(const struct lq_prune_case *about, const char *queue,
                       struct lq_arena *arena)
 {
-    const char *const *name = about->only;
-
-    while (name && *name && !lq_is_queue_of(queue, *name, arena)) {
-        ++name;
-    }
-    return !name || *name;
+    return lq_only_has(about->only, queue) ||
+           lq_only_has(about->only, lq_name_entry(queue, arena));
 }
 
 bool lq_was_retired(const struct lq_prune_case *about, const char *queue)

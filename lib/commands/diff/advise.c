@@ -4,12 +4,12 @@
 #include "change/prune/deletions.h"
 #include "change/prune/find.h"
 #include "change/prune/renamed.h"
-#include "change/prune/retire.h"
 #include "change/prune/unwanted.h"
 #include "change/steps/temporary.h"
 #include "commands/diff/forecast.h"
 #include "commands/diff/renames.h"
 #include "compare/findings/advice.h"
+#include "compare/findings/chosen.h"
 #include "compare/findings/compare.h"
 #include "compare/findings/defined.h"
 #include "compare/findings/verdict.h"
@@ -21,12 +21,24 @@
 #include "core/state/owners.h"
 #include "core/state/planned.h"
 
-#include <string.h>
-
 #define FINISH_LIVE                                                            \
     "a run with '--live' is unfinished, and messages may wait in its "         \
     "temporary queues, where no consumer gets them: unless it is still "       \
     "running, finish it now with sync and '--live'"
+
+/* The options without a value that a command may need, as bits. */
+enum command_flag {
+    FLAG_LIVE = 1 << 0,               /* it finishes a run with '--live' */
+    FLAG_PUBLISHERS_STOPPED = 1 << 1, /* of what it replaces */
+    FLAG_POLICIES = 1 << 2,
+    FLAG_OWNS_VHOST = 1 << 3, /* for the leftovers of entries */
+    FLAG_UPDATE_PASSWORDS = 1 << 4
+};
+
+/* In the order of the bits. */
+static const char *const flag_options[] = {"--live", LQ_PUBLISHERS_STOPPED,
+                                           "--policies", "--owns-vhost",
+                                           "--update-passwords"};
 
 /* The command for one virtual host, or for a whole file, while it is found. */
 struct adviser {
@@ -35,8 +47,11 @@ struct adviser {
     struct lq_diff *diff;
     const char *vhost;              /* that the command has to name, or NULL */
     struct lq_map left_out; /* set of names: what is busy, or in conflict */
+    const char *const *only; /* its names, up to a NULL; NULL: as the run */
+    struct lq_array renames; /* struct lq_rename */
+    bool resumes;            /* it finishes a migration */
     struct lq_work work;
-    struct lq_forecast forecast; /* of a sync with the options of `work` */
+    struct lq_forecast forecast; /* of a sync with these options */
 };
 
 /* Whether a finding is a conflict that no command ends. */
@@ -64,12 +79,6 @@ static const char *chosen_as(const struct lq_finding *finding,
                             : lq_finding_planned_name(finding, arena);
 }
 
-/* The policies and leftovers of entries have no name of their own. */
-static bool is_chosen_by_name(const struct lq_finding *finding)
-{
-    return finding->logical || lq_finding_is_outside_v2(finding);
-}
-
 /* Whether apply or migrate ends a finding, once the conflicts are left out. */
 static bool is_deployed(const struct adviser *it,
                         const struct lq_finding *finding)
@@ -78,13 +87,17 @@ static bool is_deployed(const struct adviser *it,
            !lq_map_get(&it->left_out, chosen_as(finding, it->arena));
 }
 
-/* Whether a finding is a temporary queue that a run with '--live' has left. */
-static bool is_of_live_run(const struct lq_advice *advice,
-                           const struct lq_finding *finding)
+/* The enum command_flag that a replacement needs to end a finding. */
+static unsigned flags_for(const struct lq_advice *advice,
+                          const struct lq_finding *finding)
 {
-    return finding->code == LQ_QUEUE_STAND_IN && advice->live &&
-           lq_former_queue(NULL, lq_live_queue(advice->live, finding->name),
-                           advice->arena);
+    const bool is_live =
+        finding->code == LQ_QUEUE_STAND_IN && advice->live &&
+        lq_former_queue(NULL, lq_live_queue(advice->live, finding->name),
+                        advice->arena);
+
+    return (is_live ? FLAG_LIVE : 0U) |
+           (finding->by_name ? FLAG_PUBLISHERS_STOPPED : 0U);
 }
 
 static struct adviser begin(const struct lq_advice *advice,
@@ -105,18 +118,20 @@ static struct adviser begin(const struct lq_advice *advice,
     }
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(diff, i);
+        const enum lilyq_finding kind = lq_finding_kind(at->code);
+        const unsigned mender = lq_finding_mender(at);
 
-        it.work.options.claims |=
-            advice->owns_vhost && !advice->before &&
+        if (advice->owns_vhost && !advice->before &&
             (lq_needs_claim(at) ||
-             (at->logical && at->resource == LQ_EXCHANGE && at->by_name));
-        it.work.needs_sync |= lq_finding_kind(at->code) < LILYQ_UNVERIFIED &&
-                              (lq_finding_kind(at->code) != LILYQ_MISSING ||
-                               !lq_finding_mender(at));
+             (at->logical && at->resource == LQ_EXCHANGE && at->by_name))) {
+            it.work.flags |= FLAG_OWNS_VHOST;
+        }
+        it.work.needs_sync |=
+            kind < LILYQ_UNVERIFIED && (kind != LILYQ_MISSING || !mender);
         if (is_deployed(&it, at)) {
-            it.work.menders |= lq_finding_mender(at);
-            it.work.options.by_name |= at->by_name;
-            it.work.options.live |= is_of_live_run(advice, at);
+            it.work.menders |= mender;
+            it.work.flags |= flags_for(advice, at);
+            it.resumes |= at->code == LQ_QUEUE_STAND_IN;
         }
     }
     return it;
@@ -128,30 +143,33 @@ static struct adviser begin(const struct lq_advice *advice,
  */
 static const struct lq_topology *narrow(struct adviser *it)
 {
-    const struct lq_topology *const all = it->advice->vhost->all;
+    const struct lq_vhost *const vhost = it->advice->vhost;
     struct lq_array names = {.item_size = sizeof(const char *)};
     struct lq_map listed = {.arena = it->arena};
-    struct lq_map in_part = listed;
-    const struct lq_topology *part = NULL;
 
     for (size_t i = 0; i < it->diff->findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(it->diff, i);
         const char *const name = chosen_as(at, it->arena);
 
-        if (lq_finding_mender(at) && is_chosen_by_name(at) &&
+        /* the policies and leftovers of entries have no name of their own, and
+           a name beyond the run's would let the command delete more */
+        if (lq_finding_mender(at) &&
+            (at->logical || lq_finding_is_outside_v2(at)) &&
+            lq_only_has(vhost->plan->only, name) &&
             !lq_map_get(&it->left_out, name) &&
             lq_map_keep(&listed, name, at) == at) {
             lq_array_add(&names, &name, it->arena);
         }
     }
-    if (names.count > 0 && lq_array_push(&names, it->arena)) {
-        it->work.options.only = names.items;
-        part = lq_part_of(all, it->work.options.only, it->arena);
+    const struct lq_topology *const part =
+        names.count > 0 && lq_array_push(&names, it->arena)
+            ? lq_part_of(vhost->all, names.items, it->arena)
+            : NULL;
+    if (!part) {
+        return NULL;
     }
-    if (part) {
-        in_part = lq_topology_names(part, it->arena);
-    }
-    for (size_t i = 0; part && i < it->diff->findings.count; ++i) {
+    const struct lq_map in_part = lq_topology_names(part, it->arena);
+    for (size_t i = 0; i < it->diff->findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(it->diff, i);
 
         if (blocks(at) &&
@@ -160,16 +178,16 @@ static const struct lq_topology *narrow(struct adviser *it)
             return NULL;
         }
     }
+    it->only = part->only;
     return part;
 }
 
 /* Whether a rename needs an option. Those of the file come first. */
 static bool suggests_rename(const struct adviser *it)
 {
-    const struct lq_rename *const renames = it->work.options.renames.items;
+    const struct lq_rename *const renames = it->renames.items;
 
-    return it->work.options.renames.count > 0 &&
-           !renames[it->work.options.renames.count - 1].in_file;
+    return it->renames.count > 0 && !renames[it->renames.count - 1].in_file;
 }
 
 /* Appends an option, and its value unless that is NULL. */
@@ -185,33 +203,27 @@ static void add_option(struct lq_array *arguments, const char *option,
 
 /*
  * Adds a command with the options for the work. Only a command that deletes
- * has an agreement.
+ * has an `agreement`, which must be in the arena.
  */
 static void add_command(const struct adviser *it, const char *name,
-                        const char *purpose, struct lq_array agreement)
+                        const char *purpose, const char *const *agreement)
 {
-    const struct lq_rename *const renames = it->work.options.renames.items;
+    const struct lq_rename *const renames = it->renames.items;
     struct lq_arena *const arena = it->arena;
-    const bool deletes = agreement.count > 0;
+    unsigned flags = it->work.flags;
     struct lq_array arguments = {0};
 
-    if (it->work.options.live) {
-        add_option(&arguments, "--live", NULL, arena);
-    }
-    if (it->work.options.by_name) {
-        add_option(&arguments, LQ_PUBLISHERS_STOPPED, NULL, arena);
-    }
     /* sync changes the policies of definitions without being told */
-    if ((it->work.menders & LILYQ_MENDS_POLICIES) && !deletes) {
-        add_option(&arguments, "--policies", NULL, arena);
+    if (!agreement) {
+        flags &= ~(unsigned)FLAG_OWNS_VHOST;
+        flags |= it->work.menders & LILYQ_MENDS_POLICIES ? FLAG_POLICIES : 0U;
     }
-    if (it->work.options.claims && deletes) {
-        add_option(&arguments, "--owns-vhost", NULL, arena);
+    for (size_t i = 0; i < LQ_COUNT_OF(flag_options); ++i) {
+        if (flags & 1U << i) {
+            add_option(&arguments, flag_options[i], NULL, arena);
+        }
     }
-    if (it->work.options.passwords) {
-        add_option(&arguments, "--update-passwords", NULL, arena);
-    }
-    for (size_t i = 0; i < it->work.options.renames.count; ++i) {
+    for (size_t i = 0; i < it->renames.count; ++i) {
         if (!renames[i].in_file) {
             add_option(&arguments, "--rename",
                        lq_format(arena, "%s=%s", renames[i].old_name,
@@ -222,26 +234,22 @@ static void add_command(const struct adviser *it, const char *name,
     if (it->vhost) {
         add_option(&arguments, "--vhost", it->vhost, arena);
     }
-    for (const char *const *only = it->work.options.only; only && *only;
-         ++only) {
+    for (const char *const *only = it->only; only && *only; ++only) {
         add_option(&arguments, "--only", *only, arena);
     }
     add_option(&arguments, NULL, NULL, arena);
-    if (agreement.count > 0) {
-        add_option(&agreement, NULL, NULL, arena);
-    }
     lq_array_add(
         it->advice->commands,
         &(struct lilyq_command){
             lq_format(
                 arena, "%s%s%s%s", purpose,
-                it->work.options.passwords ? ", passwords too" : "",
+                flags & FLAG_UPDATE_PASSWORDS ? ", passwords too" : "",
                 suggests_rename(it) ? ", taking new queues for renamed ones"
                                     : "",
-                it->work.options.by_name
+                flags & FLAG_PUBLISHERS_STOPPED
                     ? ", once the publishers of what is replaced have stopped"
                     : ""),
-            name, arguments.items, agreement.items},
+            name, arguments.items, agreement},
         arena);
 }
 
@@ -249,16 +257,15 @@ static void add_command(const struct adviser *it, const char *name,
 static void add_deploy(const struct adviser *it)
 {
     const unsigned menders = it->work.menders;
-    const struct lq_array none = {0};
 
     if (menders & LILYQ_MENDS_MIGRATE) {
-        add_command(it, "migrate", "to replace what differs", none);
+        add_command(it, "migrate", "to replace what differs", NULL);
     } else if (menders) {
         add_command(it, "apply",
                     menders & LILYQ_MENDS_POLICIES
                         ? "to set the policies and declare what is missing"
                         : "to declare what is missing",
-                    none);
+                    NULL);
     }
 }
 
@@ -271,7 +278,6 @@ static void add_remedy(const struct adviser *it)
 {
     const struct lq_work *const work = &it->work;
     struct lq_arena *const arena = it->arena;
-    struct lq_array agreement = {0};
 
     if (!work->menders && work->steps == 0 && !work->retires &&
         it->forecast.passes) {
@@ -282,57 +288,49 @@ static void add_remedy(const struct adviser *it)
         return;
     }
     if (!work->menders && work->steps > 0) {
-        add_option(&agreement, "--expect",
-                   lq_format(arena, "%zu", work->queues), arena);
-        add_option(&agreement, "--max-steps",
-                   lq_format(arena, "%zu", work->steps), arena);
-        add_command(it, "prune", "to delete what is left over", agreement);
-        agreement = (struct lq_array){0};
+        const char *const bounds[] = {
+            "--expect", lq_format(arena, "%zu", work->queues), "--max-steps",
+            lq_format(arena, "%zu", work->steps), NULL};
+
+        add_command(it, "prune", "to delete what is left over",
+                    lq_clone(arena, bounds, sizeof(bounds)));
     }
-    add_option(&agreement, "--yes", NULL, arena);
-    add_option(&agreement, "--max-deletions",
-               lq_format(arena, "%zu", work->deletions), arena);
+    const char *const consent[] = {"--yes", "--max-deletions",
+                                   lq_format(arena, "%zu", work->deletions),
+                                   NULL};
     add_command(it, "sync",
-                work->options.only ? "to review part of the changes"
-                                   : "to review the changes",
-                agreement);
+                it->only ? "to review part of the changes"
+                         : "to review the changes",
+                lq_clone(arena, consent, sizeof(consent)));
 }
 
-/* Asks the pure planners about a sync of `part` with these options. */
+/* Asks the pure planners about a sync of `part`. */
 static struct lq_forecast ask_sync(const struct adviser *it,
                                    const struct lq_topology *part,
-                                   const struct lq_live *live,
-                                   struct lq_sync_options options)
+                                   const struct lq_live *live)
 {
     const struct lq_advice *const advice = it->advice;
-    /* without definitions, prune chooses by names and needs all entries */
-    const bool has_names = part->whole && !part->entries;
-    bool migrates = options.renames.count > 0;
+    const bool migrates = it->renames.count > 0 || it->resumes;
 
-    if (has_names && !options.only) {
-        options.only = lq_entry_names(part, it->arena);
-    }
     /* a replaced queue may have been the last to need a policy */
     if (!migrates && it->diff->counts[LILYQ_UNEXPECTED] == 0 &&
-        !(advice->policies && (it->work.menders & LILYQ_MENDS_MIGRATE)) &&
-        !lq_advice_has_prune(it->diff, false)) {
+        !lq_advice_has_prune(it->diff, false) &&
+        !(advice->policies && (it->work.menders & LILYQ_MENDS_MIGRATE))) {
         return (struct lq_forecast){.passes = true};
-    }
-    for (size_t i = 0; i < it->diff->findings.count; ++i) {
-        migrates |= lq_diff_at(it->diff, i)->code == LQ_QUEUE_STAND_IN;
     }
     return lq_forecast_offline(
         (struct lq_prune_case){
-            .plan = has_names ? part->whole : part,
+            /* without definitions, prune chooses by names, among all entries */
+            .plan = part->entries ? part : lq_whole(part),
             .live = live,
             .before = advice->before,
-            .only = options.only,
+            .only = part->only,
             .policies = advice->policies,
             .moved = lq_moved_routes(part, live, it->diff, NULL),
-            .prunes_entries = options.claims,
+            .prunes_entries = it->work.flags & FLAG_OWNS_VHOST,
             .accepting = advice->accepting,
-            .owns_vhost = advice->owns_vhost || options.claims},
-        part, migrates ? &options.renames : NULL);
+            .owns_vhost = advice->owns_vhost},
+        part, migrates ? &it->renames : NULL);
 }
 
 /* After a planner's refusal, leaves out the leftover queues that are in use. */
@@ -441,23 +439,6 @@ static bool ends_too(const struct lq_finding *finding,
                                       .name = finding->binding->source}));
 }
 
-/* The name that a queue has before the command renames it or its entry. */
-static const char *present_name(const struct adviser *it,
-                                const struct lq_live *live, const char *queue)
-{
-    const struct lq_array *const renames = &it->work.options.renames;
-
-    for (size_t i = 0; i < renames->count && !lq_live_queue(live, queue); ++i) {
-        const struct lq_rename *const at = lq_array_at(renames, i);
-
-        if (lq_is_queue_of(queue, at->new_name, it->arena)) {
-            return lq_name_join(it->arena, at->old_name,
-                                queue + strlen(at->new_name));
-        }
-    }
-    return queue;
-}
-
 /*
  * Makes drift of each object that the command deletes although no verdict says
  * so, such as a binding that somebody has added to a retired queue. These
@@ -469,7 +450,6 @@ static void list_deletions(const struct adviser *it, const struct lq_live *live,
     const struct lq_steps *const steps = &it->forecast.steps;
     struct lq_arena *const arena = it->arena;
     const struct lq_map deleted = step_ids(steps, arena);
-    const size_t count = it->diff->findings.count;
     struct lq_map listed = {.arena = arena};
 
     for (size_t i = 0; i < neighbours->findings.count; ++i) {
@@ -499,7 +479,11 @@ static void list_deletions(const struct adviser *it, const struct lq_live *live,
             continue;
         }
         binding->logical = NULL;
-        binding->destination = present_name(it, live, binding->destination);
+        const char *const old_name =
+            lq_map_get(&it->forecast.renames, step->name);
+        if (old_name && !lq_live_queue(live, step->name)) {
+            binding->destination = old_name;
+        }
         if (!lq_map_get(&listed, lq_planned_binding_id(binding, arena))) {
             struct lq_finding found = lq_about_binding(binding);
 
@@ -507,22 +491,20 @@ static void list_deletions(const struct adviser *it, const struct lq_live *live,
             lq_diff_add(it->diff, &found, arena);
         }
     }
-    if (it->diff->findings.count > count) {
-        lq_arena_note(arena, lq_diff_order(lq_whole(it->advice->vhost->plan),
-                                           arena, it->diff));
-    }
+    lq_arena_note(arena, lq_diff_order(lq_whole(it->advice->vhost->plan), arena,
+                                       it->diff));
 }
 
 /* Marks the findings that the command is to end, and fits their advice to it.
  */
 static void cover_findings(struct adviser *it)
 {
-    const struct lq_rename *const renames = it->work.options.renames.items;
+    const struct lq_rename *const renames = it->renames.items;
     const struct lq_map deleted = step_ids(&it->forecast.steps, it->arena);
     const struct lq_map retained = step_ids(&it->forecast.retained, it->arena);
     struct lq_map renamed = {.arena = it->arena}; /* set of old names */
 
-    for (size_t i = 0; i < it->work.options.renames.count; ++i) {
+    for (size_t i = 0; i < it->renames.count; ++i) {
         lq_map_keep(&renamed, renames[i].old_name, it);
     }
     for (size_t i = 0; i < it->diff->findings.count; ++i) {
@@ -541,7 +523,7 @@ static void cover_findings(struct adviser *it)
         it->work.retires |= retires;
         at->is_covered = true;
         if (is_deployed(it, at)) {
-            advice = it->work.options.live && at->resource == LQ_QUEUE &&
+            advice = (it->work.flags & FLAG_LIVE) && at->resource == LQ_QUEUE &&
                              lq_finding_mender(at) == LILYQ_MENDS_MIGRATE
                          ? FINISH_LIVE
                          : advice;
@@ -577,7 +559,9 @@ static void advise_on_stray(const struct adviser *it,
         return;
     }
     const char *const only[] = {at->logical->entry->name, NULL};
-    if (!lq_map_get(sharing, *only)) {
+    if (!lq_map_get(sharing, *only) &&
+        lq_only_deletes(only, it->advice->vhost->all, &(struct lq_map){0}, at,
+                        arena)) {
         at->advice = lq_format(
             arena, "%s; sync deletes it only with '--owns-vhost --only %s'",
             at->code == LQ_BINDING_LEFT
@@ -651,10 +635,9 @@ bool lq_advice_has_prune(const struct lq_diff *diff, bool owns_vhost)
  */
 static bool choose_part(struct adviser *it, const struct lq_live *live)
 {
-    struct lq_sync_options *const options = &it->work.options;
     const bool has_conflict = it->left_out.count > 0;
 
-    it->forecast = ask_sync(it, it->advice->vhost->plan, live, *options);
+    it->forecast = ask_sync(it, it->advice->vhost->plan, live);
     if (!it->forecast.passes) {
         leave_out_busy(it, live);
     }
@@ -663,12 +646,12 @@ static bool choose_part(struct adviser *it, const struct lq_live *live)
     }
     const struct lq_topology *const part = narrow(it);
     const struct lq_forecast narrowed =
-        part ? ask_sync(it, part, live, *options) : (struct lq_forecast){0};
+        part ? ask_sync(it, part, live) : (struct lq_forecast){0};
 
     if (narrowed.passes) {
         it->forecast = narrowed;
     } else {
-        options->only = NULL;
+        it->only = NULL;
         it->forecast.passes = false;
     }
     return part || !has_conflict;
@@ -681,7 +664,7 @@ static bool find_work(struct adviser *it, const struct lq_live *live,
     struct lq_work *const work = &it->work;
     const struct lq_steps *const steps = &it->forecast.steps;
 
-    work->options.renames = lq_suggest_renames(drift, live, it->arena);
+    it->renames = lq_suggest_renames(drift, live, it->arena);
     if (!choose_part(it, live)) {
         return false;
     }
@@ -694,7 +677,7 @@ static bool find_work(struct adviser *it, const struct lq_live *live,
     /* refused steps give the agreement its limit, but no finding its advice */
     if (!it->forecast.passes) {
         it->forecast = (struct lq_forecast){0};
-    } else if (it->advice->live) {
+    } else if (it->advice->live && work->steps > 0) {
         list_deletions(it, live, &drift->neighbours);
     }
     cover_findings(it);
@@ -739,16 +722,13 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
     advise_on_uncovered(&it, live);
     total->needs_sync |= it.work.needs_sync;
     total->menders |= it.work.menders;
-    total->options.by_name |= it.work.options.by_name;
-    total->options.live |= it.work.options.live;
-    total->options.claims |= it.work.options.claims;
+    total->flags |= it.work.flags;
     total->retires |= it.work.retires;
     total->steps += it.work.steps;
     total->deletions += it.work.deletions;
     total->queues += it.work.queues;
     /* for a whole file, a rename would also apply to other vhosts */
-    advice->is_split |=
-        !it.forecast.passes || it.work.options.only || suggests_rename(&it);
+    advice->is_split |= !it.forecast.passes || it.only || suggests_rename(&it);
 }
 
 void lq_advise_whole_file(struct lq_advice *advice,
@@ -769,9 +749,10 @@ void lq_advise_whole_file(struct lq_advice *advice,
             at->kind == LILYQ_UNEXPECTED && at->record->kind != LQ_RECORD_VHOST;
 
         it.work.menders |= at->kind <= LILYQ_DIFFERENT ? LILYQ_MENDS_APPLY : 0U;
-        it.work.options.passwords |=
-            at->kind == LILYQ_DIFFERENT &&
-            lq_str_equal_or_null(at->field, "password");
+        if (at->kind == LILYQ_DIFFERENT &&
+            lq_str_equal_or_null(at->field, "password")) {
+            it.work.flags |= FLAG_UPDATE_PASSWORDS;
+        }
         it.work.needs_sync |=
             at->kind == LILYQ_DIFFERENT || at->kind == LILYQ_UNEXPECTED;
         it.work.steps += is_deleted;
@@ -798,7 +779,7 @@ void lq_advise_apply(struct lq_advice *advice, bool updates_policies)
         return;
     }
     const bool needs_option =
-        it.work.options.only ||
+        it.only ||
         ((it.work.menders & LILYQ_MENDS_POLICIES) && !updates_policies);
     /* any other command would be the one that was just refused */
     if ((it.work.menders & LILYQ_MENDS_MIGRATE) ||

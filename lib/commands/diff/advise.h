@@ -5,20 +5,10 @@
 #include "compare/vhosts/wanted.h"
 #include "output/diff.h"
 
-/* The options of a sync, beside the options of the diff. */
-struct lq_sync_options {
-    const char *const *only; /* names, up to a NULL; NULL: everything */
-    struct lq_array renames; /* struct lq_rename */
-    bool by_name;            /* the publishers of what is replaced must stop */
-    bool live;               /* it finishes a run with '--live' */
-    bool passwords;          /* it changes some */
-    bool claims; /* it needs '--owns-vhost' for leftovers of entries */
-};
-
 /* What a command has to do, in one virtual host or in several. */
 struct lq_work {
     unsigned menders; /* enum lilyq_mender, without LILYQ_MENDS_PRUNE */
-    struct lq_sync_options options;
+    unsigned flags;   /* enum command_flag of advise.c */
     bool needs_sync;  /* some drift is not a missing object */
     bool retires;     /* a queue that has left the files, even without a step */
     size_t steps;     /* of prune */

@@ -23,6 +23,7 @@ struct counting {
     struct lq_live *live;
     struct lq_array names; /* const char *, of queues that `live` has */
     struct lq_map listed;  /* the same as a set */
+    bool lacks_totals; /* of a queue; RabbitMQ 3.10 has them only in the list */
 };
 
 static void add_queue(struct counting *job, const char *name)
@@ -101,7 +102,7 @@ static const char *path_of(const struct lq_live *live, const char *queue,
 
 /* Counts one queue. `path` asks for its totals, and may have been sent early.
  */
-static enum lq_status count_queue(const struct counting *job, const char *name,
+static enum lq_status count_queue(struct counting *job, const char *name,
                                   const char *path)
 {
     struct lq_management *const management = job->client->management;
@@ -131,13 +132,14 @@ static enum lq_status count_queue(const struct counting *job, const char *name,
     }
     queue->messages = messages.value;
     queue->consumers = consumers.value;
-    queue->counted = messages.known && consumers.known;
+    queue->counted = consumers.known;
+    job->lacks_totals |= !messages.known;
     return status;
 }
 
 static enum lq_status count_chosen(void *data)
 {
-    const struct counting *const job = data;
+    struct counting *const job = data;
     const struct lq_client *const client = job->client;
     const char *const *const names = job->names.items;
     enum lq_status status =
@@ -157,7 +159,10 @@ static enum lq_status count_chosen(void *data)
             status = count_queue(job, names[first + i], paths[i]);
         }
     }
-    return status;
+    return status == LQ_OK && job->lacks_totals
+               ? lq_totals_update_live(client->management, client->diags,
+                                       job->live)
+               : status;
 }
 
 enum lq_status lq_diff_count_few(struct lq_client *client,
@@ -165,10 +170,9 @@ enum lq_status lq_diff_count_few(struct lq_client *client,
                                  const struct lq_diff *diff,
                                  struct lq_live *live)
 {
-    struct counting job = {client,
-                           live,
-                           {.item_size = sizeof(const char *)},
-                           {.arena = live->arena}};
+    struct counting job = {client, live,
+                           .names.item_size = sizeof(const char *),
+                           .listed.arena = live->arena};
     const struct lq_diags before = *client->diags;
 
     choose(&job, plan, diff);

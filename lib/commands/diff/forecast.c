@@ -54,7 +54,7 @@ struct lq_forecast lq_forecast_offline(struct lq_prune_case about,
     about.former = &former;
     about.original = about.live;
     about.live = &deployed;
-    about.renames = input.renames;
+    about.renames = out.renames = input.renames;
     about.retained = &out.retained;
     if (status == LQ_OK) {
         status = lq_prune(&about, &unheard, &out.steps);

@@ -8,6 +8,7 @@ struct lq_forecast {
     bool passes; /* these planners do not refuse; other checks of sync may */
     struct lq_steps steps;    /* of prune; refused steps too */
     struct lq_steps retained; /* as in struct lq_prune_case */
+    struct lq_map renames;    /* the same */
 };
 
 /*

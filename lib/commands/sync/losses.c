@@ -4,7 +4,6 @@
 #include "change/apply/policy_guard.h"
 #include "change/prune/retire.h"
 #include "change/steps/deployed.h"
-#include "change/steps/replaced.h"
 #include "core/base/text.h"
 #include "core/state/planned.h"
 
@@ -27,7 +26,6 @@ struct vhost_check {
     struct lq_steps steps;
     struct lq_run_part *migration; /* that these steps have; or NULL */
     struct lq_vhost_change change;
-    struct lq_map new_names; /* of renamed queues, by their old names */
 };
 
 static enum step_phase phase_of(const struct lq_step *step)
@@ -213,34 +211,24 @@ struct unbinding {
 };
 
 /* Whether another key from the same exchange takes the place of a binding. */
-static bool changes_key(const struct vhost_check *check,
-                        const struct lq_binding *old,
-                        const struct lq_live *before)
+static bool changes_key(const struct unbinding *it)
 {
-    const struct lq_entry *const entry =
-        old->logical ? old->logical->entry : NULL;
+    const struct lq_binding *const old = it->binding;
+    const struct lq_live *const after = it->after->live;
+    const struct lq_live_queue *const queue =
+        lq_live_queue(after, old->destination);
 
-    /* an entry has one key, which an earlier run may have bound */
-    if (entry && lq_str_equal(entry->name, old->destination) &&
-        lq_str_equal(entry->exchange_name, old->source) &&
-        !lq_str_equal(entry->routing_key, old->routing_key)) {
-        return true;
-    }
-    for (size_t i = 0; i < check->steps.items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(&check->steps, i);
+    for (const struct lq_live_binding *at =
+             lq_live_bindings_to(after, old->destination);
+         queue && at; at = at->next) {
+        struct lq_binding other = *old;
 
-        if (step->kind != LQ_STEP_BIND ||
-            !lq_str_equal(step->name, old->destination) ||
-            !lq_str_equal(step->binding->source, old->source) ||
-            lq_str_equal(step->binding->routing_key, old->routing_key)) {
-            continue;
-        }
-        /* a replacement or rename also binds the keys that its queue has had */
-        struct lq_binding former = *step->binding;
-        if (lq_step_renames(step)) {
-            former.destination = step->partner;
-        }
-        if (lq_live_is_bound(before, &former) == LQ_LIVE_NO) {
+        other.routing_key = at->routing_key;
+        other.destination = lq_present_name(queue);
+        /* an entry has one key, which an earlier run may have bound */
+        if (lq_str_equal(at->source, old->source) &&
+            (old->logical ||
+             lq_live_is_bound(it->before->live, &other) == LQ_LIVE_NO)) {
             return true;
         }
     }
@@ -306,22 +294,6 @@ static void add_unbound_risk(const struct vhost_check *check,
              brief);
 }
 
-/* Whether messages with some keys get from an exchange to a queue. */
-static enum lq_match reaches(const struct lq_queue_graph *state,
-                             const char *exchange, struct lq_routing_key keys,
-                             const char *queue)
-{
-    const struct lq_routing routing =
-        lq_router_route_fully(state->router, exchange, keys);
-
-    for (size_t i = 0; i < routing.count; ++i) {
-        if (lq_str_equal(routing.items[i].queue->name, queue)) {
-            return routing.items[i].certain ? LQ_MATCH_YES : LQ_MATCH_UNKNOWN;
-        }
-    }
-    return LQ_MATCH_NO;
-}
-
 /*
  * Adds a risk if a queue that stays in service is less sure to get some keys
  * than it `was`. Returns whether it has added one.
@@ -333,15 +305,15 @@ static bool warn_if_unsubscribed(const struct vhost_check *check,
     struct lq_arena *const arena = check->change.arena;
     const struct lq_waiting *const waiting =
         lq_waiting_in(&check->change, queue);
-    const char *const new_name = lq_map_get(&check->new_names, queue);
 
-    queue = new_name ? new_name : queue;
+    queue = waiting && waiting->new_name ? waiting->new_name : queue;
     if (was == LQ_MATCH_NO || !lq_live_queue(it->after->live, queue) ||
         (waiting && waiting->way == LQ_STAY_RETIRED)) {
         return false;
     }
-    const enum lq_match will =
-        reaches(it->after, it->binding->source, keys, queue);
+    const enum lq_match will = lq_routing_reaches(
+        lq_router_route_fully(it->after->router, it->binding->source, keys),
+        queue);
     if (will == was || will == LQ_MATCH_YES) {
         return false;
     }
@@ -361,15 +333,12 @@ static void warn_of_subscribers(const struct vhost_check *check,
     struct lq_router *const router = it->before->router;
     const struct lq_routing routing =
         lq_router_route_fully(router, it->binding->destination, keys);
-    struct lq_array queues = {.item_size = sizeof(const char *)};
-
     /* the next route overwrites `routing` */
-    for (size_t i = 0; i < routing.count; ++i) {
-        lq_array_add(&queues, &routing.items[i].queue->name,
-                     check->change.arena);
-    }
-    for (size_t i = 0; i < queues.count; ++i) {
-        const char *const queue = lq_array_pointer(&queues, i);
+    const struct lq_destination *const ends = lq_clone(
+        check->change.arena, routing.items, routing.count * sizeof(*ends));
+
+    for (size_t i = 0; ends && i < routing.count; ++i) {
+        const char *const queue = ends[i].queue->name;
 
         for (const struct lq_live_binding *at =
                  lq_live_bindings_to(it->before->live, queue);
@@ -385,7 +354,10 @@ static void warn_of_subscribers(const struct vhost_check *check,
             /* any further binding would repeat a warning about all `keys` */
             if (warn_if_unsubscribed(
                     check, it, queue, got,
-                    reaches(it->before, it->binding->source, got, queue)) &&
+                    lq_routing_reaches(
+                        lq_router_route_fully(it->before->router,
+                                              it->binding->source, got),
+                        queue)) &&
                 lq_str_equal(got.text, keys.text)) {
                 break;
             }
@@ -425,8 +397,7 @@ static void warn_of_unbinding(const struct vhost_check *check,
         warn_if_unsubscribed(check, it, name, keys,
                              selects ? LQ_MATCH_YES : LQ_MATCH_UNKNOWN);
     }
-    if (check->run->plan.risks.count > risks &&
-        changes_key(check, binding, it->before->live)) {
+    if (check->run->plan.risks.count > risks && changes_key(it)) {
         add_unbound_risk(
             check,
             (struct lq_review_brief){
@@ -437,22 +408,16 @@ static void warn_of_unbinding(const struct vhost_check *check,
 }
 
 /* Adds the risks for the keys of publishers that lose a route. */
-static void list_unbound_keys(struct vhost_check *check)
+static void list_unbound_keys(const struct vhost_check *check)
 {
-    struct lq_arena *const arena = check->change.arena;
     const struct lq_queue_graph *const before = check->change.states.items;
     const struct lq_queue_graph *const after =
         before + check->change.states.count - 1;
 
-    lq_map_init(&check->new_names, arena);
     for (size_t i = 0; i < check->steps.items.count; ++i) {
         const struct lq_step *const step = lq_step_at(&check->steps, i);
         const struct lq_binding *const binding = step->binding;
 
-        /* renames come before the deletions that need their names */
-        if (step->kind == LQ_STEP_DELETE_QUEUE && lq_step_renames(step)) {
-            lq_map_keep(&check->new_names, step->name, step->planned->name);
-        }
         /* the deletion of an exchange, or of a bucket, has a risk of its own */
         if (step->kind != LQ_STEP_UNBIND || step->role == LQ_ROLE_RETRY ||
             !lq_live_exchange(after->live, binding->source)) {

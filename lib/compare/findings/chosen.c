@@ -8,12 +8,12 @@
 #include "core/base/text.h"
 #include "core/model/names.h"
 
-static bool has_name(const char *const *only, const char *name)
+bool lq_only_has(const char *const *only, const char *name)
 {
-    while (*only && !lq_str_equal(*only, name)) {
+    while (only && *only && !lq_str_equal(*only, name)) {
         ++only;
     }
-    return *only != NULL;
+    return !only || *only;
 }
 
 /* Whether a plan has an exchange, be it external. */
@@ -43,7 +43,7 @@ static bool names_queue(const char *const *only, const struct lq_topology *plan,
             return true;
         }
     }
-    return has_name(only, queue) || has_name(only, entry);
+    return lq_only_has(only, queue) || lq_only_has(only, entry);
 }
 
 bool lq_only_deletes(const char *const *only, const struct lq_topology *plan,
@@ -61,21 +61,19 @@ bool lq_only_deletes(const char *const *only, const struct lq_topology *plan,
     /* `logical` may only share an exchange: with another entry, or with a queue
        that is bound by another key */
     if (finding->logical && !lq_finding_is_of_gone(finding) &&
-        has_name(only, finding->logical->entry->name) &&
-        (!lq_finding_is_foreign(finding) || finding->code == LQ_RETRY_FED ||
-         finding->code == LQ_DEAD_LETTERS_FED ||
-         lq_plan_has_key(plan, binding))) {
+        lq_only_has(only, finding->logical->entry->name) &&
+        (!lq_finding_is_foreign(finding) || lq_meets_entry(plan, finding))) {
         return true;
     }
     /* a removed exchange cannot go without the bindings from it */
-    if (binding && plan->entries && has_name(only, binding->source) &&
+    if (binding && plan->entries && lq_only_has(only, binding->source) &&
         !has_exchange(plan, binding->source)) {
         return true;
     }
     if (finding->resource == LQ_QUEUE || (binding && !finding->to_exchange)) {
         return names_queue(only, plan, renames, finding->name, arena);
     }
-    if (!has_name(only, finding->name)) {
+    if (!lq_only_has(only, finding->name)) {
         return false;
     }
     /* an entry often has the name of an exchange that others use too */

@@ -4,6 +4,9 @@
 
 #include "compare/findings/finding.h"
 
+/* Whether `only`, which ends with NULL, has a name. NULL has every name. */
+bool lq_only_has(const char *const *only, const char *name);
+
 /*
  * Whether a run with the names `only`, which end with NULL, may delete the
  * unplanned object of a finding: a named object, a binding to it, or a leftover

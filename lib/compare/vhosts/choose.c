@@ -34,18 +34,6 @@ struct lq_map lq_topology_names(const struct lq_topology *plan,
     return names;
 }
 
-const char *const *lq_entry_names(const struct lq_topology *plan,
-                                  struct lq_arena *arena)
-{
-    const char **const names =
-        lq_alloc_array(arena, plan->logical_count + 1, sizeof(*names));
-
-    for (size_t i = 0; names && i < plan->logical_count; ++i) {
-        names[i] = plan->logicals[i].entry->name;
-    }
-    return names;
-}
-
 enum lq_status lq_find_entry(const struct lq_topology *plan, const char *name,
                              struct lq_diags *diags,
                              const struct lq_logical **out)
@@ -63,7 +51,11 @@ enum lq_status lq_find_entry(const struct lq_topology *plan, const char *name,
                                   name, queue->group, queue->group);
         }
     }
-    const char *const *const names = lq_entry_names(plan, diags->arena);
+    const char **const names =
+        lq_alloc_array(diags->arena, plan->logical_count, sizeof(*names));
+    for (size_t i = 0; names && i < plan->logical_count; ++i) {
+        names[i] = plan->logicals[i].entry->name;
+    }
     const char *const near =
         names ? lq_suggest(name, names, plan->logical_count) : NULL;
     return near ? lq_error(diags, NULL,

@@ -9,10 +9,6 @@
 struct lq_map lq_topology_names(const struct lq_topology *plan,
                                 struct lq_arena *arena);
 
-/* The names of a plan's entries, up to a NULL; NULL when out of memory. */
-const char *const *lq_entry_names(const struct lq_topology *plan,
-                                  struct lq_arena *arena);
-
 /* Finds an entry. LQ_OK, or LQ_INVALID with an error that names a likely one.
  */
 enum lq_status lq_find_entry(const struct lq_topology *plan, const char *name,

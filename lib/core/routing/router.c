@@ -528,17 +528,14 @@ struct lq_routing lq_router_route_fully(struct lq_router *router,
     return routing;
 }
 
-bool lq_router_always_reaches(struct lq_router *router, const char *exchange,
-                              struct lq_routing_key keys, const char *queue)
+enum lq_match lq_routing_reaches(struct lq_routing routing, const char *queue)
 {
-    const struct lq_routing routing = lq_router_route(router, exchange, keys);
-
     for (size_t i = 0; i < routing.count; ++i) {
         if (lq_str_equal(routing.items[i].queue->name, queue)) {
-            return routing.items[i].certain;
+            return routing.items[i].certain ? LQ_MATCH_YES : LQ_MATCH_UNKNOWN;
         }
     }
-    return false;
+    return LQ_MATCH_NO;
 }
 
 const char *lq_router_passed(const struct lq_router *router, size_t index)

@@ -43,9 +43,8 @@ struct lq_routing lq_router_route_fully(struct lq_router *router,
                                         const char *exchange,
                                         struct lq_routing_key key);
 
-/* Routes, and returns whether all messages with such keys get to a queue. */
-bool lq_router_always_reaches(struct lq_router *router, const char *exchange,
-                              struct lq_routing_key keys, const char *queue);
+/* Whether the messages of a routing get to a queue: all, some or none. */
+enum lq_match lq_routing_reaches(struct lq_routing routing, const char *queue);
 
 /* The exchanges that the last route may pass, from 0; NULL after them. */
 const char *lq_router_passed(const struct lq_router *router, size_t index);
