@@ -12,7 +12,7 @@ from pathlib import Path
 from harness import broker, relay
 
 import node
-from timing import BUILD, command, lilyq, size, timed, write_large, write_topology
+from timing import BUILD, command, generate, lilyq, size, timed, write_large, write_topology
 from verdict import Bench, Job, Sample, baseline
 
 AMQP = "apply over AMQP"
@@ -180,6 +180,35 @@ def again(bench: Bench) -> None:
             bench.ratio(*jobs, 1.1)
 
 
+def drift(bench: Bench) -> None:
+    """Limit diff and a refused apply, with three drifted entries among 500, by runs in sync."""
+    def drifted(verb: str, status: int, says: str) -> Sample:
+        stray = "service.00001.created", "service.01", "stray"
+        vhost.channel.queue_bind(*stray)
+        try:
+            return lilyq(f"{verb} {options} drifted.ini", statuses=(status,), says=says)
+        finally:
+            vhost.channel.queue_unbind(*stray)
+
+    count = size(500, 3)
+    generate("deployed.ini", "small", count)
+    generate("drifted.ini", "small", count - 1)
+    with open("drifted.ini", "a", encoding="utf-8") as file:
+        print("message_ttl_ms = 1d", file=file)  # joins the last entry
+    with node.discarding() as stack:
+        vhost = stack.enter_context(broker.Vhost("bench"))
+        options = f"--owner bench {node.managed(vhost.name)}"
+        lilyq(f"apply -q {options} deployed.ini")
+        # Until then, a diff in sync reads the counts of all queues, which flatters the ratio.
+        broker.wait_until(lambda: all("messages" in each for each in vhost.statistics()),
+                          "the broker has the first statistics of every queue")
+        for verb, name, *ending in (("diff", "diff with drift", 3, "1 different"),
+                                    ("apply", "refused apply", 4, "lilyq sync")):
+            jobs = bench.measure(size(7), Job(name, partial(drifted, verb, *ending)),
+                                 Job(f"{verb} in sync", command(f"{verb} {options} deployed.ini")))
+            bench.limit_ratio(*jobs, limit=2, goal=1.5)
+
+
 def write_whole(count: int) -> dict:
     """Write COUNT.json, with so many vhosts of 200 bound queues and a user each; return it."""
     names = [f"whole{i}" for i in range(count)]
@@ -250,4 +279,4 @@ def connections(bench: Bench) -> None:
         bench.limit(f"{verb}, connections for {len(names)} vhosts, as for 2", count, few[verb])
 
 
-PARTS = (one_entry, connections, again, first, whole_file)
+PARTS = (one_entry, connections, again, drift, first, whole_file)

@@ -1,8 +1,8 @@
 """Measures jobs in turns with the last release, and decides what fails.
 
-Three things fail: a job that is clearly worse than the release's, a figure over its limit of
-memory or growth, and an exception, by which a job reports a wrong result. A missed goal is only
-listed.
+Three things fail: a job that is clearly worse than the release's, a figure over its limit, such
+as one of memory or growth, and an exception, by which a job reports a wrong result. A missed goal
+is only listed.
 """
 
 import os
@@ -148,6 +148,13 @@ class Bench:
     def ratio(self, job: Job, other: Job, goal: float | None = None) -> None:
         """Print the ratio of two measured times beside its goal, if it has one."""
         self.figure(f"{job.name} / {other.name}", job.seconds / other.seconds, goal)
+
+    def limit_ratio(self, job: Job, other: Job, limit: float, goal: float) -> None:
+        """Limit the ratio of two measured times; a suspect gets further rounds."""
+        job.compared = other.compared = False  # those verdicts are given
+        self._repeat_while(lambda: job.seconds > limit * other.seconds, job, other)
+        self.limit(f"{job.name} / {other.name}", job.seconds / other.seconds, limit)
+        self.ratio(job, other, goal)
 
     def finish(self) -> int:
         """Print the summary, and return the exit status."""
