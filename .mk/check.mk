@@ -24,7 +24,7 @@ UNIT_BINARIES := $(PURE_BINARIES) $(LINKED_BINARIES)
 # Programs that scripts run, for parts of the library that no command uses.
 DRIVERS := $(addprefix $(BUILD)/tests/,http/survey broker/carry broker/hold broker/letters broker/look \
 	migrate/walk)
-DRIVERS += $(BUILD)/tests/broker/transfer
+DRIVERS += $(BUILD)/tests/broker/transfer $(BUILD)/tests/agreement/vectors
 # The program without some refusals of migrate.
 UNGUARDED := $(BUILD)/tests/migrate/unguarded
 

@@ -1,40 +1,65 @@
-"""A printed command runs, beside backlogs, consumers and neighbours. Prints TAP."""
+"""Rule 6 beside backlogs, consumers, neighbours and options of scope. Prints TAP."""
 
 import json
 import re
 import shlex
+import signal
 import sys
+import threading
 
-from harness import broker
+from harness import broker, migrations, relay
 from harness.fixture import entry, run_cases
+from harness.migrations import definitions, queue
 
-from rules import commands
+from advice import commands, misprints, vectors
+from rules import has_own_reason, state
 
-REFUSAL = "to see why a sync may be refused"
+OWNED = "[broker]\nowner = shop\n"
+
+
+def only_command(result, *files):
+    """Return the purpose and the words of the only command that a run prints."""
+    assert not (wrong := list(misprints(result, files))), wrong
+    assert len(commands(result)) == 1, result
+    purpose, words = commands(result)[0]
+    at = words.index("--connect-timeout")  # which the harness adds to every run
+    return purpose, words[:at] + words[at + 2:]
 
 
 def advised(test, plan, *arguments, status=3):
-    """Return the purpose and the words of the only command that a run prints."""
-    [command] = commands(test.run(plan, *arguments, status=status))
-    return command
+    return only_command(test.run(plan, *arguments, status=status))
 
 
-def assert_only_a_dry_run(test, command):
-    assert command[0] == REFUSAL and "--dry-run" in command[1], command
-    assert test.lilyq.run(*command[1]).status == 4
+def agree(test, command):
+    test.lilyq.require(*command[1], "--yes")
+
+
+def assert_refused(test, command, reason):
+    """The command has promised nothing, writes nothing, and gives the reason itself."""
+    before = state(test.vhost)
+    result = test.lilyq.run(*command[1], "--yes")
+    assert re.match("to review|to .*declare what is missing", command[0]), command
+    assert result.status == 4 and has_own_reason(result) and reason in result.stderr, result
+    assert state(test.vhost) == before
+
+
+def await_count(test, name, field, count):
+    path = f"queues/{test.vhost.name}/{name}"
+    broker.wait_until(lambda: broker.api("GET", path).get(field) == count,
+                      f"the API shows {count} {field} of {name}")
 
 
 def promises_nothing_for_outranked_policies(test):
     broker.api("PUT", f"policies/{test.vhost.name}/theirs",
                {"pattern": ".*", "priority": 1, "definition": {"max-length": 99999}})
     plan = "[broker]\npolicies = yes\n" + entry(queue_type="quorum")
-    assert_only_a_dry_run(test, advised(test, plan, "diff"))
+    assert_refused(test, advised(test, plan, "diff"), "'theirs'")
 
 
 def promises_nothing_for_a_backlog_that_does_not_fit(test, command, status):
     test.run(entry(), "apply")
     test.fill(range(5))
-    assert_only_a_dry_run(test, advised(test, entry(limit=2), command, status=status))
+    assert_refused(test, advised(test, entry(limit=2), command, status=status), "5 messages")
 
 
 def promises_nothing_for_a_policy_that_drops_messages(test, command, status):
@@ -46,20 +71,163 @@ def promises_nothing_for_a_policy_that_drops_messages(test, command, status):
     path = test.file.with_name("shop.json")
     test.lilyq.require("apply", document(9))
     test.fill(range(5), "")
-    assert_only_a_dry_run(test, advised(test, "", command, document(2), status=status))
-    test.lilyq.require(*advised(test, "", command, document(7), status=status)[1])
+    assert_refused(test, advised(test, "", command, document(2), status=status), "'jobs'")
+    agree(test, advised(test, "", command, document(7), status=status))
 
 
-def says_that_consumers_must_stop_first(test):
+def leaves_it_to_sync_to_refuse_consumers(test):
     test.run(entry(), "apply")
     channel = test.vhost.connect()
     channel.basic_consume("jobs", lambda *_: None)
-    broker.wait_until(lambda: broker.api("GET", f"queues/{test.vhost.name}/jobs").get("consumers"),
-                      "the API shows the consumer")
-    purpose, words = advised(test, entry(limit=9), "diff")
-    assert "once the consumers of what is replaced have stopped" in purpose, purpose
+    await_count(test, "jobs", "consumers", 1)
+    command = advised(test, entry(limit=9), "diff")
+    assert_refused(test, command, "consumer")
     broker.disconnect(channel)
-    test.lilyq.require(*words)
+    await_count(test, "jobs", "consumers", 0)
+    agree(test, command)
+
+
+def offers_the_part_beside_a_busy_leftover(test):
+    migrations.run(test, definitions(queue("jobs"), queue("mail")), "apply")
+    test.fill(range(2))
+    await_count(test, "jobs", "messages", 2)
+    document = definitions(queue("mail", max_length=9))
+    command = only_command(migrations.run(test, document, "diff", "--owns-vhost", status=3))
+    assert command[0] == "to review part of the changes" and "--only" in command[1], command
+    agree(test, command)
+    migrations.run(test, document, "diff", "--only", "mail")
+    test.assert_in_service()
+
+
+def blames_no_deletion_for_the_refusal_of_another_entry(test):
+    def about_news(limit):
+        result = test.run(OWNED + entry(limit=limit), "diff", "-o", "json", status=3)
+        return [each for each in json.loads(result.stdout)["findings"]
+                if each["kind"] == "unexpected"]
+
+    test.run(OWNED + entry() + entry("news"), "apply")
+    test.fill(range(5))
+    for name, count in ("jobs", 5), ("news", 0), ("news.dlq.v2", 0):
+        await_count(test, name, "messages", count)
+    fitting, refused = about_news(9), about_news(2)
+    assert fitting and refused == fitting, refused
+    assert_refused(test, only_command(test.lilyq.run("diff")), "'jobs'")
+
+
+def needs_no_answer_after_its_reading(test, command, status):
+    """The API hangs up on a second reading, which would have a time limit of its own."""
+    readings = []
+
+    def watch(request):
+        readings.extend(re.findall(rb"GET /api/definitions", request))
+        if len(readings) > 1:
+            raise ConnectionAbortedError
+
+    test.run(OWNED + entry() + entry("news"), "apply")
+    with relay.Relay(broker.setting("API_PORT"), relay.Watch, watch) as api:
+        test.lilyq.ports["API_PORT"] = api.port
+        result = test.run(OWNED + entry(limit=9), command, status=status)
+    assert len(readings) == 1, result
+    assert only_command(result) == ("to review the changes", ["sync"]), result
+
+
+def says_that_the_counts_have_timed_out(test):
+    released = threading.Event()
+
+    def watch(request):
+        if re.match(rb"GET /api/queues/\S*(/news|messages)", request):
+            released.wait(broker.PATIENCE)
+
+    others = "".join(entry(f"q{number}") for number in range(12))
+    test.run(OWNED + others + entry("news"), "apply")
+    with relay.Relay(broker.setting("API_PORT"), relay.Watch, watch) as api:
+        test.lilyq.ports["API_PORT"] = api.port
+        try:
+            result = test.run(OWNED + others, "diff", "--timeout", "3", status=1)
+        finally:
+            released.set()
+    assert not result.stdout and not commands(result), result
+
+
+def keeps_only(test, command, status):
+    test.run(entry() + entry("news"), "apply")
+    agree(test, advised(test, entry(limit=9) + entry("news", limit=9), command, "--only", "jobs",
+                        status=status))
+    test.run(entry(limit=9) + entry("news"), "diff")
+
+
+def keeps_no_policies(test, command, status):
+    test.run(entry(), "apply")
+    plan = "[broker]\npolicies = yes\ndlq_retention = 7d\n" + entry(limit=9)
+    agree(test, advised(test, plan, command, "--no-policies", status=status))
+    assert not test.vhost.topology().policies
+
+
+def keeps_no_owns_vhost(test, output):
+    migrations.run(test, definitions(queue("jobs")), "apply")
+    test.vhost.channel.queue_declare("ledger", durable=True)
+    test.file.write_text("[broker]\nowns_vhost = yes\n")
+    result = migrations.run(test, definitions(queue("jobs", max_length=9)), "diff",
+                            "--no-owns-vhost", "-o", output, "lilyq.ini", status=3)
+    agree(test, only_command(result, "lilyq.ini", "d.json"))
+    queues = test.vhost.topology().queues
+    assert "ledger" in queues and queues["jobs"]["x-max-length"] == 9, queues
+
+
+def keeps_whole_file(test, command, status):
+    def document(length):
+        return {"vhosts": [{"name": each.name} for each in (test.vhost, other)], **{
+            kind: [item | {"vhost": other.name} for item in items]
+            for kind, items in definitions(queue("jobs", max_length=length)).items()}}
+
+    with broker.Vhost("other") as other:
+        migrations.run(test, document(5), "apply", "--whole-file")
+        result = migrations.run(test, document(9), command, "--whole-file", status=status)
+        agree(test, only_command(result, "d.json"))
+        other.channel.queue_bind("jobs", "amq.direct", "stray")
+        result = migrations.run(test, document(9), "diff", "--whole-file", status=3)
+        assert not (wrong := list(misprints(result, ["d.json"]))), wrong
+        assert other.topology().queues["jobs"]["x-max-length"] == 9
+        assert not test.vhost.topology().queues
+
+
+def lets_publishers_run_after_an_unfinished_rename(test, queue_type):
+    test.run(OWNED + entry(queue_type=queue_type), "apply")
+    test.fill(range(5))
+    plan = OWNED + entry("tasks", routing_key="jobs", renamed_from="jobs", queue_type=queue_type)
+    unbind = migrations.UNBIND + b"\4jobs\4shop\4jobs"
+    with relay.Relay(broker.setting("PORT"), migrations.Signal, test,
+                     [unbind, signal.SIGKILL]) as amqp:
+        test.run(plan, "sync", "--yes", port=amqp.port, status=-signal.SIGKILL)
+    test.vhost.await_no_locks()
+    assert ("shop", "jobs", "tasks") in test.vhost.topology().bindings
+    result = test.run(plan, "diff", status=3)
+    output = result.stdout + result.stderr
+    assert not re.search(r"publishers|no\s+binding", output), output
+    agree(test, only_command(result))
+    assert test.take("tasks") == list(range(5))
+
+
+def counts_an_emptied_retired_queue_in_its_vectors(test, edit):
+    """diff only notes that queue, but the sync for other drift deletes it too."""
+    test.run(OWNED + entry() + entry("news") + entry("mail"), "apply")
+    test.fill(range(2), key="news")
+    await_count(test, "news", "messages", 2)
+    test.run(OWNED + entry() + entry("mail"), "sync", "--yes")
+    assert test.take("news") == [0, 1]
+    test.vhost.reconnect()
+    for field in "messages", "consumers":
+        await_count(test, "news", field, 0)
+    test.file.write_text(OWNED + {"changed": entry(limit=9) + entry("mail"), "removed": entry(),
+                                  "added": entry() + entry("mail") + entry("bill")}[edit])
+    found = vectors(test, "diff", "lilyq.ini")
+    if edit != "added" or found[-1].name == "sync":
+        for fewer, status in (0, 3), (1, 4):
+            assert (result := test.lilyq.run(*found[-1].dry_run(fewer))).status == status, result
+    for vector in found:
+        test.lilyq.require(*vector.words())
+    test.lilyq.require("diff")
+    assert edit == "added" or "news" not in test.vhost.topology().queues
 
 
 def gives_a_user_who_only_reads_the_same_command(test):
@@ -72,22 +240,25 @@ def gives_a_user_who_only_reads_the_same_command(test):
     before = test.vhost.topology()
     purpose, words = advised(test, plan, "diff", "--username", user)
     assert test.vhost.topology() == before
-    assert purpose == "to bring the broker in sync", purpose
-    test.lilyq.require(*(word for word in words if word not in ("--username", user)))
+    assert purpose == "to review the changes", purpose
+    test.lilyq.require(*(word for word in words if word not in ("--username", user)), "--yes")
 
 
-def agrees_to_an_apply_that_would_ask(test):
-    test.lilyq.require(*advised(test, "[broker]\nconfirm = yes\n" + entry(), "diff")[1])
+def does_not_agree_to_an_apply_that_would_ask(test):
+    command = advised(test, "[broker]\nconfirm = yes\n" + entry(), "diff")
+    assert command == ("to declare what is missing", ["apply"]), command
+    agree(test, command)
     test.lilyq.require("diff")
 
 
-def quotes_the_files_in_the_advice_of_a_finding(test):
+def quotes_files_and_the_options_that_a_finding_names(test):
     test.file = test.file.with_name("bob's shop.ini")
     plan = entry("bob's jobs", routing_key="jobs")
-    test.run(plan, "apply", test.file.name)
+    agree(test, advised(test, plan, "diff", test.file.name))
     test.vhost.channel.queue_bind("bob's jobs", "shop", "stray")
     advice = test.run(plan, "diff", test.file.name, status=3).stdout
-    test.lilyq.require(*shlex.split(re.search("'lilyq (.*)' deletes it", advice)[1]), "--yes")
+    options = shlex.split(re.search("sync deletes it with '(.*)'", advice)[1])
+    test.run(plan, "sync", *options, "--yes", test.file.name)
     test.run(plan, "diff", test.file.name)
 
 
@@ -112,10 +283,19 @@ if __name__ == "__main__":
         (promises_nothing_for_outranked_policies,),
         *((case, *run) for run in (("diff", 3), ("apply", 4))
           for case in (promises_nothing_for_a_backlog_that_does_not_fit,
-                       promises_nothing_for_a_policy_that_drops_messages)),
-        (says_that_consumers_must_stop_first,),
+                       promises_nothing_for_a_policy_that_drops_messages,
+                       needs_no_answer_after_its_reading,
+                       keeps_only, keeps_no_policies, keeps_whole_file)),
+        *((keeps_no_owns_vhost, output) for output in ("text", "markdown", "json")),
+        (leaves_it_to_sync_to_refuse_consumers,),
+        (offers_the_part_beside_a_busy_leftover,),
+        (blames_no_deletion_for_the_refusal_of_another_entry,),
+        (says_that_the_counts_have_timed_out,),
+        *((lets_publishers_run_after_an_unfinished_rename, each) for each in ("classic", "quorum")),
+        *((counts_an_emptied_retired_queue_in_its_vectors, edit)
+          for edit in ("added", "changed", "removed")),
         (gives_a_user_who_only_reads_the_same_command,),
-        (agrees_to_an_apply_that_would_ask,),
-        (quotes_the_files_in_the_advice_of_a_finding,),
+        (does_not_agree_to_an_apply_that_would_ask,),
+        (quotes_files_and_the_options_that_a_finding_names,),
         *((agrees_with_sync_about_a_neighbour, owners, key)
           for owners in ("owners", "no owners") for key in ("same", "other"))]))

@@ -6,9 +6,10 @@
 #     [EDITS=REGEX] tests/agreement/agreement.t [-l] [-v] [-j JOBS] [SEED | FIRST-LAST]...
 #
 # With seeds it plays only their pairs. EDITS chooses among the names that -l prints, and
-# LILYQ names another program to test.
+# LILYQ names another program to test. VECTORS names vectors.c linked with another library.
 
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 
+export VECTORS=${VECTORS:-$build/tests/agreement/vectors}
 python_test agreement/main.py "$@"

@@ -54,9 +54,12 @@ def play(scenario, test, log):
     test.lilyq.require("apply", *table.write(old, form, test.file.parent))
     for queue in "mail", "bill":
         test.fill(BACKLOG, "", queue)
+    # The printed command and the vectors take turns, so each meets every edit and every revert.
+    turn = table.FORMS.index(form) + bool(scenario.owner)
     for step, files, edit in (("edit", (old, new), edits[0] if len(edits) == 1 else None),
                               ("revert", (new, old), None)):
-        deployment = Deployment(test, form, *files)
+        turn += 1
+        deployment = Deployment(test, form, *files, by_vectors=turn % 2 == 0)
         yield from ((f"rule {rule}", f"{step}: {text}") for rule, text in deployment.play(edit))
         log += deployment.log
         if deployment.is_invalid:

@@ -16,8 +16,9 @@ from harness.program import DONE, DRIFT, REFUSED
 from harness.seeded import Verdict, parse_arguments
 
 import teams
+from advice import commands, misprints, vectors
 from main import play_all
-from rules import commands, state
+from rules import has_own_reason, state
 
 OWNERS = ("shop", None)
 WAYS = ("advice", "sync")  # with "advice", apply and the printed commands run before sync
@@ -190,6 +191,8 @@ class Deployment:
             yield "status", str(result)
         if hint := HINT.search(" ".join((result.stdout + result.stderr).split())):
             yield "hint", f"{arguments[0]} prints {hint[0]}"
+        if arguments[0] in ("diff", "apply"):
+            yield from misprints(result, self.files)
         before, self.state = self.state, state(self.test.vhost)
         if self.state != before:
             if result.status == REFUSED:
@@ -212,27 +215,35 @@ class Deployment:
                 yield "no warning", f"our retries reach '{queue}' after {result}"
 
     def check_limit(self, diff):
-        """diff lists every deletion that its command allows."""
-        for _, words in commands(diff):
-            if "--max-deletions" in words:
-                limit = int(words[words.index("--max-deletions") + 1])
+        """No vector has a hint, and diff lists every deletion that a vector agrees to."""
+        for vector in vectors(self.test, "diff", *self.files):
+            if hint := HINT.search(" ".join(vector.words())):
+                yield "hint", f"a vector has {hint[0]}"
+            if vector.name == "sync" and vector.limit > 0:
                 found = json.loads(self.test.lilyq.run("diff", "-o", "json", *self.files).stdout)
                 # A neighbour's binding with our key is drift, but no deletion.
                 listed = [each["code"] for each in found["findings"] if each["kind"] == "unexpected"
                           and each.get("destination") not in ("ledger", "relay")]
-                if len(listed) < limit:
-                    yield "limit", f"diff lists only {listed}: {diff}"
+                if len(listed) < vector.limit:
+                    yield "limit", f"diff lists only {listed} for {vector}: {diff}"
 
     def follow_advice(self, diff):
-        """Run apply, and then each command that it or diff has printed."""
+        """Run apply, and then agree to each command that it or diff has printed."""
         applied = yield from self.run("apply", *self.files)
         if teams.EDITS[self.scenario.edit].only_adds and not self.replaces_events:
             if applied.status != DONE:
                 yield "safe, but refused", str(applied)
         for words in dict.fromkeys(tuple(each) for _, each in commands(applied) + commands(diff)):
-            result = yield from self.run(*words)
-            if result.status == REFUSED and "--dry-run" not in words:
+            result = yield from self.run_agreed(*words)
+            if result.status == REFUSED and not (self.is_harmful and has_own_reason(result)):
                 yield "advice refused", str(result)
+
+    def run_agreed(self, *words):
+        """Like run(), with consent; if the run asks for that, the publishers have stopped."""
+        result = yield from self.run(*words, "--yes")
+        if result.status == REFUSED and "--publishers-stopped" in result.stderr:
+            result = yield from self.run(*words, "--yes", "--publishers-stopped")
+        return result
 
     def play(self):
         """Deploy the edit. The last sync must be refused if, and only if, it would do harm."""
@@ -240,9 +251,7 @@ class Deployment:
         yield from self.check_limit(diff)
         if self.scenario.way == "advice":
             yield from self.follow_advice(diff)
-        synced = yield from self.run("sync", "--yes", *self.files)
-        if synced.status == REFUSED and "--publishers-stopped" in synced.stderr:
-            synced = yield from self.run("sync", "--yes", "--publishers-stopped", *self.files)
+        synced = yield from self.run_agreed("sync", *self.files)
         if self.is_harmful != (synced.status == REFUSED):
             yield "not refused" if self.is_harmful else "safe, but refused", str(synced)
         yield from self.run("diff", *self.files)

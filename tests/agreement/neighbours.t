@@ -11,4 +11,5 @@
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 
+export VECTORS=${VECTORS:-$build/tests/agreement/vectors}
 python_test agreement/neighbours.py "$@"

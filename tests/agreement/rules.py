@@ -5,12 +5,12 @@ tests/README.md numbers the rules. Each check yields (rule, text) for what break
 
 import json
 import re
-import shlex
 
 from harness import broker
 from harness.program import DONE, DRIFT, REFUSED
 
 import table
+from advice import commands, misprints, vectors
 
 INVALID = 2
 
@@ -32,17 +32,18 @@ def errors(result):
     return {code for line in lines if "error" in line for code in re.findall(r"LQ\d{3}", line)}
 
 
-def commands(result):
-    """Return the purpose and the words of each command that a run advises to end drift."""
-    found = re.findall(r"^lilyq: (.*): lilyq ((?:sync|apply|migrate)\b.*)$", result.stderr, re.M)
-    return [(purpose, shlex.split(words)) for purpose, words in found]
+def has_own_reason(refused):
+    """Whether a refused run says more than that it is refused, and does not ask for consent."""
+    return (len(refused.stderr.splitlines()) > 1
+            and not re.search("'--(yes|max-deletions)", refused.stderr))
 
 
 class Deployment:
     """The way of a team from one version of its files to the next."""
 
-    def __init__(self, test, form, old, new):
+    def __init__(self, test, form, old, new, by_vectors):
         self.test = test
+        self.by_vectors = by_vectors  # it follows the library, and not the printed command
         self.log = []  # of every Result
         self.answers = {}  # the Result of each run that only reads, by its arguments
         self.is_invalid = False  # the new files are refused, as a transient quorum queue is
@@ -63,6 +64,13 @@ class Deployment:
             self.answers.clear()
         self.log.append(result)
         return result
+
+    def vectors(self, command):
+        """Return the library's Vectors, but for those that would empty a retired queue."""
+        key = "vectors", command
+        if key not in self.answers:
+            self.answers[key] = vectors(self.test, command, *self.files)
+        return [each for each in self.answers[key] if not each.name.startswith("dlq ")]
 
     def findings(self):
         """Return the drift that diff finds."""
@@ -88,14 +96,18 @@ class Deployment:
             return
         first_diff = self.run("diff")
         yield from self.check_advice(first_diff)
+        if first_diff.status == DRIFT:
+            yield from self.check_vectors("diff")
         applied = self.run("apply")
         if applied.status not in (DONE, REFUSED):
             yield "4, gate", f"the broker does not accept the files: {applied}"
         if applied.status == DONE:
             yield from self.check_remains(applied)
         yield from self.check_advice(applied)
-        yield from self.follow_advice()
-        yield from self.check_sync(self.run("sync", "--yes"))
+        if applied.status == REFUSED and self.by_vectors:
+            yield from self.check_vectors("apply")
+        synced = yield from self.follow_advice(applied)
+        yield from self.check_sync(synced)
         yield from self.check_hazards(gate, applied, edit and edit.hazard)
         has_changed = state(self.test.vhost) != before
         yield from self.check_against(has_changed)
@@ -138,39 +150,60 @@ class Deployment:
             yield "5, remains", f"diff finds {sorted(drift)} after {applied}"
 
     def check_advice(self, result):
-        """Rule 6: a printed command has the files, is not refused, and has an exact limit."""
-        for line in re.findall(r"lilyq (?:sync|apply|diff|migrate|prune)\b[^'\n]*",
-                               result.stdout + result.stderr):
-            if not set(self.files) <= set(line.split()):
-                yield "6, files", line
+        """Rule 6: a printed command has the files, and no consent."""
+        yield from ((f"6, {kind}", text) for kind, text in misprints(result, self.files))
         if (re.search(r"drift: \d+ missing(, \d+ (unverified|worth a look))*;", result.stderr)
                 and "external" not in result.stdout and "lilyq apply" not in result.stderr):
             yield "6, apply", f"objects are only missing: {result}"
-        for _, words in commands(result):
-            if "--dry-run" in words:
-                if self.run(*words, files=[]).status != REFUSED:
-                    yield "6, false alarm", str(self.log[-1])
+
+    def check_vectors(self, command):
+        """Rule 6: a vector is refused only if a plain sync is, and its limit is exact."""
+        found = self.vectors(command)
+        if command == "apply" and not found and self.run("sync", "--dry-run").status == DRIFT:
+            yield "6, no vector", f"after a refused apply, but {self.log[-1]}"
+        for vector in found:
+            if vector.name == "prune":  # the sync after it has the same deletions
                 continue
-            words = [word for word in words if word != "--yes"]
-            if self.run(*words, "--dry-run", files=[]).status != DRIFT:
-                yield "6, refused", str(self.log[-1])
-            elif "--max-deletions" in words:
-                at = words.index("--max-deletions") + 1
-                words[at] = str(int(words[at]) - 1)
-                if words[at] != "-1" and self.run(*words, "--dry-run", files=[]).status != REFUSED:
+            if "--dry-run" in vector.arguments or vector.name == "sync" and not vector.agreement:
+                yield "6, no agreement", str(vector)
+            elif (result := self.run(*vector.dry_run())).status != DRIFT:
+                if {result.status, self.run("sync", "--dry-run").status} != {REFUSED}:
+                    yield "6, refused", str(result)
+            elif vector.name == "sync" and vector.limit > 0:
+                if self.run(*vector.dry_run(fewer=1)).status != REFUSED:
                     yield "6, limit", f"the limit is too high: {self.log[-1]}"
 
-    def follow_advice(self):
-        """Rule 6: the last command that diff prints does what its line says."""
-        for purpose, words in commands(self.run("diff"))[-1:]:
-            if "--dry-run" in words:
-                continue
-            result = self.run(*words, files=[])
-            ends_all = "part" not in purpose
-            if result.status not in ((DONE,) if ends_all else (DONE, DRIFT)):
-                yield "6, refused", f"{purpose}: {result}"
-            elif ends_all == bool(drift := self.findings()):
-                yield "6, promise", f"{purpose}: diff finds {sorted(drift)} after {result}"
+    def agreed_commands(self, applied):
+        """Yield the words of the vectors, or of the printed commands with consent."""
+        if applied.status == REFUSED and not self.by_vectors:
+            # diff may know more, such as a rename; otherwise its turn covers both.
+            ours, diffs = ([words for _, words in commands(each)]
+                           for each in (applied, self.run("diff")))
+            yield from ([*words, "--dry-run"] for words in ours if words not in diffs)
+        if not self.by_vectors:
+            yield from ([*words, "--yes"] for _, words in commands(self.run("diff")))
+        elif self.findings():
+            yield from (each.words() + self.files for each in self.vectors("diff"))
+
+    def follow_advice(self, applied):
+        """Rule 6: the advice leaves a plain sync no drift to end. Return that sync's Result."""
+        results = []
+        for words in self.agreed_commands(applied):
+            before = state(self.test.vhost)
+            results.append(result := self.run(*words, files=[]))
+            if result.status not in (DONE, DRIFT, REFUSED):
+                yield "6, failed", str(result)
+            elif result.status == REFUSED and state(self.test.vhost) != before:
+                yield "6, written", str(result)
+            elif result.status == REFUSED and not has_own_reason(result):
+                yield "6, reason", str(result)
+        left = self.findings()
+        synced = self.run("sync", "--yes")
+        if synced.status != REFUSED:
+            yield from (("6, refused", str(each)) for each in results if each.status == REFUSED)
+            if left and (ended := left - self.findings()):
+                yield "6, job", "\n".join(map(str, [f"only sync ends {sorted(ended)}", *results]))
+        return synced
 
     def check_sync(self, synced):
         """Rule 7: sync says "in sync" if, and only if, diff then exits with 0."""

@@ -6,4 +6,5 @@
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 
 export SAMPLE=1
+export VECTORS=${VECTORS:-$build/tests/agreement/vectors}
 python_test agreement/main.py "$@"

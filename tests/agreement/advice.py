@@ -1,0 +1,59 @@
+"""Reads the commands that the program prints, and the vectors that the library gives."""
+
+import collections
+import copy
+import os
+import re
+import shlex
+
+# An option that agrees, or that presumes to know how a sync ends.
+CONSENT = re.compile(r"--(yes|max-deletions|max-steps|expect|dry-run)\b")
+
+
+class Vector(collections.namedtuple("Vector", "purpose name arguments agreement")):
+    """A struct lilyq_command."""
+
+    @property
+    def limit(self):
+        """The number of deletions that a sync agrees to."""
+        return int(self.agreement[self.agreement.index("--max-deletions") + 1])
+
+    def words(self):
+        return [*self.name.split(), *self.arguments, *self.agreement]
+
+    def dry_run(self, fewer=0):
+        """Return the words of its dry run, which agrees to `fewer` deletions."""
+        limit = ["--max-deletions", str(self.limit - fewer)] if self.name == "sync" else []
+        return [self.name, *self.arguments, *limit, "--dry-run"]
+
+
+def commands(result):
+    """Return the purpose and the words of each command that a run advises to end drift."""
+    found = re.findall(r"^lilyq: (.*): lilyq ((?:sync|apply|migrate)\b.*)$", result.stderr, re.M)
+    return [(purpose, shlex.split(words)) for purpose, words in found]
+
+
+def misprints(result, files):
+    """Yield (kind, text) for each command of diff or apply that should not be printed so."""
+    for line in re.findall(r"lilyq (?:sync|apply|diff|migrate|prune)\b.*", result.stderr):
+        if not set(files) <= set(re.split("[ ']", line)):
+            yield "files", line
+        if CONSENT.search(line):
+            yield "consent", line
+    for line in re.findall(r"lilyq\s+(?:sync|apply)\b.*", result.stdout):
+        yield "command in a finding", line
+
+
+def vectors(test, command, *files):
+    """Return the Vectors after lilyq_diff() or lilyq_apply(), which the text must repeat."""
+    driver = copy.copy(test.lilyq)
+    driver.program = os.environ["VECTORS"]
+    listed, text = re.split(r"(?m)^--\n", driver.require(command, *files).stdout)
+    found = []
+    for line in listed.splitlines():
+        purpose, name, *words = line.split("\t")
+        gap = words.index("")
+        found.append(Vector(purpose, name, words[:gap], words[gap + 1:]))
+    rows = (line.split("\t") for line in text.splitlines())
+    assert found == [Vector(*row[:2], *map(shlex.split, row[2:])) for row in rows], (found, text)
+    return found
