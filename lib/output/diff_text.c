@@ -201,8 +201,9 @@ static const char *likeness(const struct lq_finding *finding,
         return lq_format(arena, "%s %s", lq_finding_subject(finding, arena),
                          detail);
     }
-    return lq_format(arena, "%d %d %s", (int)finding->code,
-                     (int)finding->resource, detail);
+    return lq_format(arena, "%d %d %d %s", (int)finding->code,
+                     (int)finding->resource,
+                     finding->binding && bucket_delay(finding) > 0, detail);
 }
 
 /* How many of the findings that share a line it names. */

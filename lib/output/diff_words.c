@@ -213,7 +213,11 @@ static const char *figures(const struct lq_finding *finding,
             : lq_counted(arena, finding->messages, "message");
 
     if (!finding->counted) {
-        return finding->messages > 0 ? messages : "";
+        return finding->messages > 0
+                   ? lq_name_join(arena,
+                                  finding->entry_objects ? "at least " : "",
+                                  messages)
+                   : "";
     }
     return lq_format(arena, "%s, %s", messages,
                      lq_counted(arena, finding->consumers, "consumer"));

@@ -80,7 +80,7 @@ void lq_job_report_conflicts(struct lq_job *job)
     for (size_t i = 0; i < count && !arena->failed; ++i) {
         const struct conflict *const at = &all[i];
 
-        if (at->alike->count <= LQ_COUNT_OF(at->alike->texts)) {
+        if (at->alike->count == 1) {
             lq_error(diags, at->place, "%s %s: %s", at->kind, at->name,
                      lq_joined(arena, at->difference, "; ",
                                at->advised->count == 1 ? at->advice : ""));

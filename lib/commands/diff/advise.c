@@ -21,11 +21,6 @@
 #include "core/state/owners.h"
 #include "core/state/planned.h"
 
-#define FINISH_LIVE                                                            \
-    "a run with '--live' is unfinished, and messages may wait in its "         \
-    "temporary queues, where no consumer gets them: unless it is still "       \
-    "running, finish it now with sync and '--live'"
-
 /* The options without a value that a command may need, as bits. */
 enum command_flag {
     FLAG_LIVE = 1 << 0,               /* it finishes a run with '--live' */
@@ -377,6 +372,29 @@ static const char *advice_on_kept(const struct lq_advice *advice,
     return LQ_SEE_REVIEW;
 }
 
+/* The advice on a planned object that the command covers; NULL: its code's. */
+static const char *advice_on_deployed(const struct adviser *it,
+                                      const struct lq_finding *finding)
+{
+    if (finding->resource != LQ_QUEUE ||
+        lq_finding_mender(finding) != LILYQ_MENDS_MIGRATE) {
+        return finding->advice;
+    }
+    if (it->work.flags & FLAG_LIVE) {
+        return "a run with '--live' is unfinished, and messages may wait in "
+               "its temporary queues, where no consumer gets them: unless it "
+               "is still running, finish it now with sync and '--live'";
+    }
+    if (!finding->field) {
+        return NULL;
+    }
+    return finding->role == LQ_ROLE_MAIN
+               ? "a queue cannot be changed in place, so sync has to replace "
+                 "it: stop its consumers first"
+               : "a queue cannot be changed in place, so sync has to replace "
+                 "it";
+}
+
 /* The advice on a leftover that the command is to delete or retire. */
 static const char *advice_on_deleted(const struct lq_finding *finding)
 {
@@ -523,10 +541,7 @@ static void cover_findings(struct adviser *it)
         it->work.retires |= retires;
         at->is_covered = true;
         if (is_deployed(it, at)) {
-            advice = (it->work.flags & FLAG_LIVE) && at->resource == LQ_QUEUE &&
-                             lq_finding_mender(at) == LILYQ_MENDS_MIGRATE
-                         ? FINISH_LIVE
-                         : advice;
+            advice = advice_on_deployed(it, at);
         } else if (!is_renamed && (retires || has_step(&deleted, deletion))) {
             advice = advice_on_deleted(at);
         } else if (is_renamed || ends_too(at, &deleted)) {

@@ -96,23 +96,15 @@ static const char *advise_on_unseen_policy(const struct lq_finding *finding)
     "apply no longer checks the external resource; its owner decides whether " \
     "to delete it"
 
+#define REPLACE "sync, which keeps its messages"
+
 #define DIFFERENT                                                              \
-    "a queue cannot be changed in place: change the file to match, or "
+    "a queue cannot be changed in place: change the file to match, or "        \
+    "replace the queue with " REPLACE
 
 #define CHANGED                                                                \
     "apply ends with a conflict, exit status 4, and writes nothing: keep the " \
-    "old value, or "
-
-/* Completes one of the two for each role. */
-#define REPLACE(lead)                                                          \
-    {                                                                          \
-        lead "stop its consumers and replace it with sync, which moves its "   \
-             "messages",                                                       \
-            lead "replace the bucket with sync, which waits until its "        \
-                 "retries have "                                               \
-                 "returned",                                                   \
-            lead "replace the queue with sync, which moves its dead letters"   \
-    }
+    "old value, or replace the queue with " REPLACE
 
 #define UNDEFINED                                                              \
     "add to the definitions file, or delete with sync and '--owns-vhost'"
@@ -173,9 +165,9 @@ static const struct finding_row rows[] = {
     [LQ_EXCHANGE_ARGUMENT_DIFFERENT] = {"exchange-argument-different",
                                         TO_REPLACE, REPLACE_EXCHANGE},
     [LQ_QUEUE_PROPERTY_DIFFERENT] = {"queue-property-different", TO_REPLACE,
-                                     NULL},
+                                     DIFFERENT},
     [LQ_QUEUE_ARGUMENT_DIFFERENT] = {"queue-argument-different", TO_REPLACE,
-                                     NULL},
+                                     DIFFERENT},
     [LQ_EXCHANGE_ARGUMENT_EXTRA] =
         {"exchange-argument-extra", MAY_BE_REPLACED,
          "the broker does not compare this argument: declarations succeed, so "
@@ -200,8 +192,10 @@ static const struct finding_row rows[] = {
     [LQ_EXTERNAL_QUEUE_WANTED] = {"external-queue-wanted", AWAITED, WANTED},
     [LQ_EXTERNAL_BINDING_WANTED] = {"external-binding-wanted", OWNERS_TO_CREATE,
                                     "ask the owner to bind the external queue"},
-    [LQ_QUEUE_PROPERTY_CHANGED] = {"queue-property-changed", TO_REPLACE, NULL},
-    [LQ_QUEUE_ARGUMENT_CHANGED] = {"queue-argument-changed", TO_REPLACE, NULL},
+    [LQ_QUEUE_PROPERTY_CHANGED] = {"queue-property-changed", TO_REPLACE,
+                                   CHANGED},
+    [LQ_QUEUE_ARGUMENT_CHANGED] = {"queue-argument-changed", TO_REPLACE,
+                                   CHANGED},
     [LQ_OWNER_ENTERS] =
         {"owner-enters", TOLERATED,
          "apply declares the resource from now on, and ends with a conflict, "
@@ -429,10 +423,6 @@ static const char *const role_advice[LQ_FINDING_CODE_COUNT][3] = {
          "message: find out why so many fail",
          "a full dead-letter queue stops the consumer at the next final "
          "failure: replay, export or discard messages with 'lilyq dlq'"},
-    [LQ_QUEUE_PROPERTY_DIFFERENT] = REPLACE(DIFFERENT),
-    [LQ_QUEUE_ARGUMENT_DIFFERENT] = REPLACE(DIFFERENT),
-    [LQ_QUEUE_PROPERTY_CHANGED] = REPLACE(CHANGED),
-    [LQ_QUEUE_ARGUMENT_CHANGED] = REPLACE(CHANGED),
     [LQ_QUEUE_OF_V1] = {V1_MOVE, V1_LEFT SYNC, V1_MOVE},
 };
 
