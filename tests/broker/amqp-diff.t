@@ -131,7 +131,7 @@ differs "{\"durable\":true,\"auto_delete\":true,\"arguments\":{$good}}" \
     'queue-property-different q auto_delete boolean false boolean true'
 diff_amqp lilyq.ini
 same before.json after.json 'and nothing is written'
-has "$err" "lilyq: to see what a sync would do (with the management API's URL in LILYQ_MANAGEMENT_URL): lilyq sync --dry-run --url $url lilyq.ini" \
+has "$err" "lilyq: to review the changes (with the management API's URL in LILYQ_MANAGEMENT_URL): lilyq sync --url $url lilyq.ini" \
     'the command that mends it needs more to know'
 
 api DELETE "queues/$vhost/q"

@@ -36,7 +36,7 @@ declare_queue orders.dlq.v2.lilyq-migrate '{"durable": true}'
 for command in apply diff "apply ${management[*]}" "lint ${management[*]}"; do
     read -ra words <<<"$command"
     run "$lilyq" "${words[@]}" --url "$url"
-    like "$err" "unfinished: temporary queue 'orders.dlq.v2.lilyq-migrate'.*'lilyq sync'" \
+    like "$err" "unfinished: temporary queue 'orders.dlq.v2.lilyq-migrate'.*run sync with" \
         "${words[*]:0:2} names an unfinished migration and the way out"
 done
 

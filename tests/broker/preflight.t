@@ -102,7 +102,7 @@ has "$err" "queue 'orders.created': durable is false there, plan says true; x-ma
 has "$err" 'x-message-ttl is 999 there, plan says 1000' 'and of another one'
 has "$err" 'x-expires is 100000 there, plan does not set it' \
     'and what is set, but not planned'
-has "$err" "the queue can be replaced, but it has no binding" \
+has "$err" "the queue has to be replaced, but it has no binding" \
     'and says what can be done'
 hasnt "$err" 'cannot be replaced' 'since the expiry of an entry is no reason for migrate to refuse'
 has "$err" "warning: queue 'orders.created': x-zone is 'a' there, plan does not set it" \

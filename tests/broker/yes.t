@@ -60,7 +60,7 @@ exits 0 'it answers for apply'
 queues '{"x-max-length": 5}' a
 managed apply --confirm --yes
 exits 4 'but ends no conflict'
-unlike "$err" 'lilyq migrate[^'$'\n'']* --yes|--yes[^'$'\n'']* --yes' 'and agrees to no command that is advised'
+hasnt "$err" --yes 'and agrees to no command that is advised'
 managed migrate --confirm --yes
 exits 4 'it does not say that publishers are stopped'
 managed migrate --confirm --yes --publishers-stopped

@@ -51,8 +51,8 @@ def export(vhost):
 
 
 def advised(result):
-    """Return the commands that a run suggests, as lists of arguments; a dry run as the run."""
-    return [shlex.split(line.replace("--dry-run", "--yes"))
+    """Return the commands that a run suggests, as lists of arguments; agree to a sync."""
+    return [shlex.split(re.sub("^sync", "sync --yes", line))
             for line in re.findall(r"^lilyq: to [^:]*: lilyq (.*)$", result.stderr, re.M)]
 
 

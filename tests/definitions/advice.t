@@ -30,7 +30,7 @@ write '.queues[0].name = "renamed" | .bindings = []'
 apply d.json "${managed[@]}"
 compare d.json
 exits 0 'the temporary queue of a queue that the file lacks is no drift'
-like "$err" "'a.lilyq-migrate'.*'lilyq sync'.*with the file that has queue 'a'" \
+like "$err" "'a.lilyq-migrate'.*run sync with the file that has queue 'a'" \
     'but is named, with the way out'
 run "$lilyq" migrate --url "$url" "${managed[@]}" --no-confirm before.json
 is "$status $(pika 'print(channel.basic_get("a")[2].decode())')" '0 kept' 'which brings the messages back'
@@ -70,20 +70,25 @@ ready() {
 deploy .
 api POST "bindings/$vhost/e/in/q/a" '{"routing_key": "stray"}'
 compare base.json
-is "$(commands)" 'sync --yes --max-deletions 1 base.json' 'a stray binding gets a bounded command'
+is "$(commands)" 'sync base.json' 'a stray binding gets a command without consent'
+read -ra consent < <(agreement base.json)
+is "${consent[*]}" '--yes --max-deletions 1' 'and from the library a bounded one'
 api POST "bindings/$vhost/e/in/q/a" '{"routing_key": "later"}'
-paste_commands
-is "$(grep -o 'nothing was changed' <<<"$failures" | wc -l) $(contents | jq '.bindings | length')" \
-    '1 3' 'which deletes no more, later'
+on_broker sync "${consent[@]}" base.json
+is "$status $(grep -c 'nothing was changed' <<<"$err") $(contents | jq '.bindings | length')" \
+    '4 1 3' 'which deletes no more, later'
 
 write '.exchanges[0].type = "topic" | .queues[0].arguments["x-max-length"] = 9 |
     .queues += [{name: "c"}] | .bindings += [{source: "in", destination: "c"}]'
 apply d.json "${managed[@]}"
-is "$status $(commands)" '4 sync --publishers-stopped --yes --max-deletions 2 d.json' \
+is "$status $(commands)" '4 sync --publishers-stopped d.json' \
     'after a conflict, apply advises sync'
-is "$(grep -c '^  - binding' <<<"$err")" 2 'and names what that would remove'
+hasnt "$out$err" stray 'and lists no leftover'
+on_broker sync --publishers-stopped --dry-run d.json
+like "$out" "'later'.*'stray'|'stray'.*'later'" 'the review names what that would remove'
+is "$(agreement d.json)" '--yes --max-deletions 2' 'and the library agrees to no more'
 compare d.json
-is "$(commands)" 'sync --publishers-stopped --yes --max-deletions 2 d.json' \
+is "$(commands)" 'sync --publishers-stopped d.json' \
     'one command replaces an exchange and a queue, declares and unbinds'
 hasnt "$out" "'lilyq " 'and no finding names another'
 follow d.json
@@ -97,10 +102,12 @@ for option in --against=before.json --owns-vhost; do
     write "$renamed"
     if [[ $option == --against* ]]; then
         run "$lilyq" diff "$option" d.json
-        expected='--dry-run --against before.json --rename a=a=2'
+        expected='--against before.json --rename a=a=2'
     else
         compare "$option" d.json
-        expected='--owns-vhost --rename a=a=2 --yes --max-deletions 0'
+        expected='--owns-vhost --rename a=a=2'
+        printf '[broker]\nowns_vhost = yes\n' >owns.ini
+        is "$(agreement d.json owns.ini)" '--yes --max-deletions 0' 'a rename counts as no deletion'
     fi
     is "$(commands)" "sync $expected d.json" \
         "diff $option suggests the rename"
@@ -145,7 +152,9 @@ for name in one two; do queue "$name" 'retry_attempts = 2'; done >old.ini
 sed 's/attempts = 2/attempts = 1/' old.ini >new.ini
 apply old.ini
 compare --only one new.ini
-like "$(commands)" 'sync .*--only one --yes --max-deletions 2 ' "'--only' also narrows the bound"
+is "$(commands)" 'sync --only one new.ini' "'--only' also narrows the command"
+on_broker sync --only one --dry-run --max-deletions 2 new.ini
+exits 3 'and what it deletes'
 follow --only one new.ini
 is "$status $failures" '0 ' 'and the commands end that part of the drift'
 
@@ -165,10 +174,10 @@ is "$status $failures$out" '0 ' 'with which diff is content'
 deploy .
 write '.queues[0].arguments["x-max-length"] = 9'
 run "$lilyq" diff --against - d.json <before.json
-is "$(commands)" 'sync --dry-run d.json' 'a piped file that is not needed is left out'
+is "$(commands)" 'sync d.json' 'a piped file that is not needed is left out'
 write '.queues -= [{name: "b"}]'
 run "$lilyq" diff --against <(cat before.json) - <d.json
-like "$err" 'same standard input.* as piped-against\): lilyq sync --dry-run --against piped-against -$' \
+like "$err" 'same standard input.* as piped-against\): lilyq sync --against piped-against -$' \
     'standard input stays; other pipes become files, which the user is told to save'
 cp before.json piped-against
 piped=$err
@@ -190,7 +199,7 @@ compare before.json
 is "$status $failures" '0 ' "the command keeps '--env'"
 
 run script -qec "stty cols 30; $(printf %q "$lilyq") diff --no-color --against before.json d.json" /dev/null
-like "$out" $'\n  lilyq sync --dry-run --against before.json d.json\r$' \
+like "$out" $'\n  lilyq sync --against before.json d.json\r$' \
     'at a narrow terminal, the command has a line of its own'
 hasnt "$out" 'lilyq prune' 'and it is the only one'
 

@@ -26,15 +26,25 @@ on_broker() {
     run "$lilyq" "$1" --url "$url" "${managed[@]}" "${@:2}"
 }
 
-# paste_commands: runs each command that the last run printed, in a shell; sets $failures.
-# It deploys a sync of which only the dry run is advised, unless that may be refused.
+# agreed_commands: prints the commands of the last run, with '--yes' as the answer to a review
+agreed_commands() {
+    sed -n 's/: lilyq sync/& --yes/; s/^lilyq: to [^:]*: lilyq /lilyq /p' <<<"$err"
+}
+
+# agreement FILE...: prints the consent in the library's vector for a sync, after a diff
+agreement() {
+    LILYQ_URL=$url LILYQ_MANAGEMENT_URL=${managed[1]} "$build/tests/agreement/vectors" diff "$@" \
+        --connect-timeout "$patience" | sed -n '/^--$/q; s/.*\tsync\(\t.*\)\?\t\t//p' | tr '\t' ' '
+}
+
+# paste_commands: runs each of the agreed_commands in a shell; sets $failures
 paste_commands() {
     local line result
     said=$out$err failures=''
     while IFS= read -r line; do
         result=$(PATH=${lilyq%/*}:$PATH bash -c "$line" </dev/null 2>&1) ||
             failures+="$line: $result; "
-    done < <(sed -n '/^lilyq: to see what/s/--dry-run/--yes/; s/^lilyq: to [^:]*: lilyq /lilyq /p' <<<"$err")
+    done < <(agreed_commands)
 }
 
 # follow [OPTION...]: runs diff, each command that it prints, and diff again

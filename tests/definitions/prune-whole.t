@@ -99,7 +99,7 @@ exits 2 "'--only' is refused"
 is "$(everything)" "$before" 'and nothing has changed so far'
 
 whole diff base.json --owns-vhost
-PATH=${lilyq%/*}:$PATH run bash -c "$(sed -n 's/^lilyq: to [^:]*: lilyq /lilyq /p' <<<"$err")"
+PATH=${lilyq%/*}:$PATH run bash -c "$(agreed_commands)"
 like "$status $err" '^0 .*synced http.*: 11 steps' 'the command that diff prints deletes them'
 is "$(everything)" "$wanted" 'and nothing else'
 is "$(grep -c '^- delete ' <<<"$err") $(grep -c '^lilyq: deleted ' <<<"$err")" '14 0' \
@@ -110,7 +110,7 @@ api PUT queues/shop/old '{"durable": true}'
 api PUT queues/mail/old '{"durable": true}'
 api POST bindings/mail/e/amq.topic/q/work '{"routing_key": "x"}'
 whole diff base.json --owns-vhost
-like "$err" 'lilyq sync --whole-file .* --max-deletions [0-9]+ base.json$' \
+like "$err" 'lilyq sync --whole-file .*--owns-vhost .*base.json$' \
     'diff prints one sync for all vhosts and records'
 whole prune base.json --owns-vhost --dry-run -o json
 echo "$out" >steps.json

@@ -82,7 +82,7 @@ has "$err" "dead-letter route of queue 'work'" 'a dead-letter route'
 has "$err" "exchange 'shared': that would delete its binding to queue 'neighbour'" "a neighbour's binding"
 has "$err" "queue 'log': a stream" 'and a stream'
 on_broker diff d.json --owns-vhost
-like "$out" '1 queue.*not safe to delete now.*stream cannot be proven empty' 'diff knows what stays'
+like "$out" '1 queue.*review of sync says what becomes of the rest.*stream cannot be proven empty' 'diff knows what stays'
 
 deploy "$(policy roomy '^work$' 1 '"max-length": 100')"
 pika 'for _ in range(3): channel.basic_publish("", "work", b"")'
@@ -103,7 +103,7 @@ write '.queues += [{name: "by name", arguments: {"x-max-length": 5}}] |
     .bindings[0].routing_key = "us.#" | .policies[0].definition["max-length"] = 9'
 mv d.json "team's file.json"
 apply "team's file.json" "${managed[@]}"
-like "$status $err" "^4 .*lilyq sync .*--publishers-stopped --yes" 'apply prints the command'
+like "$status $err" "^4 .*lilyq sync .*--publishers-stopped 'team" 'apply prints the command'
 is "$(grep -c "queue 'by name'" <<<"$out"$'\n'"$err")" 1 'and each conflict once'
 follow --owns-vhost "team's file.json"
 is "$status $failures" '0 ' 'the commands of diff end the drift, word for word'
@@ -128,7 +128,7 @@ api POST "bindings/$vhost/e/amq.topic/q/work" '{"routing_key": "sensor.#"}'
 api POST "bindings/$vhost/e/amq.fanout/e/shop" '{}'
 before=$(contents)
 on_broker diff base.json
-like "$status $out" "^3 .*amq.topic.*sync --owns-vhost --only work" \
+like "$status $out" "^3 .*amq.topic.*sync and '--owns-vhost --only work'" \
     'a binding from an exchange that the file lacks is drift'
 hasnt "$err" 'lilyq sync' 'for which diff advises no sync'
 on_broker prune base.json --expect 0

@@ -69,9 +69,9 @@ one_way() {
         on_broker diff -o "$form" "${@:2}"
         is "$(grep -Eo 'lilyq (sync|apply|migrate|prune)' <<<"$out $err" | sort -u) $(
             grep -c '^lilyq: to ' <<<"$err")" 'lilyq sync 1' "$form has one way for $1"
-        if [[ $form != text ]]; then
-            has "$(tr -s '\n ' ' ' <<<"${out//&apos;/\'}")" "run '$1 ${*: -1}'" 'and names it'
-        fi
+        is "$(sed -En 's/ --(management-)?url [^ ]*//g; s/^lilyq: to [^:]*: //p' <<<"$err")" \
+            "$1 ${*: -1}" 'and names it'
+        unlike "$out" 'lilyq[[:space:]]+sync' 'but in no finding'
     done
     follow "${@:2}"
     is "$status $failures" '0 ' 'which ends the drift'
@@ -96,7 +96,7 @@ queue one >new.ini
 apply old.ini
 api POST "bindings/$vhost/e/orders/q/one" '{"routing_key": "stray"}'
 on_broker sync --yes new.ini
-like "$status $err" "^3 .*'lilyq sync --owns-vhost --only one new.ini' deletes it" \
+like "$status $err" "^3 .*sync deletes it only with '--owns-vhost --only one'" \
     'sync names the options that end what it has left'
 hasnt "$err" 'cannot end' 'and does not deny that'
 on_broker sync --yes --owns-vhost --only one new.ini

@@ -11,18 +11,19 @@ from harness.fixture import entry, run_cases
 from harness.migrations import DELETE, Signal, binding, definitions, policy, queue
 
 import owner_cases
-from owner_cases import BOTH, ENTRIES, JOBS, JOBS_ENTRY, keys_of, queues
+from owner_cases import BOTH, ENTRIES, JOBS, JOBS_ENTRY, agreement, keys_of, queues
 from sync_cases import request, save
 
 lilyq = functools.partial(owner_cases.lilyq, owner=None)
 deploy = functools.partial(owner_cases.deploy, owner=None)
 
 
-def offered(test, document, purpose):
-    """Return the arguments of the command that diff offers for a purpose."""
-    text = lilyq(test, document, "diff", status=3).stderr
-    assert f"{purpose}: lilyq " in text, text
-    return shlex.split(text.partition(f"{purpose}: lilyq ")[2].splitlines()[0])
+def offered(test, document):
+    """Return the arguments of the sync that diff offers, with the library's bounded consent."""
+    result = lilyq(test, document, "diff", status=3)
+    command = re.search("to review the changes: lilyq (sync .*)", result.stderr)
+    assert command and "--yes" not in result.stderr, result
+    return shlex.split(command[1]) + agreement(test, result.arguments[-1])
 
 
 def moves_the_only_key_of_a_queue(test):
@@ -30,14 +31,14 @@ def moves_the_only_key_of_a_queue(test):
         return definitions(queue("old"), queue("new"), bindings=[binding("shop", to, "paid")])
 
     deploy(test, document("old"))
-    test.lilyq.require(*offered(test, document("new"), "to bring the broker in sync"))
+    test.lilyq.require(*offered(test, document("new")))
     assert (keys_of(test, "old"), keys_of(test, "new")) == (set(), {("shop", "paid")})
 
 
-def offers_no_sync_that_leaves_drift(test):
+def offers_a_sync_that_admits_the_drift_it_leaves(test):
     deploy(test, JOBS)
     test.vhost.channel.queue_bind("jobs", "amq.topic", "tenant")
-    assert test.lilyq.run(*offered(test, BOTH, "to end part of the drift")).status == 3
+    assert test.lilyq.run(*offered(test, BOTH)).status == 3
 
 
 def counts_a_removed_entry_by_the_key_and_deletes_it_by_the_option(test):
@@ -48,7 +49,7 @@ def counts_a_removed_entry_by_the_key_and_deletes_it_by_the_option(test):
     deploy(test, key + JOBS_ENTRY, status=3)
     lilyq(test, key + JOBS_ENTRY, "prune", "--expect", "0")
     assert test.vhost.topology() == before
-    test.lilyq.require(*offered(test, key + JOBS_ENTRY, "to bring the broker in sync"))
+    test.lilyq.require(*offered(test, key + JOBS_ENTRY))
     assert {name.split(".")[0] for name in queues(test)} == {"jobs", "by-hand"}
 
 
@@ -58,7 +59,7 @@ def offers_sync_while_a_removed_entry_has_a_waiting_retry(test):
     test.fill([0], "shop.retry.v2", "audit.retry.10000ms")
     broker.wait_until(lambda: any(each.get("messages") for each in test.vhost.statistics()),
                       "the API shows the message")
-    test.lilyq.require(*offered(test, key + JOBS_ENTRY, "to bring the broker in sync"))
+    test.lilyq.require(*offered(test, key + JOBS_ENTRY))
     assert "audit.retry.v2.10000ms" not in queues(test) and test.take("audit") == [0]
 
 
@@ -69,7 +70,7 @@ def ends_a_stray_binding_of_an_entry(test, name, source, key):
     test.vhost.channel.queue_bind(name, source, key)
     advice = lilyq(test, JOBS_ENTRY, "diff", status=3).stdout
     # 'tap' may be another team's queue
-    assert ("'lilyq sync --owns-vhost --only jobs e.ini'" in advice) == (name != "tap"), advice
+    assert ("'--owns-vhost --only jobs'" in advice) == (name != "tap"), advice
     deploy(test, JOBS_ENTRY, status=3)
     deploy(test, JOBS_ENTRY, "--owns-vhost", "--only", "jobs")
     assert test.vhost.topology() == before
@@ -308,7 +309,7 @@ CASES = [
     *((applies_silently_beside_a_retired_queue, kind) for kind in owner_cases.KINDS),
     *((keeps_the_mark_of_a_rescue_file, fate) for fate in ("restored", "restored first", "lost")),
     (moves_the_only_key_of_a_queue,),
-    (offers_no_sync_that_leaves_drift,),
+    (offers_a_sync_that_admits_the_drift_it_leaves,),
     (counts_a_removed_entry_by_the_key_and_deletes_it_by_the_option,),
     (offers_sync_while_a_removed_entry_has_a_waiting_retry,),
     (ends_a_stray_binding_of_an_entry, "jobs", "shop", "debug"),

@@ -81,12 +81,11 @@ write 100 orders retention.main_max_messages=500 retry_attempts=2
 run "$lilyq" apply
 exits 4 'apply refuses another bound'
 hasnt "$err" migrate 'and does not name migrate'
-is "${err##*$'\n'}" 'lilyq: to bring the broker in sync: lilyq sync --yes --max-deletions 2' \
-    'its last line is a sync, which agrees to the bucket that is left over'
-like "$err" "sync also removes what the files lack:.*- queue 'orders.retry.v2.4000ms'" \
-    'and that bucket is named'
+is "${err##*$'\n'}" 'lilyq: to review the changes: lilyq sync' \
+    'its last line is a sync, which agrees to nothing'
+hasnt "$err" 4000ms 'the bucket that goes is left to the review'
 read -ra words <<<"${err##*: lilyq }"
-run "$lilyq" "${words[@]}"
+run "$lilyq" "${words[@]}" --yes --max-deletions 2
 exits 0 'that command ends the drift'
 is "$(changes "$err_file" | grep 4000ms)" "- delete queue 'orders.retry.v2.4000ms'" \
     'a single bucket that goes takes one line too'

@@ -4,7 +4,7 @@ from harness import broker, relay
 from harness.fixture import entry, run_cases
 from harness.migrations import binding, definitions, queue
 
-from owner_cases import deploy, keys_of, lilyq, user, words
+from owner_cases import assert_advice_is_refused, deploy, keys_of, lilyq, user, words
 
 HAS_BUG = broker.setting("VERSION").startswith(("4.0.", "4.1."))
 OLD = {"x-team": "shop"}
@@ -74,7 +74,8 @@ def refuses_the_unbind(test, kind):
     result = deploy(test, files, "--owns-vhost", status=4 * HAS_BUG)
     if HAS_BUG:
         assert "Khepri" in result.stderr and keys_of(test, "jobs") == before, result
-        assert "--yes" not in lilyq(test, files, "diff", "--owns-vhost", status=3).stderr
+        diff = lilyq(test, files, "diff", "--owns-vhost", status=3)
+        assert_advice_is_refused(test, diff, "Khepri")
         if kind != "entry":
             lilyq(test, files, "apply")
             assert "Khepri" in lilyq(test, files, "prune", "--expect", "0", status=4).stderr

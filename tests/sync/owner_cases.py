@@ -4,6 +4,7 @@ import base64
 import contextlib
 import hashlib
 import json
+import os
 import re
 import shlex
 import signal
@@ -16,6 +17,7 @@ from harness import broker, relay
 from harness.fixture import entry, run_cases
 from harness.migrations import (DECLARE, DELETE, UNBIND, Before, Signal, binding, definitions,
                                 policy, queue)
+from harness.program import Lilyq
 
 from sync_cases import SCHEMA, request, save
 
@@ -43,6 +45,26 @@ def deploy(test, document, *arguments, status=0, **options):
     if status != 4:
         lilyq(test, document, "diff", *shared, status=status, owner=options.get("owner", "shop"))
     return result
+
+
+def agreement(test, *files):
+    """Return the consent in the library's vector for a sync, after a diff of saved files."""
+    driver = Lilyq(test.vhost, test.lilyq.directory)
+    driver.program = os.environ["VECTORS"]
+    vectors = driver.require("diff", *files).stdout
+    consent = re.search(r"\t\t(--yes\t--max-deletions\t\d+)$", vectors, re.M)
+    assert consent, vectors
+    return consent[1].split()
+
+
+def assert_advice_is_refused(test, diff, reason):
+    """A diff has printed no consent, and whatever it offers is refused and changes nothing."""
+    assert "--yes" not in diff.stderr and "in sync" not in diff.stderr, diff
+    before = test.vhost.topology()
+    for command in re.findall(": lilyq ((?:sync|apply) .*)", diff.stderr):
+        result = test.lilyq.run(*shlex.split(command), "--yes")
+        assert result.status == 4 and reason in words(result.stderr), result
+    assert test.vhost.topology() == before
 
 
 def parts(test, name=LIST):
@@ -195,11 +217,13 @@ def retires_a_queue_and_follows_the_advice(test, kind):
 
 def shows_drift_to_a_reader_and_in_an_export(test, kind):
     both, jobs = KINDS[kind]
+    subject = "entry 'audit' (4 queues, 4 bindings)" if kind == "entries" else "queue 'audit'"
+    row = f"{subject}: has left the file"
     deploy(test, both)
     with user(test, "monitoring", "^$", "^$", "^$") as login:
-        assert "'audit': has left the file" in lilyq(test, jobs, "diff", *login, status=3).stdout
+        assert row in lilyq(test, jobs, "diff", *login, status=3).stdout
     result = diff_with_export(test, jobs)
-    assert result.returncode == 3 and "'audit': has left the file" in result.stdout, result
+    assert result.returncode == 3 and row in result.stdout, result
     lilyq(test, jobs, "prune", "--expect", "4" if kind == "entries" else "1")
     lilyq(test, jobs, "diff")
     assert not any("audit" in name for name in queues(test) | listed(test))
@@ -664,7 +688,7 @@ def refuses_the_wrong_file(test):
     for command in ("sync", "--yes"), ("apply",), ("migrate",), ("prune", "--expect", "2"):
         advice = lilyq(test, wrong, *command, status=4).stderr
         assert "'--force-owner'" in advice and "lilyq_forget" in advice, advice
-    assert "in sync:" not in lilyq(test, wrong, "diff", status=3).stderr
+    assert_advice_is_refused(test, lilyq(test, wrong, "diff", status=3), "'--force-owner'")
     assert (test.vhost.topology(), parts(test)) == before
     deploy(test, wrong, "--rename", "jobs=other")
     deploy(test, {"queues": []}, status=4)

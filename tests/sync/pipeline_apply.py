@@ -154,7 +154,7 @@ def does_not_wait_for_a_killed_run(test):
     broker.wait_until(lambda: "lilyq.lock.jobs" not in test.vhost.topology().queues,
                       "the lock is gone")
     said = finish(start(test, API, "before.json", "--wait", str(broker.PATIENCE)), 0)
-    assert TEMPORARY in said and "lilyq sync" in said and "trying for" not in said, said
+    assert TEMPORARY in said and "run sync with" in said and "trying for" not in said, said
     run(test, QUORUM, "sync", "--yes")
     assert test.take() == list(range(5))
 

@@ -386,7 +386,7 @@ def reverts_a_rename(test, kind, key):
         test.fill([9], exchange="shop.dlx.v2", key="mail")
     deploy(test, file(kind, f"mailer:{key}:mail"))
     lilyq(test, former, "sync", "--preview", status=3)
-    result = lilyq(test, former, "diff", status=3)
+    result = lilyq(test, former, "diff", "-v", status=3)
     assert "'mailer': has left" not in result.stdout and "refuses" not in result.stderr, result
     assert "rename queue 'mailer' to 'mail'" in deploy_reviewed(test, former)
     deploy(test, former)

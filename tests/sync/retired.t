@@ -5,4 +5,5 @@
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 
+export VECTORS=$build/tests/agreement/vectors
 python_test sync/retired_cases.py

@@ -12,8 +12,8 @@ from harness.fixture import entry, publish, run_cases
 from harness.migrations import binding, definitions, policy, queue
 
 import gates
-from owner_cases import (BOTH, ENTRIES, JOBS, JOBS_ENTRY, deploy, keys_of, lilyq, queues, reject,
-                         take, user, words)
+from owner_cases import (BOTH, ENTRIES, JOBS, JOBS_ENTRY, agreement, deploy, keys_of, lilyq, queues,
+                         reject, take, user, words)
 from sync_cases import SCHEMA, save
 
 TIDY = policy("tidy", ".", expires=600000, max_length=50)
@@ -32,8 +32,9 @@ def remove(test, document, way):
         lilyq(test, document, "sync", "--yes", "--retire", "audit", owner=None, status=3)
     elif way == "advice":
         result = lilyq(test, document, "diff", status=3)
-        limits = re.search(r"--yes --max-deletions \d+", result.stderr)
-        lilyq(test, document, "sync", *limits[0].split())
+        assert "to review the changes: lilyq sync" in result.stderr, result
+        save(test, "owner.ini", "[broker]\nowner = shop\n")
+        lilyq(test, document, "sync", *agreement(test, result.arguments[-1], "owner.ini"))
     elif way in ("sync", "prune"):
         steps = lilyq(test, document, way, "-n", "-ojson", status=3).stdout
         jsonschema.validate(json.loads(steps), SCHEMA)

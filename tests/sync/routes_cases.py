@@ -24,7 +24,10 @@ def failures(exchange, *keys, name="jobs", **arguments):
 
 def risks(test, document, *arguments):
     saved = run(test, document, "sync", "-n", "-o", "json", *arguments, status=3).stdout
-    return {risk["code"]: risk["text"] for risk in json.loads(saved)["risks"]}
+    texts = {}
+    for risk in json.loads(saved)["risks"]:
+        texts.setdefault(risk["code"], []).append(risk["text"])
+    return {code: "\n".join(lines) for code, lines in texts.items()}
 
 
 def refuses_to_strand_a_key_and_takes_both_remedies(test, name):
@@ -257,7 +260,7 @@ def names_only_a_key_that_loses_its_last_route(test):
         return definitions(queue("jobs"), bindings=[binding("shop", "jobs", key) for key in keys])
 
     deploy(test, document("order.created"))
-    assert "key 'order.created'" in risks(test, document("order.placed"))["unbound"]
+    assert "key 'order.created' is dropped" in risks(test, document("order.placed"))["unbound"]
     assert not risks(test, document("order.*"))
 
 
@@ -271,7 +274,7 @@ def tells_people_of_a_pattern_unless_it_is_left_to_others(test):
 
     deploy(test, document("order.#", "order.paid"))
     assert "reach no queue" not in review("user.#", "order.paid")
-    assert "'order.#'" in risks(test, document("user.#", "order.paid"))["unbound"]
+    assert "'order.#' is dropped" in risks(test, document("user.#", "order.paid"))["unbound"]
     assert "'order.#' will reach no queue, unless" in review("order.*", "order.paid")
     assert "'order.#' will reach no queue, unless" in review("user.#", "order.*")
     said = review("user.#", "user.new")
@@ -283,7 +286,8 @@ def names_the_former_key_of_an_entry(test):
     test.file.with_name("old.ini").write_text(entry())
     saved = test.run(entry(routing_key="tasks"), "sync", "-n", "-o", "json",
                      "--against", "old.ini", status=3).stdout
-    assert any("key 'jobs'" in risk["text"] for risk in json.loads(saved)["risks"]), saved
+    assert any("key 'jobs' is dropped" in each["text"]
+               for each in json.loads(saved)["risks"]), saved
 
 
 def moves_a_key_after_the_migration(test, replaced):

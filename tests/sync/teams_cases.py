@@ -10,7 +10,7 @@ from harness.migrations import binding, definitions, policy, queue
 from drift_cases import offered
 from hold_cases import PAUSE, holds, publisher
 from only_cases import CASES as ONLY_CASES
-from owner_cases import deploy, keys_of, lilyq, queues, words
+from owner_cases import assert_advice_is_refused, deploy, keys_of, lilyq, queues, words
 from sync_cases import save
 
 STOPPED = "--publishers-stopped"
@@ -63,7 +63,7 @@ def replaces_an_exchange_only_with_owns_vhost(test):
         result = lilyq(test, entry(), *command, STOPPED, status=4)
         assert "queue 'ledger', which the files do not have" in words(result.stderr), result
     advice = lilyq(test, entry(), "diff", "--owns-vhost", status=3).stderr
-    test.lilyq.require(*re.search(": lilyq (sync .*--yes.*)", advice)[1].split())
+    test.lilyq.require(*re.search(": lilyq (sync .*)", advice)[1].split(), "--yes")
     test.fill([0])
     assert test.take() == [0] and keys_of(test, "ledger")
 
@@ -141,8 +141,7 @@ def applies_no_policy_that_displaces_the_alternate_exchange(test, priority):
         result = lilyq(test, document(), *command, status=4)
         assert "stop getting messages from exchange 'shop'" in words(result.stderr), result
     assert test.vhost.topology() == before
-    advice = lilyq(test, document(), "diff", status=3).stderr
-    assert not re.search(": lilyq (apply|sync .*--yes)", advice), advice
+    assert_advice_is_refused(test, lilyq(test, document(), "diff", status=3), "stop getting")
     lilyq(test, document(alternate_exchange="relay"), "apply")
     test.fill([0], "shop", "paid")
     assert test.take("ledger") == [0]
@@ -265,7 +264,7 @@ def advises_no_option_that_unbinds_a_neighbour(test):
     test.vhost.channel.queue_declare("ledger", durable=True)
     test.vhost.channel.queue_bind("ledger", "shop", "jobs")
     result = lilyq(test, entry(), "diff", "routes.json", status=3)
-    assert "sync --owns-vhost" not in result.stdout + result.stderr, result.stdout
+    assert "--owns-vhost" not in result.stdout + result.stderr, result.stdout
 
 
 def lists_the_bindings_of_a_retired_queue(test):
@@ -274,7 +273,7 @@ def lists_the_bindings_of_a_retired_queue(test):
     test.vhost.channel.queue_bind("mail", "amq.direct", "paid")
     files = "[broker]\nowner = shop\nretire = mail\n" + entry()
     found = json.loads(lilyq(test, files, "diff", "-o", "json", owner=None, status=3).stdout)
-    command = offered(test, files, "to bring the broker in sync")
+    command = offered(test, files)
     assert sum(each["kind"] == "unexpected" for each in found["findings"]) == 6, found
     assert command[command.index("--max-deletions") + 1] == "6", command
     test.lilyq.require(*command)
@@ -303,7 +302,7 @@ def refuses_a_near_miss_in_forget(test, name, backlog=0):
     new = definitions(queue("jobs"), lilyq_forget=[name])
     for command in ("sync", "--yes"), ("prune", "--dry-run"):
         assert "the run would delete" in words(lilyq(test, new, *command, status=4).stderr)
-    assert "in sync" not in lilyq(test, new, "diff", status=3).stderr
+    assert_advice_is_refused(test, lilyq(test, new, "diff", status=3), "the run would delete")
     assert test.vhost.topology() == before
     deploy(test, new | {"lilyq_forget": ["mail", "Jobs"]})
     assert "mail" in queues(test)

@@ -61,7 +61,7 @@ def advises_a_way_to_remove_an_entry_with_policies(test, keys, *options):
     lilyq(test, former, "apply", *options, owner=None)
     save(test, "old.ini", former)
     refused = deploy(test, edited, *options, "--against", "old.ini", owner=None, status=4)
-    assert "'lilyq sync --no-policies --against FILE e.ini'" in refused.stderr, refused
+    assert "a sync with '--no-policies --against FILE'" in refused.stderr, refused
     lilyq(test, edited, "sync", "--yes", "--no-policies", "--against", "old.ini", owner=None)
     lilyq(test, edited, "sync", "--yes", *options, owner=None)
     lilyq(test, edited, "diff", *options, owner=None)
