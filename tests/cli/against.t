@@ -97,11 +97,11 @@ is "$out" "orders.created
   - binding from exchange 'orders.retry.v2' to queue 'orders.created.retry.v2.4000ms' with key 'orders.created.retry.4000ms': orphaned
 
 What to do
-  - 1 queue: messages in a bucket still return when their delay is over; sync once no consumer of the old plan runs" \
+  - 1 queue: messages in a bucket still return when their delay is over; sync once no application retries with that delay" \
     'a bucket that is no longer planned is an orphan, and its messages are explained'
 is "$err" 'lilyq: a change: 2 left behind, compared with old.ini
-lilyq: to see what a sync would do: lilyq sync --dry-run --against old.ini new.ini' \
-    'and the summary counts it, and ends with a dry run, since only a broker knows the rest'
+lilyq: to review the changes: lilyq sync --against old.ini new.ini' \
+    'and the summary counts it, and ends with the sync that reviews it'
 old 's/retry_attempts = 2/retry_attempts = 1/'
 exits 3 'a new bucket is a change'
 is "$out" "orders.created
@@ -115,12 +115,13 @@ exits 3 'another argument is a change'
 is "$(grep '~' <<<"$out")" "  ~ queue 'billing': x-queue-type was 'classic', becomes 'quorum'
   ~ queue 'billing.dlq.v2': x-queue-type was 'classic', becomes 'quorum'
   ~ queue 'billing': x-message-ttl was 5, is no longer set
-  ~ 2 queues: a queue cannot be changed in place, so it is replaced, and keeps its messages: stop its consumers first" \
+  ~ 1 queue ('billing'): a queue cannot be changed in place, so sync has to replace it: stop its consumers first
+  ~ 1 queue ('billing.dlq.v2'): a queue cannot be changed in place, so sync has to replace it" \
     'and the queues are to be replaced'
 old 's/^routing_key = billing/routing_key = bills/'
 is "$(grep '^  [-+]' <<<"$out")" "  + binding from exchange 'billing' to queue 'billing' with key 'billing'
   - binding from exchange 'billing' to queue 'billing' with key 'bills': left behind
-  - 1 binding: messages with this routing key reach the queue until it is unbound" \
+  - 1 binding: messages take this route until sync unbinds it: add to the file what is to stay" \
     'a binding that apply never removes is reported'
 old 's/^exchange_name = orders/exchange_name = shop/' -o json
 is "$(codes "$out_file" | sort | uniq -c | sed 's/^ *//')" \
@@ -185,7 +186,7 @@ old 's/retry_attempts = 2/retry_attempts = 3/' -q
 is "$err" '' '--quiet has no summary'
 
 old '/^\[queue:billing/,$d' -o github
-is "$(head -1 <<<"$out")" "::error file=new.ini,line=14,title=billing%3A exchange created::exchange 'billing'%0Aexchange 'billing.dlx.v2'%0Arun 'lilyq apply new.ini'" \
+is "$(head -1 <<<"$out")" "::error file=new.ini,line=14,title=billing%3A exchange created::exchange 'billing'%0Aexchange 'billing.dlx.v2'%0Adeclare with apply" \
     'annotations are at the entry'
 run "$lilyq" diff --against new.ini -o junit - <old.ini
 has "$out" 'no longer planned' 'a JUnit report has a test for what is no longer planned'
@@ -246,7 +247,7 @@ sed 's/^retry_attempts = 3/retry_attempts = 5\nretry_backoff_millis = 3000/' \
     before.ini >lilyq.ini
 run "$lilyq" diff --against before.ini
 is "$err" 'lilyq: a change: 10 new, 6 left behind, compared with before.ini
-lilyq: to see what a sync would do: lilyq sync --dry-run --against before.ini' \
+lilyq: to review the changes: lilyq sync --against before.ini' \
     'the last lines say what a change takes'
 
 # settings OLD NEW [OPTION...]: compares two files that differ only in these lines of [broker]
@@ -283,7 +284,7 @@ $on\n[broker:live]\ndlq_retention = 2d|$on\n[broker:live]\ndlq_retention = 1d|--
 $on\n$reference|$on\n$reference||0|plans the same
 $on\ndlq_retention = 2d|$on\n$reference||3|was 172800000 .2 d., becomes 86400000
 $on\n$reference|$on\ndlq_retention = 2d||0|not show all settings.*no change where verified
-|retire = mail||0|'mail' is now retired.*'lilyq sync --dry-run new.ini'
+|retire = mail||0|'mail' is now retired.*see the review of sync
 |retire = mail|--fail-on unverified|3|1 unverified
 retire = mail|retire = mail||0|plans the same
 forget = mail|||0|'mail' is no longer forgotten

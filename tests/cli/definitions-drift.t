@@ -31,7 +31,7 @@ for source in theirs amq.topic; do
     holds "exchange(\"theirs\") | bind(\"$source\"; \"queue\"; \"work\")" d.json
     is "$(verdict d.json)" '3 binding-extra' "so is one to a queue from $source, which the file lacks"
     run "$lilyq" diff --definitions broker.json d.json
-    has "$out" 'lilyq sync --owns-vhost --only work' 'with the command that deletes it'
+    has "$out" "sync and '--owns-vhost --only work'" 'with the options that delete it'
     has "$(verdict --owns-vhost d.json)" '3 binding-extra' "'--owns-vhost' gives it the same code"
 done
 holds 'bind("amq.topic"; "exchange"; "eu")' d.json

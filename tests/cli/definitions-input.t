@@ -127,7 +127,7 @@ for format in text json junit github; do
     for source in --definitions=export.json --against=d.json; do
         run "$lilyq" diff -o "$format" "$source" new.json
         like "$status $out" '^3 .*x-dead-letter-exchange.*b\.#.*a\.#' "$format $source has all drift"
-        like "$err" 'lilyq sync .* new.json$' 'the command with the file'
+        like "$err" 'lilyq sync (--against d.json )?new.json$' 'the command with the file'
         hasnt "$out$err" hunter2 'and no password'
     done
 done

@@ -47,24 +47,22 @@ exits 3 'drift exits with 3'
 is "$out" "orders.created
   ~ queue 'orders.created': x-max-length is '1000' (string), plan says 1000 (integer)
   ~ queue 'orders.created': x-single-active-consumer is true, plan does not set it
-  + queue 'orders.created.retry.v2.1000ms'
-  + queue 'orders.created.retry.v2.2000ms'
+  + 2 buckets (1 s, 2 s)
   + binding from exchange 'orders' to queue 'orders.created' with key 'orders.created'
-  + binding from exchange 'orders.retry.v2' to queue 'orders.created.retry.v2.1000ms' with key 'orders.created.retry.1000ms'
-  + binding from exchange 'orders.retry.v2' to queue 'orders.created.retry.v2.2000ms' with key 'orders.created.retry.2000ms'
+  + bindings to 2 buckets (1 s, 2 s)
 
 What to do
-  ~ 1 queue: a queue cannot be changed in place, so it is replaced, and keeps its messages: stop its consumers first" \
+  ~ 1 queue: a queue cannot be changed in place, so sync has to replace it: stop its consumers first" \
     'the text has every difference, by logical queue'
 is "$err" "lilyq: drift: 5 missing, 2 different; compared with changed.json vhost '/'; policies were not compared ('--policies')
-lilyq: to see what a sync would do: lilyq sync --dry-run" \
+lilyq: to review the changes: lilyq sync" \
     'and the summary counts them'
 
-changed '.exchanges = [] | .queues = [] | .bindings = []'
+changed 'del(.queues[0:4], .bindings[0:4])'
 has "$out" "
-  + 5 queues 'orders.created', 'orders.created.retry.v2.1000ms' and 3 more
-  + 5 bindings to 'orders.created', 'orders.created.retry.v2.1000ms' and 3 more
-" 'many similar findings share a line'
+  + 4 queues 'orders.created', 'orders.created.retry.v2.1000ms' and 2 more
+  + binding from exchange 'orders' to queue 'orders.created' with key 'orders.created'
+  + bindings to 3 buckets (1 s, 2 s, 4 s)" 'many similar findings share a line'
 changed '.exchanges = [] | .queues = [] | .bindings = []' -v
 is "$(grep -c '^  + [eqb]' <<<"$out")" 19 '--verbose prints a line for each'
 
@@ -101,8 +99,8 @@ is "$(jq -c '[.summary, .drift, .source]' <<<"$out")" \
     'which the document counts'
 changed '.queues[0].arguments["x-max-length"] = 5 | del(.queues[5])' -o json
 is "$(jq -c '.findings[]' <<<"$out")" \
-    '{"kind":"different","code":"queue-argument-different","resource":"queue","name":"orders.created","logical_queue":"orders.created","role":"main","file":"lilyq.ini","line":9,"field":"x-max-length","planned":{"type":"integer","value":1000},"actual":{"type":"integer","value":5},"in_place":false,"advice":"a queue cannot be changed in place, so it is replaced, and keeps its messages: stop its consumers first; run '\''lilyq sync --dry-run'\''"}
-{"kind":"missing","code":"queue-missing","resource":"queue","name":"billing","logical_queue":"billing","role":"main","file":"lilyq.ini","line":14,"in_place":true,"advice":"run '\''lilyq sync --dry-run'\''"}' \
+    '{"kind":"different","code":"queue-argument-different","resource":"queue","name":"orders.created","logical_queue":"orders.created","role":"main","file":"lilyq.ini","line":9,"field":"x-max-length","planned":{"type":"integer","value":1000},"actual":{"type":"integer","value":5},"in_place":false,"advice":"a queue cannot be changed in place, so sync has to replace it: stop its consumers first"}
+{"kind":"missing","code":"queue-missing","resource":"queue","name":"billing","logical_queue":"billing","role":"main","file":"lilyq.ini","line":14,"in_place":true,"advice":"declare with apply"}' \
     'a finding has its place in the input'
 
 cp "$out_file" document.json
@@ -198,7 +196,7 @@ is "$out" "testsuite 2 1 1
 orders.created lilyq.ini 9
 failure queue-argument-different queue argument different
 queue-argument-different: queue 'orders.created': x-max-length is '<&>\\x01\\xef\\xbf\\xbf\\x0a' (string), plan says 1000 (integer)
-a queue cannot be changed in place, so it is replaced, and keeps its messages: stop its consumers first; run 'lilyq sync --dry-run'
+a queue cannot be changed in place, so sync has to replace it: stop its consumers first
 billing lilyq.ini 14
 skipped None property unverified
 property-unverified: queue 'billing': durable is not shown, plan says true
@@ -215,8 +213,8 @@ billing lilyq.ini 14' 'has a test for each logical queue'
 changed '.queues[0].arguments["x-max-length"] = "100%\r\n::" | del(.queues[1:3])
     | del(.queues[3].durable)' -o github
 exits 3 'annotations have the same exit status'
-is "$out" "::error file=lilyq.ini,line=9,title=orders.created%3A queue argument different::queue 'orders.created': x-max-length is '100%25\\x0d\\x0a::' (string), plan says 1000 (integer)%0Aa queue cannot be changed in place, so it is replaced, and keeps its messages: stop its consumers first; run 'lilyq sync --dry-run'
-::error file=lilyq.ini,line=9,title=orders.created%3A queue missing::queue 'orders.created.retry.v2.1000ms'%0Aqueue 'orders.created.retry.v2.2000ms'%0Arun 'lilyq sync --dry-run'
+is "$out" "::error file=lilyq.ini,line=9,title=orders.created%3A queue argument different::queue 'orders.created': x-max-length is '100%25\\x0d\\x0a::' (string), plan says 1000 (integer)%0Aa queue cannot be changed in place, so sync has to replace it: stop its consumers first
+::error file=lilyq.ini,line=9,title=orders.created%3A queue missing::queue 'orders.created.retry.v2.1000ms'%0Aqueue 'orders.created.retry.v2.2000ms'%0Adeclare with apply
 ::notice file=lilyq.ini,line=14,title=billing%3A property unverified::queue 'billing': durable is not shown, plan says true%0Ato verify, use the management API ('--management-url')" \
     'similar neighbours share a line'
 changed '.bindings += [{source: "orders", destination: "\u001b\r\n::\u202ex\u2028",
@@ -240,7 +238,7 @@ like "$out" '^::error file=a%3Ab%2Cc\.json,title=q%3A exchange missing::' \
     'a place without a line has a file'
 # An entry that is no longer planned: its main queue still fills and dead-letters.
 sed '/billing/,$d' lilyq.ini >fewer.ini
-run "$lilyq" diff --owns-vhost --definitions all.json fewer.ini
+run "$lilyq" diff -v --owns-vhost --definitions all.json fewer.ini
 exits 3 'an entry that is no longer planned is drift'
 is "$(sed '/^$/,$d' <<<"$out")" "virtual host '/'
   - exchange 'billing': orphaned
@@ -250,7 +248,7 @@ is "$(sed '/^$/,$d' <<<"$out")" "virtual host '/'
   - binding from exchange 'billing' to queue 'billing' with key 'billing': belongs to no entry
   - binding from exchange 'billing.dlx.v2' to queue 'billing.dlq.v2' with key 'billing': belongs to no entry" \
     'the text names all that it had'
-like "$out $err" 'add the file.*stop the publishers.* lilyq sync .*--owns-vhost' \
+like "$out $err" 'add the file.*stop its publishers.* lilyq sync .*--owns-vhost' \
     'and says how to remove it'
 run "$lilyq" diff --owns-vhost --definitions all.json -o json fewer.ini
 is "$(jq -r '.findings[] | select(.resource == "queue")
@@ -264,7 +262,7 @@ run "$lilyq" diff --owns-vhost --definitions all.json -o github fewer.ini
 has "$out" "queue 'billing.dlq.v2': belongs to no entry%0Aadd" \
     'and annotations, each with what to do'
 jq 'del(.bindings[] | select(.destination == "billing"))' all.json >unbound.json
-run "$lilyq" diff --owns-vhost --definitions unbound.json fewer.ini
+run "$lilyq" diff -v --owns-vhost --definitions unbound.json fewer.ini
 has "$out" $'queue \'billing\': belongs to no entry\n' 'an unbound queue does not fill'
 jq 'del(.queues[] | select(.name == "billing"))
     | del(.bindings[] | select(.destination == "billing"))' all.json >part.json
@@ -382,7 +380,7 @@ exits 0 'a resource without a virtual host belongs to any'
 } >many.ini
 run "$lilyq" diff --definitions all.json many.ini
 exits 3 'thousands of findings are printed'
-is "$(grep -c '^  + 9 queues' <<<"$out")" 300 'in a line or two for each logical queue'
+is "$(grep -c '^  + entry .*9 queues, 9 bindings)$' <<<"$out")" 300 'in a line for each logical queue'
 is "$(grep -c 'lilyq \(apply\|sync\)' <<<"$out"$'\n'"$err")" 1 'with the command only once'
 "$lilyq" plan -q -o definitions many.ini |
     jq '.policies = [] | .parameters = []' >many.json
@@ -390,8 +388,8 @@ run "$lilyq" diff --definitions many.json many.ini
 exits 0 'large definitions are read'
 jq '.queues |= map(.arguments["x-max-length"] += 1)' many.json >more.json
 run "$lilyq" diff --definitions more.json many.ini
-is "$(tail -n 1 <<<"$out" | cut -d : -f 1)" '  ~ 2700 queues' \
-    'and differences in all of them are advised on once'
+is "$(sed '1,/^What to do/d' <<<"$out" | cut -d : -f 1)" $'  ~ 300 queues\n  ~ 2400 queues' \
+    'and differences in all of them are advised on once for main queues, and once for the others'
 
 # Files that are not definitions.
 while IFS='|' read -r text error name; do

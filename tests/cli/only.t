@@ -44,8 +44,7 @@ run "$lilyq" diff --definitions live.json --only orders.paid
 exits 3 'compares the entry'
 like "$out" "^orders.paid
   \+ exchange 'orders'
-  \+ queue 'orders.paid'
-  \+ queue 'orders.paid.dlq.v2'
+  \+ entry 'orders.paid' \(2 queues\)
 " 'with the exchange that it shares'
 hasnt "$out" created 'and without the others'
 has "$err" 'lilyq: not compared: 2 other entries' 'which it says'
@@ -59,7 +58,7 @@ is "$(jq -c '[.findings[] | select(.kind != "unverified")]' "$out_file")" '[]' \
 jq '(.queues[] | select(.name == "orders.paid").arguments["x-max-length"]) = 7' \
     all.json >live.json
 run "$lilyq" diff --definitions live.json --only orders.paid
-has "$err" "lilyq sync --dry-run --only orders.paid" 'also for a queue that must be replaced'
+has "$err" "lilyq sync --only orders.paid" 'also for a queue that must be replaced'
 
 run "$lilyq" lint --only orders.paid -o json
 is "$(jq -c '[.findings[].queue] | unique' "$out_file")" '["orders.paid"]' \

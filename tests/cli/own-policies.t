@@ -98,8 +98,7 @@ has "$out" "...', plan says '^([ab]\\.dlq\\.v2)\\z'" 'and says that it was'
 changed '.policies += [.policies[1] | .name = "lilyq-shop-dlq-2" | .pattern = "^z$"]'
 exits 3 'one that is no longer planned is drift'
 has "$out" "  - policy 'lilyq-shop-dlq-2': no longer planned" 'by its name'
-has "$out" "delete it with 'lilyq sync --policies --owns-vhost --policy-name shop --priority 3 --dlq-retention 7d'" \
-    'with what to do'
+has "$out" "sync deletes it with '--policies --owns-vhost'" 'with what to do'
 changed '.policies += [.policies[1] | .name = "lilyq-other-dlq" | .pattern = "^z$"]'
 exits 0 'a policy with another name is not one of ours'
 
@@ -120,7 +119,7 @@ has "$out" "  ? policy 'lilyq-shop-dlq': policy 'strict' of priority 9 may be in
 changed '.policies[1].pattern = "^c" | .queues += [.queues[0] | .name = "c.dlq.v2"]'
 has "$out" "  ~ policy 'lilyq-shop-dlq': not as planned, and in force for queue 'c.dlq.v2', which the plan does not have" \
     'one that may belong to another topology is left alone'
-hasnt "$out" "run 'lilyq sync" 'as sync would not'
+hasnt "$err" 'lilyq sync' 'as sync would not'
 
 changed 'del(.rabbit_version, .policies[1])'
 exits 3 'what any broker should have is drift if the version is unknown'
@@ -145,7 +144,7 @@ changed . -o junit
 is "$(grep -c '<testcase.* name="policies"' <<<"$out") $(grep -c '<failure' <<<"$out")" \
     '1 0' 'which passes when they are as planned'
 changed 'del(.policies[0])' -o github
-is "$out" "::error title=policies%3A own policy missing::policy 'lilyq-shop-at-least-once'%0Arun 'lilyq apply --policies --policy-name shop --priority 3 --dlq-retention 7d'" \
+is "$out" "::error title=policies%3A own policy missing::policy 'lilyq-shop-at-least-once'%0Aset with apply and '--policies'" \
     'GitHub has an annotation'
 changed 'del(.policies[0])' --fail-on different
 exits 0 'findings that --fail-on leaves out exit with 0'
@@ -158,7 +157,7 @@ exits 3 'a change of plans changes policies'
 has "$out" "policies
   ~ policy 'lilyq-at-least-once': pattern was '" 'and each is reported'
 run "$lilyq" diff --against old.ini --policies -o json
-has "$out" "run 'lilyq sync --dry-run --against old.ini --policies'" 'with the command that updates it'
+like "$err" 'lilyq sync --against old.ini --policies$' 'with the command that updates it'
 run "$lilyq" diff --against old.ini
 has "$err" "; policies were not compared ('--policies')" \
     'the summary says when they were left out'

@@ -73,7 +73,7 @@ jq '.queues[0].renamed_from = "mail"' new.json >renamed.json
 for source in '--against old.json' '--definitions old.json' '--owns-vhost --definitions old.json'; do
     read -ra words <<<"$source"
     run "$lilyq" diff "${words[@]}" renamed.json
-    like "$status $err" '^3 .*lilyq sync --dry-run .*renamed.json' "diff $source advises sync"
+    like "$status $err" '^3 .*lilyq sync .*renamed.json' "diff $source advises sync"
     hasnt "$out$err" --rename 'without an option'
 done
 jq -s '.[0].queues += .[1].queues | .[0]' new.json old.json >both.json

@@ -37,8 +37,9 @@ for directory in ini json mixed; do
     for command in apply diff 'sync --yes'; do
         # shellcheck disable=SC2086 # a command and its option
         run "$lilyq" $command "$directory"
-        like "$status $err" "^2 .*one owner at a time.*for owner 'shop': lilyq $command .?$directory/b" \
+        like "$status $err" "^2 .*one owner at a time.*for owner 'shop': lilyq ${command% --yes} .?$directory/b" \
             "$command refuses it, and names the command for each owner"
+        hasnt "$err" --yes 'without consent'
     done
 done
 

@@ -57,7 +57,7 @@ is "$seen" "$("$lilyq" keys)" 'nor has the table of keys'
 
 "$lilyq" plan -q -o definitions | jq -c '.queues = []' >export.json
 on_terminal diff --definitions export.json
-has "$seen" $'\n  \e[32m+'"$plain 5 queues '" 'findings have colour'
+has "$seen" $'\n  \e[32m+'"$plain entry '" 'findings have colour'
 on_terminal diff --no-color --definitions export.json
 hasnt "$seen" $'\e' 'which --no-color leaves out'
 on_terminal diff -o json --definitions export.json
@@ -92,6 +92,17 @@ for file in bad.ini missing.ini; do
     is "$(awk 'length > 30' <<<"$seen")" '' "the errors of $file are wrapped"
     is "$(joined "$seen")" "$(joined "$("$lilyq" plan "$file" 2>&1)")" 'between words'
 done
+
+# The exchange has to be replaced, so a long text comes before the command.
+long=a-file-with-a-name-that-makes-the-command-wider-than-the-terminal.ini
+cp lilyq.ini "$long"
+"$lilyq" plan -q -o definitions | jq '.exchanges[0].type = "topic" | .queues[].durable = false' >other.json
+in_columns 80 diff --no-color --definitions other.json "$long"
+is "$(awk 'length > 80' <<<"$seen")" "  lilyq sync --publishers-stopped $long" \
+    'only the command of a diff is wider than the terminal'
+is "$(joined "$seen")" "$(joined "$("$lilyq" diff --definitions other.json "$long" 2>&1)")" \
+    'and no word is broken'
+
 in_columns 80 keys
 is "$(awk 'length > 80' <<<"$seen")" '' 'the keys fit a terminal'
 has "$seen" '

@@ -35,6 +35,24 @@ is "$(grep -c '^GET ' requests)" "$(grep -c ' HTTP/1.1' requests)" \
 compare --quiet
 exits 3 'quiet, it ends with the same'
 is "$err" '' 'and says nothing beside the findings'
+
+# A dry run of apply asks only the API too.
+reserve_port
+apply=("$lilyq" apply --dry-run --no-color --url "amqp://someone@$closed" --management-url "http://127.0.0.1:$port")
+run "${apply[@]}" --only q
+like "$status $err" '^4 .*to review the changes.*: lilyq sync .*--only q' \
+    'after a conflict, apply offers a sync of the same scope'
+hasnt "$err" --yes 'without consent'
+if command -v script >/dev/null; then
+    printf '[broker]\nowns_vhost = yes\n' >owns.ini
+    echo '{"exchanges": [], "queues": [{"name": "other"}]}' >other.json
+    seen=$(script -qec "stty cols 60; ${apply[*]@Q} owns.ini other.json" /dev/null </dev/null | tr -d '\r')
+    has "$seen" 'drift would remain: ' 'apply names the drift that it leaves'
+    like "$(awk 'length > 60' <<<"$seen")" $'^  lilyq diff [^\n]*$' \
+        'and only the command is wider than the terminal'
+else
+    skip 'apply wraps the text before a command' 'script(1) makes the terminal'
+fi
 end_peer
 
 while IFS='|' read -r mode text name; do

@@ -117,6 +117,7 @@ static void compares_what_is_chosen(void **state)
     static const struct lilyq_earlier earlier = {"before.ini", ENTRIES,
                                                  sizeof(ENTRIES) - 1};
     const struct lilyq_source source = {.earlier = &earlier};
+    const struct lilyq_diff_style style = {.whole = true};
     struct lilyq *const run =
         plan_of("[defaults]\n" LIMITS "exchange_name = z\n"
                 "[queue:a]\nrouting_key = a\n"
@@ -130,7 +131,7 @@ static void compares_what_is_chosen(void **state)
     assert_int_equal(lilyq_diff(run, &source, NULL, &drift), LILYQ_OK);
     /* the new exchanges, which a has too, and the new bindings */
     assert_int_equal(drift.counts[LILYQ_MISSING], 4);
-    assert_int_equal(lilyq_render_diff(run, LILYQ_DIFF_TEXT, NULL, &sink),
+    assert_int_equal(lilyq_render_diff(run, LILYQ_DIFF_TEXT, &style, &sink),
                      LILYQ_OK);
     assert_non_null(strstr(page.text, "exchange 'z'"));
     assert_non_null(strstr(page.text, "'b.retry.v2.2000ms'"));

@@ -325,7 +325,7 @@ static void gives_its_advice_as_vectors_and_as_text(void **state)
     assert_int_equal(lilyq_get_info_text(run, LILYQ_INFO_COMMANDS, &lines),
                      LILYQ_OK);
     assert_string_equal(lines,
-                        "to sync the part that nothing blocks\tsync\t --only "
+                        "to review part of the changes\tsync\t --only "
                         "'bob'\\''s queue'\t --yes --max-deletions 0\n");
 
     /* a program takes the commands in turn; this one fails before it connects */
@@ -365,6 +365,66 @@ static void offers_a_prune_for_mere_leftovers(void **state)
     assert_non_null(lilyq_command_at(run, 1));
     assert_string_equal(lilyq_command_at(run, 0)->name, "prune");
     assert_string_equal(lilyq_command_at(run, 1)->name, "sync");
+    lilyq_free(run);
+}
+
+/* A run whose file has replaced the key 'old' of a binding by 'new'. */
+static struct lilyq *compare_changed_key(void)
+{
+    static const char wanted[] = OBJECTS "," BOUND_WITH("new") "]}";
+    static const char exported[] =
+        OBJECTS "," BOUND_WITH("old") "],\"policies\":[]}";
+    struct lilyq *const run = lilyq_new();
+    struct lilyq_drift drift;
+
+    assert_int_equal(lilyq_load_text(run, "wanted.json", wanted, strlen(wanted),
+                                     LILYQ_INPUT_JSON),
+                     LILYQ_OK);
+    assert_int_equal(lilyq_plan(run), LILYQ_OK);
+    assert_int_equal(diff_text(run, exported, &drift), LILYQ_OK);
+    return run;
+}
+
+/* The text lasts until the next call. */
+static const char *rendered(struct lilyq *run, enum lilyq_diff_format format)
+{
+    static struct page page;
+    const struct lilyq_sink sink = sink_of(&page);
+
+    assert_int_equal(lilyq_render_diff(run, format, NULL, &sink), LILYQ_OK);
+    return page.length > 0 ? page.text : "";
+}
+
+static void appends_the_input_of_a_command_as_it_is(void **state)
+{
+#define INPUT " --policies --only 'a b' 'lilyq sync.json'"
+    struct lilyq *const run = compare_changed_key();
+    const char *text = NULL;
+
+    (void)state;
+    assert_null(strstr(rendered(run, LILYQ_DIFF_JSON), "'lilyq "));
+    assert_int_equal(
+        lilyq_set_option_text(run, LILYQ_OPTION_COMMAND_INPUT, INPUT),
+        LILYQ_OK);
+    text = rendered(run, LILYQ_DIFF_JSON);
+    assert_non_null(strstr(text, "; run 'lilyq apply" INPUT "'\""));
+    assert_non_null(strstr(text, "; run 'lilyq sync" INPUT "'\""));
+    assert_null(strstr(text, "--yes"));
+    lilyq_free(run);
+}
+
+static void renders_only_what_the_command_removes(void **state)
+{
+    struct lilyq *const run = compare_changed_key();
+    const char *const text = rendered(run, LILYQ_DIFF_LEFT_OVER);
+    struct lilyq_drift drift;
+
+    (void)state;
+    assert_non_null(strstr(text, "with key 'old'"));
+    assert_null(strstr(text, "with key 'new'"));
+    assert_int_equal(diff_text(run, OBJECTS "]}", &drift), LILYQ_OK);
+    assert_int_equal(drift.counts[LILYQ_MISSING], 1);
+    assert_string_equal(rendered(run, LILYQ_DIFF_LEFT_OVER), "");
     lilyq_free(run);
 }
 
@@ -411,6 +471,8 @@ int main(void)
         cmocka_unit_test(refuses_what_it_does_not_know),
         cmocka_unit_test(gives_its_advice_as_vectors_and_as_text),
         cmocka_unit_test(offers_a_prune_for_mere_leftovers),
+        cmocka_unit_test(appends_the_input_of_a_command_as_it_is),
+        cmocka_unit_test(renders_only_what_the_command_removes),
         cmocka_unit_test(survives_any_failed_allocation),
     };
 

@@ -128,7 +128,7 @@ static void a_dry_run_tells_what_is_missing(void **state)
 
 #define QUEUE_ADVICE                                                           \
     "a queue cannot be changed in place: change the file to match, or "        \
-    "replace the queue with 'lilyq sync', which keeps its messages"
+    "replace the queue with sync, which keeps its messages"
 
 static void lists_every_difference_of_every_conflict(void **state)
 {
@@ -136,8 +136,8 @@ static void lists_every_difference_of_every_conflict(void **state)
         "lilyq.ini:1: exchange 'orders': type is 'topic' there, plan says "
         "'direct'; an "
         "exchange cannot be changed in place: change the file to match, or "
-        "stop its publishers and replace it with 'lilyq sync "
-        "--publishers-stopped', which keeps its bindings",
+        "stop its publishers and replace it with sync and "
+        "'--publishers-stopped', which keeps its bindings",
         "lilyq.ini:1: queue 'q': durable is false there, plan says true; "
         "x-max-length is "
         "7 there, plan says 100000; x-overflow is 1 (integer) there, plan "
@@ -173,6 +173,25 @@ static void lists_every_difference_of_every_conflict(void **state)
                         "auto_delete is true there, plan says false");
     assert_int_equal(scene.report.exchanges[1].result, LQ_NOT_DONE);
     assert_int_equal(scene.fake.log.count, 0);
+}
+
+static void says_one_change_to_all_buckets_once(void **state)
+{
+    static const char *const lines[] = {
+        "2 queues: " QUEUE_ADVICE,
+        "lilyq.ini:1: 2 queues 'q.retry.v2.1000ms', 'q.retry.v2.2000ms': "
+        "durable is false there, plan says true",
+    };
+    struct lq_entry entry = with_one_bucket("q");
+    struct scene scene;
+
+    entry.retry_attempts = 2;
+    open_scene(&scene, *state, &entry);
+    hold_all_but(&scene, "nothing");
+    mirrored_queue(&scene.live, 1)->durable = LQ_LIVE_NO;
+    mirrored_queue(&scene.live, 2)->durable = LQ_LIVE_NO;
+    assert_int_equal(run(&scene), LQ_REFUSED);
+    assert_reported(scene.fixture, lines, COUNT(lines));
 }
 
 static void leaves_what_the_broker_does_not_compare_with_a_warning(void **state)
@@ -308,6 +327,7 @@ int main(void)
         TEST(knows_a_binding_that_is_missing_between_what_is_there),
         TEST(a_dry_run_tells_what_is_missing),
         TEST(lists_every_difference_of_every_conflict),
+        TEST(says_one_change_to_all_buckets_once),
         TEST(leaves_what_the_broker_does_not_compare_with_a_warning),
         TEST(verifies_what_is_external_bindings_included),
         TEST(misses_what_is_external_and_only_warns_of_bindings),

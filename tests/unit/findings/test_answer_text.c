@@ -132,11 +132,11 @@ static void says(struct fixture *fixture, const struct saying *wanted)
 #define NEEDS_API "; sync needs '--management-url'"
 #define QUEUE_ADVICE                                                           \
     "a queue cannot be changed in place: change the file to match, or "        \
-    "replace the queue with 'lilyq sync', which keeps its messages" NEEDS_API
+    "replace the queue with sync, which keeps its messages" NEEDS_API
 #define EXCHANGE_ADVICE                                                        \
     "an exchange cannot be changed in place: change the file to match, or "    \
-    "stop its publishers and replace it with 'lilyq sync "                     \
-    "--publishers-stopped', which keeps its bindings" NEEDS_API
+    "stop its publishers and replace it with sync and "                        \
+    "'--publishers-stopped', which keeps its bindings" NEEDS_API
 #define DIFFERS "PRECONDITION_FAILED - inequivalent arg "
 #define REFUSED " in vhost '/' refused for user 'u'"
 

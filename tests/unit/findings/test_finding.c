@@ -175,6 +175,8 @@ static void advises_in_one_sentence_on_everything(void **state)
             const char *const advice = lq_finding_advice(&finding);
 
             assert_true(strlen(advice) > 10);
+            assert_null(strstr(advice, "lilyq sync"));
+            assert_null(strstr(advice, "lilyq apply"));
             assert_null(strstr(advice, ". "));
             assert_true(advice[strlen(advice) - 1] != '.');
         }
@@ -193,7 +195,7 @@ static void names_the_command_that_replaces_a_queue(void **state)
         const struct lq_finding finding = {.code = codes[i],
                                            .resource = LQ_QUEUE};
 
-        assert_non_null(strstr(lq_finding_advice(&finding), "lilyq sync"));
+        assert_non_null(strstr(lq_finding_advice(&finding), "with sync"));
         assert_int_equal(lq_finding_mender(&finding), LILYQ_MENDS_MIGRATE);
     }
 }
@@ -255,6 +257,7 @@ static void leaves_it_to_sync_to_delete_leftovers(void **state)
 {
     static const enum lq_finding_code codes[] = {LQ_QUEUE_OF_GONE_ENTRY,
                                                  LQ_QUEUE_ORPHANED};
+    static const char *const syncs[] = {"sync with '--against'", "run sync"};
 
     (void)state;
     for (size_t i = 0; i < COUNT(codes); ++i) {
@@ -264,9 +267,9 @@ static void leaves_it_to_sync_to_delete_leftovers(void **state)
 
         assert_non_null(
             strstr(lq_finding_advice(&main), "let the consumers empty the"));
-        assert_non_null(strstr(lq_finding_advice(&main), "'lilyq sync"));
+        assert_non_null(strstr(lq_finding_advice(&main), syncs[i]));
         assert_non_null(strstr(lq_finding_advice(&letters), "'lilyq dlq'"));
-        assert_non_null(strstr(lq_finding_advice(&letters), "'lilyq sync"));
+        assert_non_null(strstr(lq_finding_advice(&letters), syncs[i]));
     }
 }
 

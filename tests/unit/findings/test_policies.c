@@ -77,7 +77,7 @@ static enum lq_status compare(struct scene *scene)
 {
     struct lq_arena *const arena = &scene->fixture->arena;
     const struct lq_policy_case about = {scene->plan, &scene->own, &scene->live,
-                                         NULL, false};
+                                         false};
 
     begin(scene);
     return lq_diff_own_policies(&about, arena, &scene->diff);

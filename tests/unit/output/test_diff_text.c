@@ -36,9 +36,9 @@ static void three_alike_have_a_line_each_and_four_share_one(void **state)
 {
     struct report *const report = report_of(state);
 
-    for (size_t i = 1; i < 4; ++i) {
-        add(report, LQ_QUEUE_MISSING, i);
-    }
+    add(report, LQ_QUEUE_MISSING, 0);
+    add(report, LQ_QUEUE_MISSING, 1);
+    add(report, LQ_QUEUE_MISSING, 4);
     for (size_t i = 0; i < 4; ++i) {
         differ(add(report, LQ_QUEUE_ARGUMENT_DIFFERENT, i), "x-max-length", "1",
                "2");
@@ -48,9 +48,9 @@ static void three_alike_have_a_line_each_and_four_share_one(void **state)
     assert_string_equal(
         text(report),
         "orders.created\n"
+        "  + queue 'orders.created'\n"
         "  + queue 'orders.created.retry.v2.1000ms'\n"
-        "  + queue 'orders.created.retry.v2.2000ms'\n"
-        "  + queue 'orders.created.retry.v2.4000ms'\n"
+        "  + queue 'orders.created.dlq.v2'\n"
         "  ~ 4 queues 'orders.created', 'orders.created.retry.v2.1000ms' and 2 "
         "more: x-max-length is 2, plan says 1\n"
         "  ~ queue 'orders.created.dlq.v2': x-max-length is 3, plan says 1\n");
@@ -269,7 +269,7 @@ static void advice_that_findings_share_appears_once(void **state)
     assert_non_null(
         strstr(text(report),
                "\n\033[1mWhat to do\033[0m\n"
-               "  \033[32m+\033[0m 2 queues: declare with 'lilyq apply'\n"
+               "  \033[32m+\033[0m 2 queues: declare with apply\n"
                "  \033[32m+\033[0m 1 queue ('legacy'): ask the owner to "
                "declare the external resource\n"));
 }
@@ -305,6 +305,7 @@ static void shows_no_unknown_or_stale_count_as_zero(void **state)
     struct report *const report = report_of(state);
     struct lq_finding *const stale = add(report, LQ_QUEUE_ORPHANED, 0);
 
+    report->style.whole = true;
     stale->counted = stale->count_lags = true;
     add(report, LQ_QUEUE_ORPHANED, 4)->messages = 30;
     assert_string_equal(
@@ -315,10 +316,25 @@ static void shows_no_unknown_or_stale_count_as_zero(void **state)
         "  - queue 'orders.created.dlq.v2': orphaned; 30 messages\n");
 }
 
+static void an_entry_with_an_unknown_count_has_a_lower_bound(void **state)
+{
+    struct report *const report = report_of(state);
+    struct lq_finding *const known = add(report, LQ_QUEUE_ORPHANED, 0);
+
+    known->counted = true;
+    known->messages = 2;
+    add(report, LQ_QUEUE_ORPHANED, 4)->messages = 30;
+    assert_string_equal(text(report),
+                        "orders.created\n"
+                        "  - entry 'orders.created' (2 queues): orphaned; at "
+                        "least 32 messages\n");
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
         TEST(shows_no_unknown_or_stale_count_as_zero),
+        TEST(an_entry_with_an_unknown_count_has_a_lower_bound),
         TEST(without_a_finding_there_is_no_text),
         TEST(three_alike_have_a_line_each_and_four_share_one),
         TEST(every_finding_has_a_line_if_wanted),

@@ -54,7 +54,7 @@ static enum lq_status judge(struct scene *scene)
     struct fixture *const fixture = scene->fixture;
 
     const struct lq_policy_case about = {scene->plan, &scene->own, &scene->live,
-                                         NULL, false};
+                                         false};
 
     return lq_own_policies_judge(&about, &fixture->diags, scene->steps);
 }
@@ -156,7 +156,7 @@ static void does_not_advise_to_outrank_the_policy_of_a_migration(void **state)
     add_policy(&scene.live, "lilyq.migrate.0123456789abcdef ", 6,
                "max-length=9");
     assert_int_equal(judge(&scene), LQ_OK);
-    assert_non_null(strstr(scene.steps[0].conflict, "lilyq sync"));
+    assert_non_null(strstr(scene.steps[0].conflict, "a sync with this file"));
     assert_null(strstr(scene.steps[0].conflict, "--priority"));
 }
 
@@ -264,8 +264,9 @@ static void refuses_to_take_a_policy_from_another_topology(void **state)
     assert_string_equal(
         scene.steps[0].conflict,
         "also in force for queue 'theirs', which the plan does not have; use "
-        "'--policy-name' if the queue belongs to another topology, else delete "
-        "the queue first with 'lilyq sync --no-policies --against FILE'");
+        "'--policy-name' if the queue belongs to another topology, else first "
+        "delete the queue by a sync with '--no-policies --against FILE' and no "
+        "other policy option");
     assert_null(scene.steps[1].conflict);
 }
 
@@ -328,7 +329,7 @@ static void survives_any_failed_allocation(void **state)
     add_policy(&scene.live, "lilyq-dlq-9 ^(x)\\z", 5, "message-ttl=1");
     for (; status == LQ_NOMEM; ++limit) {
         const struct lq_policy_case about = {scene.plan, &scene.own,
-                                             &scene.live, NULL, false};
+                                             &scene.live, false};
 
         lq_arena_init(&arena);
         limit_memory(&arena, limit);
