@@ -35,15 +35,25 @@ static bool names_queue(const char *const *only, const struct lq_topology *plan,
     const char *const entry = lq_name_entry(queue, arena);
 
     /* a rename leaves the buckets of the former name */
-    for (const char *const *name = only; entry != queue && *name; ++name) {
-        const struct lq_queue *const named = lq_queue_named(plan, *name);
-
-        if (named &&
-            lq_str_equal_or_null(lq_former_name(named, renames), entry)) {
+    for (size_t i = 0; entry != queue && i < plan->queue_count; ++i) {
+        if (lq_str_equal_or_null(lq_former_name(&plan->queues[i], renames),
+                                 entry) &&
+            lq_only_has(only, plan->queues[i].name)) {
             return true;
         }
     }
     return lq_only_has(only, queue) || lq_only_has(only, entry);
+}
+
+/*
+ * Whether an exchange or policy is named. Others may have given theirs the name
+ * of a planned queue, so that name covers only what the files have had.
+ */
+static bool names_other(const char *const *only, const struct lq_topology *plan,
+                        const struct lq_finding *finding, const char *name)
+{
+    return lq_only_has(only, name) &&
+           !(lq_finding_is_undefined(finding) && lq_queue_named(plan, name));
 }
 
 bool lq_only_deletes(const char *const *only, const struct lq_topology *plan,
@@ -62,23 +72,19 @@ bool lq_only_deletes(const char *const *only, const struct lq_topology *plan,
        that is bound by another key */
     if (finding->logical && !lq_finding_is_of_gone(finding) &&
         lq_only_has(only, finding->logical->entry->name) &&
-        (!lq_finding_is_foreign(finding) || lq_meets_entry(plan, finding))) {
+        (!lq_finding_is_foreign(finding) || lq_plan_has_key(plan, binding))) {
         return true;
     }
     /* a removed exchange cannot go without the bindings from it */
-    if (binding && plan->entries && lq_only_has(only, binding->source) &&
+    if (binding && plan->entries &&
+        names_other(only, plan, finding, binding->source) &&
         !has_exchange(plan, binding->source)) {
         return true;
     }
     if (finding->resource == LQ_QUEUE || (binding && !finding->to_exchange)) {
         return names_queue(only, plan, renames, finding->name, arena);
     }
-    if (!lq_only_has(only, finding->name)) {
-        return false;
-    }
-    /* an entry often has the name of an exchange that others use too */
-    return !lq_finding_is_undefined(finding) ||
-           !lq_queue_named(lq_v2_part(plan), finding->name);
+    return names_other(only, plan, finding, finding->name);
 }
 
 /* Whether a finding is about an unplanned object that the part leaves alone. */
@@ -127,7 +133,6 @@ void lq_diff_keep_part(const struct lq_topology *part, struct lq_arena *arena,
     struct lq_finding *const findings = diff->findings.items;
     const struct lq_plan_index index = lq_plan_index_of(part, arena);
     struct lq_map in_use = {.arena = arena}; /* sources of bindings that stay */
-    size_t kept = 0;
 
     for (size_t i = 0; i < diff->findings.count; ++i) {
         if (findings[i].binding && is_left_alone(part, &findings[i], arena)) {
@@ -135,24 +140,20 @@ void lq_diff_keep_part(const struct lq_topology *part, struct lq_arena *arena,
         }
     }
     for (size_t i = 0; i < diff->findings.count; ++i) {
-        struct lq_finding finding = findings[i];
+        struct lq_finding *const at = &findings[i];
         const bool of_chosen_entry =
-            finding.logical &&
-            finding.logical < part->logicals + part->logical_count;
+            at->logical && at->logical < part->logicals + part->logical_count;
 
-        if ((!of_chosen_entry && !is_in_part(part, index.maps, &finding)) ||
-            is_left_alone(part, &finding, arena) ||
-            (finding.code == LQ_EXCHANGE_ORPHANED &&
-             lq_map_get(&in_use, finding.name))) {
-            --diff->counts[lq_finding_kind(finding.code)];
-            continue;
+        if ((!of_chosen_entry && !is_in_part(part, index.maps, at)) ||
+            is_left_alone(part, at, arena) ||
+            (at->code == LQ_EXCHANGE_ORPHANED &&
+             lq_map_get(&in_use, at->name))) {
+            at->verdict = LQ_VERDICT_UNSAID;
+        } else if (!of_chosen_entry && at->logical) {
+            /* a shared exchange may be another entry's */
+            at->place = lq_finding_place(at);
+            at->logical = NULL;
         }
-        /* a shared exchange may be another entry's */
-        if (!of_chosen_entry && finding.logical) {
-            finding.place = lq_finding_place(&finding);
-            finding.logical = NULL;
-        }
-        findings[kept++] = finding;
     }
-    diff->findings.count = kept;
+    lq_diff_remove(diff, LQ_VERDICT_UNSAID, NULL, arena);
 }

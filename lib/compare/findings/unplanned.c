@@ -122,8 +122,10 @@ bool lq_plan_has_key(const struct lq_topology *plan,
     return false;
 }
 
-bool lq_meets_entry(const struct lq_topology *plan,
-                    const struct lq_finding *finding)
+/* Whether a binding of others takes or brings messages of the plan's entries.
+ */
+static bool meets_entry(const struct lq_topology *plan,
+                        const struct lq_finding *finding)
 {
     return finding->code == LQ_RETRY_FED ||
            finding->code == LQ_DEAD_LETTERS_FED ||
@@ -235,7 +237,7 @@ static void judge(struct evidence_search *search, struct lq_finding *finding)
     }
     if (object.other_owner) {
         found |= LQ_IS_OF_OTHER |
-                 bit_if(lq_meets_entry(about->plan, finding), LQ_MEETS_ENTRY);
+                 bit_if(meets_entry(about->plan, finding), LQ_MEETS_ENTRY);
     }
     if (finding->source_unplanned) {
         const char *const route =

@@ -36,8 +36,4 @@ const char *lq_route_id(struct lq_binding binding, const char *vhost,
 bool lq_plan_has_key(const struct lq_topology *plan,
                      const struct lq_binding *binding);
 
-/* Whether a binding of others takes or brings messages of a plan's entries. */
-bool lq_meets_entry(const struct lq_topology *plan,
-                    const struct lq_finding *finding);
-
 #endif
