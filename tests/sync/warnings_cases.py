@@ -129,10 +129,33 @@ def advises_migrate_for_a_changed_key(test, kind):
     deploy(test, document("new"))
 
 
+def warns_of_a_route_by_headers(test, kind):
+    def document(*arguments):
+        to = {"queue": "jobs", "exchange": "inner"}[kind]
+        return definitions(
+            queue("jobs"), queue("audit"),
+            exchanges=[{"name": "shop", "type": "headers"}, {"name": "inner", "type": "fanout"}],
+            bindings=[binding("inner", "jobs"), binding("shop", "audit"),
+                      *(binding("shop", to, "", kind, **each) for each in arguments)])
+
+    deploy(test, document({}, {"land": "de"}))
+    said = review(test, document({"land": "de"}, {"land": "fr"}), "--owner", "shop")
+    assert "no longer reach queue 'jobs'" in said and "both keys" not in said, said
+
+
+def advises_no_migrate_for_a_key_that_moves(test):
+    deploy(test, entry(routing_key="old"))
+    said = review(test, entry(routing_key="new") + entry("mail", routing_key="old"),
+                  "--owner", "shop")
+    assert "no longer reach queue 'jobs'" in said and "both keys" not in said, said
+
+
 if __name__ == "__main__":
     REPLACED = {"max_priority": 5}
     raise SystemExit(run_cases([
         *((advises_migrate_for_a_changed_key, kind) for kind in ("entries", "definitions")),
+        (advises_no_migrate_for_a_key_that_moves,),
+        *((warns_of_a_route_by_headers, kind) for kind in ("queue", "exchange")),
         *((warns_if_a_queue_loses_a_route, edit) for edit in ROUTES),
         *((warns_of_no_route_of_a_queue_that_leaves, backlog) for backlog in (0, 2)),
         *((says_that_a_policy_stays_only_if_it_does, keys) for keys in ({}, REPLACED)),

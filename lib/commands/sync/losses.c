@@ -5,7 +5,6 @@
 #include "change/prune/retire.h"
 #include "change/steps/deployed.h"
 #include "core/base/text.h"
-#include "core/state/planned.h"
 
 #include <string.h>
 
@@ -91,17 +90,18 @@ static void note_retired(const struct vhost_check *check,
     }
 }
 
-static void add_risk(const struct vhost_check *check, const char *code,
-                     const char *text, struct lq_review_brief brief)
+void lq_run_add_risk(struct lq_steps_run *run, const char *vhost,
+                     const char *code, const char *text,
+                     struct lq_review_brief brief)
 {
-    struct lq_arena *const arena = check->change.arena;
+    struct lq_arena *const arena = run->diags->arena;
 
-    text = lq_text_in_vhost(lq_shown(arena, text), check->vhost, arena);
+    text = lq_text_in_vhost(lq_shown(arena, text), vhost, arena);
     brief.before = brief.before ? lq_shown(arena, brief.before) : NULL;
     brief.object = lq_shown(arena, brief.object);
     brief.after = lq_shown(arena, brief.after);
-    lq_array_add(&check->run->plan.risks,
-                 &(struct lq_risk){code, text, brief, check->vhost}, arena);
+    lq_array_add(&run->plan.risks, &(struct lq_risk){code, text, brief, vhost},
+                 arena);
 }
 
 /* Words a loss around its queue, so that like losses share an item. */
@@ -163,12 +163,12 @@ static void list_later_losses(const struct vhost_check *check,
             lq_warning(diags, NULL, "%s", loss->text);
             lq_warning_brief(diags, brief_of(loss, diags->arena));
         } else if (loss->kind == LQ_LOSS_ALTERNATE) {
-            add_risk(check, "unbound",
-                     lq_with_cause(loss, loss->text, diags->arena),
-                     brief_of(loss, diags->arena));
+            lq_run_add_risk(check->run, check->vhost, "unbound",
+                            lq_with_cause(loss, loss->text, diags->arena),
+                            brief_of(loss, diags->arena));
         } else {
-            add_risk(
-                check, "dead-letters-dropped",
+            lq_run_add_risk(
+                check->run, check->vhost, "dead-letters-dropped",
                 lq_format(
                     diags->arena,
                     "from now on, a rejected or expired message %s dropped: %s",
@@ -176,255 +176,6 @@ static void list_later_losses(const struct vhost_check *check,
                     lq_with_cause(loss, loss->text, diags->arena)),
                 brief_of(loss, diags->arena));
         }
-    }
-}
-
-/*
- * Whether the bindings that still match some keys are all of other queues, and
- * not new. A binding that narrows or splits a pattern may miss a key by
- * mistake.
- */
-static bool is_left_to_others(struct lq_routing will, const char *queue,
-                              const struct lq_live *before)
-{
-    for (size_t i = 0; i < will.count; ++i) {
-        const struct lq_live_binding *const at = will.items[i].binding;
-        const struct lq_live_binding *old =
-            lq_live_bindings_to(before, at->destination);
-
-        while (old && !(lq_str_equal(old->source, at->source) &&
-                        lq_str_equal(old->routing_key, at->routing_key))) {
-            old = old->next;
-        }
-        if (!old || lq_str_equal(at->destination, queue)) {
-            return false;
-        }
-    }
-    return will.count > 0;
-}
-
-/* A binding that the run deletes, and the routes before and after the run. */
-struct unbinding {
-    const struct lq_binding *binding;
-    const struct lq_queue_graph *before;
-    const struct lq_queue_graph *after;
-};
-
-/* Whether another key from the same exchange takes the place of a binding. */
-static bool changes_key(const struct unbinding *it)
-{
-    const struct lq_binding *const old = it->binding;
-    const struct lq_live *const after = it->after->live;
-    const struct lq_live_queue *const queue =
-        lq_live_queue(after, old->destination);
-
-    for (const struct lq_live_binding *at =
-             lq_live_bindings_to(after, old->destination);
-         queue && at; at = at->next) {
-        struct lq_binding other = *old;
-
-        other.routing_key = at->routing_key;
-        other.destination = lq_present_name(queue);
-        /* an entry has one key, which an earlier run may have bound */
-        if (lq_str_equal(at->source, old->source) &&
-            (old->logical ||
-             lq_live_is_bound(it->before->live, &other) == LQ_LIVE_NO)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Words the `outcome` for some keys; `will`: whether they may still arrive. */
-static struct lq_review_brief
-unbound_brief(const struct unbinding *it, struct lq_routing_key keys,
-              const char *outcome, enum lq_match will, struct lq_arena *arena)
-{
-    return (struct lq_review_brief){
-        LQ_HARM_LOSS,
-        lq_format(arena, "what is published to exchange '%s' with %s ",
-                  it->binding->source, keys.is_pattern ? "a key like" : "key"),
-        lq_format(arena, " will %s%s", outcome,
-                  will == LQ_MATCH_NO ? ""
-                                      : ", unless another binding matches"),
-        .object = lq_format(arena, "'%s'", keys.text)};
-}
-
-/*
- * Adds a risk if keys are less sure to reach any queue. Returns whether the
- * review shows that risk to people.
- */
-static bool warn_if_dropped(const struct vhost_check *check,
-                            const struct unbinding *it,
-                            struct lq_routing_key keys)
-{
-    struct lq_arena *const arena = check->change.arena;
-    const struct lq_binding *const binding = it->binding;
-    const enum lq_match was =
-        lq_router_route(it->before->router, binding->source, keys).routed;
-    const struct lq_routing will =
-        lq_router_route(it->after->router, binding->source, keys);
-
-    if (was == will.routed || was == LQ_MATCH_NO ||
-        will.routed == LQ_MATCH_YES) {
-        return false;
-    }
-    struct lq_review_brief brief =
-        unbound_brief(it, keys, "reach no queue", will.routed, arena);
-    if (keys.is_pattern &&
-        is_left_to_others(will, binding->destination, it->before->live)) {
-        brief.before = NULL;
-    }
-    add_risk(check, "unbound",
-             lq_format(arena,
-                       "what is still published with key '%s' is dropped, "
-                       "since no queue gets it from exchange '%s'",
-                       binding->routing_key, binding->source),
-             brief);
-    return brief.before != NULL;
-}
-
-/* Adds a risk that has the same words for people and for programs. */
-static void add_unbound_risk(const struct vhost_check *check,
-                             struct lq_review_brief brief)
-{
-    add_risk(check, "unbound",
-             lq_format(check->change.arena, "%s%s%s", brief.before,
-                       brief.object, brief.after),
-             brief);
-}
-
-/*
- * Adds a risk if a queue that stays in service is less sure to get some keys
- * than it `was`. Returns whether it has added one.
- */
-static bool warn_if_unsubscribed(const struct vhost_check *check,
-                                 const struct unbinding *it, const char *queue,
-                                 struct lq_routing_key keys, enum lq_match was)
-{
-    struct lq_arena *const arena = check->change.arena;
-    const struct lq_waiting *const waiting =
-        lq_waiting_in(&check->change, queue);
-
-    queue = waiting && waiting->new_name ? waiting->new_name : queue;
-    if (was == LQ_MATCH_NO || !lq_live_queue(it->after->live, queue) ||
-        (waiting && waiting->way == LQ_STAY_RETIRED)) {
-        return false;
-    }
-    const enum lq_match will = lq_routing_reaches(
-        lq_router_route_fully(it->after->router, it->binding->source, keys),
-        queue);
-    if (will == was || will == LQ_MATCH_YES) {
-        return false;
-    }
-    add_unbound_risk(
-        check,
-        unbound_brief(it, keys,
-                      lq_format(arena, "no longer reach queue '%s'", queue),
-                      will, arena));
-    return true;
-}
-
-/* Checks each queue that a binding between exchanges has led to. */
-static void warn_of_subscribers(const struct vhost_check *check,
-                                const struct unbinding *it,
-                                struct lq_routing_key keys)
-{
-    struct lq_router *const router = it->before->router;
-    const struct lq_routing routing =
-        lq_router_route_fully(router, it->binding->destination, keys);
-    /* the next route overwrites `routing` */
-    const struct lq_destination *const ends = lq_clone(
-        check->change.arena, routing.items, routing.count * sizeof(*ends));
-
-    for (size_t i = 0; ends && i < routing.count; ++i) {
-        const char *const queue = ends[i].queue->name;
-
-        for (const struct lq_live_binding *at =
-                 lq_live_bindings_to(it->before->live, queue);
-             at; at = at->next) {
-            /* of a pattern, the queue may get only the keys of this binding */
-            const struct lq_routing_key own = lq_binding_keys(router, at);
-            const struct lq_routing_key got =
-                keys.is_pattern &&
-                        lq_topic_match(keys.text, own) == LQ_MATCH_YES
-                    ? own
-                    : keys;
-
-            /* any further binding would repeat a warning about all `keys` */
-            if (warn_if_unsubscribed(
-                    check, it, queue, got,
-                    lq_routing_reaches(
-                        lq_router_route_fully(it->before->router,
-                                              it->binding->source, got),
-                        queue)) &&
-                lq_str_equal(got.text, keys.text)) {
-                break;
-            }
-        }
-    }
-}
-
-/* Adds the risks of one unbinding. Unless it `prunes`, it is a migration's. */
-static void warn_of_unbinding(const struct vhost_check *check,
-                              const struct unbinding *it, bool prunes)
-{
-    struct lq_arena *const arena = check->change.arena;
-    const struct lq_binding *const binding = it->binding;
-    const char *const name = binding->destination;
-    const struct lq_routing_key keys = lq_binding_keys(
-        it->before->router,
-        &(struct lq_live_binding){binding->source,
-                                  .routing_key = binding->routing_key});
-    const size_t risks = check->run->plan.risks.count;
-    /* nobody publishes to the DLQ of an entry */
-    const bool is_dlq = !lq_str_equal(lq_name_entry(name, arena), name);
-
-    if (is_dlq && check->run->wanted.owner) {
-        return;
-    }
-    const bool is_dropped = warn_if_dropped(check, it, keys);
-    if (is_dlq || !prunes) {
-        return;
-    }
-    if (!is_dropped && binding->to_exchange) {
-        warn_of_subscribers(check, it, keys);
-    } else if (!is_dropped) {
-        /* a key or headers select messages, unlike a weight for hashing */
-        const bool selects = binding->argument_count > 0 ||
-                             lq_str_equal(keys.text, binding->routing_key);
-
-        warn_if_unsubscribed(check, it, name, keys,
-                             selects ? LQ_MATCH_YES : LQ_MATCH_UNKNOWN);
-    }
-    if (check->run->plan.risks.count > risks && changes_key(it)) {
-        add_unbound_risk(
-            check,
-            (struct lq_review_brief){
-                LQ_HARM_LOSS, "while publishers still use key ",
-                ", run migrate instead, which keeps both keys",
-                .object = lq_format(arena, "'%s'", binding->routing_key)});
-    }
-}
-
-/* Adds the risks for the keys of publishers that lose a route. */
-static void list_unbound_keys(const struct vhost_check *check)
-{
-    const struct lq_queue_graph *const before = check->change.states.items;
-    const struct lq_queue_graph *const after =
-        before + check->change.states.count - 1;
-
-    for (size_t i = 0; i < check->steps.items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(&check->steps, i);
-        const struct lq_binding *const binding = step->binding;
-
-        /* the deletion of an exchange, or of a bucket, has a risk of its own */
-        if (step->kind != LQ_STEP_UNBIND || step->role == LQ_ROLE_RETRY ||
-            !lq_live_exchange(after->live, binding->source)) {
-            continue;
-        }
-        warn_of_unbinding(check, &(struct unbinding){binding, before, after},
-                          step->prunes);
     }
 }
 
@@ -463,7 +214,7 @@ static enum lq_status check_vhost(struct vhost_check *check,
 
     if (status == LQ_OK && reviews) {
         list_later_losses(check, &losses);
-        list_unbound_keys(check);
+        lq_run_list_unbound(run, check->vhost, &check->steps, &check->change);
     }
     return status;
 }

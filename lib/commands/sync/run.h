@@ -168,6 +168,16 @@ bool lq_run_hold_moved_keys(struct lq_steps_run *run);
 struct lq_run_part *lq_run_part_in(const struct lq_steps_run *run,
                                    const char *vhost, bool migration);
 
+/* losses.c: adds a risk to the plan, and makes its texts printable. */
+void lq_run_add_risk(struct lq_steps_run *run, const char *vhost,
+                     const char *code, const char *text,
+                     struct lq_review_brief brief);
+
+/* unbound.c: adds the risks of the unbinds among the steps of one vhost. */
+void lq_run_list_unbound(struct lq_steps_run *run, const char *vhost,
+                         const struct lq_steps *steps,
+                         const struct lq_vhost_change *change);
+
 /*
  * losses.c: sets `refused` if steps lose messages that the user has not agreed
  * to. For the steps of the plan, also lists the risks to later messages. Other
