@@ -314,8 +314,14 @@ void remedy_report_conflicts(const struct invocation *invocation,
 
     /* the library's commands delete nothing, but only sync shows a review */
     for (size_t i = 0; (advised = lilyq_command_at(invocation->run, i)); ++i) {
-        syncs |= lq_str_equal(advised->name, "migrate") ||
-                 has_option(advised->arguments, &option_policies);
+        const bool has_policies =
+            has_option(advised->arguments, &option_policies);
+
+        syncs |= has_policies || lq_str_equal(advised->name, "migrate");
+        /* a whole file has a command for each vhost, but gets a single sync */
+        if (!option_text(invocation, &option_whole_file)) {
+            sync.arguments = advised->arguments + has_policies;
+        }
         if (has_option(advised->arguments, &option_publishers_stopped)) {
             sync.purpose = "to review the changes, once the publishers of what "
                            "is replaced have stopped";

@@ -9,10 +9,10 @@
 struct entry_findings {
     const struct lq_finding *main;
     bool has_dlq;
-    bool lacks_count;               /* of some queue */
-    uint64_t messages;              /* in all its queues */
-    uint64_t consumers;             /* the same */
-    size_t objects[LQ_VHOST];       /* that its line stands for, by kind */
+    bool lacks_count;         /* of some queue */
+    uint64_t messages;        /* in all its queues */
+    uint64_t consumers;       /* the same */
+    size_t objects[LQ_VHOST]; /* that its line stands for, by kind */
 };
 
 /*
@@ -34,27 +34,6 @@ static const char *key_of(const struct lq_finding *finding, const char *name,
                : "";
 }
 
-/* Adds the finding about a queue to the struct entry_findings of its entry. */
-static struct entry_findings *add_queue(struct lq_map *entries, const char *key,
-                                        const struct lq_finding *queue)
-{
-    struct lq_arena *const arena = entries->arena;
-    struct entry_findings *const entry =
-        lq_map_keep(entries, key, lq_alloc(arena, sizeof(*entry)));
-
-    if (entry) {
-        if (lq_str_equal(lq_name_entry(queue->name, arena), queue->name)) {
-            entry->main = queue;
-        }
-        entry->has_dlq |=
-            lq_ascii_has_suffix(queue->name, LQ_DEAD_LETTER_QUEUE_SUFFIX);
-        entry->lacks_count |= !queue->counted;
-        entry->messages += queue->messages;
-        entry->consumers += queue->consumers;
-    }
-    return entry;
-}
-
 static bool is_whole(const struct entry_findings *entry)
 {
     if (!entry || !entry->main || !entry->has_dlq) {
@@ -68,26 +47,32 @@ static bool is_whole(const struct entry_findings *entry)
 }
 
 /*
- * Returns the entry of a finding, or NULL. `sources` gets the entry of each
- * exchange that leads to a whole entry.
+ * Adds a finding to its entry in `entries`, and returns that entry, or NULL.
+ * `sources` gets the entry of each exchange that leads to a whole entry.
  */
-static struct entry_findings *entry_of(const struct lq_finding *finding,
-                                       struct lq_map *entries,
-                                       struct lq_map *sources)
+static struct entry_findings *add_to_entry(const struct lq_finding *finding,
+                                           struct lq_map *entries,
+                                           struct lq_map *sources)
 {
     struct lq_arena *const arena = entries->arena;
-    const char *const key =
-        key_of(finding, lq_name_entry(finding->name, arena), arena);
-    struct entry_findings *const entry = lq_map_get(entries, key);
+    const char *const name = lq_name_entry(finding->name, arena);
+    const char *const key = key_of(finding, name, arena);
 
-    if (finding->resource == LQ_EXCHANGE) {
+    if (!*key || finding->resource == LQ_EXCHANGE) {
         return lq_map_get(sources, key);
     }
-    if (finding->resource == LQ_QUEUE) {
-        return *key ? add_queue(entries, key, finding) : NULL;
+    struct entry_findings *const entry =
+        lq_map_keep(entries, key, lq_alloc(arena, sizeof(*entry)));
+    if (entry && finding->resource == LQ_QUEUE) {
+        entry->main = lq_str_equal(name, finding->name) ? finding : entry->main;
+        entry->has_dlq |=
+            lq_ascii_has_suffix(finding->name, LQ_DEAD_LETTER_QUEUE_SUFFIX);
+        entry->lacks_count |= !finding->counted;
+        entry->messages += finding->messages;
+        entry->consumers += finding->consumers;
+        return entry;
     }
-    /* without evidence, a binding to a removed queue is somebody else's */
-    if (!is_whole(entry) || (entry->main->evidence && !finding->evidence)) {
+    if (!is_whole(entry)) {
         return NULL;
     }
     lq_map_keep(sources, key_of(finding, finding->binding->source, arena),
@@ -110,7 +95,7 @@ struct lq_diff lq_diff_by_entry(const struct lq_diff *diff,
     for (size_t k = 0; found && k < LQ_COUNT_OF(order); ++k) {
         for (size_t i = 0; i < count; ++i) {
             if (findings[i].resource == order[k] &&
-                (found[i] = entry_of(&findings[i], &entries, &sources))) {
+                (found[i] = add_to_entry(&findings[i], &entries, &sources))) {
                 ++found[i]->objects[order[k]];
             }
         }
@@ -119,7 +104,10 @@ struct lq_diff lq_diff_by_entry(const struct lq_diff *diff,
         const struct entry_findings *const entry = found[i];
         struct lq_finding shown = findings[i];
 
-        if (is_whole(entry)) {
+        /* an entry binds each queue once, so others have made some binding */
+        if (is_whole(entry) &&
+            !(shown.binding &&
+              entry->objects[LQ_BINDING] > entry->objects[LQ_QUEUE])) {
             if (entry->main != &findings[i]) {
                 continue;
             }

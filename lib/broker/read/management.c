@@ -172,13 +172,11 @@ static void ask_for_unlisted(struct api *api)
         const struct lq_live_queue *const known = lq_live_queue_at(live, i);
         struct lq_live_queue *const queue = lq_live_queue(&lists, known->name);
 
-        if (queue && known->counted) {
-            queue->counted = true;
+        if (queue) {
+            queue->counted = known->counted;
             queue->messages = known->messages;
             queue->consumers = known->consumers;
             queue->bytes = known->bytes;
-        }
-        if (queue) {
             queue->consumed = known->consumed;
         }
     }

@@ -103,21 +103,6 @@ enum lq_status lq_live_fetch(struct lq_client *client,
     return status;
 }
 
-static enum lq_status count(void *data)
-{
-    const struct vhost_request *const request = data;
-
-    return lq_live_count(request->client->management, request->client->diags,
-                         request->live);
-}
-
-enum lq_status lq_live_fetch_counts(struct lq_client *client,
-                                    struct lq_live *live)
-{
-    return lq_persist(&client->route, client->hooks, client->diags, count,
-                      &(struct vhost_request){client, NULL, live});
-}
-
 enum lq_status
 lq_live_from_connection(const struct lilyq_connection *connection,
                         const struct lq_live_wants *wants,

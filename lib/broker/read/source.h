@@ -77,10 +77,6 @@ enum lq_status lq_live_fetch(struct lq_client *client,
                              const struct lq_live_wants *wants,
                              struct lq_live *out) LQ_CHECK;
 
-/* Calls lq_live_count() as often as lq_persist() tries. */
-enum lq_status lq_live_fetch_counts(struct lq_client *client,
-                                    struct lq_live *live) LQ_CHECK;
-
 /*
  * Asks the management API of a connection, which must have one. LQ_OK, or as
  * lq_client_open() and lq_live_fetch().

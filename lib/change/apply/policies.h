@@ -14,7 +14,7 @@ struct lq_policy_job {
     const struct lq_topology *topology;
     struct lq_diags *diags;
     struct lq_client *client;
-    bool deletes_unplanned;    /* as in struct lq_policy_case */
+    bool deletes_unplanned; /* as in struct lq_policy_case */
     bool updates; /* a policy of the files may change, even without `wants` */
     /* set by lq_policy_job_compare() */
     const struct lq_own_policies *policies;

@@ -70,9 +70,9 @@ struct lq_apply_options {
      * of what is missing. NULL: the broker is asked.
      */
     const struct lq_live *live;
-    size_t max_in_flight;      /* as in struct lq_batch */
-    bool fail_when_blocked;    /* an alarm ends the run, instead of a wait */
-    bool await_durable; /* wait until new quorum queues survive a crash */
+    size_t max_in_flight;   /* as in struct lq_batch */
+    bool fail_when_blocked; /* an alarm ends the run, instead of a wait */
+    bool await_durable;     /* wait until new quorum queues survive a crash */
     /* If set, gets the lq_now_millis() at which they do, in place of a wait. */
     uint64_t *durable_at;
     bool has_policies; /* which every node must know before it gets a queue */

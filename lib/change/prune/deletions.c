@@ -12,6 +12,21 @@ bool lq_deletion_is_counted(const struct lq_step *step)
              lq_name_is_interim_policy(step->name));
 }
 
+struct lq_map lq_deletions_by_id(const struct lq_steps *steps,
+                                 struct lq_arena *arena)
+{
+    struct lq_map ids = {.arena = arena};
+
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(steps, i);
+
+        if (lq_step_deletes(step->kind)) {
+            lq_map_keep(&ids, lq_step_id(step, arena), step);
+        }
+    }
+    return ids;
+}
+
 void lq_deletions_count(struct lq_change_plan *plan, struct lq_arena *arena)
 {
     size_t counts[LQ_STEP_KIND_COUNT] = {0};

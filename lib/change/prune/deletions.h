@@ -29,4 +29,8 @@ void lq_deletions_add_stopped(struct lq_buffer *lines,
                               const struct lq_execution *execution,
                               const struct lq_live *now);
 
+/* The struct lq_step of each deletion among `steps`, by its lq_step_id(). */
+struct lq_map lq_deletions_by_id(const struct lq_steps *steps,
+                                 struct lq_arena *arena);
+
 #endif

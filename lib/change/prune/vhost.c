@@ -169,25 +169,6 @@ enum lq_status lq_prune_ended_policies(const struct lq_prune_case *about,
     return status;
 }
 
-/* Adds the steps of lq_prune_ended_policies(), if the user may take them. */
-static enum lq_status add_ended_policies(struct lq_session *session,
-                                         const struct lq_prune_case *about,
-                                         struct lq_steps *steps)
-{
-    const size_t count = steps->items.count;
-    const char *lack = NULL;
-    enum lq_status status = lq_prune_ended_policies(about, steps);
-
-    if (status == LQ_OK && steps->items.count > count) {
-        status =
-            lq_management_find_tag(session->management, "policymaker", &lack);
-    }
-    if (status != LQ_OK || lack) {
-        steps->items.count = count;
-    }
-    return status;
-}
-
 /*
  * Plans without warnings, and reads the plan's queues whose messages keep a
  * binding, as far as lq_waiting_read() does, until no reading tells more.
@@ -313,7 +294,16 @@ enum lq_status lq_prune_vhost_plan(struct lq_session *session,
             break;
         }
     }
-    return status == LQ_OK ? add_ended_policies(session, about, out) : status;
+    const size_t needed = out->items.count;
+    const char *lack = NULL;
+    status = status == LQ_OK ? lq_prune_ended_policies(about, out) : status;
+    if (status == LQ_OK && out->items.count > needed) {
+        /* a user without the tag leaves these policies */
+        status =
+            lq_management_find_tag(session->management, "policymaker", &lack);
+        out->items.count = lack ? needed : out->items.count;
+    }
+    return status;
 }
 
 enum lq_status lq_prune_lock(struct lq_session *session,

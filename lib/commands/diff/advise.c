@@ -23,25 +23,25 @@
 
 /* The options without a value that a command may need, as bits. */
 enum command_flag {
-    FLAG_LIVE = 1 << 0,               /* it finishes a run with '--live' */
-    FLAG_PUBLISHERS_STOPPED = 1 << 1, /* of what it replaces */
-    FLAG_POLICIES = 1 << 2,
-    FLAG_OWNS_VHOST = 1 << 3, /* for the leftovers of entries */
+    FLAG_POLICIES = 1 << 0,
+    FLAG_LIVE = 1 << 1,               /* it finishes a run with '--live' */
+    FLAG_PUBLISHERS_STOPPED = 1 << 2, /* of what it replaces */
+    FLAG_OWNS_VHOST = 1 << 3,         /* for the leftovers of entries */
     FLAG_UPDATE_PASSWORDS = 1 << 4
 };
 
-/* In the order of the bits. */
-static const char *const flag_options[] = {"--live", LQ_PUBLISHERS_STOPPED,
-                                           "--policies", "--owns-vhost",
-                                           "--update-passwords"};
+/* In the order of the bits. The program relies on '--policies' being first. */
+static const char *const flag_options[] = {
+    "--policies", "--live", LQ_PUBLISHERS_STOPPED, "--owns-vhost",
+    "--update-passwords"};
 
 /* The command for one virtual host, or for a whole file, while it is found. */
 struct adviser {
     const struct lq_advice *advice;
     struct lq_arena *arena;
     struct lq_diff *diff;
-    const char *vhost;              /* that the command has to name, or NULL */
-    struct lq_map left_out; /* set of names: what is busy, or in conflict */
+    const char *vhost;       /* that the command has to name, or NULL */
+    struct lq_map left_out;  /* set of names: what is busy, or in conflict */
     const char *const *only; /* its names, up to a NULL; NULL: as the run */
     struct lq_array renames; /* struct lq_rename */
     bool resumes;            /* it finishes a migration */
@@ -398,6 +398,11 @@ static const char *advice_on_deployed(const struct adviser *it,
 /* The advice on a leftover that the command is to delete or retire. */
 static const char *advice_on_deleted(const struct lq_finding *finding)
 {
+    if (lq_needs_claim(finding) &&
+        (finding->resource == LQ_QUEUE || finding->resource == LQ_EXCHANGE)) {
+        return "add the file that has the entry, or else stop its publishers "
+               "and consumers; sync deletes a queue only if it is empty";
+    }
     if (finding->binding) {
         return "messages take this route until sync unbinds it: add to the "
                "file what is to stay";
@@ -416,45 +421,9 @@ static const char *advice_on_deleted(const struct lq_finding *finding)
                  "and consumers; sync deletes a queue only if it is empty";
 }
 
-/* The set of the lq_step_id() of the steps that delete. */
-static struct lq_map step_ids(const struct lq_steps *steps,
-                              struct lq_arena *arena)
-{
-    struct lq_map ids = {.arena = arena};
-
-    for (size_t i = 0; i < steps->items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(steps, i);
-
-        if (lq_step_deletes(step->kind)) {
-            lq_map_keep(&ids, lq_step_id(step, arena), step);
-        }
-    }
-    return ids;
-}
-
 static bool has_step(const struct lq_map *ids, struct lq_step step)
 {
     return ids->count > 0 && lq_map_get(ids, lq_step_id(&step, ids->arena));
-}
-
-/* Whether a finding ends with another object of the set `deleted`. */
-static bool ends_too(const struct lq_finding *finding,
-                     const struct lq_map *deleted)
-{
-    if (finding->policy && !finding->by_operator) {
-        return has_step(deleted,
-                        (struct lq_step){.kind = LQ_STEP_DELETE_POLICY,
-                                         .name = finding->policy->name});
-    }
-    const enum lq_step_kind kind =
-        finding->to_exchange ? LQ_STEP_DELETE_EXCHANGE : LQ_STEP_DELETE_QUEUE;
-
-    return finding->binding &&
-           (has_step(deleted,
-                     (struct lq_step){.kind = kind, .name = finding->name}) ||
-            has_step(deleted,
-                     (struct lq_step){.kind = LQ_STEP_DELETE_EXCHANGE,
-                                      .name = finding->binding->source}));
 }
 
 /*
@@ -467,7 +436,7 @@ static void list_deletions(const struct adviser *it, const struct lq_live *live,
 {
     const struct lq_steps *const steps = &it->forecast.steps;
     struct lq_arena *const arena = it->arena;
-    const struct lq_map deleted = step_ids(steps, arena);
+    const struct lq_map deleted = lq_deletions_by_id(steps, arena);
     struct lq_map listed = {.arena = arena};
 
     for (size_t i = 0; i < neighbours->findings.count; ++i) {
@@ -518,8 +487,10 @@ static void list_deletions(const struct adviser *it, const struct lq_live *live,
 static void cover_findings(struct adviser *it)
 {
     const struct lq_rename *const renames = it->renames.items;
-    const struct lq_map deleted = step_ids(&it->forecast.steps, it->arena);
-    const struct lq_map retained = step_ids(&it->forecast.retained, it->arena);
+    const struct lq_map deleted =
+        lq_deletions_by_id(&it->forecast.steps, it->arena);
+    const struct lq_map retained =
+        lq_deletions_by_id(&it->forecast.retained, it->arena);
     struct lq_map renamed = {.arena = it->arena}; /* set of old names */
 
     for (size_t i = 0; i < it->renames.count; ++i) {
@@ -544,7 +515,11 @@ static void cover_findings(struct adviser *it)
             advice = advice_on_deployed(it, at);
         } else if (!is_renamed && (retires || has_step(&deleted, deletion))) {
             advice = advice_on_deleted(at);
-        } else if (is_renamed || ends_too(at, &deleted)) {
+        } else if (is_renamed ||
+                   (at->policy && !at->by_operator &&
+                    has_step(&deleted,
+                             (struct lq_step){.kind = LQ_STEP_DELETE_POLICY,
+                                              .name = at->policy->name}))) {
             advice = "sync ends this together with its other changes";
         } else {
             at->is_covered = false;

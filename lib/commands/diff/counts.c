@@ -1,6 +1,7 @@
 #include "commands/diff/counts.h"
 
 #include "broker/read/source.h"
+#include "broker/read/status.h"
 #include "broker/url.h"
 #include "compare/findings/compare.h"
 #include "compare/findings/verdict.h"
@@ -23,6 +24,7 @@ struct counting {
     struct lq_live *live;
     struct lq_array names; /* const char *, of queues that `live` has */
     struct lq_map listed;  /* the same as a set */
+    bool is_few;           /* so that each is asked alone */
     bool lacks_totals; /* of a queue; RabbitMQ 3.10 has them only in the list */
 };
 
@@ -92,14 +94,6 @@ static void choose(struct counting *job, const struct lq_topology *plan,
     }
 }
 
-static const char *path_of(const struct lq_live *live, const char *queue,
-                           const char *query)
-{
-    return lq_format(live->arena, "queues/%s/%s%s",
-                     lq_url_encode(live->arena, live->vhost),
-                     lq_url_encode(live->arena, queue), query);
-}
-
 /* Counts one queue. `path` asks for its totals, and may have been sent early.
  */
 static enum lq_status count_queue(struct counting *job, const char *name,
@@ -125,10 +119,10 @@ static enum lq_status count_queue(struct counting *job, const char *name,
     const struct lq_count messages = lq_totals_in(answer).messages;
     /* the sums have shown which queues have no consumer */
     if (queue->consumed || !lq_live_has(job->live, LQ_LIVE_HAS_SUMS)) {
-        status = lq_management_json(
-            management, path_of(job->live, name, "?columns=consumers"),
-            LQ_JSON_REQUIRED, &answer);
-        consumers = lq_count_in(answer, "consumers");
+        const json_t *report = NULL;
+
+        status = lq_live_ask_report(management, job->live, name, &report);
+        consumers = lq_count_in(report, "consumers");
     }
     queue->messages = messages.value;
     queue->consumers = consumers.value;
@@ -137,10 +131,10 @@ static enum lq_status count_queue(struct counting *job, const char *name,
     return status;
 }
 
-static enum lq_status count_chosen(void *data)
+static enum lq_status count_chosen(struct counting *job)
 {
-    struct counting *const job = data;
     const struct lq_client *const client = job->client;
+    struct lq_arena *const arena = job->live->arena;
     const char *const *const names = job->names.items;
     enum lq_status status =
         lq_live_ask_unlisted(client->management, client->diags, job->live);
@@ -152,43 +146,52 @@ static enum lq_status count_chosen(void *data)
         const char *paths[LQ_EARLY_REQUESTS] = {NULL};
 
         for (size_t i = 0; i < count; ++i) {
-            paths[i] = path_of(job->live, names[first + i], LQ_TOTALS_QUERY);
+            paths[i] = lq_format(arena, "queues/%s/%s" LQ_TOTALS_QUERY,
+                                 lq_url_encode(arena, client->vhost),
+                                 lq_url_encode(arena, names[first + i]));
         }
         lq_management_send(client->management, paths, count, EARLY_MILLIS);
         for (size_t i = 0; status == LQ_OK && i < count; ++i) {
             status = count_queue(job, names[first + i], paths[i]);
         }
     }
+    return status;
+}
+
+static enum lq_status count_queues(void *data)
+{
+    struct counting *const job = data;
+    struct lq_management *const management = job->client->management;
+    struct lq_diags *const diags = job->client->diags;
+    const struct lq_diags before = *diags;
+    enum lq_status status = job->is_few ? count_chosen(job) : LQ_REFUSED;
+
+    if (status == LQ_OK) {
+        job->live->parts |= LQ_LIVE_HAS_FIGURES;
+    } else if (status == LQ_REFUSED) {
+        /* a proxy may pass only the lists, or a queue has just been deleted */
+        lq_diags_rewind(diags, &before);
+        status = lq_live_count(management, diags, job->live);
+        job->lacks_totals = lq_live_has(job->live, LQ_LIVE_HAS_FIGURES);
+    }
     return status == LQ_OK && job->lacks_totals
-               ? lq_totals_update_live(client->management, client->diags,
-                                       job->live)
+               ? lq_totals_update_live(management, diags, job->live)
                : status;
 }
 
-enum lq_status lq_diff_count_few(struct lq_client *client,
-                                 const struct lq_topology *plan,
-                                 const struct lq_diff *diff,
-                                 struct lq_live *live)
+enum lq_status lq_diff_count(struct lq_client *client,
+                             const struct lq_topology *plan,
+                             const struct lq_diff *diff, struct lq_live *live)
 {
     struct counting job = {client, live,
                            .names.item_size = sizeof(const char *),
                            .listed.arena = live->arena};
-    const struct lq_diags before = *client->diags;
 
-    choose(&job, plan, diff);
-    if (live->arena->failed ||
-        job.names.count >
-            lq_min(MOST_QUEUES, live->queues.count / ROWS_PER_REQUEST)) {
-        return lq_arena_status(live->arena, LQ_OK);
+    if (diff) {
+        choose(&job, plan, diff);
+        job.is_few = job.names.count <=
+                     lq_min(MOST_QUEUES, live->queues.count / ROWS_PER_REQUEST);
     }
-    const enum lq_status status = lq_persist(&client->route, client->hooks,
-                                             client->diags, count_chosen, &job);
-    if (status == LQ_OK) {
-        live->parts |= LQ_LIVE_HAS_FIGURES;
-    } else if (status == LQ_REFUSED) {
-        /* a proxy may pass only the lists, or a queue has just been deleted */
-        lq_diags_rewind(client->diags, &before);
-        return LQ_OK;
-    }
-    return status;
+    return lq_persist(&client->route, client->hooks, client->diags,
+                      count_queues, &job);
 }

@@ -6,13 +6,14 @@
 #include "compare/findings/finding.h"
 
 /*
- * If the findings of `diff` depend on the counts of only a few queues, asks for
- * each of them and gives `live` LQ_LIVE_HAS_FIGURES. If `live` still lacks that
- * part, the caller has to count all queues. Returns as lq_live_fetch_counts().
+ * Gives `live` present counts, and LQ_LIVE_HAS_FIGURES. If the findings of
+ * `diff` depend on only a few queues, the others stay uncounted; without
+ * `diff`, none does. Tries as often as lq_persist(), and returns as
+ * lq_live_ask().
  */
-enum lq_status lq_diff_count_few(struct lq_client *client,
-                                 const struct lq_topology *plan,
-                                 const struct lq_diff *diff,
-                                 struct lq_live *live) LQ_CHECK;
+enum lq_status lq_diff_count(struct lq_client *client,
+                             const struct lq_topology *plan,
+                             const struct lq_diff *diff,
+                             struct lq_live *live) LQ_CHECK;
 
 #endif

@@ -156,31 +156,6 @@ static void ignore_leaving_shovels(struct vhost_diff *job,
     job->live.shovels_by_queue = staying.shovels_by_queue;
 }
 
-/* Gives `live` the counts that the findings need, and a forecast that `prunes`.
- */
-static enum lq_status count_queues(struct vhost_diff *job,
-                                   struct lq_client *client, bool prunes)
-{
-    struct lq_live *const live = &job->live;
-    enum lq_status status = LQ_OK;
-
-    if (lq_diff_needs_figures(job->whole, live, &job->drift.diff) ||
-        (prunes && !lq_live_has(live, LQ_LIVE_HAS_FIGURES))) {
-        /* a sync shares its reading with planners that need every count */
-        if (!job->request->survey) {
-            status =
-                lq_diff_count_few(client, job->whole, &job->drift.diff, live);
-        }
-        if (status != LQ_OK || lq_live_has(live, LQ_LIVE_HAS_FIGURES)) {
-            return status;
-        }
-        status = lq_live_fetch_counts(client, live);
-    }
-    return status == LQ_OK && lq_live_has(live, LQ_LIVE_HAS_FIGURES)
-               ? lq_totals_update_live(client->management, job->diags, live)
-               : status;
-}
-
 /* Compares once more with the counts of the queues, if the findings need them.
  */
 static enum lq_status compare_with_api(struct vhost_diff *job,
@@ -204,7 +179,13 @@ static enum lq_status compare_with_api(struct vhost_diff *job,
         return status;
     }
     const bool prunes = lq_advice_has_prune(diff, job->owns_vhost);
-    status = count_queues(job, client, prunes);
+    if (lq_live_has(live, LQ_LIVE_HAS_FIGURES)) {
+        status = lq_totals_update_live(client->management, job->diags, live);
+    } else if (prunes || lq_diff_needs_figures(job->whole, live, diff)) {
+        /* a sync shares its reading with planners that need every count */
+        status = lq_diff_count(client, job->whole,
+                               job->request->survey ? NULL : diff, live);
+    }
     if (status == LQ_OK && prunes) {
         status = lq_live_ask_shovels(client->management, live);
     }
@@ -384,7 +365,6 @@ static void sift(struct vhost_diff *job)
     struct lq_arena *const arena = job->diags->arena;
     struct lq_diff *const diff = &job->drift.diff;
     struct lq_finding *const findings = diff->findings.items;
-    size_t kept = 0;
 
     if (job->vhost->plan->whole) {
         lq_diff_keep_part(job->vhost->plan, arena, diff);
@@ -398,12 +378,10 @@ static void sift(struct vhost_diff *job)
         }
         if (at->accepted ||
             (job->request->partial_input && lq_finding_is_of_gone(at))) {
-            --diff->counts[lq_finding_kind(at->code)];
-        } else {
-            findings[kept++] = *at;
+            at->verdict = LQ_VERDICT_UNSAID;
         }
     }
-    diff->findings.count = kept;
+    lq_diff_remove(diff, LQ_VERDICT_UNSAID, NULL, arena);
 }
 
 /* Compares a vhost with the source, and with `before` if that is a plan. */

@@ -1,5 +1,6 @@
 #include "commands/diff/retired.h"
 
+#include "change/prune/deletions.h"
 #include "change/prune/find.h"
 #include "change/prune/retire.h"
 #include "change/prune/unwanted.h"
@@ -35,11 +36,7 @@ static enum lq_status forecast_prune(struct prune_forecast *out)
             lq_unwanted_steps(&out->about, &files, &refusals, &steps, &after);
     }
     out->about.retained = NULL;
-    for (size_t i = 0; i < retained.items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(&retained, i);
-
-        lq_map_keep(&out->retained, lq_step_id(step, arena), step);
-    }
+    out->retained = lq_deletions_by_id(&retained, arena);
     for (size_t i = 0; i < steps.items.count; ++i) {
         const struct lq_step *const step = lq_step_at(&steps, i);
 
