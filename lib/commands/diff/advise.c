@@ -398,8 +398,9 @@ static const char *advice_on_deployed(const struct adviser *it,
 /* The advice on a leftover that the command is to delete or retire. */
 static const char *advice_on_deleted(const struct lq_finding *finding)
 {
-    if (lq_needs_claim(finding) &&
-        (finding->resource == LQ_QUEUE || finding->resource == LQ_EXCHANGE)) {
+    if ((finding->evidence & LQ_OWNS_VHOST) && !lq_is_unwanted(finding) &&
+        (finding->code == LQ_QUEUE_OF_GONE_ENTRY ||
+         finding->resource == LQ_EXCHANGE)) {
         return "add the file that has the entry, or else stop its publishers "
                "and consumers; sync deletes a queue only if it is empty";
     }
