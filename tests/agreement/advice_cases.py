@@ -1,5 +1,6 @@
 """Rule 6 beside backlogs, consumers, neighbours and options of scope. Prints TAP."""
 
+import hashlib
 import json
 import re
 import shlex
@@ -230,6 +231,39 @@ def counts_an_emptied_retired_queue_in_its_vectors(test, edit):
     assert edit == "added" or "news" not in test.vhost.topology().queues
 
 
+def allows_for_the_bindings_of_a_backup_exchange(test):
+    """A killed run has deleted the exchange, and the file lacks one of its bindings."""
+    def write(kind, *keys):
+        test.file.with_name("shop.json").write_text(json.dumps(definitions(
+            queue("jobs"), exchanges=[{"name": "shop", "type": kind}],
+            bindings=[migrations.binding("shop", "jobs", key) for key in keys])))
+
+    write("direct", "kept", "removed")
+    test.lilyq.require("apply", "shop.json")
+    backup = "lilyq.migrate.bindings." + hashlib.sha256(b"shop").hexdigest()[:16]
+    test.vhost.channel.exchange_declare(backup, durable=True, internal=True,
+                                        arguments={"x-lilyq-bindings-of": "shop"})
+    for key in "kept", "removed":
+        test.vhost.channel.queue_bind("jobs", backup, key)
+    test.vhost.channel.exchange_delete("shop")
+    write("topic", "kept")
+    test.lilyq.require(*vectors(test, "diff", "shop.json")[-1].words(), "shop.json")
+    test.lilyq.require("diff", "shop.json")
+
+
+def narrows_the_sync_beside_a_stream(test, command, status):
+    def write(length):
+        test.file.with_name("shop.json").write_text(json.dumps(definitions(
+            queue("jobs", max_length=length),
+            queue("log", queue_type="stream", max_length_bytes=length))))
+
+    write(1000)
+    test.lilyq.require("apply", "shop.json")
+    write(2000)
+    result = test.lilyq.run(command, "shop.json")
+    assert result.status == status and result.last_line.endswith("--only jobs shop.json"), result
+
+
 def gives_a_user_who_only_reads_the_same_command(test):
     test.run(entry(retry_attempts=1), "apply")
     user = f"{test.vhost.name}-reader"
@@ -257,7 +291,7 @@ def quotes_files_and_the_options_that_a_finding_names(test):
     agree(test, advised(test, plan, "diff", test.file.name))
     test.vhost.channel.queue_bind("bob's jobs", "shop", "stray")
     advice = test.run(plan, "diff", test.file.name, status=3).stdout
-    options = shlex.split(re.search("sync deletes it with '(.*)'", advice)[1])
+    options = shlex.split(re.search("sync deletes it only with '(.*)'", advice)[1])
     test.run(plan, "sync", *options, "--yes", test.file.name)
     test.run(plan, "diff", test.file.name)
 
@@ -285,6 +319,7 @@ if __name__ == "__main__":
           for case in (promises_nothing_for_a_backlog_that_does_not_fit,
                        promises_nothing_for_a_policy_that_drops_messages,
                        needs_no_answer_after_its_reading,
+                       narrows_the_sync_beside_a_stream,
                        keeps_only, keeps_no_policies, keeps_whole_file)),
         *((keeps_no_owns_vhost, output) for output in ("text", "markdown", "json")),
         (leaves_it_to_sync_to_refuse_consumers,),
@@ -294,6 +329,7 @@ if __name__ == "__main__":
         *((lets_publishers_run_after_an_unfinished_rename, each) for each in ("classic", "quorum")),
         *((counts_an_emptied_retired_queue_in_its_vectors, edit)
           for edit in ("added", "changed", "removed")),
+        (allows_for_the_bindings_of_a_backup_exchange,),
         (gives_a_user_who_only_reads_the_same_command,),
         (does_not_agree_to_an_apply_that_would_ask,),
         (quotes_files_and_the_options_that_a_finding_names,),

@@ -2,7 +2,8 @@
  * Prints the commands that the library advises after a diff or an apply. It
  * uses only lilyq.h, so it also links with the library of a release.
  *
- *     vectors diff|apply FILE... --connect-timeout SECONDS
+ *     vectors diff|apply [--whole-file] [--owns-vhost] FILE...
+ *             --connect-timeout SECONDS
  *
  * LILYQ_URL, LILYQ_MANAGEMENT_URL and LILYQ_PASSWORD name the broker. Each
  * vector is a line of fields between tabs: its purpose, its name, its
@@ -51,10 +52,21 @@ read_policies(struct lilyq *run, struct lilyq_policy_options *out)
     return is_on(run, "policies") ? out : NULL;
 }
 
-static bool plan(struct lilyq *run, char **files, int count)
+static bool plan(struct lilyq *run, char **words, int count)
 {
+    bool owns_vhost = false;
+
     for (int i = 0; i < count; ++i) {
-        if (lilyq_load_file(run, files[i], LILYQ_INPUT_AUTO) != LILYQ_OK) {
+        enum lilyq_status status = LILYQ_OK;
+
+        if (strcmp(words[i], "--owns-vhost") == 0) {
+            owns_vhost = true;
+        } else if (strcmp(words[i], "--whole-file") == 0) {
+            status = lilyq_set_option_number(run, LILYQ_OPTION_WHOLE_FILE, 1);
+        } else {
+            status = lilyq_load_file(run, words[i], LILYQ_INPUT_AUTO);
+        }
+        if (status != LILYQ_OK) {
             return false;
         }
     }
@@ -62,7 +74,8 @@ static bool plan(struct lilyq *run, char **files, int count)
                                  setting(run, "owner")) == LILYQ_OK &&
            lilyq_plan(run) == LILYQ_OK &&
            lilyq_set_option_number(run, LILYQ_OPTION_OWNS_VHOST,
-                                   is_on(run, "owns_vhost")) == LILYQ_OK;
+                                   owns_vhost || is_on(run, "owns_vhost")) ==
+               LILYQ_OK;
 }
 
 static bool diff(struct lilyq *run, const struct lilyq_connection *connection)

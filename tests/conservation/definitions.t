@@ -19,4 +19,5 @@ node_plugins=rabbitmq_shovel,rabbitmq_federation node_settings='collect_statisti
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 
+export VECTORS=$build/tests/agreement/vectors
 python_test conservation/definitions_main.py "$@"

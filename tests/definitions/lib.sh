@@ -31,7 +31,7 @@ agreed_commands() {
     sed -n 's/: lilyq sync/& --yes/; s/^lilyq: to [^:]*: lilyq /lilyq /p' <<<"$err"
 }
 
-# agreement FILE...: prints the consent in the library's vector for a sync, after a diff
+# agreement [OPTION...] FILE...: prints the consent in the library's vector for a sync, after a diff
 agreement() {
     LILYQ_URL=$url LILYQ_MANAGEMENT_URL=${managed[1]} "$build/tests/agreement/vectors" diff "$@" \
         --connect-timeout "$patience" | sed -n '/^--$/q; s/.*\tsync\(\t.*\)\?\t\t//p' | tr '\t' ' '

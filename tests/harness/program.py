@@ -1,6 +1,7 @@
 """Runs the program under test."""
 
 import os
+import re
 import subprocess
 from dataclasses import dataclass
 
@@ -62,6 +63,13 @@ class Lilyq:
             self.process.kill()
             return Result(arguments, None, *self.process.communicate())
         return Result(arguments, self.process.returncode, *output)
+
+    def agreement(self, *arguments):
+        """Return the consent of the library's sync after a diff; see agreement/vectors.c."""
+        driver = Lilyq(self.vhost, self.directory)
+        driver.program = os.environ["VECTORS"]
+        found = re.search(r"\tsync\t.*?\t(--yes\t.*)", driver.require("diff", *arguments).stdout)
+        return found[1].split("\t") if found else []
 
     def require(self, *arguments):
         """Run a command that the scenario depends on."""

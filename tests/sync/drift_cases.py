@@ -11,7 +11,7 @@ from harness.fixture import entry, run_cases
 from harness.migrations import DELETE, Signal, binding, definitions, policy, queue
 
 import owner_cases
-from owner_cases import BOTH, ENTRIES, JOBS, JOBS_ENTRY, agreement, keys_of, queues
+from owner_cases import BOTH, ENTRIES, JOBS, JOBS_ENTRY, keys_of, queues
 from sync_cases import request, save
 
 lilyq = functools.partial(owner_cases.lilyq, owner=None)
@@ -23,7 +23,7 @@ def offered(test, document):
     result = lilyq(test, document, "diff", status=3)
     command = re.search("to review the changes: lilyq (sync .*)", result.stderr)
     assert command and "--yes" not in result.stderr, result
-    return shlex.split(command[1]) + agreement(test, result.arguments[-1])
+    return shlex.split(command[1]) + test.lilyq.agreement(result.arguments[-1])
 
 
 def moves_the_only_key_of_a_queue(test):

@@ -4,7 +4,6 @@ import base64
 import contextlib
 import hashlib
 import json
-import os
 import re
 import shlex
 import signal
@@ -17,7 +16,6 @@ from harness import broker, relay
 from harness.fixture import entry, run_cases
 from harness.migrations import (DECLARE, DELETE, UNBIND, Before, Signal, binding, definitions,
                                 policy, queue)
-from harness.program import Lilyq
 
 from sync_cases import SCHEMA, request, save
 
@@ -45,16 +43,6 @@ def deploy(test, document, *arguments, status=0, **options):
     if status != 4:
         lilyq(test, document, "diff", *shared, status=status, owner=options.get("owner", "shop"))
     return result
-
-
-def agreement(test, *files):
-    """Return the consent in the library's vector for a sync, after a diff of saved files."""
-    driver = Lilyq(test.vhost, test.lilyq.directory)
-    driver.program = os.environ["VECTORS"]
-    vectors = driver.require("diff", *files).stdout
-    consent = re.search(r"\t\t(--yes\t--max-deletions\t\d+)$", vectors, re.M)
-    assert consent, vectors
-    return consent[1].split()
 
 
 def assert_advice_is_refused(test, diff, reason):

@@ -12,7 +12,7 @@ from harness.fixture import entry, publish, run_cases
 from harness.migrations import binding, definitions, policy, queue
 
 import gates
-from owner_cases import (BOTH, ENTRIES, JOBS, JOBS_ENTRY, agreement, deploy, keys_of, lilyq, queues,
+from owner_cases import (BOTH, ENTRIES, JOBS, JOBS_ENTRY, deploy, keys_of, lilyq, queues,
                          reject, take, user, words)
 from sync_cases import SCHEMA, save
 
@@ -34,7 +34,7 @@ def remove(test, document, way):
         result = lilyq(test, document, "diff", status=3)
         assert "to review the changes: lilyq sync" in result.stderr, result
         save(test, "owner.ini", "[broker]\nowner = shop\n")
-        lilyq(test, document, "sync", *agreement(test, result.arguments[-1], "owner.ini"))
+        lilyq(test, document, "sync", *test.lilyq.agreement(result.arguments[-1], "owner.ini"))
     elif way in ("sync", "prune"):
         steps = lilyq(test, document, way, "-n", "-ojson", status=3).stdout
         jsonschema.validate(json.loads(steps), SCHEMA)

@@ -665,6 +665,12 @@ static bool find_work(struct adviser *it, const struct lq_live *live,
         work->queues += step->kind == LQ_STEP_DELETE_QUEUE;
         work->deletions += lq_deletion_is_counted(step);
     }
+    /* sync restores the bindings of a backup exchange, and may then delete any
+     */
+    for (size_t i = 0; i < live->bindings.count; ++i) {
+        work->deletions += lq_has_prefix(lq_live_binding_at(live, i)->source,
+                                         LQ_BACKUP_PREFIX);
+    }
     /* refused steps give the agreement its limit, but no finding its advice */
     if (!it->forecast.passes) {
         it->forecast = (struct lq_forecast){0};
