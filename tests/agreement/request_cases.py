@@ -122,13 +122,10 @@ def drift_costs_few_requests(test, form, tag):
     assert not idle[COUNT_LIST], idle
     # Only the sums of the virtual host, which this tag does not show, spare entries the lists.
     assert not in_sync[COUNT_LIST] or (form, tag) == ("entries", "management"), in_sync
-    # RabbitMQ 3.10 gives present counts only in the list of queues.
-    has_totals = "messages" in broker.api(
-        "GET", f"queues/{test.vhost.name}/{NAMES[0]}?disable_stats=true&enable_queue_totals=true")
     for label, drift in DRIFTS.items():
         document, paths = shop.run("diff", drift, DRIFT)
         assert_counts(document, drift)
-        assert_few_more(f"diff, {label}", paths, in_sync, lists=0 if has_totals else 1,
+        assert_few_more(f"diff, {label}", paths, in_sync,
                         queues=drift.counted * (2 if shop.has_entries else 1))
         if drift.changed:
             _, paths = shop.run("apply", drift, REFUSED)

@@ -25,7 +25,6 @@ struct counting {
     struct lq_array names; /* const char *, of queues that `live` has */
     struct lq_map listed;  /* the same as a set */
     bool is_few;           /* so that each is asked alone */
-    bool lacks_totals; /* of a queue; RabbitMQ 3.10 has them only in the list */
 };
 
 static void add_queue(struct counting *job, const char *name)
@@ -95,8 +94,9 @@ static void choose(struct counting *job, const struct lq_topology *plan,
 }
 
 /* Counts one queue. `path` asks for its totals, and may have been sent early.
+ * LQ_REFUSED also if the answers have no count of messages.
  */
-static enum lq_status count_queue(struct counting *job, const char *name,
+static enum lq_status count_queue(const struct counting *job, const char *name,
                                   const char *path)
 {
     struct lq_management *const management = job->client->management;
@@ -116,22 +116,25 @@ static enum lq_status count_queue(struct counting *job, const char *name,
     if (status != LQ_OK || !queue) {
         return status;
     }
-    const struct lq_count messages = lq_totals_in(answer).messages;
+    struct lq_count messages = lq_totals_in(answer).messages;
+    /* RabbitMQ 3.10 has only statistics for a single queue */
+    queue->count_lags = !messages.known;
     /* the sums have shown which queues have no consumer */
-    if (queue->consumed || !lq_live_has(job->live, LQ_LIVE_HAS_SUMS)) {
+    if (queue->count_lags || queue->consumed ||
+        !lq_live_has(job->live, LQ_LIVE_HAS_SUMS)) {
         const json_t *report = NULL;
 
         status = lq_live_ask_report(management, job->live, name, &report);
         consumers = lq_count_in(report, "consumers");
+        messages = messages.known ? messages : lq_totals_in(report).messages;
     }
     queue->messages = messages.value;
     queue->consumers = consumers.value;
     queue->counted = consumers.known;
-    job->lacks_totals |= !messages.known;
-    return status;
+    return status == LQ_OK && !messages.known ? LQ_REFUSED : status;
 }
 
-static enum lq_status count_chosen(struct counting *job)
+static enum lq_status count_chosen(const struct counting *job)
 {
     const struct lq_client *const client = job->client;
     struct lq_arena *const arena = job->live->arena;
@@ -160,7 +163,7 @@ static enum lq_status count_chosen(struct counting *job)
 
 static enum lq_status count_queues(void *data)
 {
-    struct counting *const job = data;
+    const struct counting *const job = data;
     struct lq_management *const management = job->client->management;
     struct lq_diags *const diags = job->client->diags;
     const struct lq_diags before = *diags;
@@ -168,13 +171,14 @@ static enum lq_status count_queues(void *data)
 
     if (status == LQ_OK) {
         job->live->parts |= LQ_LIVE_HAS_FIGURES;
-    } else if (status == LQ_REFUSED) {
-        /* a proxy may pass only the lists, or a queue has just been deleted */
-        lq_diags_rewind(diags, &before);
-        status = lq_live_count(management, diags, job->live);
-        job->lacks_totals = lq_live_has(job->live, LQ_LIVE_HAS_FIGURES);
     }
-    return status == LQ_OK && job->lacks_totals
+    if (status != LQ_REFUSED) {
+        return status;
+    }
+    /* a proxy may pass only the lists, or a queue is new or has just gone */
+    lq_diags_rewind(diags, &before);
+    status = lq_live_count(management, diags, job->live);
+    return status == LQ_OK && lq_live_has(job->live, LQ_LIVE_HAS_FIGURES)
                ? lq_totals_update_live(management, diags, job->live)
                : status;
 }

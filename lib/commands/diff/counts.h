@@ -6,7 +6,7 @@
 #include "compare/findings/finding.h"
 
 /*
- * Gives `live` present counts, and LQ_LIVE_HAS_FIGURES. If the findings of
+ * Gives `live` its counts, and LQ_LIVE_HAS_FIGURES. If the findings of
  * `diff` depend on only a few queues, the others stay uncounted; without
  * `diff`, none does. Tries as often as lq_persist(), and returns as
  * lq_live_ask().

@@ -133,7 +133,8 @@ static void mark_lagging_counts(const struct lq_live *live,
             at->counted ? lq_live_queue(live, at->name) : NULL;
 
         at->count_lags =
-            queue && queue->type && !lq_str_equal(queue->type, "classic");
+            queue && (queue->count_lags ||
+                      (queue->type && !lq_str_equal(queue->type, "classic")));
     }
 }
 

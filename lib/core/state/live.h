@@ -66,6 +66,7 @@ struct lq_live_queue {
     bool consumed : 1;       /* LQ_LIVE_HAS_SUMS: it has consumers */
     bool counted : 1;        /* messages and consumers are known */
     bool has_statistics : 1; /* the reading itself has shown both */
+    bool count_lags : 1;     /* diff has only statistics, whatever its type */
     bool down : 1; /* the broker says so, or most of its members are offline */
     bool leaderless : 1; /* a quorum queue that is known to have no leader */
     struct lq_live_arguments arguments;
