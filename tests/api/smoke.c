@@ -158,7 +158,7 @@ static void compare(void)
            "it is compared with definitions");
     expect(drift.counts[LILYQ_MISSING] == 13, "which lack all of it");
     expect(lilyq_render_diff(run, LILYQ_DIFF_TEXT, NULL, &sink) == LILYQ_OK &&
-               strstr(text.bytes, "  + exchange 'orders'\n"),
+               strstr(text.bytes, "  + entry 'orders.created' ("),
            "and says so");
     lilyq_free(run);
 }
