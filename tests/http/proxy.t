@@ -87,8 +87,7 @@ for mode in unlabelled inflated; do
     peer $mode
     compare
     exits 3 "a wrong Content-Encoding does no harm ($mode)"
-    is "$(grep -c '^GET /api/exchanges' requests)" 4 \
-        'as the comparison and its preview each send the request once more'
+    is "$(grep -c '^GET /api/exchanges' requests)" 2 'as the request is sent once more'
     end_peer
 done
 
@@ -96,7 +95,7 @@ peer flaky
 start=$SECONDS
 compare --connect-timeout "$patience"
 exits 3 'a 502, a 503 and a 429 are retried'
-is "$(grep -c '^GET /api/exchanges' requests)" 5 'once each, before the request of the preview'
+is "$(grep -c '^GET /api/exchanges' requests)" 4 'once each'
 ok 'after the pause that Retry-After asks for' test $((SECONDS - start)) -ge 2
 end_peer
 peer gateway
