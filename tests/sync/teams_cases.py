@@ -3,6 +3,8 @@
 import json
 import re
 
+import pika
+
 from harness import broker
 from harness.fixture import entry, run_cases
 from harness.migrations import binding, definitions, policy, queue
@@ -10,7 +12,8 @@ from harness.migrations import binding, definitions, policy, queue
 from drift_cases import offered
 from hold_cases import PAUSE, holds, publisher
 from only_cases import CASES as ONLY_CASES
-from owner_cases import assert_advice_is_refused, deploy, keys_of, lilyq, queues, words
+from owner_cases import (add_part, assert_advice_is_refused, deploy, keys_of, lilyq, parts, queues,
+                         words)
 from sync_cases import save
 
 STOPPED = "--publishers-stopped"
@@ -55,7 +58,7 @@ def lints_as_the_owner_that_the_file_names(test):
         lint(test, f"[broker]\nowner = {owner}\n" + entry("mail", **SHARED["LQ003"]), status)
 
 
-def replaces_an_exchange_only_with_owns_vhost(test):
+def cuts_off_any_queue_with_owns_vhost(test):
     test.vhost.channel.exchange_declare("shop", "topic", durable=True)
     test.vhost.channel.queue_declare("ledger", durable=True)
     test.vhost.channel.queue_bind("ledger", "shop", "#")
@@ -66,6 +69,100 @@ def replaces_an_exchange_only_with_owns_vhost(test):
     test.lilyq.require(*re.search(": lilyq (sync .*)", advice)[1].split(), "--yes")
     test.fill([0])
     assert test.take() == [0] and keys_of(test, "ledger")
+
+
+def subscriber(name, kind, key, **headers):
+    """Return files that bind one queue to the exchange 'shop' of that type."""
+    return definitions(queue(name), exchanges=[{"name": "shop", "type": kind}],
+                       bindings=[binding("shop", name, key, **headers)])
+
+
+LEDGERS = {"entry": ("direct", entry("ledger", routing_key="booked", retry_attempts=1)),
+           "key": ("direct", subscriber("ledger", "direct", "booked")),
+           "wildcard": ("topic", subscriber("ledger", "topic", "booked.#")),
+           "header": ("headers", subscriber("ledger", "headers", "", event="booked"))}
+# The neighbour, the mistaken type, the team that reverts it, and whether the teams have owners.
+REVERTS = [("entry", "fanout", "shop", False), ("entry", "fanout", "accounts", True),
+           ("entry", "headers", "shop", True), ("key", "fanout", "shop", True),
+           ("key", "fanout", "accounts", False), ("wildcard", "fanout", "shop", False),
+           ("header", "fanout", "accounts", True)]
+
+
+def publish_events(test):
+    """Publish 0 as 'booked' and 1 as 'paid', which are both the key and a header."""
+    for number, event in enumerate(("booked", "paid")):
+        test.vhost.channel.basic_publish("shop", event, str(number),
+                                         pika.BasicProperties(headers={"event": event}))
+
+
+def reverts_a_type(test, neighbour, mistake, team, has_owners):
+    def sync(owner, document):
+        return deploy(test, document, STOPPED, owner=owner if has_owners else None)
+
+    kind, theirs = LEDGERS[neighbour]
+    headers = {"event": "paid"} if kind == "headers" else {}
+    files = {"accounts": theirs, "shop": subscriber("mail", kind, "paid", **headers)}
+    for owner, document in files.items():
+        sync(owner, document)
+    sync("shop", subscriber("mail", mistake, "paid", **headers))
+    assert "will no longer get every message" in words(sync(team, files[team]).stderr)
+    publish_events(test)
+    assert (test.take("ledger"), test.take("mail")) == ([0], [1])
+
+
+# The types before and after, the neighbour's keys before and after, and the advice.
+PREPARED = [("fanout", "topic", "", "#", "add a binding with the key '#'"),
+            ("headers", "topic", "sent", "#", "add a binding with the key '#'"),
+            ("topic", "headers", "#", "", "add a binding without arguments"),
+            ("fanout", "direct", "", "booked", "replace its bindings and yours"),
+            ("topic", "direct", "#", "booked", "replace its bindings and yours")]
+
+
+def changes_a_type_once_the_bindings_are_prepared(test, former, kind, old_key, new_key, advice):
+    channel, headers = test.vhost.channel, {"site": "north"} if "headers" in (former, kind) else {}
+    edited = subscriber("mail", kind, "paid")
+    deploy(test, subscriber("mail", former, old_key))
+    channel.queue_declare("ledger", durable=True)
+    channel.queue_bind("ledger", "shop", old_key, headers)
+    assert advice in words(deploy(test, edited, STOPPED, status=4).stderr)
+    channel.queue_bind("ledger", "shop", new_key)
+    if kind == "direct":
+        channel.queue_unbind("ledger", "shop", old_key)
+        deploy(test, subscriber("mail", former, "paid"))
+    deploy(test, edited, STOPPED)
+    publish_events(test)
+    assert test.take("ledger") == ([0] if kind == "direct" else [0, 1])
+
+
+def subscribes_through_an_exchange_of_its_own(test):
+    deploy(test, subscriber("ledger", "fanout", "all"), owner="accounts")
+    result = deploy(test, entry(routing_key="paid"), STOPPED, status=4)
+    assert "bind an exchange of your own" in words(result.stderr), result
+    save(test, "routes.json", {"bindings": [binding("shop", "post", "", "exchange")]})
+    lilyq(test, entry(exchange_name="post", routing_key="paid"), "apply", "routes.json")
+    publish_events(test)
+    assert (test.take("ledger"), test.take()) == ([0, 1], [1])
+
+
+def renames_a_queue_once_the_other_owner_has_removed_it(test):
+    renamed = definitions(queue("log") | {"renamed_from": "audit"})
+    deploy(test, definitions(queue("audit")))
+    deploy(test, definitions(queue("audit"), queue("mail")), owner="post")
+    assert "remove it from that owner's file" in words(deploy(test, renamed, status=4).stderr)
+    deploy(test, definitions(queue("mail")), owner="post")
+    deploy(test, renamed)
+    assert queues(test) == {"log", "mail"}
+
+
+def deletes_once_the_damaged_part_of_another_list_is_gone(test):
+    edited = definitions(queue("mail"))
+    deploy(test, definitions(queue("mail"), queue("spam")), owner="post")
+    add_part(test, "", **{"x-lilyq-lines": "queue jobs\n"})
+    key, name = re.search("delete the binding with key '(.*?)' of exchange '(.*?)'",
+                          words(deploy(test, edited, owner="post", status=4).stderr)).groups()
+    test.vhost.channel.exchange_unbind(name, name, key, dict(parts(test))[key])
+    deploy(test, edited, owner="post")
+    assert queues(test) == {"mail"}
 
 
 def deletes_a_binding_once_the_neighbour_has_another_route(test):
@@ -109,7 +206,7 @@ HARMFUL = {
     "neither that policy nor the exchange": (ALTERNATE, {"exchanges": []}, True)}
 
 
-def refuses(test, edit):
+def refuses_until_the_neighbour_is_unbound(test, edit):
     old, new, is_bound = HARMFUL[edit]
     files, channel = definitions(queue("jobs"), bindings=[]), test.vhost.channel
     channel.exchange_declare("relay", durable=True)
@@ -122,6 +219,11 @@ def refuses(test, edit):
     channel.queue_bind("ledger", "relay", "paid")
     test.fill([0], "shop", "paid")
     assert test.take("ledger") == [0]
+    assert "if that is meant, first unbind it" in words(result.stderr), result
+    test.vhost.channel.queue_unbind("ledger", "relay", "paid")
+    if "exchange 'relay'" in words(result.stderr):
+        test.vhost.channel.exchange_unbind("relay", "shop", "#")
+    deploy(test, files | new, STOPPED)
 
 
 def applies_no_policy_that_displaces_the_alternate_exchange(test, priority):
@@ -140,6 +242,7 @@ def applies_no_policy_that_displaces_the_alternate_exchange(test, priority):
     for command in ("apply", "--dry-run"), ("apply",), ("sync", "--yes"):
         result = lilyq(test, document(), *command, status=4)
         assert "stop getting messages from exchange 'shop'" in words(result.stderr), result
+        assert "keep 'relay' as the alternate exchange" in words(result.stderr), result
     assert test.vhost.topology() == before
     assert_advice_is_refused(test, lilyq(test, document(), "diff", status=3), "stop getting")
     lilyq(test, document(alternate_exchange="relay"), "apply")
@@ -219,7 +322,10 @@ def replaces_an_exchange_under_a_hold(test):
 def refuses_an_internal_exchange_that_only_retries_would_reach(test):
     retry = {"queues": [queue("jobs.retry", message_ttl=1000, dead_letter_exchange="relay")]}
     deploy_beside_ledger(test, with_relay() | retry, PAID)
-    assert_refused(test, with_relay(relay={"internal": True}) | retry)
+    result = deploy(test, with_relay(relay={"internal": True, "type": "topic"}) | retry, STOPPED,
+                    status=4)
+    assert re.search("queue 'ledger'.* keep the exchange's flags", words(result.stderr)), result
+    deploy(test, with_relay(relay={"type": "topic"}) | retry, STOPPED)
     test.fill([0], "relay", PAID)
     assert test.take("ledger") == [0]
 
@@ -315,10 +421,15 @@ if __name__ == "__main__":
         (takes_no_former_entry_for_a_neighbour, "shop", {}),
         (takes_no_former_entry_for_a_neighbour, None, {"renamed_from": "ledger"}),
         (lints_as_the_owner_that_the_file_names,),
-        (replaces_an_exchange_only_with_owns_vhost,),
+        (cuts_off_any_queue_with_owns_vhost,),
+        *((reverts_a_type, *row) for row in REVERTS),
+        *((changes_a_type_once_the_bindings_are_prepared, *row) for row in PREPARED),
+        (subscribes_through_an_exchange_of_its_own,),
+        (renames_a_queue_once_the_other_owner_has_removed_it,),
+        (deletes_once_the_damaged_part_of_another_list_is_gone,),
         (deletes_a_binding_once_the_neighbour_has_another_route,),
         *((keeps_a_binding_for_each_key_of_the_neighbour, key) for key in ("paid", "sent")),
-        *((refuses, edit) for edit in HARMFUL),
+        *((refuses_until_the_neighbour_is_unbound, edit) for edit in HARMFUL),
         *((applies_no_policy_that_displaces_the_alternate_exchange, priority)
           for priority in (1, 2)),
         *((accepts, edit) for edit in HARMLESS),

@@ -27,6 +27,22 @@ static bool still_matches(const struct lq_live_binding *binding,
     return lq_str_equal(type, "headers") && binding->arguments.count == 0;
 }
 
+/*
+ * Whether a binding matches every message under `former`, although it has a key
+ * or headers by which `type` selects.
+ */
+static bool has_ignored_filter(const struct lq_live_binding *binding,
+                               const char *former, const char *type)
+{
+    if (!still_matches(binding, "fanout", former)) {
+        return false;
+    }
+    if (lq_str_equal(type, "headers")) {
+        return binding->arguments.count > 0;
+    }
+    return *binding->routing_key && still_matches(binding, "topic", type);
+}
+
 /* Fills in `policies`, which the router borrows. NULL when out of memory. */
 static struct lq_router *router_of(const struct lq_live *live,
                                    struct lq_policies *policies)
@@ -44,25 +60,33 @@ struct route_check {
     const struct lq_live *after;
     const struct lq_policies *former_policies;
     const struct lq_policies *later_policies;
-    struct lq_router *former; /* of `before` */
-    struct lq_router *later;  /* of `after` */
-    struct lq_router *kept;   /* of kept_router(); NULL until needed */
-    struct lq_map others;     /* of lq_neighbour_queues() */
+    struct lq_router *former;  /* of `before` */
+    struct lq_router *later;   /* of `after` */
+    struct lq_router *kept;    /* of kept_router(); NULL until needed */
+    struct lq_live kept_state; /* what `kept` routes in */
+    struct lq_map others;      /* of lq_neighbour_queues() */
+};
+
+/* What the run does to one exchange, and to the neighbours behind it. */
+struct exchange_effect {
+    const struct lq_live_exchange *old;
+    const struct lq_live_exchange *next;
+    struct lq_line_set losing;   /* they lose messages that they may need */
+    struct lq_line_set filtered; /* they get only what their bindings name */
+    const char *advice;          /* how `losing` can keep their messages */
 };
 
 /*
  * Routes as after the run, but without the bindings that the run adds. NULL
  * when out of memory.
  */
-static struct lq_router *kept_router(const struct route_check *check)
+static struct lq_router *kept_router(struct route_check *check)
 {
     struct lq_arena *const arena = check->after->arena;
-    struct lq_live *const live = lq_clone(arena, check->after, sizeof(*live));
+    struct lq_live *const live = &check->kept_state;
     struct lq_map former = {.arena = arena}; /* set of binding ids */
 
-    if (!live) {
-        return NULL;
-    }
+    *live = *check->after;
     for (size_t i = 0; i < check->before->bindings.count; ++i) {
         const struct lq_live_binding *const at =
             lq_live_binding_at(check->before, i);
@@ -182,32 +206,149 @@ static bool is_fed(const struct route_check *check, const char *exchange)
     return false;
 }
 
+/* Whether a binding leads from an entry's exchange, which must be direct, to
+ * that entry's queue. */
+static bool is_of_entry(const struct lq_live *live,
+                        const struct lq_live_binding *binding)
+{
+    const char *const dlq = lq_name_join(live->arena, binding->destination,
+                                         LQ_DEAD_LETTER_QUEUE_SUFFIX);
+    const char *const dlx = lq_name_join(live->arena, binding->source,
+                                         LQ_DEAD_LETTER_EXCHANGE_SUFFIX);
+
+    for (const struct lq_live_binding *at = lq_live_bindings_to(live, dlq); at;
+         at = at->next) {
+        if (lq_str_equal(at->source, dlx)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * Whether the files bind to an exchange, and the broker has none of these
+ * bindings with a key or headers yet. Such a run is no revert of the type.
+ */
+static bool adds_first_filter(const struct route_check *check,
+                              const char *exchange)
+{
+    struct lq_binding_index deployed = {check->before,
+                                        {.arena = check->after->arena}};
+    bool binds = false;
+
+    for (size_t i = 0; i < check->plan->binding_count; ++i) {
+        const struct lq_binding *const at = &check->plan->bindings[i];
+
+        if (!lq_str_equal(at->source, exchange)) {
+            continue;
+        }
+        if ((*at->routing_key || at->argument_count > 0) &&
+            lq_binding_index_has(&deployed, at) == LQ_LIVE_YES) {
+            return false;
+        }
+        binds = true;
+    }
+    return binds;
+}
+
+/*
+ * Whether a binding's ignored key or headers say which messages its destination
+ * needs. The broker keeps no former type, so this is how a revert is known.
+ */
+static bool is_filter_meant(const struct route_check *check,
+                            const struct lq_live_binding *binding,
+                            bool may_revert)
+{
+    const struct lq_live *const live = check->before;
+    const char *const owner = check->plan->owner;
+
+    if (is_of_entry(live, binding)) {
+        return true;
+    }
+    if (lq_other_owner(live, owner,
+                       lq_live_binding_line(binding, live->arena))) {
+        return may_revert ||
+               lq_owner_lists(live, owner, LQ_LINE_EXCHANGE, binding->source);
+    }
+    /* pika sends the queue's name if the application gives no key */
+    return may_revert &&
+           (binding->arguments.count > 0 ||
+            !lq_str_equal(binding->routing_key, binding->destination));
+}
+
+/* "queue 'NAME'" or "exchange 'NAME'" */
+static const char *destination_of(const struct lq_live_binding *binding,
+                                  struct lq_arena *arena)
+{
+    return lq_format(arena, "%s '%s'",
+                     binding->to_exchange ? "exchange" : "queue",
+                     binding->destination);
+}
+
+/* Adds each destination to which the bindings that stay bring every message of
+ * a replaced exchange. */
+static void add_fully_served(const struct route_check *check,
+                             const struct lq_live_exchange *next,
+                             struct lq_line_set *out)
+{
+    const struct lq_live *const live = &check->kept_state;
+    const struct lq_routing routing =
+        lq_router_route_fully(check->kept, next->name, LQ_ANY_KEY);
+
+    for (size_t i = 0; i < routing.count; ++i) {
+        if (routing.items[i].certain) {
+            add_queue(check, routing.items[i].queue->name, out);
+        }
+    }
+    for (size_t i = 0; i < live->bindings.count; ++i) {
+        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
+
+        if (lq_str_equal(at->source, next->name) &&
+            still_matches(at, "fanout", next->type)) {
+            lq_line_set_add(out, destination_of(at, live->arena));
+        }
+    }
+}
+
 /*
  * Adds the neighbours behind each binding of an exchange that matches less
- * under the new `type`. With `ends_all`, every binding counts.
+ * under the new type. With `ends_all`, every binding counts.
  */
-static void add_bound(const struct route_check *check,
-                      const struct lq_live_exchange *old, const char *type,
-                      bool ends_all, struct lq_line_set *out)
+static void add_bound(const struct route_check *check, bool ends_all,
+                      struct exchange_effect *effect)
 {
+    const struct lq_live_exchange *const old = effect->old;
+    const char *const type = effect->next->type;
     struct lq_arena *const arena = check->after->arena;
     struct lq_binding_index kept = {check->after, {.arena = arena}};
+    struct lq_line_set served = lq_line_set_new(arena);
     const struct substitutes substitutes = {check->kept,
                                             {ends_all ? NULL : old->name}};
+    const bool may_revert = !adds_first_filter(check, old->name);
 
+    add_fully_served(check, effect->next, &served);
     for (size_t i = 0; i < check->before->bindings.count; ++i) {
         const struct lq_live_binding *const at =
             lq_live_binding_at(check->before, i);
 
-        if (!lq_str_equal(at->source, old->name) ||
-            (!ends_all && still_matches(at, old->type, type))) {
+        if (!lq_str_equal(at->source, old->name)) {
+            continue;
+        }
+        const char *const destination = destination_of(at, arena);
+        if (!ends_all && (still_matches(at, old->type, type) ||
+                          lq_line_set_has(&served, destination))) {
             continue;
         }
         const struct lq_binding *const binding =
             lq_planned_binding_of(at, arena);
         const bool stays =
             binding && lq_binding_index_has(&kept, binding) != LQ_LIVE_NO;
+        struct lq_line_set *out = &effect->losing;
 
+        if (stays && !ends_all && has_ignored_filter(at, old->type, type) &&
+            is_filter_meant(check, at, may_revert)) {
+            out = &effect->filtered;
+        }
         /* prune judges a binding under the new type, and may miss this loss */
         if (at->to_exchange) {
             add_reached(check, at->destination,
@@ -218,8 +359,7 @@ static void add_bound(const struct route_check *check,
         /* another team's subscribers may bind their queues later */
         if (at->to_exchange && stays && !lq_name_is_road(at->destination) &&
             !lq_managed_exchange(check->plan, at->destination)) {
-            lq_line_set_add(out,
-                            lq_format(arena, "exchange '%s'", at->destination));
+            lq_line_set_add(out, destination);
         }
     }
 }
@@ -241,12 +381,26 @@ static bool has_tied_alternate(const struct lq_live_exchange *exchange,
            !lq_str_equal_or_null(lq_setting_of(&facts, key).text, alternate);
 }
 
-/* The neighbours that get less from an exchange afterwards: const char *, in
- * order. */
-static struct lq_array find_losing(struct route_check *check,
-                                   const struct lq_live_exchange *old,
-                                   const struct lq_live_exchange *next)
+/* How a neighbour keeps its messages under a new type. */
+static const char *advice_for_type(const char *type)
 {
+    if (lq_str_equal(type, "topic")) {
+        return "first add a binding with the key '#' for it";
+    }
+    if (lq_str_equal(type, "headers")) {
+        return "first add a binding without arguments for it";
+    }
+    return "first replace its bindings and yours by bindings with exact keys, "
+           "or keep the type and bind an exchange of your own to that "
+           "exchange (" LQ_SEE_SAME_EVENT ")";
+}
+
+/* Finds the neighbours that get less from an exchange afterwards. */
+static void find_effect(struct route_check *check,
+                        struct exchange_effect *effect)
+{
+    const struct lq_live_exchange *const old = effect->old;
+    const struct lq_live_exchange *const next = effect->next;
     const char *const had = lq_router_alternate(check->former, old->name);
     const char *const has =
         had && has_tied_alternate(next, check->later_policies) &&
@@ -258,24 +412,45 @@ static struct lq_array find_losing(struct route_check *check,
         (old->durable == LQ_LIVE_YES && next->durable == LQ_LIVE_NO) ||
         (old->internal == LQ_LIVE_NO && next->internal == LQ_LIVE_YES &&
          !is_fed(check, old->name));
-    struct lq_line_set losing = lq_line_set_new(check->after->arena);
 
     /* a replaced exchange is in service before it gets its new bindings */
     if (old != next && !check->kept && !(check->kept = kept_router(check))) {
-        return losing.items;
+        return;
     }
     if (ends_all || !lq_str_equal(old->type, next->type)) {
-        add_bound(check, old, next->type, ends_all, &losing);
+        add_bound(check, ends_all, effect);
+    }
+    if (ends_all) {
+        effect->advice =
+            "keep the exchange's flags 'durable' and 'internal' as they are";
+    } else if (effect->losing.items.count > 0) {
+        effect->advice = advice_for_type(next->type);
+    } else if (had) {
+        effect->advice = lq_format(check->after->arena,
+                                   "keep '%s' as the alternate exchange, also "
+                                   "in each new policy for that exchange",
+                                   had);
     }
     if (had && (ends_all || !lq_str_equal_or_null(had, has))) {
         const struct substitutes substitutes = {
             old == next ? check->later : check->kept,
             {ends_all ? NULL : old->name, has}};
 
-        add_reached(check, had, LQ_ANY_KEY, &substitutes, &losing);
+        add_reached(check, had, LQ_ANY_KEY, &substitutes, &effect->losing);
     }
-    lq_array_sort(&losing.items, lq_compare_names);
-    return losing.items;
+}
+
+/* Sorts the neighbours, and names the first few. */
+static const char *names_of(struct lq_line_set *neighbours,
+                            struct lq_arena *arena)
+{
+    struct lq_few names = {.count = 0};
+
+    lq_array_sort(&neighbours->items, lq_compare_names);
+    for (size_t i = 0; i < neighbours->items.count; ++i) {
+        lq_few_add(&names, lq_line_at(neighbours, i));
+    }
+    return lq_few_text(&names, arena);
 }
 
 bool lq_refuse_lost_routes(const struct lq_topology *plan,
@@ -300,29 +475,33 @@ bool lq_refuse_lost_routes(const struct lq_topology *plan,
          check.former && check.later && i < before->exchanges.count; ++i) {
         const struct lq_live_exchange *const old =
             lq_live_exchange_at(before, i);
-        const struct lq_live_exchange *const next =
-            lq_live_exchange(after, old->name);
-        const struct lq_array losing =
-            next && *old->name && !lq_name_is_road(old->name)
-                ? find_losing(&check, old, next)
-                : (struct lq_array){0};
-        struct lq_few names = {.count = 0};
+        struct exchange_effect effect = {
+            .old = old,
+            .next = lq_live_exchange(after, old->name),
+            .losing = lq_line_set_new(after->arena),
+            .filtered = lq_line_set_new(after->arena)};
 
-        for (size_t k = 0; k < losing.count; ++k) {
-            lq_few_add(&names, lq_array_pointer(&losing, k));
+        if (effect.next && *old->name && !lq_name_is_road(old->name)) {
+            find_effect(&check, &effect);
         }
-        if (names.count == 0) {
-            continue;
+        if (effect.losing.items.count > 0) {
+            const struct lq_exchange *const planned =
+                lq_managed_exchange(plan, old->name);
+
+            lq_error(diags, planned ? planned->place : NULL,
+                     "%s, which the files do not have, would stop getting "
+                     "messages from exchange '%s'; if that is meant, first "
+                     "unbind it; otherwise %s",
+                     names_of(&effect.losing, diags->arena), old->name,
+                     effect.advice);
+            refuses = true;
+        } else if (effect.filtered.items.count > 0) {
+            lq_warning(diags, NULL,
+                       "%s, which the files do not have, will no longer get "
+                       "every message from exchange '%s', but only what "
+                       "matches a binding",
+                       names_of(&effect.filtered, diags->arena), old->name);
         }
-        const struct lq_exchange *const planned =
-            lq_managed_exchange(plan, old->name);
-        lq_error(diags, planned ? planned->place : NULL,
-                 "%s, which the files do not have, would stop getting "
-                 "messages from exchange '%s'; keep that exchange and its "
-                 "policy as they are, and bind an exchange of your own to it "
-                 "in a definitions file: " LQ_SEE_SAME_EVENT,
-                 lq_few_text(&names, diags->arena), old->name);
-        refuses = true;
     }
     return refuses;
 }
