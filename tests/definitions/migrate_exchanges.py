@@ -330,9 +330,14 @@ def stops_for_a_dead_letter_source_that_fills_meanwhile(test):
 def refuses_a_binding(test, kind, text):
     run(test, shop(), "apply")
     test.vhost.channel.queue_declare("theirs", durable=True, exclusive=kind == "exclusive")
-    test.vhost.channel.queue_bind("theirs", "shop", "k", {
-        "invalid": {"x-match": "some"}, "void": {"present": None}}.get(kind))
+    arguments = {"invalid": {"x-match": "some"}, "void": {"present": None}}.get(kind)
+    test.vhost.channel.queue_bind("theirs", "shop", "k", arguments)
     refused(test, shop("headers"), STOPPED, text=text)
+    if kind == "exclusive":  # as when its client stops
+        test.vhost.channel.queue_delete("theirs")
+    else:
+        test.vhost.channel.queue_unbind("theirs", "shop", "k", arguments)
+    run(test, shop("headers"), "migrate", STOPPED)
 
 
 @contextlib.contextmanager

@@ -153,7 +153,7 @@ static void keep_foreign_objects(struct unwanted_search *search)
         } else if (found->verdict == LQ_VERDICT_KEEP) {
             at->stays = "the files have no such binding from that exchange, so "
                         "an application or another team may need it; "
-                        "'--owns-vhost' deletes the binding";
+                        "add it to the files, or unbind it by hand";
         }
     }
 }
