@@ -1,5 +1,6 @@
 #include "change/apply/policy_guard.h"
 
+#include "change/loss/neighbour_limits.h"
 #include "change/loss/neighbours.h"
 #include "core/base/text.h"
 #include "core/state/planned.h"
@@ -183,6 +184,7 @@ enum lq_status lq_policy_guard(struct lq_policy_job *job,
     }
     if (!job->conflict) {
         lq_losses_warn(&losses, job->diags);
+        lq_warn_neighbour_limits(&change, job->diags);
     }
     return status;
 }

@@ -2,6 +2,7 @@
 #include "commands/sync/run.h"
 
 #include "change/apply/policy_guard.h"
+#include "change/loss/neighbour_limits.h"
 #include "change/prune/retire.h"
 #include "change/steps/deployed.h"
 #include "core/base/text.h"
@@ -214,6 +215,7 @@ static enum lq_status check_vhost(struct vhost_check *check,
 
     if (status == LQ_OK && reviews) {
         list_later_losses(check, &losses);
+        lq_warn_neighbour_limits(&check->change, run->diags);
         lq_run_list_unbound(run, check->vhost, &check->steps, &check->change);
     }
     return status;
