@@ -3,6 +3,7 @@
 
 #include "compare/findings/answer.h"
 #include "compare/findings/compare.h"
+#include "compare/findings/overwrites.h"
 #include "core/base/text.h"
 #include "core/model/violations.h"
 #include "core/policy/during.h"
@@ -63,9 +64,11 @@ static const char *find_refusal(const struct lq_policy *policy,
                : text;
 }
 
+/* `refused` is of lq_refused_overwrites(). */
 static void judge(struct lq_policy_job *job, size_t index,
                   const struct lq_live_policy *actual,
-                  const struct lq_live *live, bool may_update)
+                  const struct lq_live *live, const struct lq_map *refused,
+                  bool may_update)
 {
     struct lq_arena *const arena = job->diags->arena;
     const struct lq_policy *const policy = &job->policies->list[index];
@@ -79,6 +82,11 @@ static void judge(struct lq_policy_job *job, size_t index,
         job->outcomes[index].result = LQ_EXISTING;
     } else if (refusal) {
         lq_policy_job_refuse(job, index, refusal, "change the file");
+    } else if (lq_map_get(refused, policy->name)) {
+        /* no option allows this write, so no later check may advise one */
+        step->need = LQ_POLICY_KEEP;
+        lq_policy_job_refuse(job, index, lq_map_get(refused, policy->name),
+                             LQ_RENAME_POLICY);
     } else if (actual && !may_update) {
         lq_policy_job_refuse(job, index, step->change,
                              "change it with '--policies', or skip the file's "
@@ -111,6 +119,7 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
     const struct lq_live future =
         lq_live_with_policies(live, plan->policies, plan->policy_count, arena);
     const struct lq_map index = lq_policy_index(live, arena);
+    const struct lq_map refused = lq_refused_overwrites(plan, live, arena);
     struct lq_own_policies *const all = lq_alloc(arena, sizeof(*all));
     struct lq_own_policies own = {0};
     struct lq_policy *list = NULL;
@@ -165,7 +174,7 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
         list[i] = ends ? *(struct lq_policy *)lq_array_at(
                              &ended, i - plan->policy_count)
                        : plan->policies[i];
-        judge(job, i, lq_map_get(&index, list[i].name), live,
+        judge(job, i, lq_map_get(&index, list[i].name), live, &refused,
               ends || wants || job->updates);
         check_name(job, i);
     }

@@ -439,7 +439,8 @@ static enum lq_status plan_migrations(struct lq_steps_run *run)
         const struct lq_finding *const at = lq_diff_at(diff, i);
 
         /* a migration also says why it cannot replace something */
-        if (lq_finding_mender(at) == LILYQ_MENDS_MIGRATE || at->irreplaceable) {
+        if (lq_finding_mender(at) == LILYQ_MENDS_MIGRATE ||
+            (at->irreplaceable && at->resource != LQ_POLICY)) {
             lq_map_keep(&in_conflict, at->vhost ? at->vhost : "", at);
         }
     }

@@ -1,6 +1,7 @@
 #include "compare/findings/advice.h"
 
 #include "compare/findings/index.h"
+#include "compare/findings/overwrites.h"
 #include "compare/findings/unfinished.h"
 #include "core/base/buffer.h"
 #include "core/base/text.h"
@@ -209,9 +210,16 @@ void lq_diff_advise(const struct lq_topology *plan, const struct lq_live *live,
     const enum lq_status status =
         lq_worse(lq_policies_init(&before, live, arena),
                  lq_policies_init(&after, &future, arena));
+    const struct lq_map refused = lq_refused_overwrites(plan, live, arena);
+
     for (size_t i = 0; status == LQ_OK && i < diff->findings.count; ++i) {
         struct lq_finding *const at = &findings[i];
 
+        if (at->code == LQ_POLICY_DIFFERENT && lq_map_get(&refused, at->name)) {
+            at->irreplaceable = true;
+            at->advice = lq_joined(arena, lq_map_get(&refused, at->name), ": ",
+                                   LQ_RENAME_POLICY);
+        }
         if (lq_finding_mender(at) != LILYQ_MENDS_MIGRATE || at->policy) {
             continue;
         }

@@ -16,7 +16,8 @@ const char *lq_lost_bindings_text(const struct lq_topology *plan,
 
 /*
  * Sets `advice`, `irreplaceable` and `by_name` where a queue or exchange is to
- * be replaced. A lack of memory is noted in the arena.
+ * be replaced, or another owner's policy overwritten. A lack of memory is noted
+ * in the arena.
  */
 void lq_diff_advise(const struct lq_topology *plan, const struct lq_live *live,
                     struct lq_arena *arena, struct lq_diff *diff);

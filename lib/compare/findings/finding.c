@@ -514,12 +514,14 @@ unsigned lq_finding_mender(const struct lq_finding *finding)
         finding->code == LQ_POLICY_CREATED) {
         return LILYQ_MENDS_APPLY;
     }
+    if (finding->irreplaceable) {
+        return 0;
+    }
     if (lq_finding_remedy(finding->code) == LQ_REMEDY_APPLY) {
         return finding->resource == LQ_POLICY ? LILYQ_MENDS_POLICIES
                                               : LILYQ_MENDS_APPLY;
     }
-    return finding->reweights || finding->irreplaceable ? 0
-                                                        : classes[rows[finding->code].class].mender;
+    return finding->reweights ? 0 : classes[rows[finding->code].class].mender;
 }
 
 bool lq_finding_is_of_gone(const struct lq_finding *finding)

@@ -197,7 +197,7 @@ struct lq_finding {
     unsigned evidence; /* enum lq_evidence */
     unsigned verdict;  /* enum lq_verdict */
     /* These three are set by lq_diff_advise(). */
-    bool irreplaceable; /* migrate would refuse the object */
+    bool irreplaceable; /* lilyq refuses to replace or overwrite it */
     bool by_name;       /* it would unless the publishers have stopped */
     const char *advice; /* NULL: that of the code */
     bool is_covered;    /* the advised command is to end it */

@@ -1,0 +1,168 @@
+#include "compare/findings/overwrites.h"
+
+#include "compare/findings/neighbours.h"
+#include "core/base/text.h"
+#include "core/policy/difference.h"
+#include "core/policy/meeting.h"
+#include "core/routing/worker.h"
+#include "core/state/owners.h"
+#include "core/state/planned.h"
+
+/* One call of lq_refused_overwrites(). */
+struct overwrite_search {
+    const char *owner; /* of the plan, or NULL */
+    struct lq_policies before;
+    /* With only the planned policies that other owners list. */
+    struct lq_policies overwritten;
+    struct lq_policies after; /* with all planned policies */
+    struct lq_map listed;     /* another owner, by overwritten policy */
+    struct lq_map others;     /* of lq_neighbour_queues() */
+    struct lq_map reasons;    /* the result */
+};
+
+/* A policy for "all" often has keys only for queues, or only for exchanges. */
+static bool has_effect(const struct lq_live_policy *policy,
+                       enum lq_target target)
+{
+    const bool has_alternate =
+        lq_live_argument(&policy->definition, "alternate-exchange");
+
+    if (target == LQ_TARGET_EXCHANGE) {
+        return has_alternate || lq_policy_federates(policy);
+    }
+    return !has_alternate || policy->definition.count > 1;
+}
+
+/* Whether an object still gets a policy of the name or definition of `old`. */
+static bool keeps(const struct lq_policies *later, enum lq_target target,
+                  const char *name, const struct lq_live_policy *old)
+{
+    const struct lq_winner found = lq_policies_find(later, target, name).policy;
+    const struct lq_live_policy *const next =
+        found.policy ? found.policy : found.doubtful;
+
+    if (!next) {
+        return false;
+    }
+    if (!found.rival) {
+        return lq_str_equal(next->name, old->name) ||
+               lq_policy_is_same(next, old);
+    }
+    /* a lower priority has made the tie, which the policy may lose */
+    return next->priority >= old->priority &&
+           (lq_str_equal(next->name, old->name) ||
+            lq_str_equal(found.rival->name, old->name));
+}
+
+/* The other owner that needs a policy for an object, or NULL. */
+static const char *find_owner(const struct overwrite_search *search,
+                              const char *policy, const char *kind,
+                              const char *name)
+{
+    const struct lq_live *const live = search->before.live;
+    const bool is_shared =
+        lq_owner_lists(live, search->owner, LQ_LINE_POLICY, policy);
+
+    /* if two owners list both, neither could otherwise make the change */
+    if (is_shared && lq_owner_lists(live, search->owner, kind, name)) {
+        return NULL;
+    }
+    for (size_t i = 0; i < live->lists.count; ++i) {
+        const char *const owner = lq_owner_list_at(live, i)->owner;
+
+        if (lq_owner_lists(live, owner, LQ_LINE_POLICY, policy) &&
+            lq_owner_lists(live, owner, kind, name)) {
+            return owner;
+        }
+    }
+    /* that owner's applications may declare their queues themselves */
+    if (!is_shared && lq_str_equal(kind, LQ_LINE_QUEUE) &&
+        lq_map_get(&search->others, name) && !lq_is_worker_queue(live, name)) {
+        return lq_map_get(&search->listed, policy);
+    }
+    return NULL;
+}
+
+static void check_object(struct overwrite_search *search, enum lq_target target,
+                         const char *kind, const char *name)
+{
+    struct lq_arena *const arena = search->reasons.arena;
+    const struct lq_winner found =
+        lq_policies_find(&search->before, target, name).policy;
+    const struct lq_live_policy *const possible[] = {
+        found.policy, found.doubtful, found.rival};
+
+    for (size_t i = 0; i < LQ_COUNT_OF(possible); ++i) {
+        const struct lq_live_policy *const old = possible[i];
+
+        /* a further policy of the plan may outrank `old`, or stand in for it */
+        if (!old || !lq_map_get(&search->listed, old->name) ||
+            lq_map_get(&search->reasons, old->name) ||
+            !has_effect(old, target) ||
+            keeps(&search->overwritten, target, name, old) ||
+            keeps(&search->after, target, name, old)) {
+            continue;
+        }
+        const char *const owner = find_owner(search, old->name, kind, name);
+
+        if (owner) {
+            lq_map_keep(&search->reasons, old->name,
+                        lq_format(arena,
+                                  "owner '%s' lists a policy of that name, "
+                                  "which %s '%s' would lose",
+                                  lq_shown(arena, owner), kind,
+                                  lq_shown(arena, name)));
+        }
+    }
+}
+
+struct lq_map lq_refused_overwrites(const struct lq_topology *plan,
+                                    const struct lq_live *live,
+                                    struct lq_arena *arena)
+{
+    struct overwrite_search search = {.owner = lq_whole(plan)->owner,
+                                      .listed.arena = arena,
+                                      .reasons.arena = arena};
+    struct lq_array writes = {.item_size = sizeof(struct lq_policy)};
+    const struct lq_map index = lq_policy_index(live, arena);
+
+    for (size_t i = 0; i < plan->policy_count; ++i) {
+        const struct lq_policy *const policy = &plan->policies[i];
+        const struct lq_live_policy *const actual =
+            lq_map_get(&index, policy->name);
+        const char *const owner =
+            lq_other_owner(live, search.owner,
+                           lq_line_of(LQ_LINE_POLICY, policy->name, arena));
+
+        if (owner && actual &&
+            lq_policy_differences(policy, actual, arena).count > 0) {
+            lq_map_keep(&search.listed, policy->name, owner);
+            lq_array_add(&writes, policy, arena);
+        }
+    }
+    if (writes.count == 0) {
+        return search.reasons;
+    }
+    const struct lq_live overwritten =
+        lq_live_with_policies(live, writes.items, writes.count, arena);
+    const struct lq_live after =
+        lq_live_with_policies(live, plan->policies, plan->policy_count, arena);
+
+    if (lq_policies_init(&search.before, live, arena) != LQ_OK ||
+        lq_policies_init(&search.overwritten, &overwritten, arena) != LQ_OK ||
+        lq_policies_init(&search.after, &after, arena) != LQ_OK) {
+        return search.reasons;
+    }
+    search.others = lq_neighbour_queues(plan, live);
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
+
+        check_object(&search, lq_target_of_type(queue->type), LQ_LINE_QUEUE,
+                     queue->name);
+    }
+    for (size_t i = 0; i < live->exchanges.count; ++i) {
+        check_object(&search, LQ_TARGET_EXCHANGE, LQ_LINE_EXCHANGE,
+                     lq_live_exchange_at(live, i)->name);
+    }
+    return search.reasons;
+}
