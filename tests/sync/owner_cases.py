@@ -621,6 +621,91 @@ def hands_a_queue_to_another_owner(test):
     assert queues(test) == {"jobs", "mail"}
 
 
+def with_dlx(name, policy_name="DLX", **arguments):
+    """Return a file whose queue gets its dead-letter route from a policy."""
+    return definitions(queue(name, **arguments), queue(f"{name}.dead"), policies=[
+        policy(policy_name, f"^{name}$", dead_letter_exchange="shop",
+               dead_letter_routing_key=f"{name}.dead")])
+
+
+def refuses_to_overwrite_the_policy_of_another_owner(test):
+    deploy(test, with_dlx("mail"), owner="post")
+    deploy(test, JOBS)
+    before = broker.api("GET", f"definitions/{test.vhost.name}")
+    clash, replacing = with_dlx("jobs"), with_dlx("jobs", max_length=9)
+    for document, command in (
+            (clash, "diff"), (clash, "diff --whole-file"), (clash, "apply"),
+            (clash, "apply --policies"), (clash, "apply --policies --dry-run"),
+            (clash, "apply --whole-file"), (clash, "sync --preview --fail-on invalid"),
+            (clash, "sync --yes --owns-vhost"), (replacing, "apply"), (replacing, "sync --yes"),
+            (replacing, "migrate --policies --yes")):
+        result = lilyq(test, document, *command.split(), status=3 if "diff" in command else 4)
+        said = words(result.stdout + result.stderr)
+        assert "owner 'post' lists a policy of that name, which queue 'mail'" in said, result
+        assert "another name" in said and not re.search("lilyq (apply|sync|migrate) ", said), result
+    test.fill([1], key="mail")
+    said = lilyq(test, clash, "apply", "--policies", owner=None, status=4).stderr
+    assert "owner 'post'" in said and "--expect" not in said, said
+    assert broker.api("GET", f"definitions/{test.vhost.name}") == before
+    deploy(test, with_dlx("jobs", "jobs-DLX"))
+    test.fill([2], key="jobs")
+    for name in ("jobs", "mail"):
+        reject(test, name, f"{name}.dead")
+
+
+def changes_a_shared_policy(test):
+    def sharing(name, pattern, limit=9):
+        return definitions(queue(name), queue(f"{name}.log"),
+                           policies=[policy("bound", pattern, max_length=limit)])
+
+    narrow = "^(mail|jobs)$"
+    deploy(test, sharing("mail", "^mail$"), owner="post")
+    deploy(test, sharing("jobs", narrow))
+    deploy(test, sharing("mail", narrow, 5), owner="post")
+    deploy(test, sharing("jobs", "^(mail|jobs)"))
+    # a queue of each owner would lose the policy, so the revert takes the manual's steps
+    deploy(test, sharing("jobs", narrow), status=4)
+    deploy(test, definitions(queue("jobs"), queue("jobs.log"), lilyq_forget=["bound"]))
+    deploy(test, sharing("mail", narrow), owner="post")
+    deploy(test, sharing("jobs", narrow))
+    own = {**policy("jobs-bound", "^jobs$", max_length=7), "priority": 2}
+    deploy(test, definitions(queue("jobs"), queue("jobs.log"), policies=[own]))
+    lilyq(test, sharing("mail", narrow), "diff", owner="post")
+
+
+def warns_of_a_ttl_for_the_queues_of_another_owner(test, kind):
+    def with_ttl(pattern):
+        stale = policy("stale", pattern, message_ttl=8000)
+        if kind == "policy":
+            return {**JOBS, "policies": [stale]}
+        del stale["name"]
+        return {**JOBS, "parameters": [{"component": "operator_policy", "name": "stale",
+                                        "vhost": test.vhost.name, "value": stale}]}
+
+    def said(pattern, command, status=0):
+        scope = () if kind == "policy" else ("--whole-file",)
+        result = lilyq(test, with_ttl(pattern), *command.split(), *scope, status=status)
+        return words(result.stdout if "sync" in command else result.stderr)
+
+    deploy(test, definitions(*(queue(f"jobs.{i}") for i in range(5))), owner="post")
+    warning = re.compile(f"{kind} .stale. will set message-ttl to 8000 for queue .jobs.0.*2 more")
+    for form in ("text", "markdown", "json"):
+        assert warning.search(said("^jobs", f"sync --dry-run -o {form}", 3)), form
+    assert "will set" not in said("^jobs$", "apply --dry-run", 3)
+    assert warning.search(said("^jobs", "apply --dry-run", 3))
+    assert warning.search(said("^jobs", "apply"))
+    assert "will set" not in said("^jobs", "apply")
+
+
+def warns_when_a_deletion_uncovers_a_policy(test):
+    stale = policy("stale", "^(jobs|mail)$", expires=9000000)
+    cover = {**policy("cover", "^mail$", overflow="drop-head"), "priority": 2}
+    deploy(test, definitions(queue("mail")), owner="post")
+    assert "will set" not in words(deploy(test, {**JOBS, "policies": [stale, cover]}).stderr)
+    result = deploy(test, {**JOBS, "policies": [stale]})
+    assert "will set expires to 9000000 for queue 'mail'" in words(result.stderr), result
+
+
 def keeps_an_exchange_for_another_owner(test):
     more = {**JOBS, "exchanges": [*JOBS["exchanges"], {"name": "news", "type": "fanout"}]}
     theirs = {"queues": [queue("mail")], "bindings": [binding("news", "mail")]}
@@ -816,6 +901,11 @@ CASES = [
     (leaves_what_becomes_external,),
     (spares_the_entries_of_the_broker_file,),
     (hands_a_queue_to_another_owner,),
+    (refuses_to_overwrite_the_policy_of_another_owner,),
+    (changes_a_shared_policy,),
+    *((warns_of_a_ttl_for_the_queues_of_another_owner, kind)
+      for kind in ("policy", "operator policy")),
+    (warns_when_a_deletion_uncovers_a_policy,),
     (keeps_an_exchange_for_another_owner,),
     (claims_no_deletion_of_an_exchange_that_comes_into_use,),
     (keeps_an_empty_queue_that_an_application_has_bound,),

@@ -1,0 +1,179 @@
+/* What a change of policies gives to another team's queues, or takes away. */
+#include "change/loss/neighbour_limits.h"
+
+#include "compare/findings/overwrites.h"
+#include "core/base/text.h"
+#include "core/state/owners.h"
+#include "core/state/planned.h"
+
+#include "loss_fixture.h"
+
+/*
+ * A virtual host with policies for all objects, each given as
+ * "NAME PATTERN,PRIORITY,DEFINITION;". The name 'op' is an operator policy's.
+ */
+static struct lq_live vhost_with(const char *policies, struct lq_arena *arena)
+{
+    struct lq_live live = empty_vhost(arena);
+
+    put_queue(&live, "mine", "classic", "");
+    put_queue(&live, "theirs", "classic", "x-max-length=5");
+    put_queue(&live, "both", "classic", "");
+    put_queue(&live, "unlisted", "quorum", "");
+    put_queue(&live, "log", "stream", "");
+    put_queue(&live, "reply", "classic", "")->exclusive = LQ_LIVE_YES;
+    assert_int_equal(lq_live_add_plain(&live, "events", "topic"), LQ_OK);
+    while (policies && *policies) {
+        const char *const name = lq_next_part(&policies, ",", arena);
+        const double priority =
+            strtod(lq_next_part(&policies, ",", arena), NULL);
+        struct lq_array *const list = lq_has_prefix(name, "op ")
+                                          ? &live.operator_policies
+                                          : &live.policies;
+
+        add_policy_to(&live, list, name, priority,
+                      lq_next_part(&policies, ";", arena))
+            ->scope = LQ_LIVE_ALL;
+    }
+    return live;
+}
+
+static struct lq_topology shop_plan(void)
+{
+    static struct lq_queue queues[] = {{.name = "mine"}, {.name = "both"}};
+
+    return (struct lq_topology){
+        .owner = "shop", .queues = queues, .queue_count = COUNT(queues)};
+}
+
+/* Fails unless both are NULL, or `text` contains `part`. */
+static void expect(size_t row, const char *text, const char *part)
+{
+    if (!text != !part || (text && !strstr(text, part))) {
+        fail_msg("row %zu: %s", row, text ? text : "nothing");
+    }
+}
+
+static void warns_of_a_limit_that_newly_reaches_a_neighbour(void **state)
+{
+    static const char *const rows[][3] = {
+        {"", "p .,0,message-ttl=9",
+         "policy 'p' will set message-ttl to 9 for queue 'theirs', queue "
+         "'unlisted', which"},
+        {"", "p mine|both|reply,0,message-ttl=9", NULL},
+        {"p mine,0,expires=9", "p mine|theirs,0,expires=9", "expires to 9"},
+        {"p theirs,0,expires=9", "p theirs,0,expires=8", "expires to 8"},
+        {"p theirs,0,expires=9", "p theirs,0,expires=10", NULL},
+        {"p theirs,0,expires=9", "q theirs,1,expires=9", NULL},
+        {"", "p theirs,0,max-length=4", "max-length to 4"},
+        {"", "p theirs,0,max-length=5", NULL},
+        {"", "p log,0,max-length-bytes=4", "queue 'log'"},
+        {"p log,0,max-age=1D", "p log,0,max-age=2h", "max-age to 2h"},
+        {"p log,0,max-age=2h", "p log,0,max-age=1D", NULL},
+        {"", "p .,0,delivery-limit=3", "for queue 'unlisted', which"},
+        {"p .,0,delivery-limit=50", "", NULL},
+        {"q .,1,a=b", "q .,1,a=b;op theirs,0,expires=9", "operator policy"},
+        {"q .,1,a=b", "q .,1,a=b;p .,0,expires=9", NULL},
+        {"q .,1,a=b", "q .,1,a=b;p .,1,expires=9", "'p' may set"},
+        {"q .,1,a=b;p .,1,expires=9", "p .,1,expires=9;q .,1,a=b", NULL},
+        {"q .,1,a=b;p .,1,expires=9", "q .,1,a=b;p .,2,expires=9", "will set"},
+        {"q .,1,a=b;p .,0,expires=9", "p .,0,expires=9", "'p' will set"},
+    };
+    struct fixture *const fixture = *state;
+    struct lq_arena *const arena = &fixture->arena;
+    const struct lq_topology files = shop_plan();
+
+    for (size_t i = 0; i < COUNT(rows); ++i) {
+        const struct lq_live before = vhost_with(rows[i][0], arena);
+        const struct lq_live after = vhost_with(rows[i][1], arena);
+        struct lq_vhost_change change =
+            lq_vhost_change_of(&before, &files, arena);
+        struct lq_diags diags;
+
+        lq_diags_init(&diags, arena);
+        lq_vhost_change_add(&change, &after);
+        lq_warn_neighbour_limits(&change, &diags);
+        assert_in_range(diags.items.count, 0, 1);
+        expect(i, diags.items.count > 0 ? lq_diags_at(&diags, 0)->text : NULL,
+               rows[i][2]);
+    }
+}
+
+static void add_list(struct lq_live *live, const char *owner, const char *lines)
+{
+    struct lq_owner_list *const list = lq_alloc(live->arena, sizeof(*list));
+
+    list->owner = owner;
+    list->lines = lq_line_set_new(live->arena);
+    while (lines) {
+        lq_line_set_add(&list->lines, lq_next_part(&lines, ",", live->arena));
+    }
+    live->lists.item_size = sizeof(void *);
+    lq_array_add(&live->lists, &list, live->arena);
+}
+
+static void refuses_to_take_a_policy_from_another_owner(void **state)
+{
+    static const struct {
+        const char *broker;
+        const char *files;
+        bool is_shared; /* 'shop' lists policy 'p' too */
+        const char *reason;
+    } rows[] = {
+        {"p theirs,0,a=b", "p mine,0,a=b", false, "owner 'post'"},
+        {"p theirs,0,a=b", "p mine,0,a=b", true, "queue 'theirs'"},
+        {"q theirs,0,a=b", "q mine,0,a=b", false, NULL},
+        {"p theirs,0,a=b", "p theirs|mine,0,a=c", false, NULL},
+        {"p theirs|mine,0,a=b", "p theirs,0,a=b", true, NULL},
+        {"p theirs,0,a=b", "p theirs,0,delivery-limit=3", true, "'theirs'"},
+        {"p theirs,2,a=b;q .,1,a=c", "p theirs,0,a=b", true, "'theirs'"},
+        {"p theirs,2,a=b;q .,1,a=c", "p theirs,1,a=b", true, "'theirs'"},
+        {"q .,1,a=c;p theirs,1,a=b", "p mine,1,a=b", true, "'theirs'"},
+        {"q .,1,a=c;p theirs,1,a=b", "p theirs,1,a=d", true, NULL},
+        {"p theirs,0,a=b;q .,1,a=c", "p mine,0,a=b", true, NULL},
+        {"p theirs,0,a=b", "p mine,0,a=b;q theirs,0,a=b", true, NULL},
+        {"p theirs,0,a=b", "p theirs,0,a=c;q theirs,1,a=d", true, NULL},
+        {"p both,0,a=b", "p mine,0,a=b", false, "queue 'both'"},
+        {"p both,0,a=b", "p mine,0,a=b", true, NULL},
+        {"p unlisted,0,a=b", "p mine,0,a=b", false, "queue 'unlisted'"},
+        {"p unlisted,0,a=b", "p mine,0,a=b", true, NULL},
+        {"p reply,0,a=b", "p mine,0,a=b", false, NULL},
+        {"p events,0,expires=9", "p mine,0,expires=9", true, NULL},
+        {"p .,0,alternate-exchange=x", "p mine,0,a=b", true, "'events'"},
+        {"p events,0,federation-upstream=x", "p mine,0,a=b", true, "'events'"},
+    };
+    struct fixture *const fixture = *state;
+    struct lq_arena *const arena = &fixture->arena;
+
+    for (size_t i = 0; i < COUNT(rows); ++i) {
+        struct lq_live live = vhost_with(rows[i].broker, arena);
+        const struct lq_live wanted = vhost_with(rows[i].files, arena);
+        struct lq_topology files = shop_plan();
+        struct lq_policy policies[2] = {0};
+
+        files.policies = policies;
+        for (size_t k = 0; k < wanted.policies.count; ++k) {
+            policies[files.policy_count++] = lq_planned_policy_of(
+                lq_live_policy_at(&wanted.policies, k), arena);
+        }
+        add_list(&live, "shop",
+                 rows[i].is_shared ? "queue mine,queue both,policy p"
+                                   : "queue mine,queue both");
+        add_list(&live, "post",
+                 "queue theirs,queue both,exchange events,policy p");
+        const struct lq_map refused =
+            lq_refused_overwrites(&files, &live, arena);
+
+        expect(i, lq_map_get(&refused, policies->name), rows[i].reason);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(warns_of_a_limit_that_newly_reaches_a_neighbour),
+        TEST(refuses_to_take_a_policy_from_another_owner),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
