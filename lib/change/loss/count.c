@@ -1,4 +1,4 @@
-/* Asks the broker about the queues that losses name: the check's only I/O. */
+/* Asks the broker about the queues that losses name. */
 #include "change/loss/loss.h"
 
 #include "broker/check.h"
@@ -402,8 +402,12 @@ enum lq_status lq_losses_count(struct lq_session *session,
                                .change = change,
                                .counted.item_size = sizeof(struct first_count),
                                .may_restart = true};
-    enum lq_status status = count_losses(&count, may_spend);
+    /* first, since it may wait, and the counts of losses must be recent */
+    enum lq_status status = lq_ttl_changes_warn(session, change);
 
+    if (status == LQ_OK) {
+        status = count_losses(&count, may_spend);
+    }
     /* the messages that have left may be in any other queue by now */
     if (status == LQ_OK && count.has_shrunk) {
         for (size_t i = 0; i < count.counted.count; ++i) {

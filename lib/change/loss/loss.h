@@ -148,7 +148,8 @@ struct lq_array lq_losses_find(const struct lq_vhost_change *change);
 /*
  * count.c: the same, with the counts, sizes and keys that decide the losses.
  * Connects the session if it has to; the caller closes it. `may_spend` is as
- * for lq_may_inspect(). Returns as a session does.
+ * for lq_may_inspect(). Also calls lq_ttl_changes_warn(). Returns as a session
+ * does.
  */
 enum lq_status lq_losses_count(struct lq_session *session,
                                const struct lq_vhost_change *change,
@@ -189,5 +190,20 @@ const char *lq_with_cause(const struct lq_message_loss *loss, const char *text,
 
 /* judge.c: warns of the risks to later messages, where no review does. */
 void lq_losses_warn(const struct lq_array *losses, struct lq_diags *diags);
+
+/*
+ * ttl.c: if the TTL of a queue of the first state changes, what becomes of its
+ * waiting messages, as the end of a sentence about them; otherwise NULL.
+ */
+const char *lq_ttl_change_effect(const struct lq_vhost_change *change,
+                                 const char *queue);
+
+/*
+ * ttl.c: warns of each such queue that may have messages. The session need not
+ * be connected. Returns as a session does.
+ */
+enum lq_status
+lq_ttl_changes_warn(struct lq_session *session,
+                    const struct lq_vhost_change *change) LQ_CHECK;
 
 #endif
