@@ -93,6 +93,34 @@ is_as_before() {
 before() {
     api GET "definitions/$vhost" | jq -S 'del(.rabbit_version)' >before.json
 }
+
+# A newer file's apply has listed its queues and set the policies, but declared nothing.
+new_vhost
+owned=(--owner shop --dlq-retention 7d)
+{ queue a 'queue_type = quorum' 'retry_attempts = 1' && queue c; } >former.ini
+{ queue a 'queue_type = quorum' 'retry_attempts = 2' && queue c &&
+    queue b 'queue_type = quorum' && queue d; } >newer.ini
+harden "${owned[@]}" newer.ini
+before
+harden "${owned[@]}" former.ini
+is_as_before 'the former file leaves the policies of newer queues alone'
+for name in $("$lilyq" plan -q newer.ini | jq -r --argjson former "$("$lilyq" plan -q former.ini)" \
+    '[.queues[].name] - [$former.queues[].name] | .[]'); do
+    api DELETE "queues/$vhost/$name"
+done
+policies=$(api GET "policies/$vhost")
+for round in first second; do
+    harden "${owned[@]}" former.ini
+    is "$status $(api GET "policies/$vhost")" "0 $policies" "so does a $round apply while they are only listed"
+done
+run "$lilyq" diff --policies --management-url "$management" --url "$url" "${owned[@]}" former.ini
+exits 0 'names that were never declared are no drift'
+run "$lilyq" sync --yes --policies --management-url "$management" --url "$url" "${owned[@]}" former.ini
+exits 0 'a sync of the former file ends in sync'
+is "$(api GET "policies/$vhost" | jq -S .)" "$("$lilyq" policies -q \
+    --vhost "$vhost" "${options[@]}" former.ini | jq -S .policies)" \
+    'and takes the names out of the patterns'
+
 new_vhost
 before
 harden --dry-run --dlq-retention 7d "$input" -o json

@@ -124,6 +124,7 @@ static enum lq_status check_request(struct lq_apply_run *run, bool with_api)
 
     if (status == LQ_OK && own) {
         status = lq_policy_wants_read_v2(own, diags, &run->own_policies);
+        run->own_policies.keeps_listed = !request->survey;
     }
     if (status != LQ_OK || with_api) {
         return status;
@@ -664,6 +665,7 @@ static void begin_list(struct lq_apply_run *run, bool with_api)
                                   .survey = run->survey,
                                   .policies = request->options->policies,
                                   .creates = true,
+                                  .is_apply = true,
                                   .forces = request->forces_owner};
     } else {
         lq_warning(run->diags, NULL,

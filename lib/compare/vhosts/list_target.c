@@ -1,9 +1,11 @@
 #include "compare/vhosts/list_target.h"
 
+#include "core/base/percent.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
 #include "core/model/removal.h"
 #include "core/policy/options.h"
+#include "core/policy/retained.h"
 
 #include <string.h>
 
@@ -80,7 +82,24 @@ struct line_judge {
     struct lq_line_set abandoned; /* queues whose replacement is unfinished */
     bool shows_topology;          /* an object that it lacks is gone */
     bool keeps_records;
+    struct lq_policies policies; /* only for an apply that sets policies */
 };
+
+/* Whether a run with newer files may be about to declare a line's queue. */
+static bool is_awaited(const struct line_judge *judge, const char *line)
+{
+    static const char prefix[] = LQ_LINE_QUEUE " ";
+
+    if (!judge->policies.live || !lq_has_prefix(line, prefix)) {
+        return false;
+    }
+    const char *const queue =
+        lq_percent_decoded(line + strlen(prefix), judge->live->arena);
+
+    return lq_policy_of_listed(&judge->policies, judge->target->vhost->all,
+                               judge->target->job->policies->name,
+                               queue) != NULL;
+}
 
 /*
  * Whether the object of a line is the owner's, and may exist. If it exists but
@@ -101,7 +120,8 @@ static bool stays_listed(const struct line_judge *judge, const char *line)
     } else if (lq_has_prefix(line, LQ_LINE_POLICY " ")) {
         is_shown = lq_live_has(judge->live, LQ_LIVE_HAS_POLICIES);
     }
-    if (is_shown && !lq_line_set_has(&judge->target->present, line)) {
+    if (is_shown && !lq_line_set_has(&judge->target->present, line) &&
+        !is_awaited(judge, line)) {
         return false;
     }
     if (lq_line_set_has(&judge->planned, line) ||
@@ -201,6 +221,17 @@ static void add_abandoned(struct line_judge *judge)
     }
 }
 
+static void add_policies(struct line_judge *judge)
+{
+    const struct lq_owner_job *const job = judge->target->job;
+    struct lq_arena *const arena = judge->live->arena;
+
+    if (job->is_apply && job->policies) {
+        lq_arena_note(arena,
+                      lq_policies_init(&judge->policies, judge->live, arena));
+    }
+}
+
 static void add_forgotten_records(const struct lq_owner_job *job,
                                   struct lq_line_set *out)
 {
@@ -252,6 +283,7 @@ static void add_remaining(struct lq_list_target *target,
     lq_plan_lines(target->vhost->all, &judge.planned);
     lq_external_lines(target->vhost->all, live, &judge.external);
     add_abandoned(&judge);
+    add_policies(&judge);
     for (size_t i = 0; job->creates && i < judge.planned.items.count; ++i) {
         const char *const line = lq_line_at(&judge.planned, i);
 

@@ -8,6 +8,9 @@
  *  - An object leaves the list once it is gone, forgotten or external, or if it
  *    has left the files and another owner lists it. While a node of the cluster
  *    is down, no queue or binding counts as gone.
+ *  - For apply, a missing queue is not gone while a policy of the entries names
+ *    it, unless it is retired: a run with newer files may be about to declare
+ *    it.
  *  - The list is written after the user has agreed to the run. A dry run never
  *    writes it, but is refused if the list has to change and the user may not
  *    write it.
@@ -28,9 +31,10 @@ struct lq_owner_job {
     /* Open, with the `readings` of the wanted vhosts. */
     struct lq_survey *survey;
     const struct lilyq_policy_options *policies; /* of entries; or NULL */
-    bool creates; /* false for a prune, which adopts nothing */
-    bool forces;  /* LILYQ_OPTION_FORCE_OWNER */
-    bool wrote;   /* result: a list has changed */
+    bool creates;  /* false for a prune, which adopts nothing */
+    bool forces;   /* LILYQ_OPTION_FORCE_OWNER */
+    bool is_apply; /* and no part of a sync */
+    bool wrote;    /* result: a list has changed */
     /* Private: struct lq_list_state by the name of a vhost. */
     struct lq_map states;
 };

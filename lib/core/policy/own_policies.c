@@ -238,6 +238,12 @@ static struct lq_array queues_of(enum lq_policy_kind kind,
             lq_array_add(&queues, &queue, arena);
         }
     }
+    for (size_t i = 0; i < wants->retained_classic.count && classic; ++i) {
+        const struct lq_queue *const queue =
+            lq_array_at(&wants->retained_classic, i);
+
+        lq_array_add(&queues, &queue, arena);
+    }
     return queues;
 }
 

@@ -30,6 +30,8 @@ struct lq_policy_wants {
     /* quorum queues on a broker to list after the plan's: policy/retained.h */
     const struct lq_queue *retained;
     size_t retained_count;
+    struct lq_array retained_classic; /* the same: struct lq_queue, of DLQs */
+    bool keeps_listed;                /* see lq_own_policies_for() */
 };
 
 /*

@@ -1,11 +1,14 @@
 #include "core/policy/retained.h"
 
+#include "core/base/percent.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
 #include "core/model/own.h"
 #include "core/model/removal.h"
 #include "core/policy/in_force.h"
 #include "core/state/owners.h"
+
+#include <string.h>
 
 /*
  * Finds the entry and the role of a queue from its name. Returns false if the
@@ -54,18 +57,89 @@ static bool has_left(const struct lq_own *names, const struct lq_live *live,
                            lq_line_of(LQ_LINE_QUEUE, name, live->arena));
 }
 
+/* Whether a policy, which may be NULL, is named like those of the plan. */
+static bool is_own(const struct lq_live_policy *policy, const char *policy_name)
+{
+    const struct lq_own_policies own = {.name = policy_name};
+
+    return policy && lq_own_policies_had(&own, policy->name);
+}
+
 /* Whether one of the plan's policies is, or may be, in force for a queue. */
 static bool has_own_policy(const struct lq_policies *policies,
                            const struct lq_policy_wants *wants,
                            const char *queue)
 {
-    const struct lq_own_policies own = {.name = wants->name};
     const struct lq_winner winner =
         lq_policies_find(policies, LQ_TARGET_QUORUM, queue).policy;
 
-    return (winner.policy && lq_own_policies_had(&own, winner.policy->name)) ||
-           (winner.rival && lq_own_policies_had(&own, winner.rival->name)) ||
-           winner.doubtful;
+    return is_own(winner.policy, wants->name) ||
+           is_own(winner.rival, wants->name) || winner.doubtful;
+}
+
+const struct lq_live_policy *
+lq_policy_of_listed(const struct lq_policies *policies,
+                    const struct lq_topology *plan, const char *policy_name,
+                    const char *queue)
+{
+    const struct lq_live *const live = policies->live;
+    const struct lq_live_policy *const policy =
+        lq_policies_find(policies, LQ_TARGET_QUORUM, queue).policy.policy;
+
+    if (!is_own(policy, policy_name) ||
+        lq_owner_lists(live, plan->owner, LQ_LINE_RETIRED, queue) ||
+        lq_queue_removal(plan, LQ_RETIRE, live->vhost, queue)) {
+        return NULL;
+    }
+    return policy;
+}
+
+/*
+ * Finds the unplanned queues on the owner's list that a policy of the plan
+ * names, and that are missing or classic. Only that policy shows the type of a
+ * missing queue.
+ */
+static void add_listed(const struct lq_own *names,
+                       const struct lq_policies *policies,
+                       struct lq_policy_wants *wants, struct lq_array *quorum)
+{
+    static const char prefix[] = LQ_LINE_QUEUE " ";
+    struct lq_arena *const arena = names->arena;
+    const struct lq_live *const live = policies->live;
+    const struct lq_owner_list *const list =
+        lq_owner_list_of(live, names->plan->owner);
+    const char *const classic =
+        lq_policy_name(arena, wants->name, LQ_POLICY_DLQ_CLASSIC, 0);
+
+    for (size_t i = 0; list && i < list->lines.items.count; ++i) {
+        const char *const line = lq_line_at(&list->lines, i);
+        struct lq_queue retained;
+
+        if (!lq_has_prefix(line, prefix)) {
+            continue;
+        }
+        const char *const name =
+            lq_percent_decoded(line + strlen(prefix), arena);
+
+        if (lq_own_binding_to(names, name) ||
+            !(is_unlisted(names, name, &retained) ||
+              has_left(names, live, name, &retained))) {
+            continue;
+        }
+        const struct lq_live_queue *const queue = lq_live_queue(live, name);
+        const struct lq_live_policy *const policy =
+            lq_policy_of_listed(policies, names->plan, wants->name, name);
+
+        if (!policy || (queue && lq_str_equal_or_null(queue->type, "quorum"))) {
+            continue;
+        }
+        if (lq_has_prefix(policy->name, classic)) {
+            lq_array_add(&wants->retained_classic, &retained, arena);
+        } else if (!queue) {
+            lq_array_add(quorum, &retained, arena);
+        }
+    }
+    lq_array_sort(&wants->retained_classic, lq_compare_names);
 }
 
 enum lq_status lq_own_policies_for(const struct lq_topology *plan,
@@ -94,6 +168,10 @@ enum lq_status lq_own_policies_for(const struct lq_topology *plan,
             has_own_policy(&policies, wants, queue->name)) {
             lq_array_add(&found, &retained, arena);
         }
+    }
+    if (wants->keeps_listed) {
+        lq_array_init(&all.retained_classic, sizeof(struct lq_queue));
+        add_listed(&names, &policies, &all, &found);
     }
     /* a broker lists in any order */
     lq_array_sort(&found, lq_compare_names);

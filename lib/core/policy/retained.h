@@ -3,6 +3,7 @@
 #ifndef LQ_POLICY_RETAINED_H
 #define LQ_POLICY_RETAINED_H
 
+#include "core/policy/in_force.h"
 #include "core/policy/own_policies.h"
 #include "core/state/live.h"
 
@@ -13,11 +14,25 @@
  * now planned as classic, or one that only the owner's list still has. RabbitMQ
  * discards the dead letters that a queue holds for a full target as soon as
  * at-least-once stops applying to it.
+ *
+ * With `keeps_listed`, so does any other queue on the owner's list, even before
+ * it exists: a run with newer files may be about to declare it. That is only
+ * for apply, since a sync takes such queues off the list.
  */
 enum lq_status lq_own_policies_for(const struct lq_topology *plan,
                                    const struct lq_policy_wants *wants,
                                    const struct lq_live *live,
                                    struct lq_diags *diags,
                                    struct lq_own_policies *out) LQ_CHECK;
+
+/*
+ * The policy of the entries that names a queue of the owner's list, whether or
+ * not the queue exists; NULL if there is none, or the queue is retired.
+ * `policy_name` is the `name` of struct lq_policy_wants.
+ */
+const struct lq_live_policy *
+lq_policy_of_listed(const struct lq_policies *policies,
+                    const struct lq_topology *plan, const char *policy_name,
+                    const char *queue);
 
 #endif

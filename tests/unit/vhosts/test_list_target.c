@@ -19,6 +19,8 @@ struct row {
     bool hides_records;
     bool is_incomplete;
     bool has_policies; /* as --policies */
+    bool is_apply;
+    const char *pattern; /* of a policy of entries on the broker; or NULL */
     /* The results, each sorted. */
     const char *added;
     const char *dropped;
@@ -72,6 +74,23 @@ static struct row rows[] = {
                .broker = "queue b",
                .lists = A_BOUND ", queue b, exchange x, policy p"},
      .dropped = "binding amq.direct queue a k, exchange x, policy p, queue a"},
+    {"apply keeps a missing queue listed while a policy of entries names it",
+     .scene = {.files = "queue b",
+               .broker = "queue b",
+               .lists = "queue a, queue b, queue c"},
+     .has_policies = true, .pattern = "^a$", .is_apply = true,
+     .dropped = "queue c"},
+    {"apply does not keep a retired queue that is missing",
+     .scene = {.files = "queue b",
+               .broker = "queue b",
+               .lists = "queue a, retired a, queue b"},
+     .has_policies = true, .pattern = "^a$", .is_apply = true,
+     .dropped = "queue a, retired a"},
+    {"sync drops a missing queue that a policy of entries names",
+     .scene = {.files = "queue b",
+               .broker = "queue b",
+               .lists = "queue a, queue b"},
+     .has_policies = true, .pattern = "^a$", .dropped = "queue a"},
     {"a removed queue that another owner lists is released",
      .scene = {.files = "queue b",
                .broker = "queue a, queue b",
@@ -304,7 +323,13 @@ static void check(const struct row *row, struct fixture *fixture)
     struct lq_list_target target = {&job, find_vhost(&job, vhost), &seen,
                                     &emptied,
                                     .is_incomplete = row->is_incomplete};
+    struct lq_live_policy policy = {"lilyq-dlq", .pattern = row->pattern};
 
+    if (row->pattern) {
+        assert_int_equal(lq_live_add_policy(live, &live->policies, &policy),
+                         LQ_OK);
+    }
+    job.is_apply = row->is_apply;
     job.policies = row->has_policies ? &policies : NULL;
     live->parts &= ~row->hidden;
     survey.live.shown &= row->hides_records ? 1U << LQ_RECORD_VHOST : ~0U;
