@@ -1,7 +1,7 @@
 #!/bin/bash
 #
 # A file's policies beside those of others and of migrate, policies that a queue's
-# type ignores, and '--dlq-retention' in a migration.
+# type ignores, and '--dlq-retention' while dead letters wait.
 
 # shellcheck source=tests/definitions/lib.sh
 . "${BASH_SOURCE[0]%/*}/lib.sh"
@@ -86,6 +86,38 @@ compare() {
     run "$lilyq" diff --url "$url" "${managed[@]}" "$@"
 }
 
+# Two policies tie. Each is in a file of its own, so one file wins and one loses.
+deploy "$(policy one '^(a|in)$' 0 '"dead-letter-exchange": "rest", "alternate-exchange": "rest"')"
+cp before.json one.json
+jq "$(policy two '^(a|in)$' 0 '"max-length": 9, "alternate-exchange": "amq.fanout"')" base.json >two.json
+api PUT "policies/$vhost/two" "$(jq '.policies[0]' two.json)"
+winner=$(node_ctl list_queues -q -p "$vhost" --no-table-headers policy | tr -d '[:space:]')
+loser=one
+[[ $winner == two ]] || loser=two
+instead="policy '$winner' of priority 0 is in force instead for"
+compare "$winner.json"
+exits 0 'a tie that the policy of the file wins is no drift'
+compare "$loser.json"
+like "$status $out" "^3 .*$instead queue 'a'" 'a lost tie is drift'
+has "$out" "$instead exchange 'in'" 'for an exchange too'
+on_broker sync --yes "$loser.json"
+exits 3 'sync agrees'
+apply "$loser.json" "${managed[@]}"
+has "$err" "$instead queue 'a'" 'and apply names the winner'
+allow "$user" '.*' '.*' '.*'
+api PUT "users/$user" "{\"password\": \"$user_password\", \"tags\": \"policymaker\"}"
+tenant=(--url "${user_url%/*}/$vhost" "${managed[@]}")
+LILYQ_PASSWORD=$user_password run "$lilyq" diff "${tenant[@]}" "$winner.json"
+hasnt "$out" 'in force instead' 'a user without the export is told of no wrong winner'
+LILYQ_PASSWORD=$user_password run "$lilyq" diff "${tenant[@]}" "$loser.json"
+has "$out" "$instead exchange 'in'" 'but of the policy that an exchange reports'
+if at_least 3.13; then
+    has "$out" "$instead queue 'a'" 'or a queue'
+fi
+jq '.policies[0].priority = 1' "$loser.json" >d.json
+on_broker sync --yes d.json
+exits 0 'a higher priority ends the drift'
+
 # keep NAME PATTERN: sets a policy as migrate does for a queue that has to wait
 keep() {
     api PUT "policies/$vhost/lilyq.migrate.$1" \
@@ -145,5 +177,32 @@ queue work | sed 's/dead_letter_max_messages = 500/dead_letter_max_messages = 60
 run "$lilyq" migrate --url "$url" "${managed[@]}" --no-confirm --policies --dlq-retention 1s lilyq.ini
 exits 4 'migrate does not move dead letters under a short retention'
 has "$err" "without '--dlq-retention'" 'and says how to go on'
+
+waiting="messages that already wait in queue 'work.dlq.v2'"
+for type in classic quorum; do
+    new_vhost
+    { queue work "queue_type = $type" && queue idle; } >lilyq.ini
+    retention=(--owner shop --policies lilyq.ini --dlq-retention)
+    on_broker apply --owner shop --policies lilyq.ini
+    pika 'channel.basic_publish("", "work.dlq.v2", "")'
+    on_broker apply --dry-run "${retention[@]}" 1d
+    like "$status $err" "^3 .*$waiting do not get the new TTL" "$type: a dry run says what a retention misses"
+    hasnt "$err" "wait in queue 'idle" 'but not of an empty queue'
+    on_broker sync --dry-run "${retention[@]}" 1d
+    has "$(tr -s ' \n' ' ' <<<"$out$err")" "$waiting do not get" 'so does the review'
+    on_broker apply "${retention[@]}" 1d
+    like "$status $err" "^0 .*$waiting do not get" 'and apply'
+    on_broker apply "${retention[@]}" 1d
+    hasnt "$err" "$waiting" 'only when the retention changes'
+    on_broker sync --yes --owner shop --policies lilyq.ini
+    is "$status $(grep -c "$waiting" <<<"$out$err")" '0 1' 'its removal gets one warning'
+done
+
+deploy .
+pika 'channel.basic_publish("", "a", "")'
+write "$(policy ttl '^a' 0 '"message-ttl": 0')"
+apply d.json "${managed[@]}"
+has "$err" "wait in queue 'a' do not get the new TTL" 'the TTL of a definitions file gets the warning'
+ok 'and the message does stay' pika 'assert channel.basic_get("a")[0]'
 
 done_testing

@@ -9,8 +9,8 @@ asked() {
     sed -n 's/^GET \(.*\) HTTP.*/\1/p' requests
 }
 
-queues='queues/%2F?disable_stats=true&columns=name,vhost,type,durable,auto_delete,exclusive,arguments'
-exchanges='exchanges/%2F?disable_stats=true&columns=name,vhost,type,durable,auto_delete,internal,arguments'
+queues='queues/%2F?disable_stats=true&columns=name,vhost,type,durable,auto_delete,exclusive,arguments,policy'
+exchanges='exchanges/%2F?disable_stats=true&columns=name,vhost,type,durable,auto_delete,internal,arguments,policy'
 
 peer good
 survey "$url" /

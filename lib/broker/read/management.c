@@ -27,13 +27,13 @@ static const struct question definitions = {"definitions", "",
 static const struct question exchanges = {
     "exchanges",
     "?disable_stats=true&columns=name,vhost,type,durable,auto_delete,internal,"
-    "arguments",
+    "arguments,policy",
     LQ_DOCUMENT_EXCHANGES};
-/* only what a declaration has: other columns take the API longer */
+/* only the declaration and the policy: other columns take the API longer */
 static const struct question queues = {
     "queues",
     "?disable_stats=true"
-    "&columns=name,vhost,type,durable,auto_delete,exclusive,arguments",
+    "&columns=name,vhost,type,durable,auto_delete,exclusive,arguments,policy",
     LQ_DOCUMENT_QUEUES};
 static const struct question bindings = {"bindings", "", LQ_DOCUMENT_BINDINGS};
 static const struct question policies = {"policies", "", LQ_DOCUMENT_POLICIES};
@@ -320,6 +320,7 @@ static void ask_all(struct api *api, const struct lq_live_wants *wants)
     }
     whole = !wants->lists && ask_definitions(api);
     api->live->knows_unlisted = !whole;
+    api->live->sorts_policies = !whole;
     if (!whole) {
         ask(api, &queues);
         ask(api, &bindings);

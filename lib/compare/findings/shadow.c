@@ -7,6 +7,7 @@
 #include "core/model/removal.h"
 #include "core/policy/own_policies.h"
 #include "core/policy/settings.h"
+#include "core/policy/tie.h"
 #include "core/routing/naming.h"
 #include "core/state/planned.h"
 
@@ -354,7 +355,8 @@ static bool find_in_force(struct shadow *shadow, struct lq_finding about,
     if (shadow->plan->skips_policies && !about.logical) {
         return false;
     }
-    *found = lq_policies_find(&shadow->policies, actual->target, about.name);
+    *found = lq_policies_find_reported(&shadow->policies, actual->target,
+                                       about.name);
     add_doubts(shadow, &found->policy, false);
     add_doubts(shadow, &found->operator_policy, true);
     expected->in_force =
@@ -367,8 +369,7 @@ static bool find_in_force(struct shadow *shadow, struct lq_finding about,
 
 /*
  * Whether a value of others only adds to the files, or lowers a limit. If their
- * policy has a higher priority than that of the files, the latter has a finding
- * of its own; a tie has none that is drift.
+ * policy displaces a policy of the files, the latter has a finding of its own.
  */
 static bool adds_or_lowers(const struct lq_finding *finding,
                            const struct lq_queue_facts *expected)
@@ -376,8 +377,7 @@ static bool adds_or_lowers(const struct lq_finding *finding,
     const struct lq_live_policy *const own =
         finding->by_operator ? NULL : expected->in_force.policy.policy;
 
-    if (own && (own->priority == finding->policy->priority ||
-                lq_live_argument(&own->definition, finding->field))) {
+    if (own && lq_live_argument(&own->definition, finding->field)) {
         return false;
     }
     return !finding->planned.text || !lq_str_equal(finding->field, "overflow");
@@ -716,7 +716,7 @@ static void check_exchange(struct shadow *shadow,
     }
 }
 
-/* Adds the policies of the files that another one outranks. */
+/* Adds the policies of the files that lose to another, by priority or tie. */
 static void add_outranked(struct lq_differ differ,
                           const struct lq_topology *plan)
 {

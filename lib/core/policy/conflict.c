@@ -5,6 +5,7 @@
 #include "core/policy/difference.h"
 #include "core/policy/during.h"
 #include "core/policy/settings.h"
+#include "core/policy/tie.h"
 #include "core/state/owners.h"
 #include "core/state/planned.h"
 
@@ -202,6 +203,15 @@ static void judge_queue(struct lq_judge *judge, size_t index, const char *queue,
     struct lq_meeting met = {.own = index, .queue = queue};
 
     met.other = lq_rival_of(&others, own, &met.kind);
+    if (met.other && met.kind == LQ_POLICY_MAYBE) {
+        const struct lq_live_policy *const winner =
+            lq_tie_lost_to(&judge->now, own, target, queue);
+
+        if (winner && !lq_policy_is_own(&judge->future, winner)) {
+            met.other = winner;
+            met.kind = LQ_POLICY_RIVAL;
+        }
+    }
     if (!met.other && others.policy &&
         others.policy->priority < own->priority) {
         met.kind = LQ_POLICY_DISPLACED;

@@ -3,6 +3,7 @@
 #include "core/base/text.h"
 #include "core/policy/during.h"
 #include "core/policy/own_policies.h"
+#include "core/policy/tie.h"
 #include "core/state/planned.h"
 
 void lq_meet(struct lq_array *meetings, const struct lq_meeting *met,
@@ -142,6 +143,7 @@ struct rival_search {
     struct lq_arena *arena;
     struct lq_policies defined;
     struct lq_policies others;
+    struct lq_policies all; /* of the broker */
     struct lq_array meetings;
 };
 
@@ -160,6 +162,15 @@ static void check_object(struct rival_search *search, enum lq_target target,
     if (defined.policy.policy) {
         met.other =
             lq_rival_of(&others.policy, defined.policy.policy, &met.kind);
+    }
+    if (met.other && met.kind == LQ_POLICY_MAYBE) {
+        const struct lq_live_policy *const winner =
+            lq_tie_lost_to(&search->all, defined.policy.policy, target, name);
+
+        if (winner && !lq_policy_named(&search->defined, winner->name)) {
+            met.other = winner;
+            met.kind = LQ_POLICY_RIVAL;
+        }
     }
     if (!met.other || lq_is_policy_of_entry(met.other, logical)) {
         return;
@@ -186,6 +197,7 @@ struct lq_array lq_meetings_outranked(const struct lq_topology *plan,
     }
     lq_arena_note(arena, lq_policies_init(&search.defined, &defined, arena));
     lq_arena_note(arena, lq_policies_init(&search.others, &others, arena));
+    lq_arena_note(arena, lq_policies_init(&search.all, live, arena));
     for (size_t i = 0; i < plan->queue_count && !arena->failed; ++i) {
         const struct lq_queue *const queue = &plan->queues[i];
 

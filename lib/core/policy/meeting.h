@@ -71,8 +71,9 @@ bool lq_is_policy_of_entry(const struct lq_live_policy *policy,
 
 /*
  * Lists where a policy that the files lack outranks one of their definitions,
- * or may, on an object that they declare. `own` is an index into the plan's
- * policies. A lack of memory is noted in `arena`.
+ * or may, on an object that they declare. A tie is LQ_POLICY_RIVAL only by
+ * lq_tie_lost_to(). `own` is an index into the plan's policies.
+ * A lack of memory is noted in `arena`.
  */
 struct lq_array lq_meetings_outranked(const struct lq_topology *plan,
                                       const struct lq_live *live,

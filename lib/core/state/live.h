@@ -51,6 +51,7 @@ struct lq_live_exchange {
     bool keeps_bindings;
     bool anchored; /* see LQ_ANCHOR_KEY; the bindings leave the anchor out */
     struct lq_live_arguments arguments;
+    const char *policy; /* in force, by name; NULL: none, or not shown */
 };
 
 /* The members of a new quorum queue, unless the broker is set up otherwise. */
@@ -80,6 +81,8 @@ struct lq_live_queue {
     /* Only where `live` shows what steps will leave: see steps/deployed.h. */
     const char *old_name; /* under which the broker has its messages; or NULL */
     uint64_t shovels;     /* its consumers on the broker that are shovels */
+
+    const char *policy; /* in force, by name; NULL: none, or not shown */
 };
 
 /* The name under which the broker can count the messages of a queue now. */
@@ -165,6 +168,7 @@ struct lq_live {
     bool has_max_connections; /* the same; only lq_live_ask_limits() reads it */
     uint64_t max_connections;
     bool shows_internal; /* an exchange was listed with that member */
+    bool sorts_policies; /* by name, so their order does not decide a tie */
     const char *const *exchange_types;   /* up to a NULL; NULL: unknown */
     enum lq_live_flag permits_transient; /* non-exclusive queues */
     enum lq_live_flag permits_locator;   /* queue-master-locator */

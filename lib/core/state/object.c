@@ -174,6 +174,15 @@ static void expect_added(struct lq_intake *intake, const json_t *object,
     }
 }
 
+/* The name of the policy that a listed queue or exchange reports, or NULL. */
+static const char *take_policy_name(struct lq_intake *intake,
+                                    const json_t *object)
+{
+    return *lq_json_get_text(object, "policy", "")
+               ? take_name(intake, object, "policy")
+               : NULL;
+}
+
 void lq_read_exchange(struct lq_intake *intake, const json_t *object,
                       struct lq_live_exchange *out)
 {
@@ -195,6 +204,7 @@ void lq_take_exchange(struct lq_intake *intake, const json_t *object)
 
     if (item) {
         lq_read_exchange(intake, object, item);
+        item->policy = take_policy_name(intake, object);
     }
     if (lq_check_ok(&intake->check)) {
         intake->live->shows_internal |=
@@ -252,6 +262,7 @@ void lq_take_queue(struct lq_intake *intake, const json_t *object)
 
     if (item) {
         lq_read_queue(intake, object, item);
+        item->policy = take_policy_name(intake, object);
     }
     if (lq_check_ok(&intake->check)) {
         expect_added(intake, object, lq_live_add_queue(intake->live, item));

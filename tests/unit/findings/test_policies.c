@@ -233,6 +233,20 @@ static void finds_another_policy_instead_of_ours(void **state)
                    "own-policy-unverified lilyq-dlq - - - strict k.dlq.v2 1");
 }
 
+static void finds_a_tie_that_our_policy_has_lost(void **state)
+{
+    struct scene scene;
+
+    open_scene(&scene, *state, "4.3.6");
+    set_all(&scene);
+    add_policy(&scene.live, "tied ^k.dlq", 5, "queue-version=2");
+    assert_finding(&scene,
+                   "own-policy-unverified lilyq-dlq - - - tied k.dlq.v2 1");
+    lq_live_queue(&scene.live, "k.dlq.v2")->policy = "tied";
+    assert_finding(&scene,
+                   "own-policy-shadowed lilyq-dlq - - - tied k.dlq.v2 1");
+}
+
 static void leaves_alone_what_another_topology_has(void **state)
 {
     struct scene scene;
@@ -366,6 +380,7 @@ int main(void)
         TEST(says_what_is_unknown_about_a_definition),
         TEST(finds_what_is_no_longer_planned),
         TEST(finds_another_policy_instead_of_ours),
+        TEST(finds_a_tie_that_our_policy_has_lost),
         TEST(leaves_alone_what_another_topology_has),
         TEST(says_that_each_policy_is_unverified),
         TEST(does_not_judge_by_an_unknown_version),

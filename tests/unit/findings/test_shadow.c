@@ -595,8 +595,10 @@ static void finds_that_a_forgotten_policy_displaces_one_of_ours(void **state)
     static const char *const outranked[] = {
         "forgotten-policy-in-force k expires - 5 b",
         "policy-shadowed a - - - b"};
-    static const char *const tied[] = {"policy-tie-unverified k - - - a",
-                                       "queue-shadowed k expires - 5 b"};
+    static const char *const tied[] = {
+        "policy-tie-unverified k - - - a",
+        "forgotten-policy-in-force k expires - 5 b",
+        "policy-shadowed a - - - b"};
     struct scene scene;
 
     open_scene(&scene, *state);
@@ -606,7 +608,7 @@ static void finds_that_a_forgotten_policy_displaces_one_of_ours(void **state)
     forget(&scene, "b", NULL);
     assert_findings(&scene, outranked, 2);
     theirs->priority = 0;
-    assert_findings(&scene, tied, 2);
+    assert_findings(&scene, tied, 3);
 }
 
 static void finds_an_anchor_that_hides_an_alternate_exchange(void **state)
