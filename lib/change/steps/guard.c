@@ -64,20 +64,15 @@ static void build_sets(struct guard *guard, const struct lq_stage *stage)
                               ? &guard->exchanges
                               : &guard->queues,
                           step->name, guard);
-        for (size_t i = 0; guard->is_live && i < step->replaced->routes.count;
-             ++i) {
+        for (size_t i = 0; guard->is_live && i < step->replaced->routes.count; ++i) {
             const struct lq_binding route = lq_route_binding(
                 (struct lq_inbound *)step->replaced->routes.items + i, step);
 
-            (void)lq_map_keep(&guard->known,
-                              lq_planned_binding_id(&route, guard->arena),
-                              guard);
+            (void)lq_map_keep(&guard->known, lq_planned_binding_id(&route, guard->arena), guard);
         }
     }
     /* the queue that a failed trial restores gets no bindings but the routes */
-    for (size_t i = 0;
-         i < before->bindings.count && stage->steps->kind != LQ_STEP_ATTACH;
-         ++i) {
+    for (size_t i = 0; i < before->bindings.count && stage->steps->kind != LQ_STEP_ATTACH; ++i) {
         const struct lq_live_binding *const binding =
             lq_live_binding_at(before, i);
 
@@ -94,8 +89,7 @@ static void build_sets(struct guard *guard, const struct lq_stage *stage)
 static bool must_be_gone(const struct guard *guard,
                          const struct lq_live_binding *binding)
 {
-    return !guard->is_live &&
-           lq_map_get(&guard->unbound, id_of(guard, binding)) &&
+    return !guard->is_live && lq_map_get(&guard->unbound, id_of(guard, binding)) &&
            !(is_to_queue(guard, binding) && binding->keyless);
 }
 
@@ -190,7 +184,7 @@ enum lq_status lq_guard_bindings(const struct lq_stage *stage)
     struct lq_scratch_arena scratch;
     struct guard guard = {.session = stage->execution->session,
                           .arena = &scratch.arena,
-                          .is_live = stage->steps->handover != NULL};
+ .is_live = stage->steps->handover != NULL};
     struct lq_live live = {.arena = NULL};
     enum lq_status status = LQ_OK;
 
