@@ -41,7 +41,8 @@ run "$lilyq" diff --definitions export.json
 unlike "$status $out" '^[^3]|stop matching' 'exact keys go on matching'
 broker fanout ''
 run "$lilyq" diff --definitions export.json
-has "$out" 'the bindings of this fanout exchange would stop matching' 'those of a fanout exchange do not'
+has "$out" 'each binding of this fanout exchange would match only its own key' \
+    'the keys of a fanout exchange begin to count'
 
 # --- an entry takes one row -------------------------------------------------------------
 

@@ -144,19 +144,26 @@ const char *lq_advice_on_type(const struct lq_finding *finding,
     const char *const former = finding->actual.text;
     const struct lq_live_exchange *const seen =
         live ? lq_live_exchange(live, finding->name) : NULL;
-    const char *stopped = lq_format(arena, "the bindings of this %s exchange",
-                                    lq_shown(arena, former));
+    const char *stopped =
+        "its wildcard bindings, which only the management API shows,";
 
-    if (lq_str_equal(former, "topic") && seen &&
-        lq_str_equal(seen->type, former) &&
+    if (!lq_str_equal(former, "topic")) {
+        return lq_format(
+            arena,
+            "a direct exchange matches only exact keys, so each binding of "
+            "this %s exchange would match only its own key: use an exchange "
+            "of your own, and bind it to this exchange in a definitions file; "
+            "if those keys are right, stop the publishers before sync "
+            "replaces it",
+            lq_shown(arena, former));
+    }
+    if (seen && lq_str_equal(seen->type, former) &&
         lq_live_has(live, LQ_LIVE_HAS_BINDINGS)) {
         stopped = wildcard_bindings(live, finding->name, arena);
         if (!*stopped) {
             return NULL;
         }
         stopped = lq_name_join(arena, "the wildcard bindings of ", stopped);
-    } else if (lq_str_equal(former, "topic")) {
-        stopped = "its wildcard bindings, which only the management API shows,";
     }
     return lq_format(
         arena,
