@@ -105,7 +105,12 @@ def reverts_a_type(test, neighbour, mistake, team, has_owners):
     for owner, document in files.items():
         sync(owner, document)
     sync("shop", subscriber("mail", mistake, "paid", **headers))
-    assert "will no longer get every message" in words(sync(team, files[team]).stderr)
+    warning = "will no longer get every message"
+    for form in ("text", "markdown", "json"):
+        review = lilyq(test, files[team], "sync", "--dry-run", STOPPED, "-o", form, status=3,
+                       owner=team if has_owners else None)
+        assert warning in words(review.stdout), review
+    assert warning in words(sync(team, files[team]).stderr)
     publish_events(test)
     assert (test.take("ledger"), test.take("mail")) == ([0], [1])
 
@@ -114,8 +119,8 @@ def reverts_a_type(test, neighbour, mistake, team, has_owners):
 PREPARED = [("fanout", "topic", "", "#", "add a binding with the key '#'"),
             ("headers", "topic", "sent", "#", "add a binding with the key '#'"),
             ("topic", "headers", "#", "", "add a binding without arguments"),
-            ("fanout", "direct", "", "booked", "replace its bindings and yours"),
-            ("topic", "direct", "#", "booked", "replace its bindings and yours")]
+            ("fanout", "direct", "", "booked", "see lilyq-replace(7)"),
+            ("topic", "direct", "#", "booked", "exact keys and delete its wildcard bindings")]
 
 
 def changes_a_type_once_the_bindings_are_prepared(test, former, kind, old_key, new_key, advice):
@@ -127,11 +132,48 @@ def changes_a_type_once_the_bindings_are_prepared(test, former, kind, old_key, n
     assert advice in words(deploy(test, edited, STOPPED, status=4).stderr)
     channel.queue_bind("ledger", "shop", new_key)
     if kind == "direct":
+        assert advice in words(deploy(test, edited, STOPPED, status=4).stderr)
         channel.queue_unbind("ledger", "shop", old_key)
+    if (former, kind) == ("fanout", "direct"):
         deploy(test, subscriber("mail", former, "paid"))
     deploy(test, edited, STOPPED)
     publish_events(test)
     assert test.take("ledger") == ([0] if kind == "direct" else [0, 1])
+
+
+def refuses_a_type_for_an_exchange_that_was_always_fanout(test, key):
+    deploy(test, subscriber("ledger", "fanout", key), owner="accounts")
+    deploy(test, subscriber("mail", "fanout", ""))
+    assert_refused(test, subscriber("mail", "direct", "paid"))
+    lilyq(test, subscriber("mail", "fanout", "paid"), "apply")
+    assert_refused(test, subscriber("mail", "direct", "paid"))
+
+
+def counts_no_alternate_exchange_that_a_new_binding_bypasses(test):
+    def document(kind, *bindings):
+        return definitions(queue("mail"), bindings=list(bindings), exchanges=[
+            {"name": "shop", "type": kind, "arguments": {"alternate-exchange": "relay"}},
+            {"name": "relay", "type": "fanout"}])
+
+    deploy_beside_ledger(test, document("topic"), "")
+    test.vhost.channel.queue_bind("ledger", "shop", "#")
+    assert_refused(test, document("direct", binding("shop", "mail", "paid")))
+    deploy(test, document("direct"), STOPPED)
+    publish_events(test)
+    assert test.take("ledger") == [0, 1]
+
+
+def keeps_a_binding_from_another_exchange(test, way_out):
+    files = subscriber("mail", "direct", "paid")
+    deploy(test, files, owner=None)
+    test.vhost.channel.queue_bind("mail", "amq.topic", "sent")
+    result = lilyq(test, files, "prune", "--yes", owner=None)
+    assert "add it to the files, or unbind it by hand" in words(result.stderr), result
+    if way_out == "add":
+        files["bindings"].append(binding("amq.topic", "mail", "sent"))
+    else:
+        test.vhost.channel.queue_unbind("mail", "amq.topic", "sent")
+    assert "warning" not in deploy(test, files, owner=None).stderr
 
 
 def subscribes_through_an_exchange_of_its_own(test):
@@ -424,6 +466,9 @@ if __name__ == "__main__":
         (cuts_off_any_queue_with_owns_vhost,),
         *((reverts_a_type, *row) for row in REVERTS),
         *((changes_a_type_once_the_bindings_are_prepared, *row) for row in PREPARED),
+        *((refuses_a_type_for_an_exchange_that_was_always_fanout, key) for key in ("ledger", "x")),
+        (counts_no_alternate_exchange_that_a_new_binding_bypasses,),
+        *((keeps_a_binding_from_another_exchange, way_out) for way_out in ("add", "unbind")),
         (subscribes_through_an_exchange_of_its_own,),
         (renames_a_queue_once_the_other_owner_has_removed_it,),
         (deletes_once_the_damaged_part_of_another_list_is_gone,),

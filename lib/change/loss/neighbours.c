@@ -3,6 +3,7 @@
 #include "compare/findings/neighbours.h"
 #include "compare/findings/unfinished.h"
 #include "core/base/text.h"
+#include "core/model/arguments.h"
 #include "core/model/names.h"
 #include "core/policy/settings.h"
 #include "core/routing/router.h"
@@ -65,6 +66,8 @@ struct route_check {
     struct lq_router *kept;    /* of kept_router(); NULL until needed */
     struct lq_live kept_state; /* what `kept` routes in */
     struct lq_map others;      /* of lq_neighbour_queues() */
+    struct lq_binding_index former_bindings;
+    struct lq_binding_index later_bindings;
 };
 
 /* What the run does to one exchange, and to the neighbours behind it. */
@@ -133,6 +136,14 @@ static bool is_passed(const struct lq_router *router, const char *exchange)
     return false;
 }
 
+/* Whether an exchange brings a queue every message with such keys. */
+static bool brings_all(struct lq_router *router, const char *exchange,
+                       struct lq_routing_key keys, const char *queue)
+{
+    return lq_routing_reaches(lq_router_route(router, exchange, keys), queue) ==
+           LQ_MATCH_YES;
+}
+
 /*
  * Whether one of the `substitutes` later brings a queue each key that the last
  * route of `check->former` may bring it.
@@ -141,17 +152,21 @@ static bool is_served(const struct route_check *check,
                       const struct lq_destination *end,
                       const struct substitutes *substitutes)
 {
+    const char *const queue = end->queue->name;
+
     for (const struct lq_live_binding *at =
-             lq_live_bindings_to(check->before, end->queue->name);
+             lq_live_bindings_to(check->before, queue);
          at; at = at->next) {
+        const struct lq_routing_key keys = lq_binding_keys(check->former, at);
         bool is_lost = is_passed(check->former, at->source);
 
         for (size_t i = 0; is_lost && substitutes->exchanges[i]; ++i) {
-            is_lost = lq_routing_reaches(
-                          lq_router_route(substitutes->router,
-                                          substitutes->exchanges[i],
-                                          lq_binding_keys(check->former, at)),
-                          end->queue->name) != LQ_MATCH_YES;
+            const char *const exchange = substitutes->exchanges[i];
+
+            /* a new binding takes its messages from an alternate exchange */
+            is_lost = !brings_all(substitutes->router, exchange, keys, queue) ||
+                      (substitutes->router != check->later &&
+                       !brings_all(check->later, exchange, keys, queue));
         }
         if (is_lost) {
             return false;
@@ -226,15 +241,66 @@ static bool is_of_entry(const struct lq_live *live,
 }
 
 /*
- * Whether the files bind to an exchange, and the broker has none of these
- * bindings with a key or headers yet. Such a run is no revert of the type.
+ * Whether a key is one that people give to an exchange that ignores keys. pika
+ * sends the queue's name if the application gives no key.
  */
-static bool adds_first_filter(const struct route_check *check,
-                              const char *exchange)
+static bool is_placeholder(const char *key, const char *destination)
 {
-    struct lq_binding_index deployed = {check->before,
-                                        {.arena = check->after->arena}};
+    return lq_str_equal(key, destination) || lq_is_listed("*, all", key);
+}
+
+/* Which ignored keys or headers say what their destinations need. */
+enum meant_filters { MEANT_NONE, MEANT_BUT_PLACEHOLDERS, MEANT_ALL };
+
+/*
+ * Neither the broker nor an owner's list keeps a former type, so only the
+ * bindings can show that an exchange has routed by key before.
+ */
+static enum meant_filters find_meant_keys(struct route_check *check,
+                                          const char *exchange)
+{
+    const char *last_key = NULL;
+    bool keys_differ = false;
     bool binds = false;
+    bool keeps_key = false;
+
+    for (size_t i = 0; i < check->before->bindings.count; ++i) {
+        const struct lq_live_binding *const at =
+            lq_live_binding_at(check->before, i);
+
+        if (!lq_str_equal(at->source, exchange)) {
+            continue;
+        }
+        if (!*at->routing_key) {
+            return MEANT_NONE;
+        }
+        keys_differ |= last_key && !lq_str_equal(at->routing_key, last_key);
+        last_key = at->routing_key;
+    }
+    for (size_t i = 0; i < check->plan->binding_count; ++i) {
+        const struct lq_binding *const at = &check->plan->bindings[i];
+
+        if (!lq_str_equal(at->source, exchange)) {
+            continue;
+        }
+        binds = true;
+        if (lq_binding_index_has(&check->former_bindings, at) != LQ_LIVE_YES) {
+            continue;
+        }
+        if (is_placeholder(at->routing_key, at->destination)) {
+            return MEANT_ALL;
+        }
+        keeps_key = true;
+    }
+    return keeps_key || (!binds && keys_differ) ? MEANT_BUT_PLACEHOLDERS
+                                                : MEANT_NONE;
+}
+
+/* The same for the headers of bindings. */
+static enum meant_filters find_meant_headers(struct route_check *check,
+                                             const char *exchange)
+{
+    enum meant_filters meant = MEANT_ALL;
 
     for (size_t i = 0; i < check->plan->binding_count; ++i) {
         const struct lq_binding *const at = &check->plan->bindings[i];
@@ -242,38 +308,29 @@ static bool adds_first_filter(const struct route_check *check,
         if (!lq_str_equal(at->source, exchange)) {
             continue;
         }
-        if ((*at->routing_key || at->argument_count > 0) &&
-            lq_binding_index_has(&deployed, at) == LQ_LIVE_YES) {
-            return false;
+        if (at->argument_count > 0 &&
+            lq_binding_index_has(&check->former_bindings, at) == LQ_LIVE_YES) {
+            return MEANT_ALL;
         }
-        binds = true;
+        meant = MEANT_NONE;
     }
-    return binds;
+    return meant;
 }
 
-/*
- * Whether a binding's ignored key or headers say which messages its destination
- * needs. The broker keeps no former type, so this is how a revert is known.
- */
-static bool is_filter_meant(const struct route_check *check,
+/* Whether the filter of has_ignored_filter() was written for `type`. */
+static bool is_filter_meant(const struct lq_live *live,
                             const struct lq_live_binding *binding,
-                            bool may_revert)
+                            const char *type, enum meant_filters meant)
 {
-    const struct lq_live *const live = check->before;
-    const char *const owner = check->plan->owner;
-
     if (is_of_entry(live, binding)) {
         return true;
     }
-    if (lq_other_owner(live, owner,
-                       lq_live_binding_line(binding, live->arena))) {
-        return may_revert ||
-               lq_owner_lists(live, owner, LQ_LINE_EXCHANGE, binding->source);
+    if (lq_str_equal(type, "headers") ||
+        is_placeholder(binding->routing_key, binding->destination)) {
+        return meant == MEANT_ALL;
     }
-    /* pika sends the queue's name if the application gives no key */
-    return may_revert &&
-           (binding->arguments.count > 0 ||
-            !lq_str_equal(binding->routing_key, binding->destination));
+    return meant != MEANT_NONE ||
+           lq_topic_keys(binding->routing_key).is_pattern;
 }
 
 /* "queue 'NAME'" or "exchange 'NAME'" */
@@ -292,12 +349,23 @@ static void add_fully_served(const struct route_check *check,
                              struct lq_line_set *out)
 {
     const struct lq_live *const live = &check->kept_state;
-    const struct lq_routing routing =
+    const struct lq_routing kept =
         lq_router_route_fully(check->kept, next->name, LQ_ANY_KEY);
+    const struct lq_routing later =
+        lq_router_route_fully(check->later, next->name, LQ_ANY_KEY);
+    struct lq_line_set served_later = lq_line_set_new(live->arena);
 
-    for (size_t i = 0; i < routing.count; ++i) {
-        if (routing.items[i].certain) {
-            add_queue(check, routing.items[i].queue->name, out);
+    /* a new binding takes its messages from an alternate exchange */
+    for (size_t i = 0; i < later.count; ++i) {
+        if (later.items[i].certain) {
+            lq_line_set_add(&served_later, later.items[i].queue->name);
+        }
+    }
+    for (size_t i = 0; i < kept.count; ++i) {
+        const char *const queue = kept.items[i].queue->name;
+
+        if (kept.items[i].certain && lq_line_set_has(&served_later, queue)) {
+            add_queue(check, queue, out);
         }
     }
     for (size_t i = 0; i < live->bindings.count; ++i) {
@@ -314,17 +382,18 @@ static void add_fully_served(const struct route_check *check,
  * Adds the neighbours behind each binding of an exchange that matches less
  * under the new type. With `ends_all`, every binding counts.
  */
-static void add_bound(const struct route_check *check, bool ends_all,
+static void add_bound(struct route_check *check, bool ends_all,
                       struct exchange_effect *effect)
 {
     const struct lq_live_exchange *const old = effect->old;
     const char *const type = effect->next->type;
     struct lq_arena *const arena = check->after->arena;
-    struct lq_binding_index kept = {check->after, {.arena = arena}};
     struct lq_line_set served = lq_line_set_new(arena);
     const struct substitutes substitutes = {check->kept,
                                             {ends_all ? NULL : old->name}};
-    const bool may_revert = !adds_first_filter(check, old->name);
+    const enum meant_filters meant = lq_str_equal(type, "headers")
+                                         ? find_meant_headers(check, old->name)
+                                         : find_meant_keys(check, old->name);
 
     add_fully_served(check, effect->next, &served);
     for (size_t i = 0; i < check->before->bindings.count; ++i) {
@@ -342,11 +411,12 @@ static void add_bound(const struct route_check *check, bool ends_all,
         const struct lq_binding *const binding =
             lq_planned_binding_of(at, arena);
         const bool stays =
-            binding && lq_binding_index_has(&kept, binding) != LQ_LIVE_NO;
+            binding &&
+            lq_binding_index_has(&check->later_bindings, binding) != LQ_LIVE_NO;
         struct lq_line_set *out = &effect->losing;
 
         if (stays && !ends_all && has_ignored_filter(at, old->type, type) &&
-            is_filter_meant(check, at, may_revert)) {
+            is_filter_meant(check->before, at, type, meant)) {
             out = &effect->filtered;
         }
         /* prune judges a binding under the new type, and may miss this loss */
@@ -381,8 +451,12 @@ static bool has_tied_alternate(const struct lq_live_exchange *exchange,
            !lq_str_equal_or_null(lq_setting_of(&facts, key).text, alternate);
 }
 
+#define KEEP_TYPE                                                              \
+    "keep the type and bind an exchange of your own to that exchange "         \
+    "(" LQ_SEE_SAME_EVENT ")"
+
 /* How a neighbour keeps its messages under a new type. */
-static const char *advice_for_type(const char *type)
+static const char *advice_for_type(const char *former, const char *type)
 {
     if (lq_str_equal(type, "topic")) {
         return "first add a binding with the key '#' for it";
@@ -390,9 +464,11 @@ static const char *advice_for_type(const char *type)
     if (lq_str_equal(type, "headers")) {
         return "first add a binding without arguments for it";
     }
-    return "first replace its bindings and yours by bindings with exact keys, "
-           "or keep the type and bind an exchange of your own to that "
-           "exchange (" LQ_SEE_SAME_EVENT ")";
+    if (lq_str_equal(type, "direct") && lq_str_equal(former, "topic")) {
+        return "first bind it with exact keys and delete its wildcard "
+               "bindings, or " KEEP_TYPE;
+    }
+    return KEEP_TYPE "; to revert a change of type, see lilyq-replace(7)";
 }
 
 /* Finds the neighbours that get less from an exchange afterwards. */
@@ -424,7 +500,7 @@ static void find_effect(struct route_check *check,
         effect->advice =
             "keep the exchange's flags 'durable' and 'internal' as they are";
     } else if (effect->losing.items.count > 0) {
-        effect->advice = advice_for_type(next->type);
+        effect->advice = advice_for_type(old->type, next->type);
     } else if (had) {
         effect->advice = lq_format(check->after->arena,
                                    "keep '%s' as the alternate exchange, also "
@@ -453,11 +529,27 @@ static const char *names_of(struct lq_line_set *neighbours,
     return lq_few_text(&names, arena);
 }
 
+static void warn_filtered(struct exchange_effect *effect,
+                          struct lq_diags *diags)
+{
+    const char *const names = names_of(&effect->filtered, diags->arena);
+    const char *const rest =
+        lq_format(diags->arena,
+                  ", which the files do not have, will no longer get every "
+                  "message from exchange '%s', but only what matches a binding",
+                  effect->old->name);
+
+    lq_warning(diags, NULL, "%s%s", names, rest);
+    lq_warning_brief(diags, (struct lq_review_brief){LQ_HARM_LOSS, "", rest,
+                                                     .object = names});
+}
+
 bool lq_refuse_lost_routes(const struct lq_topology *plan,
                            const struct lq_topology *earlier,
                            const struct lq_live *before,
                            const struct lq_live *after, struct lq_diags *diags)
 {
+    const struct lq_map empty = {.arena = after->arena};
     struct lq_policies former;
     struct lq_policies later;
     struct route_check check = {.plan = plan,
@@ -468,6 +560,8 @@ bool lq_refuse_lost_routes(const struct lq_topology *plan,
                                 .later_policies = &later,
                                 .former = router_of(before, &former),
                                 .later = router_of(after, &later),
+                                .former_bindings = {before, empty},
+                                .later_bindings = {after, empty},
                                 .others = lq_neighbour_queues(plan, after)};
     bool refuses = false;
 
@@ -496,11 +590,7 @@ bool lq_refuse_lost_routes(const struct lq_topology *plan,
                      effect.advice);
             refuses = true;
         } else if (effect.filtered.items.count > 0) {
-            lq_warning(diags, NULL,
-                       "%s, which the files do not have, will no longer get "
-                       "every message from exchange '%s', but only what "
-                       "matches a binding",
-                       names_of(&effect.filtered, diags->arena), old->name);
+            warn_filtered(&effect, diags);
         }
     }
     return refuses;
