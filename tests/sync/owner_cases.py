@@ -633,7 +633,9 @@ def refuses_to_overwrite_the_policy_of_another_owner(test):
     deploy(test, JOBS)
     before = broker.api("GET", f"definitions/{test.vhost.name}")
     clash, replacing = with_dlx("jobs"), with_dlx("jobs", max_length=9)
+    wide = {**JOBS, "policies": [policy("DLX", ".*", max_length=9)]}
     for document, command in (
+            (wide, "diff"), (wide, "apply --policies"), (wide, "sync --yes"),
             (clash, "diff"), (clash, "diff --whole-file"), (clash, "apply"),
             (clash, "apply --policies"), (clash, "apply --policies --dry-run"),
             (clash, "apply --whole-file"), (clash, "sync --preview --fail-on invalid"),

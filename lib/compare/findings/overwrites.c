@@ -1,7 +1,9 @@
 #include "compare/findings/overwrites.h"
 
 #include "compare/findings/neighbours.h"
+#include "compare/findings/unfinished.h"
 #include "core/base/text.h"
+#include "core/model/arguments.h"
 #include "core/policy/difference.h"
 #include "core/policy/meeting.h"
 #include "core/routing/worker.h"
@@ -10,7 +12,8 @@
 
 /* One call of lq_refused_overwrites(). */
 struct overwrite_search {
-    const char *owner; /* of the plan, or NULL */
+    const struct lq_topology *whole; /* the plan, whatever '--only' selects */
+    const char *owner;               /* of the plan, or NULL */
     struct lq_policies before;
     /* With only the planned policies that other owners list. */
     struct lq_policies overwritten;
@@ -33,8 +36,49 @@ static bool has_effect(const struct lq_live_policy *policy,
     return !has_alternate || policy->definition.count > 1;
 }
 
-/* Whether an object still gets a policy of the name or definition of `old`. */
-static bool keeps(const struct lq_policies *later, enum lq_target target,
+/* The text of a key of a policy's definition, or NULL. */
+static const char *text_of(const struct lq_live_policy *policy, const char *key)
+{
+    const struct lq_live_argument *const value =
+        lq_live_argument(&policy->definition, key);
+
+    return value ? value->text : NULL;
+}
+
+/* Whether `next` has each key of `old`, and sends messages the same way. */
+static bool keeps_settings(const struct lq_live_policy *old,
+                           const struct lq_live_policy *next)
+{
+    static const char routes[] = "alternate-exchange, dead-letter-exchange";
+    static const char routing_key[] = "dead-letter-routing-key";
+
+    for (size_t i = 0; i < old->definition.count; ++i) {
+        const char *const key = old->definition.items[i].key;
+
+        if (!lq_live_argument(&next->definition, key) ||
+            (lq_is_listed(routes, key) &&
+             !lq_str_equal_or_null(text_of(old, key), text_of(next, key)))) {
+            return false;
+        }
+    }
+    return lq_str_equal_or_null(text_of(old, routing_key),
+                                text_of(next, routing_key));
+}
+
+/* Whether `next` is an edit of `old`, and no other policy under its name. */
+static bool is_edit(const struct overwrite_search *search,
+                    const struct lq_live_policy *old,
+                    const struct lq_live_policy *next)
+{
+    return lq_str_equal(next->name, old->name) &&
+           (keeps_settings(old, next) ||
+            lq_owner_lists(search->before.live, search->owner, LQ_LINE_POLICY,
+                           old->name));
+}
+
+/* Whether an object still gets `old`, an edit of it, or its definition. */
+static bool keeps(const struct overwrite_search *search,
+                  const struct lq_policies *later, enum lq_target target,
                   const char *name, const struct lq_live_policy *old)
 {
     const struct lq_winner found = lq_policies_find(later, target, name).policy;
@@ -45,13 +89,21 @@ static bool keeps(const struct lq_policies *later, enum lq_target target,
         return false;
     }
     if (!found.rival) {
-        return lq_str_equal(next->name, old->name) ||
-               lq_policy_is_same(next, old);
+        return is_edit(search, old, next) || lq_policy_is_same(next, old);
     }
     /* a lower priority has made the tie, which the policy may lose */
     return next->priority >= old->priority &&
-           (lq_str_equal(next->name, old->name) ||
-            lq_str_equal(found.rival->name, old->name));
+           (is_edit(search, old, next) || is_edit(search, old, found.rival));
+}
+
+/* Whether a queue or exchange belongs to the files of a run without owner. */
+static bool is_of_files(const struct overwrite_search *search, const char *kind,
+                        const char *name)
+{
+    if (lq_str_equal(kind, LQ_LINE_QUEUE)) {
+        return !lq_map_get(&search->others, name);
+    }
+    return lq_managed_exchange(search->whole, name) != NULL;
 }
 
 /* The other owner that needs a policy for an object, or NULL. */
@@ -63,6 +115,10 @@ static const char *find_owner(const struct overwrite_search *search,
     const bool is_shared =
         lq_owner_lists(live, search->owner, LQ_LINE_POLICY, policy);
 
+    /* an owner's files may also be applied without '--owner' */
+    if (!search->owner && is_of_files(search, kind, name)) {
+        return NULL;
+    }
     /* if two owners list both, neither could otherwise make the change */
     if (is_shared && lq_owner_lists(live, search->owner, kind, name)) {
         return NULL;
@@ -99,8 +155,8 @@ static void check_object(struct overwrite_search *search, enum lq_target target,
         if (!old || !lq_map_get(&search->listed, old->name) ||
             lq_map_get(&search->reasons, old->name) ||
             !has_effect(old, target) ||
-            keeps(&search->overwritten, target, name, old) ||
-            keeps(&search->after, target, name, old)) {
+            keeps(search, &search->overwritten, target, name, old) ||
+            keeps(search, &search->after, target, name, old)) {
             continue;
         }
         const char *const owner = find_owner(search, old->name, kind, name);
@@ -120,7 +176,8 @@ struct lq_map lq_refused_overwrites(const struct lq_topology *plan,
                                     const struct lq_live *live,
                                     struct lq_arena *arena)
 {
-    struct overwrite_search search = {.owner = lq_whole(plan)->owner,
+    struct overwrite_search search = {.whole = lq_whole(plan),
+                                      .owner = lq_whole(plan)->owner,
                                       .listed.arena = arena,
                                       .reasons.arena = arena};
     struct lq_array writes = {.item_size = sizeof(struct lq_policy)};

@@ -114,33 +114,43 @@ static void add_list(struct lq_live *live, const char *owner, const char *lines)
 
 static void refuses_to_take_a_policy_from_another_owner(void **state)
 {
+    /* SHARED: 'shop' lists policy 'p' too */
+    enum run { NEW, SHARED, NO_OWNER };
     static const struct {
         const char *broker;
         const char *files;
-        bool is_shared; /* 'shop' lists policy 'p' too */
+        enum run run;
         const char *reason;
     } rows[] = {
-        {"p theirs,0,a=b", "p mine,0,a=b", false, "owner 'post'"},
-        {"p theirs,0,a=b", "p mine,0,a=b", true, "queue 'theirs'"},
-        {"q theirs,0,a=b", "q mine,0,a=b", false, NULL},
-        {"p theirs,0,a=b", "p theirs|mine,0,a=c", false, NULL},
-        {"p theirs|mine,0,a=b", "p theirs,0,a=b", true, NULL},
-        {"p theirs,0,a=b", "p theirs,0,delivery-limit=3", true, "'theirs'"},
-        {"p theirs,2,a=b;q .,1,a=c", "p theirs,0,a=b", true, "'theirs'"},
-        {"p theirs,2,a=b;q .,1,a=c", "p theirs,1,a=b", true, "'theirs'"},
-        {"q .,1,a=c;p theirs,1,a=b", "p mine,1,a=b", true, "'theirs'"},
-        {"q .,1,a=c;p theirs,1,a=b", "p theirs,1,a=d", true, NULL},
-        {"p theirs,0,a=b;q .,1,a=c", "p mine,0,a=b", true, NULL},
-        {"p theirs,0,a=b", "p mine,0,a=b;q theirs,0,a=b", true, NULL},
-        {"p theirs,0,a=b", "p theirs,0,a=c;q theirs,1,a=d", true, NULL},
-        {"p both,0,a=b", "p mine,0,a=b", false, "queue 'both'"},
-        {"p both,0,a=b", "p mine,0,a=b", true, NULL},
-        {"p unlisted,0,a=b", "p mine,0,a=b", false, "queue 'unlisted'"},
-        {"p unlisted,0,a=b", "p mine,0,a=b", true, NULL},
-        {"p reply,0,a=b", "p mine,0,a=b", false, NULL},
-        {"p events,0,expires=9", "p mine,0,expires=9", true, NULL},
-        {"p .,0,alternate-exchange=x", "p mine,0,a=b", true, "'events'"},
-        {"p events,0,federation-upstream=x", "p mine,0,a=b", true, "'events'"},
+        {"p theirs,0,a=b", "p mine,0,a=b", NEW, "owner 'post'"},
+        {"p theirs,0,a=b", "p mine,0,a=b", SHARED, "queue 'theirs'"},
+        {"q theirs,0,a=b", "q mine,0,a=b", NEW, NULL},
+        {"p theirs,0,a=b", "p theirs|mine,0,a=c", NEW, NULL},
+        {"p theirs|mine,0,a=b", "p theirs,0,a=b", SHARED, NULL},
+        {"p theirs,0,a=b", "p theirs,0,delivery-limit=3", SHARED, "'theirs'"},
+        {"p theirs,2,a=b;q .,1,a=c", "p theirs,0,a=b", SHARED, "'theirs'"},
+        {"p theirs,2,a=b;q .,1,a=c", "p theirs,1,a=b", SHARED, "'theirs'"},
+        {"q .,1,a=c;p theirs,1,a=b", "p mine,1,a=b", SHARED, "'theirs'"},
+        {"q .,1,a=c;p theirs,1,a=b", "p theirs,1,a=d", SHARED, NULL},
+        {"p theirs,0,a=b;q .,1,a=c", "p mine,0,a=b", SHARED, NULL},
+        {"p theirs,0,a=b", "p mine,0,a=b;q theirs,0,a=b", SHARED, NULL},
+        {"p theirs,0,a=b", "p theirs,0,a=c;q theirs,1,a=d", SHARED, NULL},
+        {"p both,0,a=b", "p mine,0,a=b", NEW, "queue 'both'"},
+        {"p both,0,a=b", "p mine,0,a=b", SHARED, NULL},
+        {"p unlisted,0,a=b", "p mine,0,a=b", NEW, "queue 'unlisted'"},
+        {"p unlisted,0,a=b", "p mine,0,a=b", SHARED, NULL},
+        {"p both,0,a=b", "p mine,0,a=b", NO_OWNER, NULL},
+        {"p theirs,0,a=b", "p mine,0,a=b", NO_OWNER, "queue 'theirs'"},
+        {"p theirs,0,a=b", "p .,0,c=d", NEW, "queue 'theirs'"},
+        {"p theirs,0,a=b", "p .,0,c=d", SHARED, NULL},
+        {"p .,0,dead-letter-exchange=x", "p .,0,dead-letter-exchange=y", NEW,
+         "queue 'theirs'"},
+        {"p .,0,a=b", "p .,0,a=b dead-letter-routing-key=k", NEW, "'theirs'"},
+        {"p reply,0,a=b", "p mine,0,a=b", NEW, NULL},
+        {"p events,0,expires=9", "p mine,0,expires=9", SHARED, NULL},
+        {"p .,0,alternate-exchange=x", "p mine,0,a=b", SHARED, "'events'"},
+        {"p events,0,federation-upstream=x", "p mine,0,a=b", SHARED,
+         "'events'"},
     };
     struct fixture *const fixture = *state;
     struct lq_arena *const arena = &fixture->arena;
@@ -151,14 +161,15 @@ static void refuses_to_take_a_policy_from_another_owner(void **state)
         struct lq_topology files = shop_plan();
         struct lq_policy policies[2] = {0};
 
+        files.owner = rows[i].run == NO_OWNER ? NULL : files.owner;
         files.policies = policies;
         for (size_t k = 0; k < wanted.policies.count; ++k) {
             policies[files.policy_count++] = lq_planned_policy_of(
                 lq_live_policy_at(&wanted.policies, k), arena);
         }
         add_list(&live, "shop",
-                 rows[i].is_shared ? "queue mine,queue both,policy p"
-                                   : "queue mine,queue both");
+                 rows[i].run == SHARED ? "queue mine,queue both,policy p"
+                                       : "queue mine,queue both");
         add_list(&live, "post",
                  "queue theirs,queue both,exchange events,policy p");
         const struct lq_map refused =
