@@ -189,10 +189,8 @@ static enum exit_code conclude(const struct invocation *invocation,
     if (!findings_fail(found, findings_severity(invocation, &fail_on_option))) {
         return EXIT_DONE;
     }
-    /* some findings are shown as warnings of the plan */
-    report_error(invocation, "lint found %s%s",
-                 findings_counted(invocation->arena, found),
-                 invocation->reporter.quiet ? "; 'lilyq lint' shows all" : "");
+    report_error(invocation, "lint found %s",
+                 findings_counted(invocation->arena, found));
     report_note(invocation, "to accept a finding, add '--ignore CODE[:QUEUE]'");
     return EXIT_DRIFT;
 }

@@ -1,5 +1,6 @@
 #include "findings.h"
 
+#include "definitions.h"
 #include "input.h"
 
 #include "core/base/buffer.h"
@@ -47,6 +48,14 @@ const char *findings_counted(struct lq_arena *arena,
                        : "");
 }
 
+/* The value of plan's or lint's '--fail-on'; NULL: it is not given. */
+static const char *fail_on(const struct invocation *invocation)
+{
+    return invocation->command->traits.checks_files
+               ? option_named(invocation, "fail-on")
+               : NULL;
+}
+
 enum exit_code findings_check_names(struct invocation *invocation)
 {
     const enum lilyq_status status = lilyq_check_names(invocation->run);
@@ -54,10 +63,13 @@ enum exit_code findings_check_names(struct invocation *invocation)
 
     while ((next = input_next_problem(invocation))) {
         struct lilyq_problem problem = *next;
+        const bool is_finding = lq_has_prefix(next->text, "LQ044 ");
 
+        if (is_finding && fail_on(invocation)) {
+            continue; /* findings_show() prints it */
+        }
         /* the library calls it a warning, since it stops nothing */
-        if (lq_has_prefix(next->text, "LQ044 ") &&
-            !invocation->reporter.quiet) {
+        if (is_finding && !invocation->reporter.quiet) {
             const struct lq_place place = {next->file, next->line, next->column,
                                            next->path};
 
@@ -75,9 +87,17 @@ bool findings_replace(const struct invocation *invocation,
                       const struct lilyq_problem *problem)
 {
     const struct command_traits *const traits = &invocation->command->traits;
+    const char *const severity = fail_on(invocation);
+    const bool shows_warnings =
+        traits->lints || (severity && !lq_str_equal(severity, "error"));
 
-    return (traits->lints || traits->deploys ||
-            (traits->checks_files && option_named(invocation, "fail-on"))) &&
+    /* a warning about a line of definitions is LQ065 */
+    if (shows_warnings && problem->line > 0 &&
+        (definitions_only(invocation) ||
+         lq_str_equal_or_null(problem->file, definitions_file(invocation)))) {
+        return true;
+    }
+    return (traits->lints || traits->deploys || severity) &&
            strstr(problem->text, "': " LQ_CREATES_NO);
 }
 
@@ -98,8 +118,10 @@ static enum exit_code show(struct invocation *invocation,
         (invocation->reporter.quiet && !findings_fail(out, fails_from))) {
         return code;
     }
-    if (lilyq_render_lint(invocation->run, LILYQ_LINT_BRIEF, &style, &sink) !=
-        LILYQ_OK) {
+    if (lilyq_render_lint(invocation->run,
+                          fail_on(invocation) ? LILYQ_LINT_FAILING
+                                              : LILYQ_LINT_BRIEF,
+                          &style, &sink) != LILYQ_OK) {
         return command_out_of_memory(invocation);
     }
     (void)fputs(lq_buffer_text(&text), stderr);

@@ -26,8 +26,7 @@ const char *findings_counted(struct lq_arena *arena,
 /* Shows the names that look like mistakes, with the severity of lint. */
 enum exit_code findings_check_names(struct invocation *invocation);
 
-/* Whether the command will show this warning of the plan as an error of lint.
- */
+/* Whether the command will show this warning of the plan as a finding. */
 bool findings_replace(const struct invocation *invocation,
                       const struct lilyq_problem *problem);
 

@@ -636,10 +636,6 @@ static enum exit_code plan(struct invocation *invocation,
     const enum lilyq_status status = loading->status == LILYQ_NOMEM
                                          ? LILYQ_NOMEM
                                          : lilyq_plan(invocation->run);
-    /* lint has findings in place of warnings about lines of definitions */
-    const bool has_findings = status == LILYQ_OK &&
-                              invocation->command->traits.lints &&
-                              definitions_only(invocation);
     const bool shows_external = invocation->reporter.verbose ||
                                 invocation->command->traits.checks_files;
     const struct lilyq_problem *problem = NULL;
@@ -649,8 +645,7 @@ static enum exit_code plan(struct invocation *invocation,
     }
     while ((problem = input_next_problem(invocation))) {
         if (!problem->warning ||
-            ((!has_findings || problem->line == 0) &&
-             (status != LILYQ_OK || !findings_replace(invocation, problem)) &&
+            ((status != LILYQ_OK || !findings_replace(invocation, problem)) &&
              (shows_external || !lq_is_of_external(problem->text)))) {
             report_problem(invocation, problem);
         }

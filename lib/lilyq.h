@@ -1178,7 +1178,9 @@ enum lilyq_lint_format {
     /* The text of the findings from `fails_from` on, and of those that a
        broker may refuse the plan for, but without those that lilyq_plan() and
        lilyq_check_names() warn of. */
-    LILYQ_LINT_BRIEF
+    LILYQ_LINT_BRIEF,
+    /* The same with the findings that these two functions warn of. */
+    LILYQ_LINT_FAILING
 };
 
 /* How findings are shown; zeroed fields mean the default. */

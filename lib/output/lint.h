@@ -20,10 +20,10 @@ enum lq_status lq_lint_text_render(const struct lq_lint_report *report,
                                    struct lq_arena *arena,
                                    const struct lilyq_sink *sink) LQ_CHECK;
 
-/* The same text as LILYQ_LINT_BRIEF. */
+/* The same text as LILYQ_LINT_BRIEF, or `with_warned` as LILYQ_LINT_FAILING. */
 enum lq_status lq_lint_brief_render(const struct lq_lint_report *report,
                                     const struct lilyq_lint_style *style,
-                                    struct lq_arena *arena,
+                                    bool with_warned, struct lq_arena *arena,
                                     const struct lilyq_sink *sink) LQ_CHECK;
 
 /* The lilyq-lint document, with what is ignored too. */

@@ -236,7 +236,7 @@ static bool is_refusal(const struct lq_lint_report *report,
 
 enum lq_status lq_lint_brief_render(const struct lq_lint_report *report,
                                     const struct lilyq_lint_style *style,
-                                    struct lq_arena *arena,
+                                    bool with_warned, struct lq_arena *arena,
                                     const struct lilyq_sink *sink)
 {
     struct lq_lint_report brief = *report;
@@ -247,8 +247,8 @@ enum lq_status lq_lint_brief_render(const struct lq_lint_report *report,
 
         if ((lq_lint_rule(at->code)->severity >= style->fails_from ||
              is_refusal(report, at->code)) &&
-            at->code != LQ_LINT_NAME_AS_WRITTEN &&
-            at->code != LQ_LINT_FILE_WARNING) {
+            (with_warned || (at->code != LQ_LINT_NAME_AS_WRITTEN &&
+                             at->code != LQ_LINT_FILE_WARNING))) {
             lq_array_add(&brief.findings, at, arena);
         }
     }
@@ -293,9 +293,10 @@ static void add_case(struct lint_cases *builder, const char *group,
         if (!finding->reason) {
             ++item.count;
             builder->rows[builder->row_count++] = (struct lq_row){
-                .level = levels[rule->severity],
-                .result = rule->severity >= builder->fails_from ? LQ_ROW_FAILS
-                                                                : LQ_ROW_PASSES,
+                .level = levels[lq_lint_rule(finding->code)->severity],
+                .result = lq_lint_rule(finding->code)->severity >= builder->fails_from
+                              ? LQ_ROW_FAILS
+                              : LQ_ROW_PASSES,
                 .code = rule->code,
                 .title = rule->slug,
                 .text = lq_lint_advised(report, finding, builder->arena),

@@ -105,6 +105,26 @@ has "$err" "'--ignore CODE" 'a failure says how to accept a finding'
 run "$lilyq" plan --fail-on error refused.json
 is "$(grep -c x-queue-mode "$err_file")" 1 'an error is no warning as well'
 
+# Each finding that fails the plan has its code, once, and that code accepts it.
+echo '{"queues": [{"name": "q"}], "bindings": [{"source": "theirs", "destination": "q"}]}' >theirs.json
+write '[queue:mail]' 'routing_key = mail.*' && mv lilyq.ini wildcard.ini
+while read -r code word files; do
+    for quiet in '' -q; do
+        read -ra words <<<"$quiet --fail-on warning --ignore LQ001 $files"
+        run "$lilyq" plan "${words[@]}"
+        is "$status $(grep -cF "$word" "$err_file") $(grep -cE "(warning|error): $code" "$err_file")" \
+            '3 1 1' "plan $quiet names $code for $files"
+        run "$lilyq" plan "${words[@]}" --ignore "$code"
+        is "$status$err" 0 'and passes if that is ignored'
+    done
+done <<'END'
+LQ065 'theirs' theirs.json
+LQ065 'theirs' classic.ini theirs.json
+LQ044 mail.* wildcard.ini
+END
+run "$lilyq" plan --fail-on error theirs.json
+like "$status $err" "^0 .*warning: .*'theirs'" 'a warning that does not fail the plan is still shown'
+
 # What some supported broker refuses passes, but not in silence.
 while read -r word document; do
     jq -n "def p(keys): {name: \"p\", pattern: \"q\", definition: keys};

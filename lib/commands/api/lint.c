@@ -43,7 +43,9 @@ static enum lq_status render(struct lilyq *run, enum lilyq_lint_format format,
     case LILYQ_LINT_TEXT:
         return lq_lint_text_render(&run->lint, style, &run->arena, sink);
     case LILYQ_LINT_BRIEF:
-        return lq_lint_brief_render(&run->lint, style, &run->arena, sink);
+    case LILYQ_LINT_FAILING:
+        return lq_lint_brief_render(
+            &run->lint, style, format == LILYQ_LINT_FAILING, &run->arena, sink);
     case LILYQ_LINT_JSON:
         return lq_lint_json_render(&run->lint, sink);
     case LILYQ_LINT_SARIF:
