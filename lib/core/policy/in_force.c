@@ -131,13 +131,6 @@ enum lq_match lq_policy_applies(const struct lq_live *live,
     return answer;
 }
 
-struct lq_ready_policy {
-    const struct lq_live_policy *policy;
-    size_t index;  /* among those of the broker */
-    struct lq_regex *pattern; /* NULL: it cannot be matched */
-    enum lq_match applies[LQ_TARGET_COUNT];
-};
-
 static int compare(const void *left, const void *right)
 {
     const struct lq_ready_policy *const a = left;
@@ -173,9 +166,11 @@ static void make_ready(const struct lq_live *live,
         item->pattern = lq_regex_compile(item->policy->pattern, arena);
     }
     qsort(out->items, out->count, sizeof(*out->items), compare);
+    lq_map_init(&out->by_name, arena);
     for (size_t i = 0; i < out->count; ++i) {
         const struct lq_ready_policy *const item = &out->items[i];
 
+        lq_map_keep(&out->by_name, item->policy->name, item);
         lq_pattern_index_add(out->index,
                              item->pattern ? item->policy->pattern : NULL);
     }
@@ -195,12 +190,10 @@ enum lq_status lq_policies_init(struct lq_policies *policies,
 const struct lq_live_policy *lq_policy_named(const struct lq_policies *policies,
                                              const char *name)
 {
-    for (size_t i = 0; policies && i < policies->policies.count; ++i) {
-        if (lq_str_equal(policies->policies.items[i].policy->name, name)) {
-            return policies->policies.items[i].policy;
-        }
-    }
-    return NULL;
+    const struct lq_ready_policy *const item =
+        policies ? lq_map_get(&policies->policies.by_name, name) : NULL;
+
+    return item ? item->policy : NULL;
 }
 
 bool lq_policy_federates(const struct lq_live_policy *policy)
@@ -305,28 +298,35 @@ struct lq_array lq_policies_possible(const struct lq_policies *policies,
                                      const struct lq_live_queue *queue,
                                      struct lq_arena *arena)
 {
-    const struct lq_ready_policies *const all =
-        of_operator ? &policies->operator_policies : &policies->policies;
+    return lq_policies_first_possible(
+        of_operator ? &policies->operator_policies : &policies->policies,
+        lq_target_of_type(queue->type), queue->name, SIZE_MAX, arena);
+}
+
+struct lq_array lq_policies_first_possible(const struct lq_ready_policies *all,
+                                           enum lq_target target,
+                                           const char *name, size_t most,
+                                           struct lq_arena *arena)
+{
     const size_t *numbers = NULL;
     const size_t count =
-        all->index ? lq_pattern_index_find(all->index, queue->name, &numbers)
-                   : 0;
+        all->index ? lq_pattern_index_find(all->index, name, &numbers) : 0;
     struct lq_array found = {.item_size = sizeof(void *)};
     const struct lq_live_policy *sure = NULL;
 
-    for (size_t i = 0; i < count; ++i) {
+    for (size_t i = 0; i < count && found.count < most; ++i) {
         const struct lq_ready_policy *const item = &all->items[numbers[i]];
         const enum lq_match matches =
             sure && item->policy->priority < sure->priority
                 ? LQ_MATCH_NO
-                : match(item, lq_target_of_type(queue->type), queue->name);
+                : match(item, target, name);
 
         if (matches != LQ_MATCH_NO) {
             lq_array_add(&found, &item->policy, arena);
         }
         sure = matches == LQ_MATCH_YES ? item->policy : sure;
     }
-    if (!sure) {
+    if (!sure && found.count < most) {
         lq_array_add(&found, &sure, arena);
     }
     return found;

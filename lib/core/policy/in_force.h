@@ -33,11 +33,20 @@ enum lq_match lq_policy_applies(const struct lq_live *live,
                                 const struct lq_live_policy *policy,
                                 enum lq_target target);
 
+/* A policy with its compiled pattern. */
+struct lq_ready_policy {
+    const struct lq_live_policy *policy;
+    size_t index;             /* among those of the broker */
+    struct lq_regex *pattern; /* NULL: it cannot be matched */
+    enum lq_match applies[LQ_TARGET_COUNT];
+};
+
 /* The policies or operator policies of a virtual host, ready to match. */
 struct lq_ready_policies {
     struct lq_ready_policy *items; /* the greatest priority first */
     size_t count;
     struct lq_pattern_index *index; /* of `items`; NULL: there are none */
+    struct lq_map by_name;          /* struct lq_ready_policy */
 };
 
 struct lq_policies {
@@ -108,5 +117,11 @@ struct lq_array lq_policies_possible(const struct lq_policies *policies,
                                      bool of_operator,
                                      const struct lq_live_queue *queue,
                                      struct lq_arena *arena);
+
+/* The first `most` of that list, for a queue or an exchange. */
+struct lq_array lq_policies_first_possible(const struct lq_ready_policies *all,
+                                           enum lq_target target,
+                                           const char *name, size_t most,
+                                           struct lq_arena *arena);
 
 #endif
