@@ -35,7 +35,8 @@ enum lq_status lq_lint_json_render(const struct lq_lint_report *report,
         lq_json_object_begin(&json, NULL);
         lq_json_text(&json, "code", rule->code);
         lq_json_text(&json, "slug", rule->slug);
-        lq_json_text(&json, "severity", lq_lint_severity_word(rule->severity));
+        lq_json_text(&json, "severity",
+                     lq_lint_severity_word(finding->severity));
         if (finding->vhost) {
             lq_json_text(&json, "vhost", finding->vhost);
         }
@@ -123,7 +124,7 @@ static void write_result(struct lq_json *json,
     lq_json_object_begin(json, NULL);
     lq_json_text(json, "ruleId", rule->code);
     lq_json_count(json, "ruleIndex", finding->code);
-    lq_json_text(json, "level", lq_lint_severity_word(rule->severity));
+    lq_json_text(json, "level", lq_lint_severity_word(finding->severity));
     lq_json_object_begin(json, "message");
     lq_json_text(json, "text", lq_lint_advised(report, finding, arena));
     lq_json_object_end(json);

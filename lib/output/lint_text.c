@@ -111,7 +111,7 @@ static size_t print_place(struct lint_printer *printer,
         [LILYQ_SEVERITY_WARNING] = "\033[1;33m",
         [LILYQ_SEVERITY_ERROR] = "\033[1;31m",
     };
-    const enum lilyq_severity severity = lq_lint_rule(finding->code)->severity;
+    const enum lilyq_severity severity = finding->severity;
     const char *const place = lq_place_text(printer->arena, &finding->place);
     const bool colour = printer->style->colour;
 
@@ -245,7 +245,7 @@ enum lq_status lq_lint_brief_render(const struct lq_lint_report *report,
     for (size_t i = 0; i < report->findings.count; ++i) {
         const struct lq_lint_finding *const at = lq_lint_at(report, i);
 
-        if ((lq_lint_rule(at->code)->severity >= style->fails_from ||
+        if ((at->severity >= style->fails_from ||
              is_refusal(report, at->code)) &&
             (with_warned || (at->code != LQ_LINT_NAME_AS_WRITTEN &&
                              at->code != LQ_LINT_FILE_WARNING))) {
@@ -293,8 +293,8 @@ static void add_case(struct lint_cases *builder, const char *group,
         if (!finding->reason) {
             ++item.count;
             builder->rows[builder->row_count++] = (struct lq_row){
-                .level = levels[lq_lint_rule(finding->code)->severity],
-                .result = lq_lint_rule(finding->code)->severity >= builder->fails_from
+                .level = levels[finding->severity],
+                .result = finding->severity >= builder->fails_from
                               ? LQ_ROW_FAILS
                               : LQ_ROW_PASSES,
                 .code = rule->code,

@@ -54,7 +54,7 @@ jq -r '.runs[0].tool.driver.rules[].id' "$out_file" >all
 # The codes of --all-queues need no entry, and have their inputs elsewhere.
 is "$({
     find "$data" -mindepth 1 -maxdepth 1 -printf '%f\n'
-    grep -ohE 'LQ0(4[7-9]|[56][0-9])' "$root"/tests/{{cli/lint-,dlq/}all-queues,cli/lint-definitions}.t
+    grep -ohE 'LQ0(4[7-9]|[5-7][0-9])' "$root"/tests/{{cli/lint-,dlq/}all-queues,cli/lint-{definitions,slips}}.t
 } | sort -u)" \
     "$(<all)" 'every code has inputs, and nothing else does'
 is "$(grep -oE '^\.It Cm LQ[0-9]{3} [a-z-]+' "$root/man/lilyq-lint.7" |
@@ -77,6 +77,9 @@ for slug in dead-letter-{unroutable,cycle} delivery-limit-drops queue-expires \
     misspelt-argument policy-outranked delay-fans-out transient-dead-letter-queue \
     header-ignored nack-not-counted age-by-segment; do
     shown_by[$slug]=any-topology
+done
+for slug in alternate-unroutable returns-at-once never-returns policy-unused publish-misrouted; do
+    shown_by[$slug]=slips
 done
 not_shown=$(sed -n '/^It leaves out the codes/,/^\.S[hs] /p' "$root/man/lilyq-lint.7" |
     grep -oE 'LQ[0-9]{3}' | paste -s -d ' ')

@@ -88,8 +88,10 @@ binding retry invoice.# invoice
 END
 finds LQ056:work 'two policies of one priority leave the route open' <<END
 queue work
-policy a . dead-letter-exchange=gone
-policy b . max-length=5
+queue one
+queue two
+policy a work $to=one
+policy b work $to=two
 END
 finds LQ056:work 'so does an exchange of a plugin' <<END
 exchange dlx x-custom
@@ -147,6 +149,7 @@ finds '' 'the right arguments of exchanges are not reported' <<END
 exchange a direct alternate-exchange=b
 exchange b x-consistent-hash hash-property=message_id x-expires=5
 queue log queue-type=stream
+binding b 1 log
 END
 edit '.exchanges[0].arguments = {"x-alternate-exchange": "b", "federation-upstream": "u"} |
     .queues[0].arguments["max-age"] = "7D"'
@@ -168,7 +171,7 @@ queue endless queue-type=quorum delivery-limit=-1
 END
 reports LQ067:set 'on 4.3 it does not, which matters where a limit is set' \
     --broker-version 4.3 --ignore LQ049
-finds LQ056:work 'a dead-letter policy may tie' <<END
+finds 'LQ047:work LQ059:work' 'a dead-letter policy may tie' <<END
 queue work
 policy dlx . dead-letter-exchange=gone
 policy cap . max-length=5

@@ -17,7 +17,7 @@ cat >old.json <<'END'
  "queues": [{"name": "a", "arguments": {"x-queue-version": 1}},
             {"name": "b", "durable": false}],
  "bindings": [{"source": "amq.topic", "destination": "a", "destination_type": "queue", "routing_key": "#.a.#.b.#"}],
- "policies": [{"name": "p", "pattern": "^z", "apply-to": "classic_queues",
+ "policies": [{"name": "p", "pattern": "^a", "apply-to": "classic_queues",
                "definition": {"ha-mode": "exactly", "ha-params": 2}}]}
 END
 finds 0 'a version that takes it all has no finding' --broker-version 3.13 old.json
@@ -64,8 +64,8 @@ cat >warned.json <<'END'
  "queues": [{"name": "a", "auto-delete": true},
             {"name": "b", "arguments": {"x-queue-type": "stream", "x-max-priority": 5}},
             {"name": "c", "arguments": {"x-consumer-timeout": "5"}}],
- "policies": [{"name": "p", "pattern": "^z", "definition": {"message_ttl": 5}},
-              {"name": "q", "pattern": "^z[\\w-.]", "definition": {"expires": 5}}]}
+ "policies": [{"name": "p", "pattern": "^a", "definition": {"message_ttl": 5}},
+              {"name": "q", "pattern": "^c|^z[\\w-.]", "definition": {"expires": 5}}]}
 END
 run "$lilyq" plan warned.json
 is "$status $(grep -cE '^warned.json:[2-6]: warning' <<<"$err")" '0 5' 'plan warns of five lines'

@@ -86,7 +86,9 @@ done <<'END'
 LQ040 LQ040 classic p({expires: 9000})
 LQ040 LQ040 classic p({expires: 9000}) + {operator: true}
 LQ040 LQ040 classic p({expires: 9000}) + {"apply-to": "all"}
-LQ040 LQ040 classic p({"queue-version": 2}), p({expires: 9000})
+LQ040 LQ040 classic p({expires: 8000}), p({expires: 9000})
+- - classic p({"queue-version": 2}), p({expires: 9000})
+- - quorum p({overflow: "reject-publish"}), p({overflow: "drop-head"})
 LQ040 LQ040 classic p({expires: 9000, "queue-leader-locator": "balanced"})
 LQ040 LQ040 classic p({"message-ttl": 5})
 LQ034 LQ034 quorum p({overflow: "drop-head"})
@@ -119,6 +121,9 @@ LQ034 LQ050 quorum p({overflow: "drop-head", "dead-letter-strategy": "at-least-o
 LQ034 LQ053 quorum p({overflow: "drop-head"})
 LQ048 LQ048 classic p({"message-ttl": 5000, "dead-letter-exchange": "shop", "dead-letter-routing-key": "k"})
 LQ055 LQ055 quorum p({"delayed-retry-type": "all", "delayed-retry-min": 5})
+LQ040 LQ040 classic p({"queue-version": 2}), p({expires: 9000})
+LQ034 LQ034 quorum p({overflow: "reject-publish"}), p({overflow: "drop-head"})
+LQ070 LQ070 classic p({"alternate-exchange": "gone"}) + {"apply-to": "exchanges"}
 LQ056 LQ056 classic p({"max-length": 5}), p({"max-length": 6})
 END
 untested=

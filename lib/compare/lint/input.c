@@ -215,6 +215,7 @@ static enum lq_status lint_beside(const struct lint_input *input,
     live.source = NULL;
     settings.live = &live;
     settings.diff = &diff;
+    settings.policies = &check->graph->policies;
     settings.shared = check->shared;
     if (vhost->all->policy_count + vhost->all->operator_policy_count > 0) {
         lq_diff_overridden(entries, &check->graph->policies,
@@ -428,7 +429,7 @@ static enum lq_status lint_queues(struct lint_input *input,
         status = add_own_policies(input, vhost, live);
     }
     if (status == LQ_OK) {
-        status = lq_queue_graph_build(live, input->arena, graph);
+        status = lq_lint_graph_build(live, input->arena, graph);
     }
     if (status == LQ_OK) {
         status = lq_lint_vhost(&check, out);

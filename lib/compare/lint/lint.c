@@ -12,7 +12,8 @@ add(struct lq_lint_run *run, struct lq_lint_finding finding, const char *format,
 {
     const struct lq_lint_rule *const rule = lq_lint_rule(finding.code);
 
-    if ((rule->severity == LILYQ_SEVERITY_ERROR ||
+    finding.severity = run->severity ? *run->severity : rule->severity;
+    if ((finding.severity == LILYQ_SEVERITY_ERROR ||
          !run->settings->only_errors) &&
         lq_lint_rule_holds(rule, run->settings->version)) {
         finding.order = run->findings.count;
@@ -145,6 +146,7 @@ static void add_shared(struct lq_lint_run *run)
         if (!has[at->logical - first][at->code]) {
             has[at->logical - first][at->code] = true;
             run->member = at->member;
+            run->severity = &at->severity;
             lq_lint_found(run, at->code, at->logical,
                           at->code == LQ_LINT_SHARED_ROUTING_KEY
                               ? LQ_ROUTING_KEY
@@ -153,6 +155,7 @@ static void add_shared(struct lq_lint_run *run)
         }
     }
     run->member = NULL;
+    run->severity = NULL;
 }
 
 /* '--ignore' may name the entry, or the queue that a finding names. */
@@ -182,9 +185,7 @@ static int compare(const void *left, const void *right)
         order = a->queue
                     ? strcmp(a->queue, b->queue)
                     : (a->logical > b->logical) - (a->logical < b->logical);
-        order = order ? order
-                      : (int)lq_lint_rule(b->code)->severity -
-                            (int)lq_lint_rule(a->code)->severity;
+        order = order ? order : (int)b->severity - (int)a->severity;
         order = order ? order : (int)a->code - (int)b->code;
     }
     return order ? order : (a->order > b->order) - (a->order < b->order);
@@ -211,7 +212,7 @@ void lq_lint_count(struct lq_lint_report *report)
         if (finding->reason) {
             ++report->ignored;
         } else {
-            ++report->counts[lq_lint_rule(finding->code)->severity];
+            ++report->counts[finding->severity];
         }
     }
 }

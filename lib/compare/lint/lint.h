@@ -82,10 +82,18 @@ enum lq_lint_code {
     LQ_LINT_NACK_NOT_COUNTED,
     LQ_LINT_AGE_BY_SEGMENT,
     LQ_LINT_REFUSED_BY_SOME,
+    LQ_LINT_ALTERNATE_UNROUTABLE,
+    LQ_LINT_RETURNS_AT_ONCE,
+    LQ_LINT_NEVER_RETURNS,
+    LQ_LINT_POLICY_UNUSED,
+    LQ_LINT_PUBLISH_MISROUTED,
     LQ_LINT_CODE_COUNT
 };
 
 #define LQ_LINT_SEVERITY_COUNT 3
+
+/* So many policies of one tie are judged, to keep the work linear. */
+#define LQ_LINT_WINNERS_MAX 16
 
 /* What a rule needs to find anything. A set of bits. */
 enum lq_lint_need {
@@ -168,6 +176,8 @@ struct lq_lint_settings {
     struct lq_array shared_keys; /* struct lq_shared_key, on a broker */
     const struct lq_live *live; /* a broker, or all files; or NULL */
     const struct lq_diff *diff; /* its diff, by entry; or NULL */
+    const struct lq_policies *policies; /* of all files, if `diff` has each
+                                           winner of a tie; else NULL */
     const bool *chosen; /* for each entry whether to report what is about it;
                            NULL: report everything */
     bool only_errors;   /* finds no warnings and no notes */
@@ -179,6 +189,8 @@ struct lq_lint_settings {
 /* One thing that a rule found. */
 struct lq_lint_finding {
     enum lq_lint_code code;
+    enum lilyq_severity severity; /* the rule's, unless the harm is more or less
+                                     certain than usual */
     struct lq_place place;            /* a key's own line, else the entry's */
     const struct lq_logical *logical; /* that it belongs to, or NULL */
     const struct lq_logical *other;   /* that it harms as well, or NULL */

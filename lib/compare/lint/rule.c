@@ -401,9 +401,10 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
     [LQ_LINT_POLICY_OUTRANKED] = ROW(
         "LQ059", "policy-outranked",
         WARNING, BROKER,
-        "the policy that sets a dead-letter exchange is not in force, because "
-        "only the policy with the highest priority applies to a queue",
-        "add the dead-letter keys to the policy that is in force",
+        "the policy that sets a route or a delay is not in force, or may not "
+        "be, because only one policy applies to a queue or exchange",
+        "put all keys that are needed in one policy, and give that policy a "
+        "higher priority than the others that match",
         ONLY_DEFINITIONS(WHY_ROUTED)),
     [LQ_LINT_DEAD_LETTER_COPIES] =
         ROW("LQ060", "dead-letter-copies", WARNING, BROKER,
@@ -470,6 +471,37 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
             "name your version with '--broker-version', or ignore the finding "
             "if your brokers have the plugin",
             ONLY_DEFINITIONS(WHY_ARGUMENT)),
+    [LQ_LINT_ALTERNATE_UNROUTABLE] =
+        ROW("LQ070", "alternate-unroutable", WARNING, BROKER,
+            "an alternate exchange is missing, or routes to no queue the "
+            "messages that it should keep",
+            "declare the alternate exchange as a fanout exchange, and bind a "
+            "queue to it"),
+    [LQ_LINT_RETURNS_AT_ONCE] =
+        ROW("LQ071", "returns-at-once", WARNING, BROKER,
+            "a rejected message returns to its queue without a delay",
+            "dead-letter only to a waiting queue with a TTL, or to a "
+            "dead-letter queue",
+            ONLY_DEFINITIONS("LQ005 reports it")),
+    [LQ_LINT_NEVER_RETURNS] =
+        ROW("LQ072", "never-returns", WARNING, BROKER,
+            "a retry does not return to the queue in which it has failed",
+            "give the waiting queue a message TTL, and a dead-letter route "
+            "back to the queue that it serves",
+            ONLY_DEFINITIONS(WHY_ROUTED)),
+    [LQ_LINT_POLICY_UNUSED] =
+        ROW("LQ073", "policy-unused", NOTE, BROKER,
+            "a policy is in force for no queue or exchange of the files",
+            "correct its pattern, apply-to or priority, or ignore the finding "
+            "if applications declare its queues or exchanges",
+            ONLY_DEFINITIONS("it is about a policy of definitions")),
+    [LQ_LINT_PUBLISH_MISROUTED] =
+        ROW("LQ074", "publish-misrouted", NOTE, BROKER,
+            "an exchange or a binding leads to no queue of the files, or a key "
+            "does not fit the type of its exchange",
+            "correct the binding or the exchange's type, or ignore the finding "
+            "if applications bind their own queues",
+            ONLY_DEFINITIONS("an entry binds its own queues")),
 };
 
 const struct lq_lint_rule *lq_lint_rule(enum lq_lint_code code)

@@ -15,6 +15,8 @@ struct lq_lint_run {
     struct lq_array findings;           /* struct lq_lint_finding */
     const struct lq_lint_guard *guards; /* one for each entry; NULL: unknown */
     const char *member; /* of the findings that are added; or NULL */
+    /* The severity of the findings that are added; NULL: that of their rule. */
+    const enum lilyq_severity *severity;
 };
 
 /*

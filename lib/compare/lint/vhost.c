@@ -105,6 +105,7 @@ void lq_lint_add_unused(const struct lq_array *accepted, const char *file,
         if (!rule->used && !lq_str_equal(rule->queues, "*")) {
             const struct lq_lint_finding finding = {
                 .code = code,
+                .severity = lq_lint_rule(code)->severity,
                 .place.file = file,
                 .field = LQ_FIELD_COUNT,
                 .text = lq_format(arena,
@@ -119,17 +120,17 @@ void lq_lint_add_unused(const struct lq_array *accepted, const char *file,
     lq_lint_count(report);
 }
 
-static bool is_wanted(const struct lq_vhost_lint *lint, enum lq_lint_code code)
+static bool is_wanted(const struct lq_vhost_lint *lint,
+                      enum lilyq_severity severity)
 {
-    return !lint->only_errors ||
-           lq_lint_rule(code)->severity == LILYQ_SEVERITY_ERROR;
+    return !lint->only_errors || severity == LILYQ_SEVERITY_ERROR;
 }
 
 void lq_vhost_add(struct lq_vhost_lint *lint, struct lq_lint_finding finding)
 {
     const enum lq_lint_code code = finding.code;
 
-    if (!is_wanted(lint, code)) {
+    if (!is_wanted(lint, finding.severity)) {
         return;
     }
     finding.field = LQ_FIELD_COUNT;
@@ -161,10 +162,12 @@ const struct lq_logical *lq_vhost_entry(const struct lq_vhost_lint *lint,
 /* A finding about an entry's queue becomes the entry's, for its comments. */
 static void add_finding(struct lq_vhost_lint *lint,
                         const struct lq_queue_node *node,
-                        enum lq_lint_code code, const char *text)
+                        enum lq_lint_code code, enum lilyq_severity severity,
+                        const char *text)
 {
     const struct lq_queue *const queue = planned_of(lint, node);
     struct lq_lint_finding finding = {.code = code,
+                                      .severity = severity,
                                       .place.file = lint->file,
                                       .logical = lq_vhost_entry(lint, node),
                                       .text = text};
@@ -185,25 +188,79 @@ bool lq_vhost_reported(const struct lq_vhost_lint *lint,
     return lint->reported[node - lint->graph->nodes][code];
 }
 
+__attribute__((format(printf, 5, 0))) static void
+report(struct lq_vhost_lint *lint, const struct lq_queue_node *node,
+       enum lq_lint_code code, enum lilyq_severity severity, const char *format,
+       va_list args)
+{
+    struct lq_arena *const arena = lint->graph->arena;
+
+    if (!is_wanted(lint, severity)) {
+        return;
+    }
+    if (lint->tie) {
+        lq_tie_add(lint, node, code, severity, lq_vformat(arena, format, args));
+    } else if (!lq_vhost_reported(lint, node, code)) {
+        lint->reported[node - lint->graph->nodes][code] = true;
+        add_finding(lint, node, code, severity,
+                    lq_shown(arena, lq_vformat(arena, format, args)));
+    }
+}
+
 void lq_vhost_report(struct lq_vhost_lint *lint,
                      const struct lq_queue_node *node, enum lq_lint_code code,
                      const char *format, ...)
 {
-    struct lq_arena *const arena = lint->graph->arena;
     va_list args;
 
-    if (!is_wanted(lint, code) || lq_vhost_reported(lint, node, code)) {
-        return;
-    }
-    lint->reported[node - lint->graph->nodes][code] = true;
     va_start(args, format);
-    const char *const text = lq_vformat(arena, format, args);
+    report(lint, node, code, lq_lint_rule(code)->severity, format, args);
     va_end(args);
-    add_finding(lint, node, code, lq_shown(arena, text));
 }
 
-static void check_queue(struct lq_vhost_lint *lint,
-                        const struct lq_queue_node *node)
+void lq_vhost_report_as(struct lq_vhost_lint *lint,
+                        const struct lq_queue_node *node,
+                        enum lq_lint_code code, enum lilyq_severity severity,
+                        const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    report(lint, node, code, severity, format, args);
+    va_end(args);
+}
+
+void lq_vhost_report_at(struct lq_vhost_lint *lint,
+                        const struct lq_place *place, enum lq_lint_code code,
+                        enum lilyq_severity severity, const char *text)
+{
+    lq_vhost_add(
+        lint,
+        (struct lq_lint_finding){
+            .code = code,
+            .severity = severity,
+            .place = place ? *place : (struct lq_place){.file = lint->file},
+            .text = lq_shown(lint->graph->arena, text)});
+}
+
+const struct lq_exchange *lq_vhost_planned_exchange(struct lq_vhost_lint *lint,
+                                                    const char *name)
+{
+    if (!lint->exchanges.arena) {
+        lq_map_init(&lint->exchanges, lint->graph->arena);
+        for (size_t i = 0; lint->input && i < lint->input->exchange_count;
+             ++i) {
+            const struct lq_exchange *const exchange =
+                &lint->input->exchanges[i];
+
+            lq_map_keep(&lint->exchanges, exchange->name, exchange);
+        }
+    }
+    return lq_map_get(&lint->exchanges, name);
+}
+
+void lq_vhost_check_queue(struct lq_vhost_lint *lint,
+                          const struct lq_queue_node *node)
 {
     if (lq_queue_is(node, "stream")) {
         lq_vhost_check_stream(lint, node);
@@ -213,6 +270,10 @@ static void check_queue(struct lq_vhost_lint *lint,
     lq_vhost_check_neighbours(lint, node);
     if (node->exchange && lq_vhost_is_known(node)) {
         lq_vhost_check_routes(lint, node);
+    }
+    if (!lint->only_errors && !lq_vhost_entry(lint, node) &&
+        lq_vhost_is_known(node)) {
+        lq_vhost_check_delay(lint, node);
     }
 }
 
@@ -242,6 +303,7 @@ enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
 
     lq_array_init(&lint->findings, sizeof(struct lq_lint_finding));
     lq_array_init(&lint->shared, sizeof(struct lq_lint_finding));
+    lq_map_init(&lint->faulty_exchanges, graph->arena);
     lint->reported =
         lq_alloc_array(graph->arena, graph->count, sizeof(*lint->reported));
     if (!lint->reported) {
@@ -253,22 +315,20 @@ enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
         note_planned(lint, lint->input, true);
         note_planned(lint, lint->chosen, false);
     }
-    for (size_t i = 0; i < graph->count; ++i) {
-        check_queue(lint, &graph->nodes[i]);
-    }
+    lq_vhost_check_queues(lint);
     if (!lint->only_errors) {
         lq_vhost_check_policies(lint);
         lq_vhost_check_intent(lint);
+        lq_vhost_check_alternates(lint);
+        lq_vhost_check_published(lint);
     }
     /* without a version, an object has an error only if the plan has warned */
     if (!lint->only_errors || lint->asked.known || lint->warnings.count > 0) {
         lq_vhost_check_objects(lint);
     }
     if (unverified && !lint->is_part) {
-        lq_vhost_add(lint,
-                     (struct lq_lint_finding){.code = LQ_LINT_VERSION_NOT_SHOWN,
-                                              .place.file = lint->file,
-                                              .text = unverified});
+        lq_vhost_report_at(lint, NULL, LQ_LINT_VERSION_NOT_SHOWN,
+                           LILYQ_SEVERITY_NOTE, unverified);
     }
     lq_lint_sort(&lint->findings);
     *out = (struct lq_lint_report){.version = lint->version,

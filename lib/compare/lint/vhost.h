@@ -31,7 +31,18 @@ struct lq_vhost_lint {
     struct lq_array shared;          /* as in struct lq_lint_settings */
     struct lq_array findings;        /* struct lq_lint_finding */
     bool (*reported)[LQ_LINT_CODE_COUNT]; /* for each queue */
+    struct lq_map exchanges; /* struct lq_exchange of `input`, on first use */
+    /* Dead-letter and alternate exchanges that have a finding, as a set. */
+    struct lq_map faulty_exchanges;
+    struct lq_tie *tie; /* that is being judged, and takes findings; or NULL */
 };
+
+/*
+ * Builds the graph to lint. Where policies tie, it shows the policy that sets
+ * a route or a TTL, whatever their order. LQ_OK or LQ_NOMEM.
+ */
+enum lq_status lq_lint_graph_build(struct lq_live *live, struct lq_arena *arena,
+                                   struct lq_queue_graph *out) LQ_CHECK;
 
 /* Runs all checks, in the arena of the graph. LQ_OK or LQ_NOMEM. */
 enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
@@ -47,7 +58,7 @@ void lq_lint_add_unused(const struct lq_array *accepted, const char *file,
 
 /* The rest is private to this folder. */
 
-/* Adds a finding, of which `code`, `place`, `queue` and `text` are set. */
+/* Adds a finding, with its `code`, `severity`, `place`, `queue` and `text`. */
 void lq_vhost_add(struct lq_vhost_lint *lint, struct lq_lint_finding finding);
 
 /* The entry of a queue, or NULL. */
@@ -64,6 +75,27 @@ void lq_vhost_report(struct lq_vhost_lint *lint,
                      const struct lq_queue_node *node, enum lq_lint_code code,
                      const char *format, ...)
     __attribute__((format(printf, 4, 5)));
+
+/* The same with another severity than that of the rule. */
+void lq_vhost_report_as(struct lq_vhost_lint *lint,
+                        const struct lq_queue_node *node,
+                        enum lq_lint_code code, enum lilyq_severity severity,
+                        const char *format, ...)
+    __attribute__((format(printf, 5, 6)));
+
+/* Adds a finding about no queue. `place` may be NULL. Escapes the text. */
+void lq_vhost_report_at(struct lq_vhost_lint *lint,
+                        const struct lq_place *place, enum lq_lint_code code,
+                        enum lilyq_severity severity, const char *text);
+
+/* The exchange of that name in the files; or NULL. */
+const struct lq_exchange *lq_vhost_planned_exchange(struct lq_vhost_lint *lint,
+                                                    const char *name);
+
+/* Keeps a finding for `lint->tie`, until each possible winner is judged. */
+void lq_tie_add(struct lq_vhost_lint *lint, const struct lq_queue_node *node,
+                enum lq_lint_code code, enum lilyq_severity severity,
+                const char *text);
 
 /* "x-expires = 5", or "expires = 5 in policy 'p'"; "" if it is not set. */
 const char *lq_vhost_setting(const struct lq_vhost_lint *lint,
@@ -83,6 +115,36 @@ const char *lq_vhost_delivery_limit(const struct lq_vhost_lint *lint,
 /* Whether the type of a queue and the policies in force for it are known. */
 bool lq_vhost_is_known(const struct lq_queue_node *node);
 
+/* Whether a policy, which may be NULL, sets a key that the checks of queues
+ * read. */
+bool lq_vhost_is_relevant(const struct lq_live_policy *policy);
+
+/* Whether a file without routes names an exchange that no entry declares. */
+bool lq_vhost_is_left_open(const struct lq_vhost_lint *lint,
+                           const char *exchange);
+
+/*
+ * Whether an exchange may get messages that none of its bindings matches. An
+ * exchange of the broker's own counts only if something is bound to it.
+ */
+bool lq_vhost_needs_alternate(const struct lq_queue_graph *graph,
+                              const char *exchange);
+
+/*
+ * Whether all dead letters of a queue wait in one queue with a TTL, which
+ * returns them to that queue alone. That is the usual retry, and needs no walk.
+ */
+bool lq_vhost_retries_alone(const struct lq_queue_node *node);
+
+/* Checks each queue, under each policy that may win a tie on that queue. */
+void lq_vhost_check_queues(struct lq_vhost_lint *lint);
+
+/* Checks one queue, under the policies that its node has. */
+void lq_vhost_check_queue(struct lq_vhost_lint *lint,
+                          const struct lq_queue_node *node);
+
+void lq_vhost_check_delay(struct lq_vhost_lint *lint,
+                          const struct lq_queue_node *node);
 void lq_vhost_check_routes(struct lq_vhost_lint *lint,
                            const struct lq_queue_node *node);
 void lq_vhost_check_settings(struct lq_vhost_lint *lint,
@@ -92,9 +154,11 @@ void lq_vhost_check_neighbours(struct lq_vhost_lint *lint,
 void lq_vhost_check_stream(struct lq_vhost_lint *lint,
                            const struct lq_queue_node *node);
 void lq_vhost_check_policies(struct lq_vhost_lint *lint);
+void lq_vhost_check_alternates(struct lq_vhost_lint *lint);
 void lq_vhost_check_objects(struct lq_vhost_lint *lint);
 
-/* Runs after the other checks, and does not repeat their findings. */
+/* These run after the other checks, and do not repeat their findings. */
 void lq_vhost_check_intent(struct lq_vhost_lint *lint);
+void lq_vhost_check_published(struct lq_vhost_lint *lint);
 
 #endif

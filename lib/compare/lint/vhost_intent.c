@@ -179,12 +179,13 @@ static void find_used(const struct lq_live *live, struct lq_map *used)
     }
 }
 
-/* An exchange that is named "errors" is one that consumers publish to. */
+/* An exchange that is named "errors" may be one that consumers publish to. */
 static void check_fed(struct lq_vhost_lint *lint,
                       const struct lq_queue_node *node,
                       const struct lq_map *used)
 {
     const char *unused = NULL;
+    bool may_be_published_to = false;
     char letters[LQ_LETTERS_SIZE];
 
     for (const struct lq_live_binding *binding =
@@ -197,15 +198,17 @@ static void check_fed(struct lq_vhost_lint *lint,
         }
         (void)lq_name_letters(source, letters);
         if (lq_map_get(used, source) ||
-            !(lq_name_hints(source) & LQ_HINT_DLQ) ||
-            !(strstr(letters, "dl") || strstr(letters, "dead"))) {
+            !(lq_name_hints(source) & LQ_HINT_DLQ)) {
             return;
         }
+        may_be_published_to |=
+            !strstr(letters, "dl") && !strstr(letters, "dead");
         unused = unused && strcmp(unused, source) < 0 ? unused : source;
     }
-    if (unused) {
-        lq_vhost_report(
+    if (unused && (lint->input || !may_be_published_to)) {
+        lq_vhost_report_as(
             lint, node, LQ_LINT_DLQ_UNFED,
+            may_be_published_to ? LILYQ_SEVERITY_NOTE : LILYQ_SEVERITY_WARNING,
             "no queue has '%s' as its dead-letter exchange: rejected and "
             "expired messages are deleted instead of arriving here",
             unused);
@@ -218,6 +221,32 @@ static bool drops_failures(const struct lq_queue_node *node)
     return node->purpose == LQ_PURPOSE_WORK && !node->exchange &&
            !lq_queue_is(node, "stream") &&
            node->queue->exclusive != LQ_LIVE_YES;
+}
+
+/*
+ * Checks a waiting queue or DLQ that gets no dead letters.
+ * The finding is a note, since consumers may publish to that queue.
+ */
+static void check_served(struct lq_vhost_lint *lint,
+                         const struct lq_queue_node *node)
+{
+    const struct lq_queue_node *served = node->named_after;
+
+    if (node->purpose == LQ_PURPOSE_WAITING && node->out &&
+        !node->out->next_out && !(node->hints & LQ_HINT_LEVEL)) {
+        served = node->out->to;
+    }
+    /* a framework's error queue is bound to an exchange of its own name */
+    if (served && drops_failures(served) && lq_vhost_is_known(served) &&
+        !lq_vhost_reported(lint, served, LQ_LINT_POLICY_OUTRANKED) &&
+        !(node->named_after &&
+          lq_live_exchange(lint->graph->live, node->queue->name))) {
+        lq_vhost_report_as(lint, node, LQ_LINT_DLQ_UNFED, LILYQ_SEVERITY_NOTE,
+                           "'%s' has no dead-letter exchange: a message that "
+                           "is rejected there "
+                           "is deleted instead of arriving here",
+                           served->queue->name);
+    }
 }
 
 static void check_all_fed(struct lq_vhost_lint *lint)
@@ -237,6 +266,9 @@ static void check_all_fed(struct lq_vhost_lint *lint)
             (node->named_after ? drops_failures(node->named_after)
                                : any_drops)) {
             check_fed(lint, node, &used);
+        }
+        if (any_drops && lint->input && !node->in) {
+            check_served(lint, node);
         }
     }
 }

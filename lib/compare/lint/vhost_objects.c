@@ -44,6 +44,7 @@ static void report(const struct object_lint *check,
         check->lint,
         (struct lq_lint_finding){
             .code = code,
+            .severity = lq_lint_rule(code)->severity,
             .place = subject->place
                          ? *subject->place
                          : (struct lq_place){.file = check->lint->file},
@@ -333,10 +334,11 @@ void lq_vhost_check_objects(struct lq_vhost_lint *lint)
     }
     for (size_t i = 0; i < lint->warnings.count; ++i) {
         if (!lq_map_get(&check.refused, warnings[i].text)) {
-            lq_vhost_add(lint,
-                         (struct lq_lint_finding){.code = LQ_LINT_FILE_WARNING,
-                                                  .place = warnings[i].place,
-                                                  .text = warnings[i].text});
+            lq_vhost_add(lint, (struct lq_lint_finding){
+                                   .code = LQ_LINT_FILE_WARNING,
+                                   .severity = LILYQ_SEVERITY_WARNING,
+                                   .place = warnings[i].place,
+                                   .text = warnings[i].text});
         }
     }
 }

@@ -102,8 +102,19 @@ static bool may_return_by_cc(const struct lq_queue_graph *graph,
 /* Whether a policy for the work queues also matches their dead-letter queue. */
 static bool inherits_exchange(const struct lq_queue_node *node)
 {
-    return node->purpose == LQ_PURPOSE_DLQ &&
-           lq_setting_of(&node->facts, "x-dead-letter-exchange").policy;
+    if (node->purpose != LQ_PURPOSE_DLQ ||
+        !lq_setting_of(&node->facts, DLX).policy) {
+        return false;
+    }
+    for (const struct lq_queue_edge *edge = node->in; edge;
+         edge = edge->next_in) {
+        if (edge->from != node &&
+            lq_str_equal_or_null(edge->from->exchange, node->exchange)) {
+            return true;
+        }
+    }
+    /* a TTL and a route of its own show a waiting queue that leads nowhere */
+    return node->ttl < 0 || (node->hints & LQ_HINT_DEAD);
 }
 
 static const char *why_unknown(const struct lq_queue_graph *graph,
@@ -126,8 +137,8 @@ static const char *why_unknown(const struct lq_queue_graph *graph,
                : "the route cannot be followed to its end";
 }
 
-/* Whether a file without routes names an exchange that no entry has. */
-static bool is_left_open(const struct lq_vhost_lint *lint, const char *exchange)
+bool lq_vhost_is_left_open(const struct lq_vhost_lint *lint,
+                           const char *exchange)
 {
     if (!lint->lacks_routes || !*exchange) {
         return false;
@@ -152,9 +163,10 @@ static void check_routed(struct lq_vhost_lint *lint,
          lq_live_exchange(graph->live, node->exchange))) {
         return;
     }
-    const bool is_open = is_left_open(lint, node->exchange);
+    const bool is_open = lq_vhost_is_left_open(lint, node->exchange);
     if (node->routed == LQ_MATCH_NO && !is_open &&
         !may_return_by_cc(graph, node)) {
+        lq_map_keep(&lint->faulty_exchanges, node->exchange, node);
         lq_vhost_report(lint, node, LQ_LINT_UNROUTABLE, "%s %s: %s",
                         node->purpose == LQ_PURPOSE_WAITING ? "delayed messages"
                                                             : "dead letters",
@@ -488,8 +500,11 @@ void lq_vhost_check_routes(struct lq_vhost_lint *lint,
         }
     }
     check_routed(lint, node);
-    check_retries(lint, node);
-    if (node->in) {
+    if (!lq_vhost_retries_alone(node)) {
+        check_retries(lint, node);
+    }
+    /* the edges that arrive are those of only one winner of a tie */
+    if (node->in || lint->tie) {
         check_cycles(lint, node);
     }
 }

@@ -2,7 +2,6 @@
 #include "compare/lint/vhost.h"
 
 #include "compare/lint/run.h"
-#include "core/base/pattern_index.h"
 #include "core/base/text.h"
 
 #include <inttypes.h>
@@ -50,7 +49,9 @@ static const char *length_limit(const struct lq_queue_node *node)
 
 const char *lq_vhost_drops_head(const struct lq_queue_node *node)
 {
-    return lq_limits_of(&node->facts).drops_head ? length_limit(node) : NULL;
+    const char *const limit = length_limit(node);
+
+    return limit && lq_limits_of(&node->facts).drops_head ? limit : NULL;
 }
 
 static bool wants_at_least_once(const struct lq_queue_node *node)
@@ -61,7 +62,8 @@ static bool wants_at_least_once(const struct lq_queue_node *node)
 
 bool lq_vhost_at_least_once(const struct lq_queue_node *node)
 {
-    return node->exchange && lq_limits_of(&node->facts).at_least_once;
+    return wants_at_least_once(node) &&
+           lq_limits_of(&node->facts).at_least_once;
 }
 
 const char *lq_vhost_delivery_limit(const struct lq_vhost_lint *lint,
@@ -78,8 +80,7 @@ const char *lq_vhost_delivery_limit(const struct lq_vhost_lint *lint,
     return limit.number < 0 ? NULL : lq_vhost_setting(lint, node, argument);
 }
 
-/* Whether a policy sets a key that the checks read. */
-static bool is_relevant(const struct lq_live_policy *policy)
+bool lq_vhost_is_relevant(const struct lq_live_policy *policy)
 {
     static const char *const prefixes[] = {"dead-letter-", "delivery-limit",
                                            "expires",      "max-length",
@@ -97,8 +98,9 @@ static bool is_relevant(const struct lq_live_policy *policy)
 
 static bool is_open(const struct lq_winner *winner)
 {
-    return winner->doubtful || (winner->rival && (is_relevant(winner->policy) ||
-                                                  is_relevant(winner->rival)));
+    return winner->doubtful ||
+           (winner->rival && (lq_vhost_is_relevant(winner->policy) ||
+                              lq_vhost_is_relevant(winner->rival)));
 }
 
 bool lq_vhost_is_known(const struct lq_queue_node *node)
@@ -111,26 +113,21 @@ bool lq_vhost_is_known(const struct lq_queue_node *node)
 static void report_unknown(struct lq_vhost_lint *lint,
                            const struct lq_queue_node *node)
 {
-    const struct lq_winner *const winner =
-        is_open(&node->facts.in_force.policy)
-            ? &node->facts.in_force.policy
-            : &node->facts.in_force.operator_policy;
+    const struct lq_in_force *const in_force = &node->facts.in_force;
+    const struct lq_live_policy *const doubtful =
+        in_force->policy.doubtful ? in_force->policy.doubtful
+                                  : in_force->operator_policy.doubtful;
 
-    if (!is_open(winner)) {
+    if (doubtful) {
+        lq_vhost_report(
+            lint, node, LQ_LINT_UNKNOWN,
+            "not checked: it is unknown whether policy '%s' applies",
+            doubtful->name);
+    } else {
         lq_vhost_report(lint, node, LQ_LINT_UNKNOWN,
                         "the queue type is unknown: the queue has no "
                         "x-queue-type, and may be older than the default type "
                         "of the virtual host");
-    } else if (winner->doubtful) {
-        lq_vhost_report(
-            lint, node, LQ_LINT_UNKNOWN,
-            "not checked: it is unknown whether policy '%s' applies",
-            winner->doubtful->name);
-    } else {
-        lq_vhost_report(lint, node, LQ_LINT_UNKNOWN,
-                        "not checked: policies '%s' and '%s' have the same "
-                        "priority, and it is unknown which one applies",
-                        winner->policy->name, winner->rival->name);
     }
 }
 
@@ -283,7 +280,7 @@ static void check_under(struct lq_vhost_lint *lint,
     }
 }
 
-/* Of the policies of files that tie, any may come into force. */
+/* A policy of the files that only some brokers apply may come into force. */
 static void check_possible(struct lq_vhost_lint *lint,
                            const struct lq_queue_node *node)
 {
@@ -426,6 +423,13 @@ void lq_vhost_check_settings(struct lq_vhost_lint *lint,
     if (lint->only_errors) {
         return;
     }
+    if (node->key && !node->exchange && node->purpose != LQ_PURPOSE_DLQ) {
+        lq_vhost_report_as(
+            lint, node, LQ_LINT_UNROUTABLE, LILYQ_SEVERITY_WARNING,
+            "dead letters are lost: the queue has %s, but no dead-letter "
+            "exchange",
+            lq_vhost_setting(lint, node, "x-dead-letter-routing-key"));
+    }
     check_name(lint, node);
     check_delivery_limit(lint, node);
     check_nack(lint, node);
@@ -463,112 +467,5 @@ void lq_vhost_check_stream(struct lq_vhost_lint *lint,
             "the age limit (%s) deletes only whole segments: older messages "
             "stay at least until their segment of %" PRId64 " MB is full",
             age, (segment < 0 ? DEFAULT_SEGMENT_BYTES : segment) / 1000000);
-    }
-}
-
-/* Temporary queues are often kept out of a general policy on purpose. */
-static void report_outranked(struct lq_vhost_lint *lint,
-                             const struct lq_queue_node *node,
-                             const struct lq_live_policy *policy)
-{
-    const struct lq_live_policy *const winner =
-        node->facts.in_force.policy.policy;
-
-    if (winner && winner->priority > policy->priority &&
-        lq_vhost_is_known(node) && node->queue->exclusive != LQ_LIVE_YES &&
-        node->queue->auto_delete != LQ_LIVE_YES) {
-        lq_vhost_report(lint, node, LQ_LINT_POLICY_OUTRANKED,
-                        "the queue has no dead-letter exchange: policy '%s' "
-                        "sets one, but only '%s', of higher priority, applies",
-                        policy->name, winner->name);
-    }
-}
-
-/* Whether a policy limits the length of a queue or the age of its messages. */
-static bool sets_limit(const struct lq_live_policy *policy)
-{
-    return lq_live_argument(&policy->definition, "max-length") ||
-           lq_live_argument(&policy->definition, "message-ttl");
-}
-
-/* A policy that sets a dead-letter exchange, or, in a file, such a limit. */
-struct needed_policy {
-    const struct lq_live_policy *policy;
-    struct lq_regex *pattern;
-};
-
-/* Reports a queue that a policy is for, but is not applied to. */
-static void check_policy(struct lq_vhost_lint *lint,
-                         const struct needed_policy *item,
-                         const struct lq_queue_node *node)
-{
-    const struct lq_live *const live = lint->graph->live;
-    const bool is_quorum = lq_queue_is(node, "quorum");
-    const enum lq_target target =
-        is_quorum ? LQ_TARGET_QUORUM : LQ_TARGET_CLASSIC;
-    const char *const key = lq_lint_unsupported(live, item->policy, target);
-    const bool lacks_route =
-        !node->exchange && node->purpose != LQ_PURPOSE_DLQ &&
-        lq_live_argument(&item->policy->definition, "dead-letter-exchange");
-    enum lq_match match = LQ_MATCH_NO;
-
-    if (!lacks_route && !(key && lint->input && sets_limit(item->policy) &&
-                          !node->facts.in_force.policy.policy)) {
-        return;
-    }
-    if (key || lq_policy_applies(live, item->policy, target) == LQ_MATCH_YES) {
-        match = lq_regex_match(item->pattern, node->queue->name);
-    }
-    if (match == LQ_MATCH_YES && !key) {
-        report_outranked(lint, node, item->policy);
-    } else if (match == LQ_MATCH_YES) {
-        lq_vhost_report(
-            lint, node, LQ_LINT_POLICY_NOT_APPLIED,
-            "%spolicy '%s' matches, but is not applied, as %s "
-            "queues do not support %s",
-            lacks_route ? "the queue has no dead-letter exchange: " : "",
-            item->policy->name, is_quorum ? "quorum" : "classic", key);
-    }
-}
-
-void lq_vhost_check_policies(struct lq_vhost_lint *lint)
-{
-    const struct lq_queue_graph *const graph = lint->graph;
-    const struct lq_array *const policies = &graph->live->policies;
-    const size_t most = policies->count;
-    size_t indexed = 0;
-    struct needed_policy *const items =
-        lq_alloc_array(graph->arena, most, sizeof(*items));
-    struct lq_pattern_index *const index =
-        lq_pattern_index_new(most, graph->arena);
-
-    if (!items || !index) {
-        return;
-    }
-    for (size_t i = 0; i < most; ++i) {
-        const struct lq_live_policy *const policy =
-            lq_live_policy_at(policies, i);
-        struct lq_regex *const pattern =
-            lq_live_argument(&policy->definition, "dead-letter-exchange") ||
-                    (lint->input && sets_limit(policy))
-                ? lq_regex_compile(policy->pattern, graph->arena)
-                : NULL;
-
-        if (pattern) {
-            items[indexed++] = (struct needed_policy){policy, pattern};
-            lq_pattern_index_add(index, policy->pattern);
-        }
-    }
-    for (size_t i = 0; i < graph->count; ++i) {
-        const struct lq_queue_node *const node = &graph->nodes[i];
-        const size_t *found = NULL;
-        const size_t count =
-            lq_queue_is(node, "classic") || lq_queue_is(node, "quorum")
-                ? lq_pattern_index_find(index, node->queue->name, &found)
-                : 0;
-
-        for (size_t j = 0; j < count; ++j) {
-            check_policy(lint, &items[found[j]], node);
-        }
     }
 }

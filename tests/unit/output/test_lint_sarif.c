@@ -14,6 +14,7 @@ static const char *sarif(struct fixture *fixture, const struct lq_place *place,
     assert_non_null(finding);
     *finding =
         (struct lq_lint_finding){.code = LQ_LINT_LOSS_FULL_MAIN,
+                                 .severity = LILYQ_SEVERITY_WARNING,
                                  .place = *place,
                                  .logical = logical,
                                  .group = logical ? logical->entry->name : NULL,

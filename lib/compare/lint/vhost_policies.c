@@ -1,0 +1,262 @@
+/* Finds the policies that are not in force where they are meant to be. */
+#include "compare/lint/vhost.h"
+
+#include "core/base/pattern_index.h"
+#include "core/base/text.h"
+
+#define ALTERNATE "alternate-exchange"
+
+/* A policy or operator policy, and what the objects have shown of it. */
+struct policy_use {
+    const struct lq_live_policy *policy;
+    struct lq_regex *pattern;
+    bool sets_route; /* a dead-letter exchange */
+    bool sets_ttl;
+    bool sets_limit; /* a TTL or a length limit */
+    bool sets_alternate;
+    bool is_accounted_for; /* it may be in force somewhere, or has a finding */
+    const char *out_of_scope; /* an object that only the pattern matches */
+    const struct lq_live_policy *outranked_by; /* on some object */
+};
+
+static bool sets(const struct lq_live_policy *policy, const char *key)
+{
+    return lq_live_argument(&policy->definition, key) != NULL;
+}
+
+/*
+ * Notes what becomes of a policy on an object that its pattern matches. Returns
+ * whether the policy that `winner` shows outranks it there.
+ */
+static bool note_match(const struct lq_live *live, struct policy_use *use,
+                       enum lq_target target, const char *name,
+                       const struct lq_winner *winner)
+{
+    /* a queue and its exchange often have the same name */
+    const bool is_for_queues = lq_vhost_is_relevant(use->policy);
+    const bool has_effect = is_for_queues == use->sets_alternate ||
+                            is_for_queues == (target != LQ_TARGET_EXCHANGE);
+
+    if (!has_effect) {
+        return false;
+    }
+    if (lq_policy_applies(live, use->policy, target) == LQ_MATCH_NO) {
+        use->out_of_scope = use->out_of_scope ? use->out_of_scope : name;
+        return false;
+    }
+    if (winner->policy && winner->policy->priority > use->policy->priority) {
+        use->outranked_by = winner->policy;
+        return true;
+    }
+    use->is_accounted_for = true;
+    return false;
+}
+
+/* What a queue lacks, needs, and would get from a policy; or NULL. */
+static const char *lacked_setting(const struct policy_use *use,
+                                  const struct lq_queue_node *node)
+{
+    /* without its policy, a waiting queue looks like a dead-letter queue */
+    const bool waits =
+        (node->hints & LQ_HINT_WAITING) && !(node->hints & LQ_HINT_DEAD);
+
+    if (use->sets_route && !node->exchange &&
+        (node->purpose != LQ_PURPOSE_DLQ || (waits && use->sets_ttl))) {
+        return "dead-letter exchange";
+    }
+    return use->sets_ttl && node->ttl < 0 && node->exchange && waits
+               ? "message TTL"
+               : NULL;
+}
+
+/* Reports a queue that a policy is for, but is not applied to. */
+static void check_queue(struct lq_vhost_lint *lint, struct policy_use *use,
+                        const struct lq_queue_node *node, bool of_operator)
+{
+    const struct lq_live *const live = lint->graph->live;
+    const struct lq_winner *const winner =
+        of_operator ? &node->facts.in_force.operator_policy
+                    : &node->facts.in_force.policy;
+    const char *const lacked = lacked_setting(use, node);
+    const bool lacks_limit = lint->input && use->sets_limit && !winner->policy;
+
+    if (use->is_accounted_for && !lacked && !lacks_limit) {
+        return;
+    }
+    const enum lq_match match = lq_regex_match(use->pattern, node->queue->name);
+    use->is_accounted_for |= match == LQ_MATCH_UNKNOWN;
+    if (match != LQ_MATCH_YES) {
+        return;
+    }
+    const enum lq_target target = lq_target_of_type(node->type);
+    const bool is_outranked =
+        note_match(live, use, target, node->queue->name, winner);
+    if (of_operator ||
+        !(lq_queue_is(node, "classic") || lq_queue_is(node, "quorum"))) {
+        return;
+    }
+    const char *const key = lq_lint_unsupported(live, use->policy, target);
+    /* lint/policies.c reports such a key for an entry */
+    use->is_accounted_for |= key && lq_vhost_entry(lint, node);
+    if (key && (lacked || lacks_limit)) {
+        use->is_accounted_for = true;
+        lq_vhost_report(lint, node, LQ_LINT_POLICY_NOT_APPLIED,
+                        "%spolicy '%s' matches, but is not applied, as %s "
+                        "queues do not support %s",
+                        lacked ? lq_format(lint->graph->arena,
+                                           "the queue has no %s: ", lacked)
+                               : "",
+                        use->policy->name, node->type, key);
+    }
+    /* temporary queues are often kept out of a general policy on purpose */
+    if (is_outranked && lacked && lq_vhost_is_known(node) &&
+        node->queue->exclusive != LQ_LIVE_YES &&
+        node->queue->auto_delete != LQ_LIVE_YES) {
+        use->is_accounted_for = true;
+        lq_vhost_report(lint, node, LQ_LINT_POLICY_OUTRANKED,
+                        "the queue has no %s: policy '%s' "
+                        "sets one, but only '%s', of higher priority, applies",
+                        lacked, use->policy->name, winner->policy->name);
+    }
+}
+
+/*
+ * Reports an exchange on which another policy displaces the alternate exchange
+ * of a policy, or may.
+ */
+static void check_exchange(struct lq_vhost_lint *lint, struct policy_use *use,
+                           const struct lq_live_exchange *exchange,
+                           const struct lq_winner *winner)
+{
+    const struct lq_queue_graph *const graph = lint->graph;
+    const char *const name = exchange->name;
+
+    if ((use->is_accounted_for && !use->sets_alternate) ||
+        lq_regex_match(use->pattern, name) != LQ_MATCH_YES) {
+        return;
+    }
+    const bool is_outranked =
+        note_match(graph->live, use, LQ_TARGET_EXCHANGE, name, winner);
+    const struct lq_live_policy *const other =
+        winner->policy == use->policy ? winner->rival : winner->policy;
+
+    if (!use->sets_alternate || !other || sets(other, ALTERNATE) ||
+        lq_policy_applies(graph->live, use->policy, LQ_TARGET_EXCHANGE) !=
+            LQ_MATCH_YES ||
+        lq_live_argument(&exchange->arguments, ALTERNATE) ||
+        !lq_vhost_needs_alternate(graph, name)) {
+        return;
+    }
+    const struct lq_exchange *const planned =
+        lq_vhost_planned_exchange(lint, name);
+    use->is_accounted_for = true;
+    lq_vhost_report_at(lint, planned ? planned->place : NULL,
+                       LQ_LINT_POLICY_OUTRANKED, LILYQ_SEVERITY_WARNING,
+                       lq_format(graph->arena,
+                                 "exchange '%s' lacks the alternate exchange "
+                                 "that policy '%s' sets, %s policy '%s' %s",
+                                 name, use->policy->name,
+                                 is_outranked ? "since" : "if", other->name,
+                                 is_outranked ? "has a higher priority"
+                                              : "wins a tie of priorities"));
+}
+
+static void report_unused(struct lq_vhost_lint *lint,
+                          const struct policy_use *use,
+                          const struct lq_policy *planned, bool of_operator)
+{
+    struct lq_arena *const arena = lint->graph->arena;
+    const char *why = NULL;
+
+    if (use->outranked_by) {
+        why = lq_format(arena, "policy '%s' has a higher priority",
+                        use->outranked_by->name);
+    } else if (use->out_of_scope) {
+        why = lq_format(arena,
+                        "it matches '%s', but its apply-to (%s) or its keys "
+                        "are for another type",
+                        use->out_of_scope, planned->apply_to);
+    } else {
+        why = lq_format(
+            arena, "its pattern '%s' matches nothing that its keys are for",
+            planned->pattern);
+    }
+    lq_vhost_report_at(
+        lint, planned->place, LQ_LINT_POLICY_UNUSED, LILYQ_SEVERITY_NOTE,
+        lq_format(arena, "%spolicy '%s' has no effect in these files: %s",
+                  of_operator ? "operator " : "", planned->name, why));
+}
+
+/* Checks the policies, or the operator policies, against all objects. */
+static void check_policies(struct lq_vhost_lint *lint, bool of_operator,
+                           const struct lq_policy *planned,
+                           size_t planned_count)
+{
+    const struct lq_queue_graph *const graph = lint->graph;
+    const struct lq_ready_policies *const ready =
+        of_operator ? &graph->policies.operator_policies
+                    : &graph->policies.policies;
+    struct policy_use *const uses =
+        lq_alloc_array(graph->arena, ready->count, sizeof(*uses));
+    const size_t *found = NULL;
+
+    if (!uses || !ready->index) {
+        return;
+    }
+    for (size_t i = 0; i < ready->count; ++i) {
+        const struct lq_live_policy *const policy = ready->items[i].policy;
+
+        uses[i] = (struct policy_use){
+            .policy = policy,
+            .pattern = ready->items[i].pattern,
+            .sets_route = sets(policy, "dead-letter-exchange"),
+            .sets_ttl = sets(policy, "message-ttl"),
+            .sets_limit =
+                sets(policy, "message-ttl") || sets(policy, "max-length"),
+            .sets_alternate = sets(policy, ALTERNATE),
+            .is_accounted_for = !lint->input};
+    }
+    for (size_t i = 0; i < graph->count; ++i) {
+        const struct lq_queue_node *const node = &graph->nodes[i];
+        const size_t count =
+            lq_pattern_index_find(ready->index, node->queue->name, &found);
+
+        for (size_t k = 0; k < count; ++k) {
+            check_queue(lint, &uses[found[k]], node, of_operator);
+        }
+    }
+    for (size_t i = 0; !of_operator && i < graph->live->exchanges.count; ++i) {
+        const struct lq_live_exchange *const exchange =
+            lq_live_exchange_at(graph->live, i);
+        const struct lq_winner winner =
+            lq_policies_find(&graph->policies, LQ_TARGET_EXCHANGE,
+                             exchange->name)
+                .policy;
+        const size_t count =
+            lq_pattern_index_find(ready->index, exchange->name, &found);
+
+        for (size_t k = 0; k < count; ++k) {
+            check_exchange(lint, &uses[found[k]], exchange, &winner);
+        }
+    }
+    for (size_t i = 0; i < planned_count; ++i) {
+        const struct lq_ready_policy *const item =
+            lq_map_get(&ready->by_name, planned[i].name);
+
+        if (item && !uses[item - ready->items].is_accounted_for) {
+            report_unused(lint, &uses[item - ready->items], &planned[i],
+                          of_operator);
+        }
+    }
+}
+
+void lq_vhost_check_policies(struct lq_vhost_lint *lint)
+{
+    static const struct lq_topology no_files;
+    const struct lq_topology *const plan =
+        lint->input ? lint->input : &no_files;
+
+    check_policies(lint, false, plan->policies, plan->policy_count);
+    check_policies(lint, true, plan->operator_policies,
+                   plan->operator_policy_count);
+}
