@@ -205,4 +205,17 @@ apply d.json "${managed[@]}"
 has "$err" "wait in queue 'a' do not get the new TTL" 'the TTL of a definitions file gets the warning'
 ok 'and the message does stay' pika 'assert channel.basic_get("a")[0]'
 
+# A sync that also deletes something checks its policies again before it sets them.
+new_vhost
+write "$(policy old '^z' 0 '"max-length": 9')"
+on_broker apply --owner shop d.json
+write "$(policy ttl '^a' 0 '"message-ttl": 900000')"
+run_relay "$BROKER_API_PORT" heads 0
+relayed=(--url "$url" --management-url "http://127.0.0.1:$peer_port" --owner shop d.json)
+run "$lilyq" sync --dry-run "${relayed[@]}"
+counts=$(grep -c queue_totals heads)
+: >heads
+run "$lilyq" sync --yes "${relayed[@]}"
+is "$status $(grep -c queue_totals heads)" "0 $counts" 'only the first check counts for the warning'
+
 done_testing

@@ -170,6 +170,8 @@ def good(path, mode):
         return setbacks.pop(0)
     if mode == "novhost":
         return answer(b"200 OK", b"{}") if path.endswith(b"/whoami") else ANSWERS["json404"]
+    if mode == "uncounted" and b"queue_totals" in path:
+        return ANSWERS["broken"]
     if mode == "pages":
         return page(path)
     kind = path.split(b"?")[0].split(b"/api/")[1].split(b"/")[0]

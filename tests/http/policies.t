@@ -94,6 +94,12 @@ done
 
 # --- before anything is set -------------------------------------------------------
 
+peer uncounted
+jq -n '{queues: [{name: "q"}], policies: [{name: "ttl", pattern: "^q$", definition: {"message-ttl": 9000}}]}' >ttl.json
+run "$lilyq" apply --dry-run --url "amqp://someone@$closed" --management-url "http://127.0.0.1:$port" ttl.json
+like "$status $err" "^3 .*already wait in queue 'q'" 'a new TTL gets its warning, and no error, if the count fails'
+end_peer
+
 rm -f requests
 peer blind
 apply

@@ -403,7 +403,8 @@ enum lq_status lq_losses_count(struct lq_session *session,
                                .counted.item_size = sizeof(struct first_count),
                                .may_restart = true};
     /* first, since it may wait, and the counts of losses must be recent */
-    enum lq_status status = lq_ttl_changes_warn(session, change);
+    enum lq_status status =
+        change->is_rechecked ? LQ_OK : lq_ttl_changes_warn(session, change);
 
     if (status == LQ_OK) {
         status = count_losses(&count, may_spend);

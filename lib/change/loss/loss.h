@@ -58,6 +58,7 @@ struct lq_vhost_change {
     /* struct lq_queue_graph: before the run, then in the order of the run */
     struct lq_array states;
     bool is_refused;       /* for another reason, so no message is read */
+    bool is_rechecked;     /* so the run has warned of new TTLs already */
     struct lq_map waiting; /* struct lq_waiting, by the name before the run */
 };
 

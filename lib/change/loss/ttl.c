@@ -4,7 +4,9 @@
  */
 #include "change/loss/loss.h"
 
+#include "broker/url.h"
 #include "core/base/text.h"
+#include "messages/transfer/quorum_timing.h"
 
 const char *lq_ttl_change_effect(const struct lq_vhost_change *change,
                                  const char *queue)
@@ -39,19 +41,45 @@ const char *lq_ttl_change_effect(const struct lq_vhost_change *change,
     return " still expire by the TTL that they arrived with";
 }
 
-/* Reads the depths, and waits only if a quorum queue's 0 may be outdated. */
-static enum lq_status read_depths(struct lq_session *session,
-                                  const struct lq_array *depths)
+/*
+ * Reads the totals of all queues, and leaves them unknown if the API answers
+ * with an error. A warning must not need AMQP, or a permission on the queue.
+ */
+static enum lq_status read_totals(const struct lq_session *session,
+                                  struct lq_map *out)
 {
-    const enum lq_status status =
-        lq_depth_read(session, depths->items, depths->count);
+    struct lq_arena *const arena = session->diags->arena;
+    json_t *queues = NULL;
+    const enum lq_status status = lq_management_json(
+        session->management,
+        lq_format(arena, "queues/%s" LQ_TOTALS_QUERY,
+                  lq_url_encode(arena, session->client->vhost)),
+        LQ_JSON_IF_ANY, &queues);
 
-    for (size_t i = 0; status == LQ_OK && i < depths->count; ++i) {
-        const struct lq_depth *const depth = lq_array_at(depths, i);
+    lq_map_init(out, arena);
+    lq_totals_add(out, queues);
+    return status;
+}
 
-        if (!depth->fresh && depth->total.known && depth->total.value == 0) {
-            return lq_depth_wait(session, depths->items, depths->count,
-                                 LQ_DEPTH_FRESH);
+static bool seems_empty(struct lq_queue_totals totals)
+{
+    return totals.messages.known && totals.messages.value == 0;
+}
+
+/* The same, and once more if the 0 of one of the `queues` may be outdated. */
+static enum lq_status read_recent_totals(const struct lq_session *session,
+                                         const struct lq_array *queues,
+                                         struct lq_map *out)
+{
+    enum lq_status status = read_totals(session, out);
+
+    for (size_t i = 0; status == LQ_OK && i < queues->count; ++i) {
+        const struct lq_queue_totals totals =
+            lq_totals_of(out, lq_array_pointer(queues, i));
+
+        if (!totals.classic && seems_empty(totals)) {
+            status = lq_session_sleep(session, LQ_QUORUM_LAG_MILLIS);
+            return status == LQ_OK ? read_totals(session, out) : status;
         }
     }
     return status;
@@ -62,32 +90,28 @@ enum lq_status lq_ttl_changes_warn(struct lq_session *session,
 {
     static const char lead[] = "messages that already wait in queue ";
     const struct lq_queue_graph *const before = change->states.items;
-    struct lq_array depths = {.item_size = sizeof(struct lq_depth)};
+    struct lq_array queues = {.item_size = sizeof(const char *)};
+    struct lq_map totals;
 
     for (size_t i = 0; !change->arena->failed && i < before->count; ++i) {
         const char *const queue = before->nodes[i].queue->name;
 
         if (lq_ttl_change_effect(change, queue)) {
-            struct lq_depth depth = lq_depth_of(queue);
-
-            /* a warning must not need AMQP, or a permission on the queue */
-            depth.api_only = true;
-            lq_array_add(&depths, &depth, change->arena);
+            lq_array_add(&queues, &queue, change->arena);
         }
     }
-    if (!session->control) {
-        session->connection.vhost = session->client->vhost;
+    if (queues.count == 0 || session->assumes_idle || !session->management) {
+        return LQ_OK;
     }
-    const enum lq_status status = read_depths(session, &depths);
+    const enum lq_status status = read_recent_totals(session, &queues, &totals);
 
-    for (size_t i = 0; status == LQ_OK && i < depths.count; ++i) {
-        const struct lq_depth *const depth = lq_array_at(&depths, i);
-        const char *const effect = lq_ttl_change_effect(change, depth->queue);
+    for (size_t i = 0; status == LQ_OK && i < queues.count; ++i) {
+        const char *const queue = lq_array_pointer(&queues, i);
+        const char *const effect = lq_ttl_change_effect(change, queue);
 
-        if (depth->total.value > 0 || !depth->total.known) {
-            lq_warning(session->diags, NULL, "%s'%s'%s", lead, depth->queue,
-                       effect);
-            lq_warning_about(session->diags, LQ_HARM_OTHER, lead, depth->queue,
+        if (!seems_empty(lq_totals_of(&totals, queue))) {
+            lq_warning(session->diags, NULL, "%s'%s'%s", lead, queue, effect);
+            lq_warning_about(session->diags, LQ_HARM_OTHER, lead, queue,
                              effect);
         }
     }

@@ -197,6 +197,7 @@ static enum lq_status check_vhost(struct vhost_check *check,
     }
     check->change =
         lq_vhost_change_of(before, vhost ? vhost->all : NULL, arena);
+    check->change.is_rechecked = run->has_checked_losses;
     add_states(check, *before);
     if (arena->failed) {
         return LQ_NOMEM;
@@ -302,6 +303,7 @@ enum lq_status lq_run_check_losses(struct lq_steps_run *run,
         status = read_and_check(lq_array_pointer(&checks, i), only,
                                 steps == &run->plan.steps);
     }
+    run->has_checked_losses = true;
     lq_survey_enter(&run->survey, only ? only->vhost.name : NULL);
     if (status == LQ_OK && run->migrate) {
         lq_drop_consent_check(&run->consent, run->diags);

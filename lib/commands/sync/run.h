@@ -76,6 +76,7 @@ struct lq_steps_run {
     size_t apply_steps; /* how many of the plan's steps are of `applying` */
     struct lq_records after; /* the records as all steps leave them */
     bool refused;            /* a planner has found something in the way */
+    bool has_checked_losses; /* of the whole plan */
 };
 
 /*
